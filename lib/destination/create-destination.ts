@@ -1,6 +1,6 @@
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { EventBridgeV2Client } from '@aws-sdk/client-eventbridgev2'
-import { BUS_CALLS } from '../function-clients.js'
+import { busCalls } from '../function-clients.js'
 import { CustomBusDestination, type CustomBusDestinationOptions } from './custom-bus-destination.js'
 import { isCustomBusArn } from './custom-bus-ids.js'
 import { EventBridgeDestination, type EventBridgeDestinationOptions } from './event-bridge-destination.js'
@@ -11,7 +11,9 @@ type DestinationOptions = Omit<CustomBusDestinationOptions, 'client'> &
 
 /** The bus of the relay or the sweeper. Its ARN says which kind it is. */
 export function createDestination(options: DestinationOptions): EventDestination {
-  return isCustomBusArn(options.eventBusArn)
-    ? new CustomBusDestination({ ...options, client: new EventBridgeV2Client(BUS_CALLS) })
-    : new EventBridgeDestination({ ...options, client: new EventBridgeClient(BUS_CALLS) })
+  const settings = busCalls(options.callTimeout)
+  if (isCustomBusArn(options.eventBusArn))
+    return new CustomBusDestination({ ...options, client: new EventBridgeV2Client(settings) })
+  const client = new EventBridgeClient({ ...settings, cacheMiddleware: true })
+  return new EventBridgeDestination({ ...options, client, clientHasTimeout: true })
 }

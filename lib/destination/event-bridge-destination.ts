@@ -19,6 +19,11 @@ export interface EventBridgeDestinationOptions {
   readonly name: string
   /** The time limit for one call, including the check that the bus exists. Milliseconds. */
   readonly callTimeout: number
+  /**
+   * The client itself ends each request after `callTimeout`. Most calls then need no abort signal, which costs CPU and
+   * bypasses the client's middleware cache. @default false
+   */
+  readonly clientHasTimeout?: boolean
   readonly clock: Clock
 }
 
@@ -42,8 +47,8 @@ export class EventBridgeDestination implements EventDestination {
   }
 
   async send(events: readonly OutgoingEvent[]): Promise<SendResult> {
-    const limit = this.#limit()
-    const unseen = await this.#seeBus(limit)
+    const limit = this.#options.clientHasTimeout && this.#isBusSeen() ? undefined : this.#limit()
+    const unseen = limit && (await this.#seeBus(limit))
     if (unseen !== undefined) return { kind: 'unavailable', error: unseen }
     try {
       const entries = events.map((event) => this.#entry(event))
@@ -78,9 +83,9 @@ export class EventBridgeDestination implements EventDestination {
     return AbortSignal.timeout(this.#options.callTimeout)
   }
 
-  async #put(entries: PutEventsRequestEntry[], abortSignal: AbortSignal) {
+  async #put(entries: PutEventsRequestEntry[], abortSignal: AbortSignal | undefined) {
     const command = new PutEventsCommand({ Entries: entries })
-    const { Entries } = await this.#options.client.send(command, { abortSignal })
+    const { Entries } = await this.#options.client.send(command, abortSignal && { abortSignal })
     return Entries ?? []
   }
 
@@ -95,14 +100,17 @@ export class EventBridgeDestination implements EventDestination {
     }
   }
 
-  /**
-   * Checks that the bus exists, unless the last check will still be valid when this call ends. Undefined means it does.
-   */
-  async #seeBus(limit: AbortSignal): Promise<SendError | undefined> {
+  /** Whether the last check of the bus will still be valid when a call that starts now ends. */
+  #isBusSeen(): boolean {
     const { clock, callTimeout } = this.#options
     // If the clock was set back, the last check is in the future and proves nothing.
     const age = clock.now() - this.#busSeenAt
-    if (age >= 0 && age + callTimeout <= BUS_SEEN_FOR) return undefined
+    return age >= 0 && age + callTimeout <= BUS_SEEN_FOR
+  }
+
+  /** Checks that the bus exists, unless that is known. Undefined means it does. */
+  async #seeBus(limit: AbortSignal): Promise<SendError | undefined> {
+    if (this.#isBusSeen()) return undefined
     // Concurrent calls share one check.
     this.#sighting ??= this.#describeBus(limit).finally(() => {
       this.#sighting = undefined

@@ -75,8 +75,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     without: 'the look at the bus before a call',
     file: 'lib/destination/event-bridge-destination.ts',
-    text: 'if (age >= 0 && age + callTimeout <= BUS_SEEN_FOR) return undefined',
-    instead: 'if (age !== callTimeout || BUS_SEEN_FOR > 0) return undefined',
+    text: 'return age >= 0 && age + callTimeout <= BUS_SEEN_FOR',
+    instead: 'return age !== callTimeout || BUS_SEEN_FOR > 0',
     killedBy: 'test/destination/bus-sighting.unit.test.ts',
   },
   {

@@ -1,0 +1,128 @@
+import http, { type ClientRequest, type IncomingMessage } from 'node:http'
+import https from 'node:https'
+import { buildQueryString, type HttpHandler, type HttpRequest, HttpResponse } from '@smithy/core/protocols'
+
+/** Milliseconds. */
+export interface HttpTimeLimits {
+  readonly connectionTimeout: number
+  /** For the response's headers, and then for each part of its body. Ends in a `TimeoutError`. @default - none */
+  readonly idleTimeout?: number
+  /** For the whole request. Ends in an `AbortError`, as an abort signal would. @default - none */
+  readonly abortAfter?: number
+}
+
+/** The SDK reports these as a `TimeoutError`, and that name ends up in logs and rows. */
+const BROKEN_CONNECTION: readonly unknown[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT']
+
+/** Sockets are not limited, because callers limit their calls. A call that waited for a socket could not be aborted. */
+const AGENT_OPTIONS = { keepAlive: true }
+
+/**
+ * A `requestHandler` for SDK clients whose requests and responses fit in memory. It needs less CPU than the SDK's own,
+ * which streams bodies and sets several timers per call. The SDK still signs, retries and parses.
+ * See docs/decisions/0019-small-batches.md.
+ */
+export class BufferedHttpHandler implements HttpHandler {
+  readonly #limits: HttpTimeLimits
+  readonly #httpAgent = new http.Agent(AGENT_OPTIONS)
+  readonly #httpsAgent = new https.Agent(AGENT_OPTIONS)
+
+  constructor(limits: HttpTimeLimits) {
+    this.#limits = limits
+  }
+
+  async handle(
+    request: HttpRequest,
+    options?: { readonly abortSignal?: unknown },
+  ): Promise<{ response: HttpResponse }> {
+    // The SDK's type also allows its deprecated signal class, which we never pass.
+    const abortSignal = options?.abortSignal as AbortSignal | undefined
+    if (abortSignal?.aborted) throw aborted()
+    const call = this.#open(request)
+    const abort = (): unknown => call.destroy(aborted())
+    abortSignal?.addEventListener('abort', abort)
+    const { connectionTimeout, idleTimeout, abortAfter } = this.#limits
+    const connectionTimer = call.reusedSocket ? undefined : limitConnecting(call, connectionTimeout)
+    const idleTimer = idleTimeout === undefined ? undefined : failAfter(call, idleTimeout, 'response')
+    const abortTimer = abortAfter === undefined ? undefined : setTimeout(abort, abortAfter)
+    try {
+      return { response: await readResponse(call.end(request.body), () => idleTimer?.refresh()) }
+    } catch (error) {
+      if (error instanceof Error && 'code' in error && BROKEN_CONNECTION.includes(error.code))
+        error.name = 'TimeoutError'
+      throw error
+    } finally {
+      clearTimeout(connectionTimer)
+      clearTimeout(idleTimer)
+      clearTimeout(abortTimer)
+      abortSignal?.removeEventListener('abort', abort)
+    }
+  }
+
+  destroy(): void {
+    this.#httpAgent.destroy()
+    this.#httpsAgent.destroy()
+  }
+
+  updateHttpClientConfig(): void {
+    // A client offers its logger and its default timeout here. We need neither.
+  }
+
+  httpHandlerConfigs(): HttpTimeLimits {
+    return this.#limits
+  }
+
+  #open({ protocol, hostname, port, method, path, query, headers }: HttpRequest): ClientRequest {
+    const queryString = buildQueryString(query)
+    const isPlain = protocol === 'http:'
+    return (isPlain ? http : https).request({
+      agent: isPlain ? this.#httpAgent : this.#httpsAgent,
+      // A URL has brackets around an IPv6 address.
+      host: hostname.startsWith('[') ? hostname.slice(1, -1) : hostname,
+      port,
+      method,
+      path: queryString === '' ? path : `${path}?${queryString}`,
+      headers,
+    })
+  }
+}
+
+function readResponse(call: ClientRequest, onProgress: () => void): Promise<HttpResponse> {
+  return new Promise((resolve, reject) => {
+    call.on('error', reject).on('response', (response: IncomingMessage) => {
+      const parts: Buffer[] = []
+      onProgress()
+      response.on('error', reject)
+      response.on('data', (part: Buffer) => {
+        parts.push(part)
+        onProgress()
+      })
+      response.on('end', () => {
+        // Only `set-cookie` can be a list, and no client reads it.
+        const headers = response.headers as Record<string, string>
+        resolve(
+          new HttpResponse({ statusCode: response.statusCode ?? -1, headers, body: Buffer.concat(parts) }),
+        )
+      })
+    })
+  })
+}
+
+function limitConnecting(call: ClientRequest, timeout: number): NodeJS.Timeout {
+  const timer = failAfter(call, timeout, 'connection')
+  call.once('socket', (socket) => {
+    if (socket.connecting) socket.once('connect', () => clearTimeout(timer))
+    else clearTimeout(timer)
+  })
+  return timer
+}
+
+function failAfter(call: ClientRequest, timeout: number, awaited: string): NodeJS.Timeout {
+  return setTimeout(() => {
+    call.destroy(Object.assign(new Error(`No ${awaited} within ${timeout} ms`), { name: 'TimeoutError' }))
+  }, timeout)
+}
+
+function aborted(): Error {
+  return Object.assign(new Error('Request aborted'), { name: 'AbortError' })
+}
