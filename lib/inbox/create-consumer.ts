@@ -1,4 +1,4 @@
-import { documentClient } from '../aws-clients.js'
+import { defaultClient, documentClient } from '../aws-clients.js'
 import type { InvocationContext } from '../clock.js'
 import { systemClock } from '../clock.js'
 import {
@@ -18,12 +18,12 @@ import type {
   TransactionalInboxSettings,
 } from './consumer-options.js'
 import { ConsumerReport } from './consumer-report.js'
+import { EffectRecords } from './effect-records.js'
 import { Hold } from './hold.js'
 import { InboxStore } from './inbox-store.js'
 import { Interpreter, type InterpreterOptions } from './interpreter.js'
 import type { BatchResponse } from './message.js'
 import type { Start } from './order.js'
-import { OutsideEffects } from './outside-effects.js'
 import { effectTransactions, TransactionalInbox } from './transactional-inbox.js'
 
 /** A Lambda handler that an SQS queue (with partial batch responses) or EventBridge can invoke. */
@@ -56,25 +56,32 @@ export function createConsumer(options: ConsumerOptions): ConsumerHandler {
   const name = consumerName(options, process.env)
   const parts = {
     ...consumerParts(name, options, process.env),
-    outsideEffects:
+    effectRecords:
       inbox?.effects === 'outside'
-        ? new OutsideEffects(inbox.client, name, inboxTable(inbox, process.env))
+        ? new EffectRecords(inbox.client ?? defaultClient(), name, inboxTable(inbox, process.env))
         : undefined,
     hold: hold === undefined ? undefined : new Hold({ ...holdSettings(hold, process.env), clock }),
   }
-  const consumer = loadReport(name, onError).then((report) => new Consumer({ ...parts, report }))
+  const consumer = loadConsumer(name, parts, onError)
   // If loading fails, each invocation throws the error.
   consumer.catch(() => undefined)
   return async (event, context) => (await consumer).handle(event, context)
 }
 
 /**
- * The logger is loaded only now, so that a service that just writes events does not pay for it. `OutsideEffects` cannot
- * be loaded this way: it imports the DynamoDB client, which esbuild would then no longer trim in anyone's bundle.
+ * Powertools is loaded only now, so that a service that just writes events does not pay for it. These two modules must
+ * not import the DynamoDB client, or esbuild would stop trimming that client in everyone's bundle.
  */
-async function loadReport(serviceName: string, onError: ConsumerOptions['onError']): Promise<ConsumerReport> {
+async function loadConsumer(
+  serviceName: string,
+  { effectRecords, ...parts }: Omit<ConsumerParts, 'report'> & { readonly effectRecords?: EffectRecords },
+  onError: ConsumerOptions['onError'],
+): Promise<Consumer> {
   const { PowertoolsSink } = await import('../powertools-sink.js')
-  return new ConsumerReport(new PowertoolsSink({ serviceName }), onError)
+  const report = new ConsumerReport(new PowertoolsSink({ serviceName }), onError)
+  if (effectRecords === undefined) return new Consumer({ ...parts, report })
+  const { OutsideEffects } = await import('./outside-effects.js')
+  return new Consumer({ ...parts, report, outsideEffects: new OutsideEffects(effectRecords) })
 }
 
 /** The parts that a deployed consumer and `recordConsumer` have in common. */

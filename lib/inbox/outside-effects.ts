@@ -1,10 +1,12 @@
-import { IdempotencyConfig, makeIdempotent } from '@aws-lambda-powertools/idempotency'
-import { DynamoDBPersistenceLayer } from '@aws-lambda-powertools/idempotency/dynamodb'
-import type { AttributeValue, DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { marshall } from '@aws-sdk/util-dynamodb'
-import { defaultClient } from '../aws-clients.js'
+import {
+  IdempotencyConfig,
+  IdempotencyItemAlreadyExistsError,
+  IdempotencyItemNotFoundError,
+  makeIdempotent,
+} from '@aws-lambda-powertools/idempotency'
+import { BasePersistenceLayer, IdempotencyRecord } from '@aws-lambda-powertools/idempotency/persistence'
 import type { InvocationContext } from '../clock.js'
-import { type InboxTable, inboxKey } from './inbox-store.js'
+import type { EffectRecords } from './effect-records.js'
 import type { Metadata } from './message.js'
 import type { Effect, Handled } from './transactional-inbox.js'
 
@@ -19,9 +21,9 @@ export class OutsideEffects {
   readonly #store: InboxPersistence
   readonly #config: IdempotencyConfig
 
-  constructor(client: DynamoDBClient | undefined, consumer: string, table: InboxTable) {
-    this.#store = new InboxPersistence(client, consumer, table)
-    this.#config = new IdempotencyConfig({ expiresAfterSeconds: table.ttlSeconds })
+  constructor(records: EffectRecords) {
+    this.#store = new InboxPersistence(records)
+    this.#config = new IdempotencyConfig({ expiresAfterSeconds: records.ttlSeconds })
   }
 
   /**
@@ -44,36 +46,43 @@ export class OutsideEffects {
   }
 }
 
-/** Keeps the two kinds of inbox records apart, in case a consumer changes its `effects`. */
-const OUTSIDE = 'outside#'
-
 /**
- * Stores Powertools' records under the inbox's keys. Its own keys would create a hot partition in a table with a sort
- * key.
+ * Connects Powertools to the inbox. Its own DynamoDB layer would create a hot partition in a table with a sort key. It
+ * also imports the SDK, which a module that is loaded on demand must not do: see `loadConsumer`.
  */
-class InboxPersistence extends DynamoDBPersistenceLayer {
-  readonly #consumer: string
-  readonly #table: InboxTable
+class InboxPersistence extends BasePersistenceLayer {
+  readonly #records: EffectRecords
 
-  constructor(client: DynamoDBClient | undefined, consumer: string, table: InboxTable) {
-    super({
-      tableName: table.tableName,
-      keyAttr: table.keys.partitionKey,
-      expiryAttr: table.ttlAttribute,
-      statusAttr: 'obInboxStatus',
-      inProgressExpiryAttr: 'obInProgressUntil',
-      dataAttr: 'obInboxData',
-      awsSdkV3Client: client ?? defaultClient(),
-    })
-    this.#consumer = consumer
-    this.#table = table
+  constructor(records: EffectRecords) {
+    super()
+    this.#records = records
   }
 
   protected override getHashedIdempotencyKey(eventId: unknown): string {
     return String(eventId)
   }
 
-  protected override getKey(eventId: string): Record<string, AttributeValue> {
-    return marshall(inboxKey(this.#consumer, `${OUTSIDE}${eventId}`, this.#table.keys))
+  protected override async _putRecord(record: IdempotencyRecord): Promise<void> {
+    const { idempotencyKey } = record
+    const { isBegun, existing } = await this.#records.begin(idempotencyKey, record)
+    if (isBegun) return
+    throw new IdempotencyItemAlreadyExistsError(
+      `The inbox already has event ${idempotencyKey}`,
+      existing && new IdempotencyRecord({ idempotencyKey, ...existing }),
+    )
+  }
+
+  protected override async _getRecord(idempotencyKey: string): Promise<IdempotencyRecord> {
+    const existing = await this.#records.read(idempotencyKey)
+    if (existing === undefined) throw new IdempotencyItemNotFoundError()
+    return new IdempotencyRecord({ idempotencyKey, ...existing })
+  }
+
+  protected override _updateRecord(record: IdempotencyRecord): Promise<void> {
+    return this.#records.complete(record.idempotencyKey, record)
+  }
+
+  protected override _deleteRecord(record: IdempotencyRecord): Promise<void> {
+    return this.#records.forget(record.idempotencyKey)
   }
 }

@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ConsumedEvent, on } from '../../lib/inbox/consumer-options.js'
 import { createConsumer } from '../../lib/inbox/create-consumer.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
@@ -37,7 +38,8 @@ async function mailer(
       }),
     ],
   })
-  return { handler, sent }
+  const stored = async () => (await documents.send(new ScanCommand({ TableName: tableName }))).Items
+  return { handler, sent, stored, documents }
 }
 
 describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
@@ -110,4 +112,35 @@ it('an event is forgotten when the time to live is over', async () => {
   vi.setSystemTime(Date.now() + 3_000)
   await handler(batch, context)
   expect(sent).toHaveLength(2)
+})
+
+it('stores the records of format 1, during the effect and after it', async () => {
+  vi.setSystemTime(4_000_000_000_000)
+  let during: unknown
+  const { handler, stored } = await mailer(async () => {
+    during = await stored()
+    vi.setSystemTime(4_000_000_007_000)
+  })
+  const event = payment('a')
+  await handler(sqsEvent([eventBridgeEvent(event)]), context)
+  const record = {
+    pk: `INBOX#mailer#outside#${event.eventId}`,
+    sk: 'INBOX',
+    obInProgressUntil: 4_000_000_060_000,
+  }
+  expect(during).toEqual([{ ...record, obInboxStatus: 'INPROGRESS', expiresAt: 4_000_000_100 }])
+  expect(await stored()).toEqual([{ ...record, obInboxStatus: 'COMPLETED', expiresAt: 4_000_000_107 }])
+})
+
+it('reads the record of a duplicate if the failed write does not return it', async () => {
+  const { handler, sent, documents } = await mailer()
+  documents.middlewareStack.add(
+    (next) => (call) => next({ input: { ...call.input, ReturnValuesOnConditionCheckFailure: undefined } }),
+    { name: 'withoutOldItem' },
+  )
+  onTestFinished(() => void documents.middlewareStack.remove('withoutOldItem'))
+  const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+  await handler(batch, context)
+  expect(await handler(batch, context)).toEqual(nothingFailed)
+  expect(sent).toHaveLength(1)
 })

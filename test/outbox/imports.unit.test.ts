@@ -20,7 +20,7 @@ it('a service imports nothing from the internals of the AWS SDK', async () => {
   ])
 })
 
-it('importing the package loads neither the logger, the metrics nor the SQS client', async () => {
+it('importing the package loads neither Powertools nor the SQS client', async () => {
   const { metafile } = await build({
     entryPoints: ['lib/index.ts'],
     bundle: true,
@@ -34,8 +34,6 @@ it('importing the package loads neither the logger, the metrics nor the SQS clie
     for (const { path, kind } of metafile.inputs[file]?.imports ?? [])
       if (kind === 'import-statement') loaded.add(path)
   expect([...loaded].filter((path) => !/^(lib\/|node:)/.test(path)).sort()).toEqual([
-    '@aws-lambda-powertools/idempotency',
-    '@aws-lambda-powertools/idempotency/dynamodb',
     '@aws-sdk/client-dynamodb',
     '@aws-sdk/lib-dynamodb',
     '@aws-sdk/util-dynamodb',

@@ -1,0 +1,124 @@
+import {
+  type AttributeValue,
+  type ConditionalCheckFailedException,
+  DeleteItemCommand,
+  type DynamoDBClient,
+  GetItemCommand,
+  PutItemCommand,
+  UpdateItemCommand,
+} from '@aws-sdk/client-dynamodb'
+import { marshall, unmarshall } from '@aws-sdk/util-dynamodb'
+import { errorName } from '../errors.js'
+import { type InboxTable, inboxKey } from './inbox-store.js'
+
+/** How far the outside effect of one event has come. The field names are Powertools'. */
+export interface EffectRecord {
+  readonly status: 'INPROGRESS' | 'COMPLETED'
+  /** When the event is forgotten. Seconds since the epoch. */
+  readonly expiryTimestamp?: number
+  /** When the invocation that began the effect times out. Milliseconds since the epoch. */
+  readonly inProgressExpiryTimestamp?: number
+}
+
+type Deadlines = Omit<EffectRecord, 'status'>
+type Item = Record<string, AttributeValue>
+
+const STATUS = 'obInboxStatus'
+const IN_PROGRESS_UNTIL = 'obInProgressUntil'
+
+/** Keeps the two kinds of inbox records apart, in case a consumer changes its `effects`. */
+const OUTSIDE = 'outside#'
+
+/** Reads and writes the inbox records of a consumer with `effects: 'outside'`. */
+export class EffectRecords {
+  readonly ttlSeconds: number
+  readonly #client: DynamoDBClient
+  readonly #consumer: string
+  readonly #table: InboxTable
+
+  constructor(client: DynamoDBClient, consumer: string, table: InboxTable) {
+    this.ttlSeconds = table.ttlSeconds
+    this.#client = client
+    this.#consumer = consumer
+    this.#table = table
+  }
+
+  /** Succeeds if the event is new or forgotten, or if the invocation that began its effect has timed out. */
+  async begin(
+    eventId: string,
+    { expiryTimestamp, inProgressExpiryTimestamp }: Deadlines,
+  ): Promise<{ readonly isBegun: boolean; readonly existing?: EffectRecord }> {
+    const { keys, ttlAttribute } = this.#table
+    const { TableName, Key } = this.#address(eventId)
+    const attributes = {
+      [STATUS]: 'INPROGRESS',
+      [ttlAttribute]: expiryTimestamp,
+      [IN_PROGRESS_UNTIL]: inProgressExpiryTimestamp,
+    }
+    const now = Date.now()
+    try {
+      await this.#client.send(
+        new PutItemCommand({
+          TableName,
+          Item: { ...Key, ...marshall(attributes, { removeUndefinedValues: true }) },
+          ConditionExpression:
+            'attribute_not_exists(#pk) OR #ttl < :seconds OR (#status = :begun AND #until < :milliseconds)',
+          ExpressionAttributeNames: {
+            '#pk': keys.partitionKey,
+            '#ttl': ttlAttribute,
+            '#status': STATUS,
+            '#until': IN_PROGRESS_UNTIL,
+          },
+          ExpressionAttributeValues: marshall({
+            ':seconds': now / 1_000,
+            ':milliseconds': now,
+            ':begun': 'INPROGRESS',
+          }),
+          ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
+        }),
+      )
+      return { isBegun: true }
+    } catch (error) {
+      if (errorName(error) !== 'ConditionalCheckFailedException') throw error
+      return { isBegun: false, existing: this.#recordOf((error as ConditionalCheckFailedException).Item) }
+    }
+  }
+
+  async complete(eventId: string, { expiryTimestamp }: Deadlines): Promise<void> {
+    await this.#client.send(
+      new UpdateItemCommand({
+        ...this.#address(eventId),
+        UpdateExpression: 'SET #status = :completed, #ttl = :ttl',
+        ExpressionAttributeNames: { '#status': STATUS, '#ttl': this.#table.ttlAttribute },
+        ExpressionAttributeValues: marshall({ ':completed': 'COMPLETED', ':ttl': expiryTimestamp }),
+      }),
+    )
+  }
+
+  /** Lets the next delivery try a failed effect again. */
+  async forget(eventId: string): Promise<void> {
+    await this.#client.send(new DeleteItemCommand(this.#address(eventId)))
+  }
+
+  async read(eventId: string): Promise<EffectRecord | undefined> {
+    const { Item } = await this.#client.send(
+      new GetItemCommand({ ...this.#address(eventId), ConsistentRead: true }),
+    )
+    return this.#recordOf(Item)
+  }
+
+  #address(eventId: string): { TableName: string; Key: Item } {
+    const { tableName, keys } = this.#table
+    return { TableName: tableName, Key: marshall(inboxKey(this.#consumer, `${OUTSIDE}${eventId}`, keys)) }
+  }
+
+  #recordOf(item: Item | undefined): EffectRecord | undefined {
+    if (item === undefined) return undefined
+    const values = unmarshall(item)
+    return {
+      status: values[STATUS],
+      expiryTimestamp: values[this.#table.ttlAttribute],
+      inProgressExpiryTimestamp: values[IN_PROGRESS_UNTIL],
+    }
+  }
+}
