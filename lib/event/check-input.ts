@@ -3,7 +3,6 @@ import { OutboxError } from '../errors.js'
 import { isPlainObject } from '../json.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../limits.js'
 import type { EventDefinitionOptions, EventInput } from './define-event.js'
-import { expected, LONE_SURROGATE } from './expected.js'
 
 const OPTIONS: Readonly<Record<keyof EventDefinitionOptions<StandardSchemaV1>, true>> = {
   version: true,
@@ -135,3 +134,31 @@ function assertContext(type: string, context: unknown): void {
       )
   }
 }
+
+/**
+ * Builds an INVALID_EVENT error with the standard wording. It shows short primitive values, such as names and numbers.
+ * It never shows objects, because they may contain personal data.
+ */
+export function expected(
+  path: string,
+  rule: string,
+  value: unknown,
+  eventType?: string,
+  found: string = describe(value),
+): OutboxError {
+  const subject = eventType === undefined ? '' : ` of event \`${eventType}\``
+  return new OutboxError('INVALID_EVENT', `Expected \`${path}\`${subject} to ${rule}, got ${found}`, {
+    path,
+    eventType,
+  })
+}
+
+function describe(value: unknown): string {
+  if (value === undefined || value === null) return `\`${value}\``
+  if (typeof value === 'string') return `\`${value.length > 60 ? `${value.slice(0, 60)}…` : value}\` (string)`
+  if (typeof value === 'number' || typeof value === 'boolean') return `\`${value}\` (${typeof value})`
+  return `a value of type ${Array.isArray(value) ? 'array' : value instanceof Date ? 'Date' : typeof value}`
+}
+
+/** Half a character, as `slice` leaves of an emoji. UTF-8 cannot hold it, so AWS would reject or replace it. */
+export const LONE_SURROGATE: RegExp = /\p{Surrogate}/u

@@ -1,10 +1,9 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { uuidv7 } from 'uuidv7'
-import { assertJsonValue, assertNoDeniedField } from './check-data.js'
+import { assertJsonValue, assertNoDeniedField, validateData } from './check-data.js'
 import { assertDefinition, assertEventInput } from './check-input.js'
 import { escapeNoncharacters } from './detail.js'
 import { assertReadable } from './published-data.js'
-import { validateData } from './schema-issues.js'
 import { wellFormedTraceparent } from './trace.js'
 
 /**

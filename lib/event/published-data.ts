@@ -6,7 +6,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { isOutboxError, OutboxError } from '../errors.js'
 import { isPlainObject } from '../json.js'
-import { validateData } from './schema-issues.js'
+import { validateData } from './check-data.js'
 
 export interface ReadData {
   readonly data: unknown

@@ -1,10 +1,9 @@
 import { groupBy } from '../collections.js'
 import { OutboxError } from '../errors.js'
-import { CONTEXT_MAX_CHARACTERS } from '../event/check-input.js'
+import { CONTEXT_MAX_CHARACTERS, expected } from '../event/check-input.js'
 import { ambientCause, type Cause, type ContextSigner, signedText } from '../event/context.js'
 import { isMadeEvent, type OutboxEvent } from '../event/define-event.js'
 import type { EventPosition } from '../event/detail.js'
-import { expected } from '../event/expected.js'
 import { wellFormedTraceparent } from '../event/trace.js'
 import { newRow, type RowOrigin } from '../store/row.js'
 

@@ -3,8 +3,8 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import type { Clock } from '../clock.js'
 import type { KeyNames } from '../environment.js'
 import { OutboxError } from '../errors.js'
+import { LONE_SURROGATE } from '../event/check-input.js'
 import type { ContextSigner } from '../event/context.js'
-import { LONE_SURROGATE } from '../event/expected.js'
 import { PUT_EVENTS_MAX_BYTES, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 
 /**

@@ -10,7 +10,7 @@ import {
 import { type IndexCursor, type IndexEntry, rotatedShards } from '../store/owner-index.js'
 import { rowIdentity } from '../store/row.js'
 import { METRIC } from '../telemetry.js'
-import type { SweeperOptions } from './sweeper-options.js'
+import type { SweeperOptions } from './sweeper.js'
 
 /** The `phase` in this part's log lines. */
 export const BACKLOG_PHASE = 'levels'

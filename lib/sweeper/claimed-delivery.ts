@@ -6,8 +6,7 @@ import { AcceptedMemory, settle } from '../delivery/settle.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { keyText, newFence, withOwner } from '../store/row.js'
 import { METRIC } from '../telemetry.js'
-import type { DeliveryDeadlines } from './sweeper.js'
-import type { SweeperOptions } from './sweeper-options.js'
+import type { DeliveryDeadlines, SweeperOptions } from './sweeper.js'
 
 interface DeliveryResult {
   /** The destination takes nothing at present. */

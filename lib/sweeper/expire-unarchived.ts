@@ -3,7 +3,7 @@ import { BATCH_STATEMENT_MAX } from '../limits.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { type IndexEntry, indexPages, rotatedShards } from '../store/owner-index.js'
 import { fenceTime, rowIdentity, shardKey } from '../store/row.js'
-import type { SweeperOptions } from './sweeper-options.js'
+import type { SweeperOptions } from './sweeper.js'
 
 /**
  * Sets a TTL on rows that were waiting for an archive that is now turned off. They expire when they would have been

@@ -8,7 +8,7 @@ import type { StoredRow } from '../store/outbox-store.js'
 import { type IndexEntry, indexPages, isAsIndexed, rotatedShards } from '../store/owner-index.js'
 import { dueBy, isFence, keyText, rowIdentity, shardKey } from '../store/row.js'
 import { METRIC } from '../telemetry.js'
-import type { SweeperOptions } from './sweeper-options.js'
+import type { SweeperOptions } from './sweeper.js'
 
 /** Notices hold whole events. */
 const PAGE = 10

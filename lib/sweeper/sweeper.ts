@@ -1,17 +1,24 @@
-import type { InvocationContext } from '../clock.js'
+import type { Archive } from '../archive/archived-event.js'
+import type { Clock, InvocationContext } from '../clock.js'
+import type { DeadLetterQueue } from '../dead-letter/send-notices.js'
+import type { Delivery } from '../delivery/delivery.js'
+import type { BackoffTimes } from '../delivery/next-step.js'
 import type { PendingRow } from '../delivery/pending-row.js'
 import { PublishPace } from '../delivery/publish-pace.js'
 import { isDenial } from '../destination/event-bridge-errors.js'
+import type { EventDestination } from '../destination/event-destination.js'
 import { errorName } from '../errors.js'
+import type { OutboxStore } from '../store/outbox-store.js'
+import type { OwnerIndex } from '../store/owner-index.js'
 import { METRIC } from '../telemetry.js'
+import type { TelemetrySink } from '../telemetry-sink.js'
 import { Archiver } from './archiver.js'
 import { BACKLOG_PHASE, BacklogMetrics } from './backlog-metrics.js'
 import { ClaimedDelivery } from './claimed-delivery.js'
 import { deliverDue, deliverSuspects } from './deliver-due.js'
 import { expireUnarchived } from './expire-unarchived.js'
-import { Grace } from './grace.js'
+import { Grace, type RelayMapping } from './grace.js'
 import { sendOwedNotices } from './owed-notices.js'
-import type { SweeperOptions } from './sweeper-options.js'
 
 /**
  * Runs every minute. It reports the backlog, delivers events that were handed over, scheduled, redriven or left behind,
@@ -163,4 +170,38 @@ export function sweepTimes(now: number, remaining: number, hasArchive: boolean):
     archiveUntil: end - 13_000,
     suspects: { claimUntil: end - 12_000, sendUntil: end - 6_000, settleUntil: end - 5_000 },
   }
+}
+
+export interface SweeperOptions {
+  readonly store: OutboxStore
+  readonly index: OwnerIndex
+  /** With `followers: 'sent'`: one event must not stop the others of its aggregate for as long as it fails. */
+  readonly delivery: Delivery
+  readonly destination: EventDestination
+  /** Reports each accepted heartbeat as a metric, for a bus that has no rule to count them. @default false */
+  readonly countsHeartbeats?: boolean
+  readonly deadLetterQueue: DeadLetterQueue
+  readonly mapping: RelayMapping
+  readonly telemetry: TelemetrySink
+  readonly clock: Clock
+  /** From 0 (inclusive) to 1 (exclusive). */
+  readonly random: () => number
+  readonly tableName: string
+  /** Only rows of this Region are handled. */
+  readonly region: string
+  /** How long a PUBLISHED row is kept. Seconds. */
+  readonly retentionSeconds: number
+  /** Where what was published goes after that. @default - nowhere: the rows expire by TTL */
+  readonly archive?: Archive
+  /** How old a row of the relay must be before the sweeper takes it. Milliseconds. */
+  readonly grace: number
+  /** How long an invocation of the relay can last. Milliseconds. */
+  readonly relayTimeout: number
+  /** How long a claim lasts: longer than two sweeps. Milliseconds. */
+  readonly lease: number
+  /** How long an event may keep failing before it becomes a dead letter. Milliseconds. */
+  readonly giveUpAfter: number
+  readonly backoff: BackoffTimes
+  /** Events per second. @default - no limit */
+  readonly maxPublishRate?: number
 }

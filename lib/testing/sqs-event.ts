@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { expected } from '../event/expected.js'
+import { expected } from '../event/check-input.js'
 import type { QueueBatch } from '../inbox/message.js'
 
 /** Where and when the messages were sent. */

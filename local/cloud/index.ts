@@ -9,7 +9,7 @@ export { type ClientConfig, LocalCloud } from './local-cloud.js'
 export type { DeployOptions, LocalCloudOptions } from './local-cloud-options.js'
 export type { Replica, ReplicatedWrite, ReplicatedWriteOptions } from './streams/replica.js'
 export type { StreamOptions } from './streams/stream-options.js'
-export type { Duration } from './time/duration.js'
+export type { Duration } from './time/clock.js'
 
 // What happened
 

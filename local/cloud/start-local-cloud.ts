@@ -1,12 +1,16 @@
 import { randomBytes, randomInt } from 'node:crypto'
-import { type CloudAssembly, readCloudAssembly, type StackArtifact } from './assembly/cloud-assembly.js'
+import {
+  type CloudAssembly,
+  readCloudAssembly,
+  type StackArtifact,
+  stackDefinition,
+} from './assembly/cloud-assembly.js'
 import { StackRegistry } from './assembly/deployed-stack.js'
 import { Deployer } from './assembly/deployer.js'
 import type { ResourceChange } from './assembly/deployment.js'
 import { inertProviders } from './assembly/inert-providers.js'
 import { runLocation, selectStacks } from './assembly/select-stacks.js'
 import { parameterProvider } from './assembly/ssm-parameters.js'
-import { stackDefinition } from './assembly/stack-definition.js'
 import { cloudFormationService } from './cloudformation/cloudformation-service.js'
 import { CustomResources } from './cloudformation/custom-resources.js'
 import { UploadedAssets } from './cloudformation/uploaded-assets.js'

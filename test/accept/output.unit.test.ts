@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { failureLines } from '../../lib/cli/accept/cdk-cli.js'
 import { assertInstalled } from '../../lib/cli/accept/command.js'
+import { failureLines } from '../../lib/cli/accept/deployment.js'
 import { redact, terminalRow } from '../../lib/cli/accept/report.js'
 import { run } from '../../lib/cli/run.js'
 

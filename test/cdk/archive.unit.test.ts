@@ -6,7 +6,7 @@ import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { describe, expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
-import { compilePattern } from '../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern } from '../../local/cloud/events/pattern/event-pattern.js'
 import { messageOf, outboxFixture, resource, variables } from './fixture.js'
 import { type Attempt, simulator } from './simulated-iam.js'
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { assertFault } from '../../local/cloud/faults/assert-fault.js'
+import { assertFault } from '../../local/cloud/faults/fault.js'
 import type { Fault, LocalCloudOptions } from '../../local/cloud/index.js'
 import { assertOptions } from '../../local/cloud/local-cloud-options.js'
 import { streamSettings } from '../../local/cloud/streams/stream-options.js'
-import { milliseconds } from '../../local/cloud/time/duration.js'
+import { milliseconds } from '../../local/cloud/time/clock.js'
 
 /** What people write without a type checker. */
 const untyped = <T>(value: unknown): T => value as T

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../lib/store/row.js'
-import { ArchiveRound } from '../../lib/sweeper/archive-round.js'
+import { ArchiveRound } from '../../lib/sweeper/archiver.js'
 import { METRIC } from '../../lib/telemetry.js'
 import { START } from '../delivery/fake-clock.js'
 import { outboxItem } from '../delivery/make-row.js'

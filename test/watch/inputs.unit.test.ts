@@ -1,7 +1,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { BuildFolders } from '../../local/watch/build-folders.js'
+import { BuildFolders } from '../../local/watch/app-watcher.js'
 import { Inputs } from '../../local/watch/inputs.js'
 import { Project, STARTED } from './project.js'
 

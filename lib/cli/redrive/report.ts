@@ -2,7 +2,7 @@ import { DEFAULT_INBOX_TTL_SECONDS } from '../../environment.js'
 import type { Browsed } from '../aws/browse-queue.js'
 import type { SelectedRow } from '../rows/row-summary.js'
 import { plural, printable } from '../text.js'
-import type { RedriveOutcome } from './redrive-rows.js'
+import type { RedriveOutcome } from './redrive.js'
 
 /** The `--json` output. */
 export interface RedriveReport {

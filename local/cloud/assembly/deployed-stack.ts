@@ -1,7 +1,7 @@
 import { LocalCloudError } from '../core/errors.js'
 import type { ProvisionedResource } from '../core/resource-provider.js'
+import type { StackDefinition } from './cloud-assembly.js'
 import type { PhysicalResource } from './physical-resource.js'
-import type { StackDefinition } from './stack-definition.js'
 import { StackHistory, type StackResource, type StackStatus } from './stack-history.js'
 
 export interface StackOutput {

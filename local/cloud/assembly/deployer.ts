@@ -1,5 +1,6 @@
 import { LocalCloudError } from '../core/errors.js'
 import { Shutdown } from '../core/shutdown.js'
+import type { StackDefinition } from './cloud-assembly.js'
 import {
   type Deployment,
   type DeploymentTarget,
@@ -7,7 +8,6 @@ import {
   UnsupportedTypes,
 } from './deployment.js'
 import type { PhysicalResource } from './physical-resource.js'
-import type { StackDefinition } from './stack-definition.js'
 import { StackOperation } from './stack-operation.js'
 
 /** Creates, updates and deletes the stacks of a local cloud. Calls run one after the other. */

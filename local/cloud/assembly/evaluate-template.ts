@@ -1,13 +1,12 @@
 import { LocalCloudError } from '../core/errors.js'
 import { isRecord, type JsonRecord } from '../core/json.js'
 import type { ProvisionedResource } from '../core/resource-provider.js'
-import type { TemplateResource } from './cloud-assembly.js'
+import type { StackDefinition, TemplateResource } from './cloud-assembly.js'
 import type { StackOutput } from './deployed-stack.js'
 import { type Deployment, providerOf } from './deployment.js'
 import { resolveValue } from './resolve.js'
 import { conditionsOf, resourcesInOrder } from './resource-order.js'
 import { resolveDynamicReferences } from './ssm-parameters.js'
-import type { StackDefinition } from './stack-definition.js'
 import {
   declaredParameters,
   parameterValues,

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { LocalCloudError } from '../core/errors.js'
 import { asRecord } from '../core/json.js'
 import type { ProvisionedResource } from '../core/resource-provider.js'
-import type { TemplateResource } from './cloud-assembly.js'
+import type { StackDefinition, TemplateResource } from './cloud-assembly.js'
 import type { DeployedStack } from './deployed-stack.js'
 import {
   type CustomResourceToProvision,
@@ -24,7 +24,6 @@ import {
   reasonOf,
   replacingProperties,
 } from './physical-resource.js'
-import type { StackDefinition } from './stack-definition.js'
 
 /** A resource as the template wants it. */
 interface Wanted {

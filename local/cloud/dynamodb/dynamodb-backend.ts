@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { asRecord, type JsonRecord } from '../core/json.js'
 import type { ApiCall } from '../core/service.js'
 import { type Backend, unknownOperation } from '../gateway/backend.js'
@@ -8,12 +9,10 @@ import type { StreamRegistry } from '../streams/stream-registry.js'
 import type { Clock } from '../time/clock.js'
 import { type CapacityMeter, capacityMeter } from './consumed-capacity.js'
 import type { DynamoDbEngine } from './dynamodb-engine.js'
-import type { ExpirySweep } from './expiry-sweep.js'
-import { type CorrectedCall, correctPartiql } from './partiql/calls.js'
-import type { RequestTokens } from './request-tokens.js'
+import { type CorrectedCall, correctPartiql } from './partiql/rewrite.js'
 import { tableNameOf } from './table-provider.js'
 import type { ArnTranslation, TableOperation, Tables } from './tables.js'
-import type { TimeToLive } from './time-to-live.js'
+import type { ExpirySweep, TimeToLive } from './time-to-live.js'
 import type { WriteGate } from './write-gate.js'
 import { actions, writtenTables } from './write-operations.js'
 
@@ -174,4 +173,68 @@ function replaceBody(response: GatewayResponse, replace: (text: string) => strin
   // The engine's checksum is that of its own bytes.
   const { 'x-amz-crc32': _checksum, ...headers } = response.headers
   return { ...response, headers, body: Buffer.from(replace(response.body.toString('utf8'))) }
+}
+
+/** How long DynamoDB knows a transaction's token, in milliseconds. */
+const WINDOW = 10 * 60 * 1000
+
+interface KnownToken {
+  readonly engineToken: string
+  /** When the first request with it was completed; undefined while it is under way. */
+  readonly completedAt?: number
+}
+
+/**
+ * A transaction's ClientRequestToken is known for ten minutes after the first request with it. Engines count real
+ * time: after ten minutes of virtual time they get another token in its place.
+ * https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_TransactWriteItems.html
+ */
+export class RequestTokens {
+  readonly #clock: Clock
+  /** Those that are completed in the order of their completion. */
+  readonly #known = new Map<string, KnownToken>()
+  /** How many tokens were forgotten so far: makes a token that comes again another one for the engine. */
+  #forgotten = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** How many tokens are known. */
+  get size(): number {
+    return this.#known.size
+  }
+
+  /** The token for the engine. */
+  engineToken(token: string): string {
+    this.#forgetOld()
+    const known = this.#known.get(token)
+    if (known !== undefined) return known.engineToken
+    const engineToken = tokenOf(token, this.#forgotten)
+    this.#known.set(token, { engineToken })
+    return engineToken
+  }
+
+  completed(token: string): void {
+    const known = this.#known.get(token)
+    if (known === undefined || known.completedAt !== undefined) return
+    this.#known.delete(token)
+    this.#known.set(token, { ...known, completedAt: this.#clock.now() })
+  }
+
+  #forgetOld(): void {
+    const oldest = this.#clock.now() - WINDOW
+    for (const [token, { completedAt }] of this.#known) {
+      if (completedAt === undefined) continue
+      if (completedAt > oldest) return
+      this.#known.delete(token)
+      this.#forgotten += 1
+    }
+  }
+}
+
+/** 36 characters are allowed. */
+function tokenOf(token: string, forgotten: number): string {
+  if (forgotten === 0) return token
+  return createHash('sha256').update(`${token} ${forgotten}`).digest('hex').slice(0, 36)
 }

@@ -4,8 +4,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import { LocalCloudError } from '../core/errors.js'
 import type { Shutdown } from '../core/shutdown.js'
-import { DynamoDbConnection } from './dynamodb-connection.js'
-import type { DynamoDbEngine } from './dynamodb-engine.js'
+import { DynamoDbConnection, type DynamoDbEngine } from './dynamodb-engine.js'
 
 /**
  * The DynamoDB at `endpoint` when one is given, else dynoxide from its npm package.

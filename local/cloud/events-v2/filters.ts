@@ -1,6 +1,6 @@
 import { isRecord, type JsonRecord } from '../core/json.js'
 import { requiredRecords } from '../events/api-input.js'
-import { compilePatternText } from '../events/pattern/compile-pattern.js'
+import { compilePatternText } from '../events/pattern/event-pattern.js'
 import type { StoredEvent } from './custom-bus.js'
 import { invalidInput, oneOf, textWithin } from './input.js'
 

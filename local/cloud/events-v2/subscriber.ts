@@ -8,12 +8,11 @@ import { DeliveryError, retry } from '../events/targets/retry.js'
 import type { InFlight } from '../time/activity.js'
 import { DAY } from '../time/clock.js'
 import type { CustomBus, StoredEvent } from './custom-bus.js'
-import { deadLetter } from './dead-letters.js'
 import { type MatchedEvent, viewOf } from './filters.js'
 import { oneOf } from './input.js'
 import { SubscriberMetrics } from './metrics.js'
 import { readSubscriber, type SubscriberSettings } from './subscriber-settings.js'
-import { MAX_BATCH_BYTES, type TargetEnvironment } from './targets.js'
+import { deadLetter, MAX_BATCH_BYTES, type TargetEnvironment } from './targets.js'
 
 const MAX_FILTER_CHANGES_PER_DAY = 24
 

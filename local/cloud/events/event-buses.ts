@@ -1,6 +1,6 @@
 import { AwsError } from '../core/errors.js'
 import type { JsonRecord } from '../core/json.js'
-import type { CompiledPattern } from './pattern/compile-pattern.js'
+import type { CompiledPattern } from './pattern/event-pattern.js'
 import type { RuleSchedule } from './rule-schedules.js'
 import type { Target } from './targets/target.js'
 

@@ -4,9 +4,15 @@ import type { LocalEnvironment, ResourceProvider } from '../core/resource-provid
 import { bindActions, type Service } from '../core/service.js'
 import { InFlight } from '../time/activity.js'
 import { createArchive, deleteArchive, describeArchive, listArchives, updateArchive } from './api/archives.js'
-import { createEventBus, deleteEventBus, describeEventBus, listEventBuses } from './api/buses.js'
+import {
+  createEventBus,
+  deleteEventBus,
+  describeEventBus,
+  listEventBuses,
+  putPermission,
+  removePermission,
+} from './api/buses.js'
 import { putEvents, testEventPattern } from './api/events.js'
-import { putPermission, removePermission } from './api/permissions.js'
 import { cancelReplay, describeReplay, listReplays, startReplay } from './api/replays.js'
 import {
   deleteRule,

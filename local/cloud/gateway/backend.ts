@@ -1,8 +1,8 @@
 import { AwsError } from '../core/errors.js'
 import type { ApiCall, Service } from '../core/service.js'
 import type { GatewayRequest, GatewayResponse } from './gateway-message.js'
-import { lambdaResponse } from './protocols/lambda-rest.js'
 import { isQueryRequest, queryResponse } from './protocols/query.js'
+import { lambdaResponse } from './protocols/rest-json.js'
 
 /** What answers the calls of one service behind the gateway: a service of our own, or an engine. */
 export interface Backend {

@@ -19,9 +19,18 @@ import {
   type Next,
   responseBody,
 } from './gateway-message.js'
-import { identifyCall, protocolOf } from './identify-call.js'
-import { cborResponse, isCborRequest } from './protocols/cbor-rpc.js'
-import { credentialScope, type Protocol, readRequest } from './read-request.js'
+import { cborResponse, identifyCborCall, isCborRequest } from './protocols/cbor-rpc.js'
+import { identifyTarget } from './protocols/json-target.js'
+import { identifyQueryCall, isQueryRequest } from './protocols/query.js'
+import { identifyLambdaCall, identifySchedulerCall } from './protocols/rest-json.js'
+import { identifyS3Call } from './protocols/s3-rest.js'
+import {
+  type CredentialScope,
+  credentialScope,
+  type IdentifiedCall,
+  type Protocol,
+  readRequest,
+} from './read-request.js'
 
 /** What became of a call. */
 export interface ServedCall {
@@ -259,4 +268,29 @@ function unsigned({ method, url }: GatewayRequest, protocol: Protocol): GatewayR
     403,
   )
   return errorResponse(error, protocol, '')
+}
+
+/** @throws AwsError UnknownOperationException, SerializationException, NotImplemented, MissingAction */
+function identifyCall(request: GatewayRequest, scope: CredentialScope): IdentifiedCall {
+  if (isCborRequest(request)) return identifyCborCall(request)
+  const target = request.headers['x-amz-target']
+  if (typeof target === 'string') return identifyTarget(target, request)
+  if (scope.service === 's3') return identifyS3Call(request)
+  if (scope.service === 'lambda') return identifyLambdaCall(request)
+  if (scope.service === 'scheduler') return identifySchedulerCall(request)
+  if (isQueryRequest(request)) return identifyQueryCall(request, scope)
+  throw new AwsError(
+    'UnknownOperationException',
+    `The local cloud does not emulate ${request.method} ${request.url.pathname} of ${scope.service}.`,
+    404,
+  )
+}
+
+/** The protocol in which an error is answered even when the operation is unknown. */
+function protocolOf(request: GatewayRequest, scope: CredentialScope | undefined): Protocol {
+  if (isCborRequest(request)) return 'json-1.0'
+  if (scope?.service === 's3') return 'rest-xml'
+  if (isQueryRequest(request)) return 'query'
+  if (request.headers['x-amz-target'] === undefined) return 'rest-json'
+  return request.headers['content-type']?.includes('json-1.1') === true ? 'json-1.1' : 'json-1.0'
 }

@@ -1,7 +1,7 @@
 import type { ResourceIndex } from '../assembly/deployed-stack.js'
 import type { MetricPoint } from '../metrics/metric-series.js'
 import type { MetricFilter, MetricStore } from '../metrics/metric-store.js'
-import type { Duration } from '../time/duration.js'
+import type { Duration } from '../time/clock.js'
 import type { VirtualClock } from '../time/virtual-clock.js'
 import type { RecordedInvocation, Recorder, RecorderListener } from './recorder.js'
 import type { BusEvent, RecordedCall } from './spy-log.js'

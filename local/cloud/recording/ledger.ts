@@ -1,7 +1,7 @@
 import { LocalCloudError } from '../core/errors.js'
 import { isRecord, parseJson } from '../core/json.js'
 import type { LocalCloud } from '../local-cloud.js'
-import { realTimeout } from '../time/duration.js'
+import { realTimeout } from '../time/clock.js'
 import { type RecordedCall, sentMessages } from './spy-log.js'
 
 /** One message that EventBridge put into the watched queue. */

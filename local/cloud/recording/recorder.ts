@@ -1,6 +1,6 @@
 import { describeFailure, LocalCloudError } from '../core/errors.js'
 import type { StruckFault } from '../faults/fault.js'
-import { realTimeout } from '../time/duration.js'
+import { realTimeout } from '../time/clock.js'
 import { BoundedLog, dropOldest } from './bounded-log.js'
 import type { BusEvent, InvocationChange, MetricDatum, RecordedCall, SpyLog } from './spy-log.js'
 

@@ -2,10 +2,9 @@ import { AwsError } from '../core/errors.js'
 import { asList, isRecord, type JsonRecord } from '../core/json.js'
 import type { LocalEnvironment } from '../core/resource-provider.js'
 import type { DynamoDbEngine } from '../dynamodb/dynamodb-engine.js'
-import { EngineStream } from './engine-stream.js'
 import { STREAM_RETENTION, StreamLog, type StreamViewType } from './stream-log.js'
 import type { StreamSettings } from './stream-options.js'
-import { TableStream } from './table-stream.js'
+import { EngineStream, TableStream } from './table-stream.js'
 
 export interface NewStream {
   readonly tableName: string

@@ -1,7 +1,6 @@
 import { LocalCloudError } from '../core/errors.js'
 import type { Activity } from './activity.js'
-import type { SharedClock, SleepOptions } from './clock.js'
-import { type Duration, milliseconds } from './duration.js'
+import { type Duration, milliseconds, type SharedClock, type SleepOptions } from './clock.js'
 
 /** The longest time that Node's timers can wait; a longer one fires at once. */
 const LONGEST_TIMER = 2 ** 31 - 1

@@ -11,9 +11,8 @@ import { eventLine, type Journeys } from './journeys.js'
 import { eventIdIn } from './message-trail.js'
 import { RelayBatches, tooOld } from './relay-batches.js'
 import { type FunctionCounts, QueueDepths } from './resource-counts.js'
-import { rowsInCall } from './rows-in-call.js'
 import type { WatchedBus } from './watched-bus.js'
-import { OpenRows, WatchedRows } from './watched-rows.js'
+import { OpenRows, rowsInCall, WatchedRows } from './watched-rows.js'
 
 /** Dead letters that the page lists. */
 const MAX_DEAD_LINES = 50

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { REPLAY_MARK } from '../../../lib/store/layout.js'
-import { compilePattern } from '../../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
 import { resource } from '../fixture.js'
 import { consumerFixture, type FewProps } from './consumer-fixture.js'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
-import { nextActor } from '../../../lib/cli/show/shown-event.js'
+import { nextActor } from '../../../lib/cli/show/show.js'
 
 const DUE = '2026-03-01T12:00:00.000Z#0badcafe'
 const AT = '2026-03-01T12:00:00.000Z'

@@ -1,10 +1,9 @@
-import { readCloudAssembly } from '../../../local/cloud/assembly/cloud-assembly.js'
+import { readCloudAssembly, stackDefinition } from '../../../local/cloud/assembly/cloud-assembly.js'
 import { type RunningStack, StackRegistry } from '../../../local/cloud/assembly/deployed-stack.js'
 import { Deployer } from '../../../local/cloud/assembly/deployer.js'
 import type { CustomResourceToProvision } from '../../../local/cloud/assembly/deployment.js'
 import { NotProvisioned } from '../../../local/cloud/assembly/physical-resource.js'
 import { selectStacks } from '../../../local/cloud/assembly/select-stacks.js'
-import { stackDefinition } from '../../../local/cloud/assembly/stack-definition.js'
 import type { ResourceProvider, ResourceToProvision } from '../../../local/cloud/core/resource-provider.js'
 import { type AssemblyFixture, writeAssembly } from '../write-assembly.js'
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { RequestTokens } from '../../../local/cloud/dynamodb/request-tokens.js'
+import { RequestTokens } from '../../../local/cloud/dynamodb/dynamodb-backend.js'
 import { ManualClock } from '../lambda/manual-clock.js'
 
 const MINUTE = 60_000

@@ -1,7 +1,7 @@
 import { EventBridgeV2Client, PutEventsCommand } from '@aws-sdk/client-eventbridgev2'
 import { describe, expect, it } from 'vitest'
 import { bindActions } from '../../../local/cloud/core/service.js'
-import { ACTIONS } from '../../../local/cloud/events-v2/api.js'
+import { ACTIONS } from '../../../local/cloud/events-v2/events-v2-service.js'
 import { BusRegistry, type RegistryEnvironment } from '../../../local/cloud/events-v2/registry.js'
 import { AccessKeys } from '../../../local/cloud/gateway/access-keys.js'
 import { serviceBackend } from '../../../local/cloud/gateway/backend.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compilePattern } from '../../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
 
 /** An example of AWS's documentation: the pattern as it stands there, with events that it does and does not match. */
 interface Example {

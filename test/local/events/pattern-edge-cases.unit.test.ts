@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compilePattern, compilePatternText } from '../../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern, compilePatternText } from '../../../local/cloud/events/pattern/event-pattern.js'
 
 // The expected results follow AWS's rule library: https://github.com/aws/event-ruler
 

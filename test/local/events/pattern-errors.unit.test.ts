@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compilePattern, compilePatternText } from '../../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern, compilePatternText } from '../../../local/cloud/events/pattern/event-pattern.js'
 
 const field = (...list: readonly unknown[]): unknown => ({ detail: { x: list } })
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compilePattern } from '../../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
 
 /** The operators' page: https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-create-pattern-operators.html */
 interface Row {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { compilePattern } from '../../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
 
 interface Row {
   readonly pattern: unknown

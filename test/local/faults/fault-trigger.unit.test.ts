@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { ApiCall } from '../../../local/cloud/core/service.js'
 import type { Fault } from '../../../local/cloud/faults/fault.js'
-import { FaultTrigger } from '../../../local/cloud/faults/fault-trigger.js'
+import { FaultTrigger } from '../../../local/cloud/faults/faults.js'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
 
 let now = 1_000_000

@@ -14,7 +14,7 @@ async function sources(folder: string): Promise<string> {
 }
 
 it('every condition key that is supplied is in the table, and the table has no other', async () => {
-  const code = `${await sources('local/cloud/iam')}\n${await readFile('local/cloud/kms/key-registry.ts', 'utf8')}\n${await readFile('local/cloud/lambda/function-url/admit-request.ts', 'utf8')}`
+  const code = `${await sources('local/cloud/iam')}\n${await readFile('local/cloud/kms/key-registry.ts', 'utf8')}\n${await readFile('local/cloud/lambda/function-url/function-url-server.ts', 'utf8')}`
   const supplied = new Set([
     ...[...code.matchAll(SUPPLIED)].map(([, key]) => key),
     // Named as they are in the query string, and by the members of patterns.

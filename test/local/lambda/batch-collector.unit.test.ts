@@ -1,6 +1,6 @@
 import type { Message } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { compilePattern } from '../../../local/cloud/events/pattern/compile-pattern.js'
+import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
 import {
   BatchCollector,
   type CollectorSettings,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { functionUrlResponse } from '../../../local/cloud/lambda/function-url/function-url-response.js'
+import { functionUrlResponse } from '../../../local/cloud/lambda/function-url/payload-format.js'
 
 const respond = (answer: unknown): { status: number; headers: unknown; body: string } => {
   const response = functionUrlResponse({ kind: 'response', payload: JSON.stringify(answer) })

@@ -1,5 +1,5 @@
+import type { StreamRecord } from '../../../local/cloud/lambda/event-source-mapping/stream/batch.js'
 import type { StreamPolicy } from '../../../local/cloud/lambda/event-source-mapping/stream/stream-policy.js'
-import type { StreamRecord } from '../../../local/cloud/lambda/event-source-mapping/stream/stream-record.js'
 
 /** When the records of a test are made. */
 export const START: number = Date.UTC(2026, 0, 1)

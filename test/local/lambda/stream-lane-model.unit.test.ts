@@ -3,10 +3,10 @@ import { expect, it } from 'vitest'
 import {
   type BatchOutcome,
   batchOutcome,
+  type StreamRecord,
 } from '../../../local/cloud/lambda/event-source-mapping/stream/batch.js'
 import { Lane } from '../../../local/cloud/lambda/event-source-mapping/stream/lane.js'
 import type { StreamPolicy } from '../../../local/cloud/lambda/event-source-mapping/stream/stream-policy.js'
-import type { StreamRecord } from '../../../local/cloud/lambda/event-source-mapping/stream/stream-record.js'
 import { numbers, policy, record, START } from './stream-fixture.js'
 
 /** Answers of which the documentation says what they mean, whatever the batch. */

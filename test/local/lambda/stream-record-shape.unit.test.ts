@@ -1,6 +1,6 @@
 import type { _Record as SourceRecord } from '@aws-sdk/client-dynamodb-streams'
 import { describe, expect, it } from 'vitest'
-import { toStreamRecord } from '../../../local/cloud/lambda/event-source-mapping/stream/stream-record.js'
+import { toStreamRecord } from '../../../local/cloud/lambda/event-source-mapping/stream/batch.js'
 
 const STREAM = 'arn:aws:dynamodb:eu-west-1:123456789012:table/orders/stream/2026-01-01T00:00:00.000'
 const BYTES = new Uint8Array([1, 2, 255])

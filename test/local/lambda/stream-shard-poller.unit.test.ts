@@ -11,8 +11,10 @@ import {
   type Attempt,
   LaneDriver,
 } from '../../../local/cloud/lambda/event-source-mapping/stream/lane-driver.js'
-import { ShardPoller } from '../../../local/cloud/lambda/event-source-mapping/stream/shard-poller.js'
-import { ShardReader } from '../../../local/cloud/lambda/event-source-mapping/stream/shard-reader.js'
+import {
+  ShardPoller,
+  ShardReader,
+} from '../../../local/cloud/lambda/event-source-mapping/stream/shard-poller.js'
 import { ManualClock } from './manual-clock.js'
 import { policy, record, START } from './stream-fixture.js'
 

@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-dynamodb-streams'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, expect, it } from 'vitest'
-import { ShardReader } from '../../../local/cloud/lambda/event-source-mapping/stream/shard-reader.js'
+import { ShardReader } from '../../../local/cloud/lambda/event-source-mapping/stream/shard-poller.js'
 
 const client = new DynamoDBStreamsClient({ region: 'eu-west-1' })
 const stream = mockClient(client)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { loadFauxqs, type SqsQueue } from '../../../local/cloud/fauxqs/worker/fauxqs-modules.js'
-import { MoveTask, recentTasks } from '../../../local/cloud/fauxqs/worker/move-task.js'
+import { MoveTask, recentTasks } from '../../../local/cloud/fauxqs/worker/move-tasks.js'
 
 const { SqsStore } = await loadFauxqs(import.meta.resolve('fauxqs'))
 

@@ -1,5 +1,5 @@
 // The outbox on a custom event bus, from a commit to a consumer. The other files here experiment with the bus alone.
-import { customBusEntry } from '../../../destination/custom-bus-entries.js'
+import { customBusEntry } from '../../../destination/custom-bus-destination.js'
 import { CUSTOM_BUS_MAX_EVENT_BYTES } from '../../../limits.js'
 import { ATTRIBUTE } from '../../../store/layout.js'
 import { CannotRun, type Check, type CheckContext, type Finding } from '../../check.js'
@@ -114,7 +114,7 @@ export const CUSTOM_BUS_CHECKS: readonly Check[] = [
     id: 'custom-deduplication',
     kind: 'requirement',
     assumption: 'The bus drops a repeat of an event that the relay has published.',
-    dependents: ['lib/destination/custom-bus-entries.ts', 'docs/guarantees.md', PAGE],
+    dependents: ['lib/destination/custom-bus-destination.ts', 'docs/guarantees.md', PAGE],
     expected: 'sent twice, arrived once',
     run: deduplication,
   },

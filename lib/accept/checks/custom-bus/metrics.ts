@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { CloudWatchClient, GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
-import { customBusEntry } from '../../../destination/custom-bus-entries.js'
+import { customBusEntry } from '../../../destination/custom-bus-destination.js'
 import { defineEvent } from '../../../event/define-event.js'
 import { detailText } from '../../../event/detail.js'
 import { CannotRun, type Check, type CheckContext, type Finding } from '../../check.js'

@@ -133,7 +133,7 @@ async function privateDns(context: CheckContext): Promise<Finding> {
   }
 }
 
-const ENTRIES = 'lib/destination/custom-bus-entries.ts'
+const ENTRIES = 'lib/destination/custom-bus-destination.ts'
 
 export const PUBLISHING_CHECKS: readonly Check[] = [
   {

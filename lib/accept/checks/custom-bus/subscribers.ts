@@ -215,7 +215,7 @@ export const SUBSCRIBER_CHECKS: readonly Check[] = [
     id: 'custom-internal-error',
     kind: 'observation',
     assumption: 'After an internal error, can an entry be deduplicated although it was never stored?',
-    dependents: ['lib/destination/custom-bus-entries.ts', PAGE],
+    dependents: ['lib/destination/custom-bus-destination.ts', PAGE],
     expected: 'not settled: no internal error occurred',
     run: afterInternalError,
   },

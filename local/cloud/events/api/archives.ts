@@ -10,7 +10,7 @@ import {
 } from '../api-input.js'
 import { type Archive, describeArchiveMembers } from '../archives/archives.js'
 import type { EventsContext } from '../events-service.js'
-import { compilePatternText } from '../pattern/compile-pattern.js'
+import { compilePatternText } from '../pattern/event-pattern.js'
 
 /** https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_CreateArchive.html */
 export function createArchive(context: EventsContext, input: JsonRecord): JsonRecord {

@@ -5,7 +5,7 @@ import { acceptEvent } from '../accepted-event.js'
 import { requiredRecords, requiredString } from '../api-input.js'
 import { checkEntry, checkRequest, entryBytes, type PutEventsEntry, parseEntry } from '../check-entries.js'
 import type { EventsContext } from '../events-service.js'
-import { compilePatternText } from '../pattern/compile-pattern.js'
+import { compilePatternText } from '../pattern/event-pattern.js'
 
 /**
  * Takes entries one by one in their order; the answer has one element per entry, in the same order.

@@ -3,7 +3,7 @@ import type { JsonRecord } from '../../core/json.js'
 import { DAY } from '../../time/clock.js'
 import type { AcceptedEvent } from '../accepted-event.js'
 import type { EventBus } from '../event-buses.js'
-import type { CompiledPattern } from '../pattern/compile-pattern.js'
+import type { CompiledPattern } from '../pattern/event-pattern.js'
 import { REPLAY_NAME } from './replays.js'
 
 /**

@@ -1,6 +1,6 @@
 import type { QueueStatistics } from '../worker-message.js'
 import type { SqsMessage, SqsQueue, StoredMessage } from './fauxqs-modules.js'
-import { groupOf, insertIntoGroup, unlockGroup } from './take-messages.js'
+import { groupOf, insertIntoGroup, unlockGroup } from './receive-messages.js'
 
 /** A message received more often is left out of the age: it would hide all others. */
 const POISONOUS_RECEIVES = 3

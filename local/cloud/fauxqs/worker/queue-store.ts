@@ -1,7 +1,7 @@
 import type { QueueStatistics } from '../worker-message.js'
 import type { FauxqsModules, SqsQueue, SqsStore, StoredMessage } from './fauxqs-modules.js'
 import { QueueState, settleDue } from './queue-state.js'
-import { insertIntoGroup, takeMessages } from './take-messages.js'
+import { insertIntoGroup, takeMessages } from './receive-messages.js'
 
 /** The account that the emulator puts into ARNs. */
 const ENGINE_ACCOUNT = '000000000000'

@@ -3,9 +3,8 @@ import type { QueueStatistics, SqsAnswer } from '../worker-message.js'
 import { type FauxqsModules, isSqsError, type SqsQueue, type StoredMessage } from './fauxqs-modules.js'
 import { MoveTasks } from './move-tasks.js'
 import { QueueStore, type QueueStoreOptions } from './queue-store.js'
-import { receiveMessages } from './receive-messages.js'
+import { groupOf, insertIntoGroup, receiveMessages, unlockGroup } from './receive-messages.js'
 import { assertRedrivePolicies, deadLetterSources } from './redrive-policy.js'
-import { groupOf, insertIntoGroup, unlockGroup } from './take-messages.js'
 
 /**
  * The operations of SQS's API: the emulator's, with what AWS does besides, and those that it does not have. None waits

@@ -1,8 +1,6 @@
 import { asRecord, type JsonRecord } from '../../core/json.js'
-import { DYNAMODB_PERMISSIONS } from './dynamodb/dynamodb-permissions.js'
-import { partiqlPermission } from './dynamodb/partiql-permission.js'
-import { EVENTS_PERMISSIONS, entryKeys } from './events-permissions.js'
-import { EVENTS_V2_PERMISSIONS } from './events-v2-permissions.js'
+import { DYNAMODB_PERMISSIONS, partiqlPermission } from './dynamodb/dynamodb-permissions.js'
+import { EVENTS_PERMISSIONS, EVENTS_V2_PERMISSIONS, entryKeys } from './events-permissions.js'
 import { LAMBDA_PERMISSIONS } from './lambda-permissions.js'
 import {
   CLOUDFORMATION_PERMISSIONS,

@@ -7,15 +7,21 @@ import type { AsynchronousInvoker } from '../function/function-invoker.js'
 import type { FunctionRegistry } from '../function/function-registry.js'
 import type { FunctionUrls } from '../function-url/function-url-provider.js'
 import {
+  deleteFunctionConcurrency,
   getFunction,
+  getFunctionConcurrency,
   getFunctionConfiguration,
   getFunctionEventInvokeConfig,
   getFunctionUrlConfig,
   getPolicy,
+  invoke,
   listFunctions,
+  listTags,
+  putFunctionConcurrency,
+  tagResource,
+  untagResource,
   updateFunctionConfiguration,
 } from './functions.js'
-import { invoke } from './invoke.js'
 import {
   createEventSourceMapping,
   deleteEventSourceMapping,
@@ -23,14 +29,6 @@ import {
   listEventSourceMappings,
   updateEventSourceMapping,
 } from './mappings.js'
-import {
-  deleteFunctionConcurrency,
-  getFunctionConcurrency,
-  listTags,
-  putFunctionConcurrency,
-  tagResource,
-  untagResource,
-} from './settings.js'
 
 /** What Lambda's API works on. */
 export interface LambdaContext {

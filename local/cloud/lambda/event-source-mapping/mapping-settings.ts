@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { AwsError } from '../../core/errors.js'
 import { asRecord, isRecord, type JsonRecord } from '../../core/json.js'
-import { type CompiledPattern, compilePatternText } from '../../events/pattern/compile-pattern.js'
+import { type CompiledPattern, compilePatternText } from '../../events/pattern/event-pattern.js'
 import { MAXIMUM_FILTER_CHARACTERS, MAXIMUM_FILTERS } from '../lambda-limits.js'
 import {
   invalidProperty,

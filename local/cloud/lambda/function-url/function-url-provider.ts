@@ -2,8 +2,7 @@ import { AwsError } from '../../core/errors.js'
 import type { LocalEnvironment, ResourceProvider, ResourceToProvision } from '../../core/resource-provider.js'
 import type { FunctionRegistry } from '../function/function-registry.js'
 import { invalidProperty, optionalText, requiredText } from '../properties.js'
-import type { AuthType, FunctionUrlAccess } from './admit-request.js'
-import { startFunctionUrl } from './function-url-server.js'
+import { type AuthType, type FunctionUrlAccess, startFunctionUrl } from './function-url-server.js'
 
 /**
  * `Ref` is the function's ARN. Each URL is an HTTP server of its own, on 127.0.0.1 and a free port.

@@ -1,7 +1,6 @@
 import { AwsError } from '../../core/errors.js'
+import { periodStart } from '../metric-series.js'
 import type { TimeRange } from '../metric-store.js'
-import { FUNCTIONS } from './functions.js'
-import { isList, operate, type Series, type Value } from './series.js'
 import { type Node, parseExpression } from './syntax.js'
 
 export interface ExpressionContext {
@@ -100,4 +99,184 @@ function namedMetrics(args: readonly Node[], { metrics, known }: ExpressionConte
   return [...known]
     .filter(([id, series]) => id.includes(text.value) && metrics.includes(series[0] as Series))
     .flatMap(([, series]) => series)
+}
+
+/** Values by the time at which their period begins, in milliseconds since the epoch. */
+export interface Series {
+  readonly label: string
+  /** Seconds. */
+  readonly period: number
+  readonly values: ReadonlyMap<number, number>
+}
+
+/** What an expression, or a part of one, comes to. */
+type Value = number | Series | readonly Series[]
+
+function isList(value: Value): value is readonly Series[] {
+  return Array.isArray(value)
+}
+
+type Operation = (left: number, right: number) => number
+
+const truth = (holds: boolean): number => (holds ? 1 : 0)
+
+const OPERATIONS: Readonly<Record<string, Operation>> = {
+  '+': (left, right) => left + right,
+  '-': (left, right) => left - right,
+  '*': (left, right) => left * right,
+  '/': (left, right) => left / right,
+  '==': (left, right) => truth(left === right),
+  '!=': (left, right) => truth(left !== right),
+  '<': (left, right) => truth(left < right),
+  '<=': (left, right) => truth(left <= right),
+  '>': (left, right) => truth(left > right),
+  '>=': (left, right) => truth(left >= right),
+  '&&': (left, right) => truth(left !== 0 && right !== 0),
+  '||': (left, right) => truth(left !== 0 || right !== 0),
+}
+
+/**
+ * Of two series: where both have a value. What is no number, a division by zero for example, is no value. A list takes
+ * part series by series.
+ */
+function operate(operator: string, left: Value, right: Value): Value {
+  const operation = OPERATIONS[operator] ?? (() => Number.NaN)
+  if (isList(left)) return left.map((series) => oneSeries(operate(operator, series, right)))
+  if (isList(right)) return right.map((series) => oneSeries(operate(operator, left, series)))
+  if (typeof left === 'number' && typeof right === 'number') return operation(left, right)
+  if (typeof left === 'number') return mapped(right as Series, (value) => operation(left, value))
+  if (typeof right === 'number') return mapped(left, (value) => operation(value, right))
+  return mapped(left, (value, at) => {
+    const other = right.values.get(at)
+    return other === undefined ? Number.NaN : operation(value, other)
+  })
+}
+
+function mapped(series: Series, map: (value: number, at: number) => number): Series {
+  const values = new Map<number, number>()
+  for (const [at, value] of series.values) {
+    const result = map(value, at)
+    if (Number.isFinite(result)) values.set(at, result)
+  }
+  return { ...series, values }
+}
+
+function oneSeries(value: Value): Series {
+  if (typeof value !== 'number' && !isList(value)) return value
+  throw new TypeError('an operation on a series gives a series')
+}
+
+export interface FunctionContext {
+  readonly range: TimeRange
+  /** Seconds. */
+  readonly period: number
+  readonly fail: (reason: string) => AwsError
+}
+
+type MathFunction = (args: readonly (Value | string)[], context: FunctionContext) => Value
+
+/** https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/using-metric-math.html */
+const FUNCTIONS: Readonly<Record<string, MathFunction>> = {
+  SUM: aggregate((values) => values.reduce((sum, value) => sum + value, 0)),
+  AVG: aggregate((values) => values.reduce((sum, value) => sum + value, 0) / values.length),
+  MIN: aggregate((values) => Math.min(...values)),
+  MAX: aggregate((values) => Math.max(...values)),
+  ABS: each(Math.abs),
+  CEIL: each(Math.ceil),
+  FLOOR: each(Math.floor),
+  FILL: fill,
+  IF: choose,
+  PERIOD: ([series], { fail }) => {
+    if (series === undefined || typeof series !== 'object' || isList(series))
+      throw fail('PERIOD takes one series')
+    return series.period
+  },
+}
+
+/** Of one series a number; of a list a series: at each time, over those that have a value. */
+function aggregate(combine: (values: readonly number[]) => number): MathFunction {
+  return (args, { fail }) => {
+    const [value] = args
+    if (args.length !== 1 || value === undefined || typeof value !== 'object')
+      throw fail('it aggregates one series or a list of series')
+    if (!isList(value)) return value.values.size === 0 ? Number.NaN : combine([...value.values.values()])
+    const byTime = new Map<number, number[]>()
+    for (const series of value) {
+      for (const [at, one] of series.values) byTime.set(at, [...(byTime.get(at) ?? []), one])
+    }
+    const values = new Map([...byTime].map(([at, list]) => [at, combine(list)]))
+    return { label: '', period: Math.max(0, ...value.map(({ period }) => period)), values }
+  }
+}
+
+function each(map: (value: number) => number): MathFunction {
+  return ([value], { fail }) => {
+    if (value === undefined || typeof value === 'string')
+      throw fail('it takes a number, a series or a list of series')
+    if (typeof value === 'number') return map(value)
+    return isList(value) ? value.map((series) => mapped(series, map)) : mapped(value, map)
+  }
+}
+
+/** Gives every period of the range a value. `REPEAT` repeats the one before, `LINEAR` draws a line between two. */
+function fill([value, filler]: readonly (Value | string)[], context: FunctionContext): Value {
+  const { fail } = context
+  if (value === undefined || typeof value !== 'object') throw fail('FILL takes a series or a list of series')
+  if (isList(value)) return value.map((series) => filled(series, filler, context))
+  return filled(value, filler, context)
+}
+
+function filled(
+  series: Series,
+  filler: Value | string | undefined,
+  { range, period, fail }: FunctionContext,
+): Series {
+  const width = (series.period || period) * 1000
+  const times: number[] = []
+  for (let at = periodStart(range.from, width, range.offset); at < range.to; at += width) times.push(at)
+  const values = new Map<number, number>()
+  for (const at of times) {
+    const known = series.values.get(at)
+    const value = known ?? missing(series, at, filler, fail)
+    if (value !== undefined) values.set(at, value)
+  }
+  return { ...series, values }
+}
+
+function missing(
+  { values }: Series,
+  at: number,
+  filler: Value | string | undefined,
+  fail: FunctionContext['fail'],
+): number | undefined {
+  if (typeof filler === 'number') return filler
+  const times = [...values.keys()].sort((a, b) => a - b)
+  const before = times.findLast((time) => time < at)
+  const [low, high] = [before, times.find((time) => time > at)]
+  if (filler === 'REPEAT') return low === undefined ? undefined : values.get(low)
+  if (filler !== 'LINEAR') throw fail('FILL takes a number, REPEAT or LINEAR')
+  if (low === undefined || high === undefined) return undefined
+  const [from = 0, to = 0] = [values.get(low), values.get(high)]
+  return from + ((to - from) * (at - low)) / (high - low)
+}
+
+/** `IF(condition, then, otherwise)`; without the third, times at which the condition does not hold have no value. */
+function choose(args: readonly (Value | string)[], { fail }: FunctionContext): Value {
+  const [condition, then, otherwise] = args
+  if (
+    args.length < 2 ||
+    args.length > 3 ||
+    args.some((arg) => typeof arg === 'string' || (typeof arg === 'object' && isList(arg)))
+  )
+    throw fail('IF takes a condition and one or two numbers or series')
+  if (typeof condition === 'number') return condition !== 0 ? asValue(then) : asValue(otherwise ?? Number.NaN)
+  return mapped(condition as Series, (holds, at) => {
+    const chosen = holds !== 0 ? then : otherwise
+    if (typeof chosen === 'number') return chosen
+    return typeof chosen === 'object' && !isList(chosen) ? (chosen.values.get(at) ?? Number.NaN) : Number.NaN
+  })
+}
+
+function asValue(value: Value | string | undefined): Value {
+  return value === undefined || typeof value === 'string' ? Number.NaN : value
 }

@@ -1,4 +1,5 @@
-import { asRecord, isRecord, type JsonRecord, recordsIn } from '../../../core/json.js'
+import { asList, asRecord, isRecord, type JsonRecord, recordsIn } from '../../../core/json.js'
+import { type PartiqlStatement, parsePartiql } from '../../../dynamodb/partiql/statement.js'
 import {
   type Permissions,
   type PermissionsOf,
@@ -6,9 +7,14 @@ import {
   type RequestScope,
   text,
 } from '../requested-action.js'
-import { keyConditionValue } from './expression-names.js'
-import { itemContext, mentionedAttributes, returnOption, selectOf } from './item-context.js'
-import { partiqlPermission } from './partiql-permission.js'
+import {
+  type ItemRequest,
+  itemContext,
+  keyConditionValue,
+  mentionedAttributes,
+  returnOption,
+  selectOf,
+} from './item-context.js'
 import { tableName } from './table-keys.js'
 
 const anywhere =
@@ -77,6 +83,17 @@ const onItemsOfTables =
       }),
     )
   }
+
+/** The permission of each action of a transaction, and where the item's key is. */
+const TRANSACTION_ACTIONS: Readonly<
+  Record<string, { readonly action: string; readonly holder: 'Key' | 'Item' }>
+> = {
+  ConditionCheck: { action: 'ConditionCheckItem', holder: 'Key' },
+  Delete: { action: 'DeleteItem', holder: 'Key' },
+  Get: { action: 'GetItem', holder: 'Key' },
+  Put: { action: 'PutItem', holder: 'Item' },
+  Update: { action: 'UpdateItem', holder: 'Key' },
+}
 
 /**
  * `BatchExecuteStatement` is judged statement by statement: see `elementwise`.
@@ -172,17 +189,6 @@ function streamOfIterator(iterator: string, { arns }: RequestScope): string {
   return path === undefined ? '*' : `arn:aws:dynamodb:${arns.region}:${arns.accountId}:${path}`
 }
 
-/** The permission of each action of a transaction, and where the item's key is. */
-const TRANSACTION_ACTIONS: Readonly<
-  Record<string, { readonly action: string; readonly holder: 'Key' | 'Item' }>
-> = {
-  ConditionCheck: { action: 'ConditionCheckItem', holder: 'Key' },
-  Delete: { action: 'DeleteItem', holder: 'Key' },
-  Get: { action: 'GetItem', holder: 'Key' },
-  Put: { action: 'PutItem', holder: 'Item' },
-  Update: { action: 'UpdateItem', holder: 'Key' },
-}
-
 /**
  * Each part of a transaction is authorised alone, as the single-item action and with its own key. ConditionCheckItem
  * exists only in transactions, and AWS's reference gives it no enclosing operation.
@@ -215,4 +221,49 @@ async function transactionPermissions(
     }
   }
   return permissions
+}
+
+/**
+ * A statement is authorised as what it does, on the table or the index that it names.
+ * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/ql-iam.html
+ *
+ * @throws AwsError ValidationException
+ */
+export async function partiqlPermission(
+  statement: JsonRecord,
+  { arns, tableKeys }: RequestScope,
+  enclosingOperation?: 'BatchExecuteStatement' | 'ExecuteTransaction',
+): Promise<RequestedAction> {
+  const { Parameters: given } = statement
+  const parsed = parsePartiql(text(statement, 'Statement'), asList(given))
+  const { verb, index } = parsed
+  const table = tableName({ TableName: parsed.table })
+  const keys = await tableKeys(table)
+  const key = index === undefined ? keys?.partitionKey : keys?.indexes[index]
+  const leadingKeys = key === undefined ? [] : parsed.valuesOf(key)
+  return {
+    action: `dynamodb:PartiQL${verb}`,
+    resource: index === undefined ? arns.table(table) : arns.index(table, index),
+    context: {
+      ...itemContext({
+        keys,
+        leadingKeys,
+        attributes: parsed.attributes,
+        ...(enclosingOperation === undefined ? {} : { enclosingOperation }),
+        ...returned(parsed),
+      }),
+      ...(verb === 'Select' && enclosingOperation === undefined
+        ? { 'dynamodb:FullTableScan': String(leadingKeys.length === 0) }
+        : {}),
+    },
+  }
+}
+
+/** What the statement asks to get back. An INSERT cannot ask for anything. */
+function returned(statement: PartiqlStatement): Pick<ItemRequest, 'select' | 'returnValues'> {
+  const { verb, index, selectsAll, returnValues = 'NONE' } = statement
+  if (verb === 'Insert') return {}
+  if (verb !== 'Select') return { returnValues }
+  if (!selectsAll) return { select: 'SPECIFIC_ATTRIBUTES' }
+  return { select: index === undefined ? 'ALL_ATTRIBUTES' : 'ALL_PROJECTED_ATTRIBUTES' }
 }

@@ -1,12 +1,17 @@
 import { STREAM_RETENTION } from '../../../streams/stream-log.js'
 import type { Clock } from '../../../time/clock.js'
 import type { EventCounts, InvokedFunction, MappingEnvironment } from '../event-source-mapping.js'
-import { type Batch, type BatchOutcome, invokeBatch, type LastInvocation } from './batch.js'
+import {
+  type Batch,
+  type BatchOutcome,
+  invokeBatch,
+  type LastInvocation,
+  type StreamRecord,
+} from './batch.js'
 import type { OnFailureDestination } from './failures.js'
 import type { DiscardCondition, Lane } from './lane.js'
 import type { ProcessingResult } from './processing-result.js'
 import type { StreamPolicy } from './stream-policy.js'
-import type { StreamRecord } from './stream-record.js'
 
 /** How an attempt to invoke the function ended. */
 export type Attempt =

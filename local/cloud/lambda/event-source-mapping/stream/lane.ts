@@ -7,10 +7,10 @@ import {
   type LastInvocation,
   newBatch,
   postponeBatch,
+  type StreamRecord,
   settleBatch,
 } from './batch.js'
 import type { StreamPolicy } from './stream-policy.js'
-import type { StreamRecord } from './stream-record.js'
 
 export type DiscardCondition = 'RetryAttemptsExhausted' | 'RecordAgeExceeded'
 

@@ -1,10 +1,10 @@
+import { AwsError } from '../../core/errors.js'
 import type { GatewayRequest, GatewayResponse } from '../gateway-message.js'
-import type { IdentifiedCall } from '../read-request.js'
+import { decodeUri, type IdentifiedCall } from '../read-request.js'
 import { parseJsonBody } from './json-target.js'
-import { identifyRoute, type RestRoute } from './rest-route.js'
 
 /** https://docs.aws.amazon.com/lambda/latest/api/API_Operations.html */
-const ROUTES: readonly RestRoute[] = [
+const LAMBDA_ROUTES: readonly RestRoute[] = [
   { method: 'POST', path: '/2015-03-31/functions/{FunctionName}/invocations', operation: 'Invoke' },
   { method: 'GET', path: '/2015-03-31/functions', operation: 'ListFunctions' },
   { method: 'GET', path: '/2015-03-31/functions/{FunctionName}', operation: 'GetFunction' },
@@ -69,7 +69,7 @@ const STATUS: Readonly<Record<string, number>> = {
  * @throws AwsError UnknownOperationException
  */
 export function identifyLambdaCall(request: GatewayRequest): IdentifiedCall {
-  const { operation, members } = identifyRoute(ROUTES, request, 'Lambda')
+  const { operation, members } = identifyRoute(LAMBDA_ROUTES, request, 'Lambda')
   const query = queryMembers(request.url.searchParams)
   const body = operation === 'Invoke' ? invokeInput(request) : parseJsonBody(request.body)
   return { service: 'lambda', operation, protocol: 'rest-json', input: { ...body, ...query, ...members } }
@@ -122,4 +122,88 @@ export function lambdaResponse(
     },
     body: Buffer.from(payload === undefined ? '' : String(payload)),
   }
+}
+
+/** One operation of a service with a REST protocol. */
+interface RestRoute {
+  readonly method: string
+  /** `/2015-03-31/functions/{FunctionName}`: what is in braces becomes a member of the input. */
+  readonly path: string
+  readonly operation: string
+}
+
+/**
+ * The operation behind a request, with the members of its path.
+ * @param api for the refusal: `Lambda`
+ * @throws AwsError UnknownOperationException, ValidationException
+ */
+function identifyRoute(
+  routes: readonly RestRoute[],
+  { method, url }: GatewayRequest,
+  api: string,
+): { readonly operation: string; readonly members: Readonly<Record<string, string>> } {
+  for (const route of routes) {
+    const members = matchRoute(route, method, url.pathname)
+    if (members !== undefined) return { operation: route.operation, members }
+  }
+  throw new AwsError(
+    'UnknownOperationException',
+    `The local cloud does not emulate ${method} ${url.pathname} of ${api}'s API.`,
+    404,
+  )
+}
+
+/**
+ * The members of the path, decoded; undefined when it is another route's. A slash at the end does not matter.
+ * @throws AwsError ValidationException
+ */
+function matchRoute(route: RestRoute, method: string, pathname: string): Record<string, string> | undefined {
+  const expected = segments(route.path)
+  const actual = segments(pathname)
+  if (route.method !== method || expected.length !== actual.length) return undefined
+  const members: Record<string, string> = {}
+  for (const [index, segment] of expected.entries()) {
+    const given = actual[index] ?? ''
+    const [, member] = /^\{(.+)\}$/.exec(segment) ?? []
+    if (member !== undefined) members[member] = decodeUri(given, 'ValidationException')
+    else if (segment !== given) return undefined
+  }
+  return members
+}
+
+function segments(path: string): readonly string[] {
+  return path.split('/').filter((segment) => segment !== '')
+}
+
+/** https://docs.aws.amazon.com/scheduler/latest/APIReference/API_Operations.html */
+const SCHEDULER_ROUTES: readonly RestRoute[] = [
+  { method: 'POST', path: '/schedules/{Name}', operation: 'CreateSchedule' },
+  { method: 'GET', path: '/schedules/{Name}', operation: 'GetSchedule' },
+  { method: 'PUT', path: '/schedules/{Name}', operation: 'UpdateSchedule' },
+  { method: 'DELETE', path: '/schedules/{Name}', operation: 'DeleteSchedule' },
+  { method: 'GET', path: '/schedules', operation: 'ListSchedules' },
+  { method: 'POST', path: '/schedule-groups/{Name}', operation: 'CreateScheduleGroup' },
+  { method: 'GET', path: '/schedule-groups/{Name}', operation: 'GetScheduleGroup' },
+  { method: 'DELETE', path: '/schedule-groups/{Name}', operation: 'DeleteScheduleGroup' },
+  { method: 'GET', path: '/schedule-groups', operation: 'ListScheduleGroups' },
+]
+
+/** Members of the input that are called otherwise in the query. */
+const QUERY_NAMES: ReadonlyMap<string, string> = new Map([
+  ['groupName', 'GroupName'],
+  ['ScheduleGroup', 'GroupName'],
+  ['clientToken', 'ClientToken'],
+])
+
+/**
+ * The input is the SDK's.
+ * @throws AwsError UnknownOperationException
+ */
+export function identifySchedulerCall(request: GatewayRequest): IdentifiedCall {
+  const { operation, members } = identifyRoute(SCHEDULER_ROUTES, request, 'EventBridge Scheduler')
+  const query = Object.fromEntries(
+    [...request.url.searchParams].map(([name, value]) => [QUERY_NAMES.get(name) ?? name, value]),
+  )
+  const input = { ...parseJsonBody(request.body), ...query, ...members }
+  return { service: 'scheduler', operation, protocol: 'rest-json', input }
 }
