@@ -175,9 +175,10 @@ describe('an email', () => {
 
   it("logs the provider's status when it refuses", async () => {
     const event = receiptRequested.create({ aggregateId: 'o-3', data: { to: 'a@example.com', total: '€20' } })
+    const earlier = cloud.logLines('Shop/Mailer').length
     provider.failures.push('refuse')
     await deliver('Shop/Mailer', event)
-    expect(cloud.logLines('Shop/Mailer').join()).toMatch(/responded with \d{3}/)
+    expect(cloud.logLines('Shop/Mailer').slice(earlier).join()).toMatch(/responded with \d{3}/)
   })
 })
 
