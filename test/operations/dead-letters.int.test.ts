@@ -82,7 +82,7 @@ walk(fixture, DEAD_LETTERS, {
     )
     await mend(mended)
     expect(await step('outbox redrive <eventId> --stack <stack>', idOf(mended))).toContain(
-      '1 redriven, 0 lost, 0 failed, 0 missing\n1 notice deleted',
+      '1 redriven, 0 skipped, 0 failed, 0 missing\n1 notice deleted',
     )
     await step(
       `aws dynamodb delete-item --table-name <table> ${KEY} --condition-expression 'obStatus = :dead' --expression-attribute-values '{":dead":{"S":"DEAD"}}'`,
@@ -147,7 +147,7 @@ walk(fixture, DEAD_LETTERS, {
     ).toContain(event.eventId)
     stop()
     expect(await step('outbox redrive --stack <stack> --all')).toMatch(
-      / redriven, 0 lost, 0 failed, 0 missing/,
+      / redriven, 0 skipped, 0 failed, 0 missing/,
     )
     await cloud.clock.advance('16m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })

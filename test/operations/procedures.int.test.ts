@@ -108,7 +108,7 @@ walk(fixture, PROCEDURES, {
       'Dry run: 2 would be redriven, 0 missing',
     )
     expect(await step('outbox redrive --stack <stack> --error <code> --rate 20', { names })).toContain(
-      '2 redriven, 0 lost, 0 failed, 0 missing',
+      '2 redriven, 0 skipped, 0 failed, 0 missing',
     )
     await cloud.clock.advance('3m')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +0\n(.|\n)*\ndead +0\n/)
@@ -204,7 +204,9 @@ walk(fixture, PROCEDURES, {
     // The next sweep, at most a minute away, would take the row before anybody has looked.
     const sweeper = { FunctionName: cloud.physicalId(SWEEPER) }
     await lambda.send(new PutFunctionConcurrencyCommand({ ...sweeper, ReservedConcurrentExecutions: 0 }))
-    expect(await takeOver(0)).toMatch(/: 1 pending .*\n0 lost, 0 failed\nAt most 1 event may arrive twice\n/)
+    expect(await takeOver(0)).toMatch(
+      /: 1 pending .*\n0 skipped, 0 failed\nAt most 1 event may arrive twice\n/,
+    )
     expect(await takeOver(1)).toContain('Nothing was found')
     expect(await step('outbox status --stack <stack>')).toMatch(/\npending +1, .*\nretrying +1\n/)
     await lambda.send(new DeleteFunctionConcurrencyCommand(sweeper))

@@ -8,7 +8,7 @@ import type { RedriveOutcome } from './redrive.js'
 export interface RedriveReport {
   readonly outbox: string
   readonly redriven: number
-  /** Had another state by then: redriven by somebody else, delivered after all, died again, or gone. */
+  /** Shown as "skipped". These had another state by then: redriven by somebody else, delivered after all, died again, or gone. */
   readonly lost: number
   readonly failed: number
   /** Named, and not among the dead letters. */
@@ -67,10 +67,12 @@ export function redriveLines({
   const bad = events.filter(({ outcome }) => outcome !== 'redriven')
   return [
     ...bad.map(({ eventId, aggregateType, aggregateId, outcome, errorCode }) =>
-      printable(`${outcome}  ${eventId}  ${aggregateType}/${aggregateId}  ${errorCode ?? ''}`.trimEnd()),
+      printable(
+        `${outcome === 'lost' ? 'skipped' : outcome}  ${eventId}  ${aggregateType}/${aggregateId}  ${errorCode ?? ''}`.trimEnd(),
+      ),
     ),
     ...missing.map(missingLine),
-    `${redriven} redriven, ${lost} lost, ${failed} failed, ${missing.length} missing${left > 0 ? `, ${left} left: run it again` : ''}`,
+    `${redriven} redriven, ${lost} skipped, ${failed} failed, ${missing.length} missing${left > 0 ? `, ${left} left: run it again` : ''}`,
     ...(noticesError === null ? [noticesLine(noticesDeleted)] : []),
   ]
 }

@@ -228,16 +228,16 @@ export function nextActor(
     case 'A':
       return { who: `the sweeper${where}: it archives the row`, at }
     default:
-      return { who: 'nobody: somebody edited the row; see `outbox doctor`', at: null }
+      return { who: 'stuck: someone edited the row; see `outbox doctor`', at: null }
   }
 }
 
 function unowned(status: string, expiresAt: number | undefined): NextActor {
   if (status !== 'PUBLISHED')
-    return { who: 'nobody: the row is not in the index; see `outbox doctor`', at: null }
+    return { who: 'stuck: the row is not in the index; see `outbox doctor`', at: null }
   return expiresAt === undefined
-    ? { who: 'nobody: it has no time to live', at: null }
-    : { who: 'nobody: it is done, and DynamoDB deletes it', at: isoTime(expiresAt) }
+    ? { who: 'nothing to do; the row never expires', at: null }
+    : { who: 'nothing to do; the row expires at', at: isoTime(expiresAt) }
 }
 
 /** When the sweeper takes the row over from the relay. */

@@ -140,7 +140,7 @@ function takeoverLines(report: TakeoverReport): string[] {
       .slice(0, SHOWN_FAILURES)
       .map(({ errorCode, eventId = 'no row' }) => printable(`failed  ${eventId}  ${errorCode}`)),
     `Taken over from ${from}: ${countsText(taken)}`,
-    `${lost} lost, ${failed} failed${isWhole ? '' : ', some left: run it again'}`,
+    `${lost} skipped, ${failed} failed${isWhole ? '' : ', some left: run it again'}`,
     `At most ${plural(atMostTwice, 'event')} may arrive twice`,
   ]
 }

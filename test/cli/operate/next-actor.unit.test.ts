@@ -43,7 +43,7 @@ describe('nextActor', () => {
     ['N#us-east-1#00', 'the sweeper: it sends the notice to the dead-letter queue', null],
     ['D#us-east-1#00', 'you: fix the cause, then run outbox redrive e', null],
     ['A#us-east-1#00', 'the sweeper: it archives the row', AT],
-    ['X#us-east-1#00', 'nobody: somebody edited the row; see `outbox doctor`', null],
+    ['X#us-east-1#00', 'stuck: someone edited the row; see `outbox doctor`', null],
   ])('of %s', (shard, who, at) => {
     expect(next({ shard })).toEqual({ who, at })
   })
@@ -59,10 +59,10 @@ describe('nextActor', () => {
   it('of a row that has left the index', () => {
     const status = 'PUBLISHED'
     expect(next({ status }, { expiresAt: Date.parse(AT) })).toEqual({
-      who: 'nobody: it is done, and DynamoDB deletes it',
+      who: 'nothing to do; the row expires at',
       at: AT,
     })
-    expect(next({ status }).who).toBe('nobody: it has no time to live')
-    expect(next({}).who).toBe('nobody: the row is not in the index; see `outbox doctor`')
+    expect(next({ status }).who).toBe('nothing to do; the row never expires')
+    expect(next({}).who).toBe('stuck: the row is not in the index; see `outbox doctor`')
   })
 })

@@ -306,7 +306,7 @@ describe('outbox show', () => {
     const found = await runOutbox(['show', eventId, local, '--aggregate', 'Thing/done'])
     expect(found.code).toBe(0)
     expect(readable(found)).toContain(
-      'status  PUBLISHED\nnext  nobody: it is done, and DynamoDB deletes it <time> (in 6 d 23 h)\n',
+      'status  PUBLISHED\nnext  nothing to do; the row expires at <time> (in 6 d 23 h)\n',
     )
     expect(found.out).toContain('"secret of done"')
     expect(await runHere(['show', eventId, local, '--aggregate', 'Thing/other'])).toMatchObject({
@@ -354,7 +354,7 @@ describe('outbox redrive', () => {
     expect(readable({ out: ran.out, error: '' })).toBe(
       [
         'missing  <done>  has no dead row: see `outbox show`, or `outbox orphans list` if the row was deleted',
-        '1 redriven, 0 lost, 0 failed, 1 missing',
+        '1 redriven, 0 skipped, 0 failed, 1 missing',
         '1 notice deleted from the dead-letter queue',
         '',
       ].join('\n'),
@@ -398,7 +398,7 @@ describe('outbox redrive', () => {
     })
     expect(await runHere(['redrive', '--all', local])).toEqual({
       code: 0,
-      out: '0 redriven, 0 lost, 0 failed, 0 missing\n0 notices deleted from the dead-letter queue\n',
+      out: '0 redriven, 0 skipped, 0 failed, 0 missing\n0 notices deleted from the dead-letter queue\n',
       error: '',
     })
   })

@@ -71,7 +71,7 @@ describe('redrive whose notices cannot be deleted', () => {
     const { code, out, told, writes } = await redrive({ sqs })
     expect({ code, out, writes }).toEqual({
       code: 1,
-      out: ['1 redriven, 0 lost, 0 failed, 0 missing'],
+      out: ['1 redriven, 0 skipped, 0 failed, 0 missing'],
       writes: 1,
     })
     expect(told).toMatch(
@@ -104,8 +104,8 @@ it('an event that was named and had another state by then is a failure', async (
   expect({ code, out }).toEqual({
     code: 1,
     out: [
-      'lost  e1  Order/1',
-      '0 redriven, 1 lost, 0 failed, 0 missing',
+      'skipped  e1  Order/1',
+      '0 redriven, 1 skipped, 0 failed, 0 missing',
       '0 notices deleted from the dead-letter queue',
     ],
   })

@@ -178,7 +178,7 @@ describe('rows that an earlier release left, and a later one', () => {
     const flags = [`--outbox=${byCommand[0]?.outbox.name}`, `--local=${folder}`, '--yes']
     expect(await runHere(['redrive', ...ids, ...flags])).toMatchObject({
       code: 0,
-      out: expect.stringMatching(`^${ids.length} redriven, 0 lost, 0 failed, 0 missing`),
+      out: expect.stringMatching(`^${ids.length} redriven, 0 skipped, 0 failed, 0 missing`),
     })
     await cloud.quiet()
     await sweep()
