@@ -89,7 +89,11 @@ export class BufferedHttpHandler implements HttpHandler {
 
 function readResponse(call: ClientRequest, onProgress: () => void): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
-    call.on('error', reject).on('response', (response: IncomingMessage) => {
+    // Node can close a request without an error, for example after a status of 101. No timer could end it then.
+    const closedEarly = (): void => reject(timedOut('The connection closed without a response'))
+    call.on('error', reject).on('close', closedEarly)
+    call.on('response', (response: IncomingMessage) => {
+      call.off('close', closedEarly)
       const parts: Buffer[] = []
       onProgress()
       response.on('error', reject)
@@ -118,9 +122,11 @@ function limitConnecting(call: ClientRequest, timeout: number): NodeJS.Timeout {
 }
 
 function failAfter(call: ClientRequest, timeout: number, awaited: string): NodeJS.Timeout {
-  return setTimeout(() => {
-    call.destroy(Object.assign(new Error(`No ${awaited} within ${timeout} ms`), { name: 'TimeoutError' }))
-  }, timeout)
+  return setTimeout(() => call.destroy(timedOut(`No ${awaited} within ${timeout} ms`)), timeout)
+}
+
+function timedOut(message: string): Error {
+  return Object.assign(new Error(message), { name: 'TimeoutError' })
 }
 
 function aborted(): Error {

@@ -107,6 +107,13 @@ it('sends the same request as the SDK’s handler, and reuses its connection', a
   expect(ports[2]).toBe(ports[1])
 })
 
+it('fails when a proxy responds by switching protocols', async () => {
+  const { endpoint } = await serve((response) =>
+    response.writeHead(101, { Connection: 'upgrade', Upgrade: 'other' }).end(),
+  )
+  expect(await get(endpoint, { requestHandler: ours(), maxAttempts: 2 })).toEqual(['TimeoutError', 2])
+})
+
 describe('time limits', () => {
   const fakeTimers = () => vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
 
