@@ -158,7 +158,7 @@ export interface TransactionalOutboxProps extends NetworkProps {
    */
   readonly strictOrder?: boolean
   /**
-   * Your KMS key foreverything that the outbox creates: the table, queues, archive, bus, EventBridge's archive and the
+   * Your KMS key for everything that the outbox creates: the table, queues, archive, bus, EventBridge's archive and the
    * functions' logs. The roles and services that use them are granted access to the key. A table, bus or bucket that
    * you pass in keeps its own key.
    *
@@ -177,7 +177,7 @@ export interface TransactionalOutboxProps extends NetworkProps {
   /** Settings of the function that redrives dead letters. @default - each prop's own default */
   readonly redrive?: FunctionProps
   /**
-   * Alarms forevery problem that needs your attention, and an optional dashboard. `false` turns both off.
+   * Alarms for every problem that needs your attention, and an optional dashboard. `false` turns both off.
    * @default - alarms that notify nobody, no dashboard
    */
   readonly monitoring?: false | MonitoringProps

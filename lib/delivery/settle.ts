@@ -24,7 +24,7 @@ export async function settle(
   settled: readonly Settlement[],
   options: SettleOptions,
 ): Promise<ReadonlyMap<PendingRow, ChangeResult>> {
-  const { accepted, deadLetterQueue: queue, telemetry, retryMetric } = options
+  const { accepted, deadLetterQueue: queue } = options
   const now = options.clock.now()
   const written = settled.filter(({ change }) => change !== undefined)
   const results = await applyChanges(
@@ -41,7 +41,7 @@ export async function settle(
     if (resultOf.get(row)?.kind === 'failed') accepted.add(row)
     else accepted.delete(row)
   }
-  reportOutcomes(settled, resultOf, { telemetry, now, retryMetric })
+  reportOutcomes(settled, resultOf, now, options)
   const deaths = written
     .filter(({ row }) => resultOf.get(row)?.kind === 'done')
     .flatMap((settlement) => deathOf(settlement) ?? [])
@@ -50,7 +50,7 @@ export async function settle(
 }
 
 /** A row is about a hundred bytes here. */
-const CAPACITY = 10_000
+const MAX_ACCEPTED_ROWS = 10_000
 
 /**
  * Remembers rows that the destination accepted but that could not be marked. They come back within seconds from the
@@ -61,38 +61,32 @@ export class AcceptedMemory {
   readonly #rows: Set<string> = new Set()
 
   has(row: PendingRow): boolean {
-    return this.#rows.has(name(row))
+    return this.#rows.has(acceptedKey(row))
   }
 
   add(row: PendingRow): void {
-    this.#rows.add(name(row))
+    this.#rows.add(acceptedKey(row))
     for (const oldest of this.#rows) {
-      if (this.#rows.size <= CAPACITY) return
+      if (this.#rows.size <= MAX_ACCEPTED_ROWS) return
       this.#rows.delete(oldest)
     }
   }
 
   delete(row: PendingRow): void {
-    this.#rows.delete(name(row))
+    this.#rows.delete(acceptedKey(row))
   }
 }
 
-function name(row: PendingRow): string {
+function acceptedKey(row: PendingRow): string {
   return `${keyText(row.key)}\u0000${row.due}`
-}
-
-export interface ReportOptions {
-  readonly telemetry: TelemetrySink
-  readonly now: number
-  /** Counts the events that are to be tried again later. */
-  readonly retryMetric: MetricName
 }
 
 /** Emits metrics for the outcomes, and logs each event that had a problem. */
 function reportOutcomes(
   settled: readonly Settlement[],
   resultOf: ReadonlyMap<PendingRow, ChangeResult>,
-  { telemetry, now, retryMetric }: ReportOptions,
+  now: number,
+  { telemetry, retryMetric }: SettleOptions,
 ): void {
   // Keyed by event type, with undefined for the total. One value per batch is cheaper than one per event.
   const counts = new Map<string | undefined, Map<MetricName, number>>()

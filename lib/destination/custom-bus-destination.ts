@@ -83,9 +83,10 @@ export class CustomBusDestination implements EventDestination {
   }
 }
 
-// The entries of a PutEvents call to a custom event bus, and what the bus responds for each.
-// https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-custom-bus-publish.html
-/** The request limit also counts both IDs (128 bytes each at most) and the envelope that the bus adds. */
+/**
+ * The request limit also counts both IDs (128 bytes each at most) and the envelope that the bus adds.
+ * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-custom-bus-publish.html
+ */
 const ENTRY_OVERHEAD_BYTES = 600
 
 /** The API has no field for the X-Ray header. `traceparent` still travels in the event's metadata. */

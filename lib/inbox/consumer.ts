@@ -9,12 +9,12 @@ import type { Hold } from './hold.js'
 import type { Interpreter, Task } from './interpreter.js'
 import {
   type BatchResponse,
-  type Delivery,
   isFifo,
   isQueueBatch,
   type Message,
   type Metadata,
   type QueueRecord,
+  type ReceivedMessage,
   readMessage,
 } from './message.js'
 import { byAggregate, byMessageGroup } from './order.js'
@@ -96,7 +96,7 @@ export class Consumer {
     }
   }
 
-  #read(record: QueueRecord): Delivery {
+  #read(record: QueueRecord): ReceivedMessage {
     try {
       return { record, message: readMessage(record.body) }
     } catch (error) {
@@ -105,7 +105,7 @@ export class Consumer {
   }
 
   /** Returns false if the message must be retried. */
-  async #processMessage(delivery: Delivery, invocation: InvocationContext): Promise<boolean> {
+  async #processMessage(delivery: ReceivedMessage, invocation: InvocationContext): Promise<boolean> {
     const { report } = this.#parts
     const { record, message } = delivery
     const { messageId } = record

@@ -188,7 +188,7 @@ export function isFifo({ eventSourceARN }: QueueRecord): boolean {
 }
 
 /** A message of a queue, as far as it could be read. */
-export type Delivery = { readonly record: QueueRecord } & (
+export type ReceivedMessage = { readonly record: QueueRecord } & (
   | { readonly message: Message }
   | { readonly message?: undefined; readonly error: unknown }
 )

@@ -1,5 +1,5 @@
 import { groupBy, sortWithinGroups } from '../collections.js'
-import type { Delivery, Metadata } from './message.js'
+import type { Metadata, ReceivedMessage } from './message.js'
 
 /** Where an event stands in its aggregate's history. A transaction may hold events of one version, or of several. */
 export interface Position {
@@ -103,7 +103,7 @@ export function positionOf({
  * Groups a standard queue's deliveries by aggregate, and sorts each group into history order. Each unreadable message
  * gets its own group.
  */
-export function byAggregate(deliveries: readonly Delivery[]): Delivery[][] {
+export function byAggregate(deliveries: readonly ReceivedMessage[]): ReceivedMessage[][] {
   const unread = deliveries.filter(({ message }) => message === undefined)
   const sorted = sortWithinGroups(
     deliveries.filter((delivery) => delivery.message !== undefined),
@@ -121,6 +121,6 @@ function aggregateOf({ aggregateType, aggregateId }: Metadata): string {
 }
 
 /** The deliveries of a FIFO queue by message group, in the order in which SQS gave them. */
-export function byMessageGroup(deliveries: readonly Delivery[]): Delivery[][] {
+export function byMessageGroup(deliveries: readonly ReceivedMessage[]): ReceivedMessage[][] {
   return [...groupBy(deliveries, ({ record }) => record.attributes?.MessageGroupId ?? '').values()]
 }

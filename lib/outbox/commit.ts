@@ -68,7 +68,7 @@ export interface TransactWriteOptions {
  * https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_TransactWriteItems.html
  *
  * @throws OutboxError CONDITION_FAILED, DUPLICATE_EVENT, CONFLICT
- * @throws the SDK's error foreverything else, its message naming the action and the reason
+ * @throws the SDK's error for everything else, its message naming the action and the reason
  */
 async function transactWrite(
   items: readonly TransactItem[],

@@ -185,12 +185,12 @@ function shellWord(text: string): string {
   return /^[\w@./:+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }
 
-const FLAGS: Readonly<Record<'deploy' | 'destroy', readonly string[]>> = {
+const CDK_FLAGS: Readonly<Record<'deploy' | 'destroy', readonly string[]>> = {
   deploy: ['--method', 'direct', '--require-approval', 'never', '--progress', 'events'],
   destroy: ['--force'],
 }
 
-const LIMIT_MINUTES = 20
+const CDK_TIMEOUT_MINUTES = 20
 
 /**
  * Runs the CDK's own command line on one stack. The process has ended when this settles.
@@ -198,14 +198,14 @@ const LIMIT_MINUTES = 20
  * @throws CliError with the CDK's reasons, or the signal's reason
  */
 async function runCdk(
-  command: keyof typeof FLAGS,
+  command: keyof typeof CDK_FLAGS,
   { stackName, assembly }: SynthesisedSuite,
   { profile, region, environment }: Target,
   signal?: AbortSignal,
 ): Promise<void> {
   signal?.throwIfAborted()
   const cdk = join(dirname(createRequire(import.meta.url).resolve('aws-cdk/package.json')), 'bin', 'cdk')
-  const args = [cdk, command, stackName, '--app', assembly, '--no-notices', ...FLAGS[command]]
+  const args = [cdk, command, stackName, '--app', assembly, '--no-notices', ...CDK_FLAGS[command]]
   if (profile !== undefined) args.push('--profile', profile)
   const child = spawn(process.execPath, args, {
     // The cdk.json of the user's project must not apply.
@@ -222,7 +222,7 @@ async function runCdk(
     // Ctrl-C goes to the terminal's whole process group, and must not end a deletion.
     detached: true,
     windowsHide: true,
-    timeout: LIMIT_MINUTES * 60_000,
+    timeout: CDK_TIMEOUT_MINUTES * 60_000,
   })
   let printed = ''
   for (const stream of [child.stdout, child.stderr])
@@ -238,7 +238,7 @@ async function runCdk(
   })
   signal?.throwIfAborted()
   if (code === 0) return
-  const outcome = child.killed ? `took more than ${LIMIT_MINUTES} minutes` : 'failed'
+  const outcome = child.killed ? `took more than ${CDK_TIMEOUT_MINUTES} minutes` : 'failed'
   throw new CliError([`cdk ${command} ${stackName} ${outcome}:`, ...failureLines(printed)].join('\n  '))
 }
 

@@ -19,8 +19,8 @@ const compareValues: Rule = (published, current, path) => {
   const before = valuesOf(published)
   const now = valuesOf(current)
   if (now === undefined)
-    return before === undefined ? [] : [incompatible(path, `enum removed: ${list(before)}`)]
-  if (before === undefined) return [compatible(path, `limited to ${list(now)}`)]
+    return before === undefined ? [] : [incompatible(path, `enum removed: ${formatValues(before)}`)]
+  if (before === undefined) return [compatible(path, `limited to ${formatValues(now)}`)]
   const added = without(now, before)
   const removed = without(before, now)
   return [
@@ -29,11 +29,11 @@ const compareValues: Rule = (published, current, path) => {
   ]
 }
 
-const KEYWORDS = ['format', 'pattern', 'contentEncoding']
+const STRING_KEYWORDS = ['format', 'pattern', 'contentEncoding']
 
 /** String restrictions whose meanings cannot be compared. We only detect that one was added, removed or changed. */
 const compareTexts: Rule = (published, current, path) =>
-  KEYWORDS.flatMap((keyword) => {
+  STRING_KEYWORDS.flatMap((keyword) => {
     const before = published[keyword]
     const now = current[keyword]
     if (before === now) return []
@@ -58,6 +58,7 @@ const compareArrays: Rule = (published, current, path, comparison) => {
 }
 
 const JUDGED = new Set(['type', 'enum', 'const', 'allOf', ...Object.values(KEYWORDS_OF_TYPE).flat()])
+JUDGED.delete('patternProperties')
 
 /** Compares `allOf` part by part. Keywords without their own rule must be unchanged. */
 const compareOtherKeywords: Rule = (published, current, path, comparison) => {
@@ -146,15 +147,13 @@ function without(values: readonly unknown[], others: readonly unknown[]): readon
   return values.filter((value) => !others.some((other) => isDeepStrictEqual(other, value)))
 }
 
-function list(values: readonly unknown[]): string {
+function formatValues(values: readonly unknown[]): string {
   return values.map((value) => JSON.stringify(value)).join(', ')
 }
 
 function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : []
 }
-
-JUDGED.delete('patternProperties')
 
 /** Includes the definitions that a value may refer to, because changing them changes its meaning. */
 function means(value: unknown, root: JsonSchema): string {

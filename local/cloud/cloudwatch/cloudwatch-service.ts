@@ -111,12 +111,12 @@ function putMetricData({ metrics, clock }: CloudWatchContext, input: JsonRecord)
     throw invalid('MetricData', `a list of at most ${MAXIMUM_DATA} data points`, list)
   const now = clock.now()
   // Read first: a request that is refused records nothing.
-  const data = list.filter(isRecord).flatMap((datum) => read(datum, namespace, now))
+  const data = list.filter(isRecord).flatMap((datum) => readDatum(datum, namespace, now))
   for (const datum of data) metrics.record(datum)
   return {}
 }
 
-function read(datum: JsonRecord, namespace: string, now: number): readonly MetricDatum[] {
+function readDatum(datum: JsonRecord, namespace: string, now: number): readonly MetricDatum[] {
   const { MetricName: name, Dimensions: dimensions = [], Timestamp: seconds, Unit: unit } = datum
   if (typeof name !== 'string' || name === '') throw invalid('MetricName', 'text', name)
   if (datum['StatisticValues'] !== undefined)

@@ -176,7 +176,7 @@ function replaceBody(response: GatewayResponse, replace: (text: string) => strin
 }
 
 /** How long DynamoDB knows a transaction's token, in milliseconds. */
-const WINDOW = 10 * 60 * 1000
+const TOKEN_LIFETIME = 10 * 60 * 1000
 
 interface KnownToken {
   readonly engineToken: string
@@ -223,7 +223,7 @@ export class RequestTokens {
   }
 
   #forgetOld(): void {
-    const oldest = this.#clock.now() - WINDOW
+    const oldest = this.#clock.now() - TOKEN_LIFETIME
     for (const [token, { completedAt }] of this.#known) {
       if (completedAt === undefined) continue
       if (completedAt > oldest) return

@@ -115,8 +115,8 @@ function createTableInput(tableName: string, properties: JsonRecord): JsonRecord
     TableName: tableName,
     ...Object.fromEntries(SAME.map((member) => [member, properties[member]])),
     ...billing(throughput),
-    ...indexes(properties, 'GlobalSecondaryIndexes', throughput !== undefined),
-    ...indexes(properties, 'LocalSecondaryIndexes', false),
+    ...indexInputs(properties, 'GlobalSecondaryIndexes', throughput !== undefined),
+    ...indexInputs(properties, 'LocalSecondaryIndexes', false),
     ...(isRecord(stream)
       ? { StreamSpecification: { StreamEnabled: true, StreamViewType: stream['StreamViewType'] } }
       : {}),
@@ -130,7 +130,7 @@ function billing(throughput: unknown): JsonRecord {
     : { BillingMode: 'PROVISIONED', ProvisionedThroughput: throughput }
 }
 
-function indexes(
+function indexInputs(
   properties: JsonRecord,
   member: 'GlobalSecondaryIndexes' | 'LocalSecondaryIndexes',
   provisioned: boolean,
@@ -180,7 +180,7 @@ function billingUpdates(table: JsonRecord, wanted: JsonRecord): readonly JsonRec
   const { BillingMode, ProvisionedThroughput } = wanted
   if ((asRecord(table['BillingModeSummary'])['BillingMode'] ?? 'PROVISIONED') === BillingMode) return []
   if (ProvisionedThroughput === undefined) return [{ BillingMode }]
-  const updates = [...indexesOf(table).keys()].map((IndexName) => ({
+  const updates = [...globalIndexesByName(table).keys()].map((IndexName) => ({
     Update: { IndexName, ProvisionedThroughput },
   }))
   return [
@@ -193,8 +193,8 @@ function billingUpdates(table: JsonRecord, wanted: JsonRecord): readonly JsonRec
 }
 
 function indexUpdates(table: JsonRecord, wanted: JsonRecord): readonly JsonRecord[] {
-  const before = indexesOf(table)
-  const after = indexesOf(wanted)
+  const before = globalIndexesByName(table)
+  const after = globalIndexesByName(wanted)
   const updates: JsonRecord[] = [...before.keys()]
     .filter((name) => !after.has(name))
     .map((IndexName) => ({ Delete: { IndexName } }))
@@ -216,7 +216,7 @@ function indexUpdates(table: JsonRecord, wanted: JsonRecord): readonly JsonRecor
   }))
 }
 
-function indexesOf(table: JsonRecord): ReadonlyMap<string, JsonRecord> {
+function globalIndexesByName(table: JsonRecord): ReadonlyMap<string, JsonRecord> {
   return new Map(
     recordsIn(table['GlobalSecondaryIndexes']).map((index) => [String(index['IndexName']), index]),
   )

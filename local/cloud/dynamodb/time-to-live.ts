@@ -10,7 +10,7 @@ import { tableNameOf } from './table-provider.js'
 import type { WriteGate } from './write-gate.js'
 
 /** How long a change of the setting takes, in milliseconds; until then there is no other one. */
-const CHANGE = 60 * 60 * 1000
+const SETTING_COOLDOWN = HOUR
 
 interface Setting {
   readonly attribute: string
@@ -49,7 +49,11 @@ export class TimeToLive {
 
   /** The template's setting is there from the beginning. */
   provision(tableName: string, attribute: string): void {
-    this.#settings.set(tableName, { attribute, enabled: true, changedAt: this.#clock.now() - CHANGE })
+    this.#settings.set(tableName, {
+      attribute,
+      enabled: true,
+      changedAt: this.#clock.now() - SETTING_COOLDOWN,
+    })
     this.#onEnabled(tableName)
   }
 
@@ -70,9 +74,9 @@ export class TimeToLive {
     if (typeof enabled !== 'boolean' || typeof attribute !== 'string' || attribute === '')
       throw invalid('TimeToLiveSpecification needs Enabled and an AttributeName of 1 to 255 characters')
     const now = this.#clock.now()
-    const { changedAt = now - CHANGE } = this.#settings.get(tableName) ?? {}
+    const { changedAt = now - SETTING_COOLDOWN } = this.#settings.get(tableName) ?? {}
     const current = this.attributeOf(tableName)
-    if (now < changedAt + CHANGE)
+    if (now < changedAt + SETTING_COOLDOWN)
       throw invalid('Time to live has been modified multiple times within a fixed interval')
     if (enabled === (current !== undefined))
       throw invalid(`TimeToLive is already ${enabled ? 'enabled' : 'disabled'}`)

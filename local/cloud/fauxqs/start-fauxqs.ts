@@ -155,7 +155,7 @@ class DueTimer {
   }
 }
 
-export interface FauxqsConnectionOptions {
+interface FauxqsConnectionOptions {
   readonly settings: FauxqsSettings
   readonly activity: Activity
   /** Told of every answer, before whoever asked. */

@@ -7,6 +7,7 @@ import { isoSeconds } from '../events/accepted-event.js'
 import type { FailedDelivery } from '../events/targets/dead-letter.js'
 import type { QueueSender } from '../events/targets/deliver.js'
 import { type DeliveryError, type RetryEnvironment, retry, toDeliveryError } from '../events/targets/retry.js'
+import { DEAD_LETTER_POLICY } from '../events/targets/target.js'
 import type { SpyLog } from '../recording/spy-log.js'
 import type { Clock } from '../time/clock.js'
 import type { Schedule } from './schedule.js'
@@ -136,7 +137,7 @@ interface DeadLetterEnvironment extends RetryEnvironment {
   readonly metrics: SchedulerMetrics
 }
 
-export interface FailedExecution {
+interface FailedExecution {
   readonly schedule: Schedule
   /** Milliseconds since the epoch. */
   readonly due: number
@@ -146,9 +147,6 @@ export interface FailedExecution {
   readonly caller: Caller
   readonly failure: FailedDelivery
 }
-
-/** AWS documents no retry policy for the dead-letter queue itself; the default of targets applies here. */
-const POLICY = { maximumRetryAttempts: 185, maximumEventAgeInSeconds: 86_400 }
 
 /**
  * Sends the payload to the schedule's dead-letter queue, with the reason as message attributes. Without one it is lost,
@@ -168,7 +166,7 @@ async function deadLetter(failed: FailedExecution, environment: DeadLetterEnviro
   const message = { queueArn, body: payload, attributes: attributesOf(failed) }
   const attempt = (): Promise<void> => queues.send(message, caller)
   const what = `a dead letter of schedule ${groupName}/${schedule.name}`
-  const outcome = await retry({ what, attempt, policy: POLICY, since: clock.now() }, environment)
+  const outcome = await retry({ what, attempt, policy: DEAD_LETTER_POLICY, since: clock.now() }, environment)
   if (outcome.kind === 'delivered') metrics.count('InvocationsSentToDeadLetterCount', groupName)
   if (outcome.kind !== 'failed') return
   metrics.count('InvocationsFailedToBeSentToDeadLetterCount', groupName, errorCode(outcome.error))

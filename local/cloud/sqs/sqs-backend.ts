@@ -202,7 +202,7 @@ function receiptsOf({ Messages: messages }: JsonRecord): string[] {
  * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
  */
 const VALID_ID = /^[!-~]{1,128}$/
-const CODE = 'InvalidParameterValue'
+const INVALID_ID_CODE = 'InvalidParameterValue'
 
 /** Calls the emulator. An invalid ID fails a SendMessage call, or its own entry of a batch. */
 async function callWithValidIds(
@@ -212,7 +212,7 @@ async function callWithValidIds(
 ): Promise<SqsAnswer> {
   if (operation === 'SendMessageBatch') return sendBatch(fauxqs, input)
   const problem = operation === 'SendMessage' ? idProblem(input) : undefined
-  if (problem !== undefined) throw new AwsError(CODE, problem)
+  if (problem !== undefined) throw new AwsError(INVALID_ID_CODE, problem)
   return fauxqs.sqs(operation, input)
 }
 
@@ -222,7 +222,7 @@ async function sendBatch(fauxqs: Pick<Fauxqs, 'sqs'>, input: JsonRecord): Promis
   for (const entry of recordsIn(input['Entries'])) {
     const Message = idProblem(entry)
     if (Message === undefined) valid.push(entry)
-    else failed.push({ Id: entry['Id'], SenderFault: true, Code: CODE, Message })
+    else failed.push({ Id: entry['Id'], SenderFault: true, Code: INVALID_ID_CODE, Message })
   }
   if (failed.length === 0) return fauxqs.sqs('SendMessageBatch', input)
   if (valid.length === 0) return { statusCode: 200, body: { Successful: [], Failed: failed } }

@@ -175,10 +175,10 @@ function parseHandle(handle: unknown): { readonly taskId?: string; readonly sour
   return typeof taskId === 'string' && typeof sourceArn === 'string' ? { taskId, sourceArn } : undefined
 }
 
-export type MoveTaskStatus = 'RUNNING' | 'COMPLETED' | 'CANCELLING' | 'CANCELLED' | 'FAILED'
+type MoveTaskStatus = 'RUNNING' | 'COMPLETED' | 'CANCELLING' | 'CANCELLED' | 'FAILED'
 
 /** Messages per second when the caller states no rate: SQS then chooses one itself. */
-const DEFAULT_RATE = 500
+const DEFAULT_RATE = MAX_RATE
 /** Milliseconds. A fast task moves several messages at once. */
 const SHORTEST_STEP = 100
 

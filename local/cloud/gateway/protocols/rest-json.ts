@@ -55,7 +55,7 @@ const LAMBDA_ROUTES: readonly RestRoute[] = [
 ]
 
 /** Answered with something else than 200. 202: the change goes on after the answer. */
-const STATUS: Readonly<Record<string, number>> = {
+const LAMBDA_STATUS: Readonly<Record<string, number>> = {
   CreateEventSourceMapping: 202,
   UpdateEventSourceMapping: 202,
   DeleteEventSourceMapping: 202,
@@ -99,7 +99,7 @@ export function lambdaResponse(
   output: Readonly<Record<string, unknown>>,
 ): GatewayResponse {
   if (operation !== 'Invoke') {
-    const statusCode = STATUS[operation] ?? 200
+    const statusCode = LAMBDA_STATUS[operation] ?? 200
     return {
       statusCode,
       headers: { 'content-type': 'application/json' },
@@ -189,7 +189,7 @@ const SCHEDULER_ROUTES: readonly RestRoute[] = [
 ]
 
 /** Members of the input that are called otherwise in the query. */
-const QUERY_NAMES: ReadonlyMap<string, string> = new Map([
+const SCHEDULER_QUERY_NAMES: ReadonlyMap<string, string> = new Map([
   ['groupName', 'GroupName'],
   ['ScheduleGroup', 'GroupName'],
   ['clientToken', 'ClientToken'],
@@ -202,7 +202,7 @@ const QUERY_NAMES: ReadonlyMap<string, string> = new Map([
 export function identifySchedulerCall(request: GatewayRequest): IdentifiedCall {
   const { operation, members } = identifyRoute(SCHEDULER_ROUTES, request, 'EventBridge Scheduler')
   const query = Object.fromEntries(
-    [...request.url.searchParams].map(([name, value]) => [QUERY_NAMES.get(name) ?? name, value]),
+    [...request.url.searchParams].map(([name, value]) => [SCHEDULER_QUERY_NAMES.get(name) ?? name, value]),
   )
   const input = { ...parseJsonBody(request.body), ...query, ...members }
   return { service: 'scheduler', operation, protocol: 'rest-json', input }

@@ -41,7 +41,7 @@ const onReplay =
   ]
 
 /**
- * `PutEvents` is judged entry by entry: see `putEventsPermission`.
+ * `PutEvents` is judged entry by entry: see `putEventsPermission` in permissions.ts.
  * https://docs.aws.amazon.com/service-authorization/latest/reference/list_amazoneventbridge.html
  */
 export const EVENTS_PERMISSIONS: Permissions = {
@@ -123,9 +123,9 @@ export function entryKeys(entry: JsonRecord): ConditionContext {
   }
 }
 
-const on =
-  (action: string, member?: string): PermissionsOf =>
-  (input) => [{ action: `events:${action}`, resource: member === undefined ? '*' : text(input, member) }]
+const onArn =
+  (action: string, member: string): PermissionsOf =>
+  (input) => [{ action: `events:${action}`, resource: text(input, member) }]
 
 /**
  * The custom event bus shares the prefix `events:` with the classic one.
@@ -140,18 +140,18 @@ export const EVENTS_V2_PERMISSIONS: Permissions = {
     },
     { action: 'iam:PassRole', resource: text(asRecord(input['InvokeConfiguration']), 'RoleArn') },
   ],
-  DeleteSubscriber: on('DeleteSubscriber', 'SubscriberArn'),
-  DescribeEventBus: on('DescribeEventBus', 'EventBusArn'),
-  DescribeSubscriber: on('DescribeSubscriber', 'SubscriberArn'),
-  GetResourcePolicy: on('GetResourcePolicy', 'ResourceArn'),
-  ListEventBuses: on('ListEventBuses'),
-  ListSubscribers: on('ListSubscribers'),
-  PutEvents: putEventsPermissions,
-  UpdateSubscriber: on('UpdateSubscriber', 'SubscriberArn'),
+  DeleteSubscriber: onArn('DeleteSubscriber', 'SubscriberArn'),
+  DescribeEventBus: onArn('DescribeEventBus', 'EventBusArn'),
+  DescribeSubscriber: onArn('DescribeSubscriber', 'SubscriberArn'),
+  GetResourcePolicy: onArn('GetResourcePolicy', 'ResourceArn'),
+  ListEventBuses: anywhere('ListEventBuses'),
+  ListSubscribers: anywhere('ListSubscribers'),
+  PutEvents: customBusPutPermissions,
+  UpdateSubscriber: onArn('UpdateSubscriber', 'SubscriberArn'),
 }
 
 /** One permission for each pair of source and detail type. If one is denied, the whole call fails. */
-function putEventsPermissions(input: JsonRecord): readonly RequestedAction[] {
+function customBusPutPermissions(input: JsonRecord): readonly RequestedAction[] {
   const contexts = recordsIn(input['Entries']).map(entryKeys)
   const distinct = new Map(contexts.map((context) => [JSON.stringify(context), context]))
   const resource = text(input, 'EventBusArn')

@@ -199,7 +199,8 @@ class Policies {
   }
 }
 
-// Where the simulator differs from IAM, these rewrite policies and requests so that it gives IAM's answer.
+// Where the simulator differs from IAM, the functions below rewrite its input so that it gives IAM's answer.
+
 type Condition = Readonly<Record<string, Readonly<Record<string, unknown>>>>
 
 /**
@@ -234,7 +235,7 @@ function setOperator(operator: string): string {
   return `${operator.includes('Not') ? 'ForAllValues' : 'ForAnyValue'}:${operator}`
 }
 
-export interface OnEverything {
+interface OnEverything {
   readonly resource: string
   readonly resourceOf: (statements: readonly Statement[]) => readonly Statement[]
 }

@@ -101,7 +101,7 @@ async function readBody(request: IncomingMessage, maximum: number): Promise<Buff
 export type AuthType = 'AWS_IAM' | 'NONE'
 
 /** As whom a request is admitted. */
-export interface Admission {
+interface Admission {
   /** The caller's account; `anonymous` where nobody has to say who they are. */
   readonly accountId: string
 }

@@ -166,7 +166,7 @@ function oneSeries(value: Value): Series {
   throw new TypeError('an operation on a series gives a series')
 }
 
-export interface FunctionContext {
+interface FunctionContext {
   readonly range: TimeRange
   /** Seconds. */
   readonly period: number

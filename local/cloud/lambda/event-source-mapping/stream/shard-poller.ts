@@ -152,7 +152,7 @@ export class ShardPoller {
   }
 }
 
-export interface ShardPage {
+interface ShardPage {
   readonly records: readonly SourceRecord[]
   /** The shard is closed, and this is its end. */
   readonly ended: boolean

@@ -211,7 +211,7 @@ export async function startStreamMapping(
   return mapping
 }
 
-export interface NextShards {
+interface NextShards {
   readonly shardIds: readonly string[]
   /** They are read from their end on: the starting position is LATEST and was taken just now. */
   readonly fromTip: boolean
