@@ -1,7 +1,7 @@
 import type { ProbeApi } from '../lib/accept/probe/protocol.js'
 import { commit, type QueueBatch, type QueueHandler, recordingConsumer } from '../lib/accept/probe/service.js'
-import { documentClient } from '../lib/aws-clients.js'
-import type { InvocationContext } from '../lib/clock.js'
+import { documentClient } from '../lib/aws/clients.js'
+import type { InvocationContext } from '../lib/util/clock.js'
 
 // Only the acceptance stack deploys this function. lib/accept/probe/protocol.ts explains it.
 const table = documentClient()

@@ -3,13 +3,13 @@ import { injectLambdaContext } from '@aws-lambda-powertools/logger/middleware'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import middy from '@middy/core'
 import type { Context, SQSBatchResponse, SQSEvent } from 'aws-lambda'
-import { systemClock } from '../lib/clock.js'
+import { QUICK_CALLS } from '../lib/aws/function-clients.js'
 import { Redrive } from '../lib/dead-letter/redrive.js'
 import { parseRedriveEnvironment } from '../lib/environment.js'
-import { flushTelemetry } from '../lib/flush-telemetry.js'
-import { QUICK_CALLS } from '../lib/function-clients.js'
-import { PowertoolsSink } from '../lib/powertools-sink.js'
 import { OutboxStore } from '../lib/store/outbox-store.js'
+import { flushTelemetry } from '../lib/telemetry/flush.js'
+import { PowertoolsSink } from '../lib/telemetry/powertools-sink.js'
+import { systemClock } from '../lib/util/clock.js'
 
 // Wiring only; what happens to a message is in lib/dead-letter/redrive.ts.
 const { name, tableName, keys, ttlAttribute } = parseRedriveEnvironment(process.env)

@@ -1,6 +1,6 @@
 import { OutboxError } from './errors.js'
-import { parseJson } from './json.js'
 import { DEFAULT_MAX_EVENT_BYTES } from './limits.js'
+import { parseJson } from './util/json.js'
 
 /**
  * All environment variables. The constructs set them, and the functions parse them. An empty `OUTBOX_SORT_KEY` means
@@ -44,6 +44,9 @@ export const ENVIRONMENT = {
 
 type Variable = (typeof ENVIRONMENT)[keyof typeof ENVIRONMENT]
 type Environment = Readonly<Record<string, string | undefined>>
+
+/** Set on the sweeper during a migration: the ARN of the bus that the outbox does not publish to. Only the CLI reads it. */
+export const MIGRATION_BUS_VARIABLE = 'OUTBOX_MIGRATION_BUS_ARN'
 
 /** Names of the key attributes of the table that holds the outbox rows. Both are strings (`S`). */
 export interface KeyNames {

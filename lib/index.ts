@@ -41,10 +41,10 @@ export type {
   Subscription,
   TransactionalConsumerOptions,
   TransactionalInboxSettings,
-} from './inbox/consumer-options.js'
-export { on } from './inbox/consumer-options.js'
-export { type ConsumerHandler, createConsumer } from './inbox/create-consumer.js'
-export type { EventOrder } from './inbox/order.js'
+} from './consumer/consumer-options.js'
+export { on } from './consumer/consumer-options.js'
+export { type ConsumerHandler, createConsumer } from './consumer/create-consumer.js'
+export type { EventOrder } from './consumer/order.js'
 
 // Errors
 
@@ -52,7 +52,7 @@ export { isOutboxError, OutboxError, type OutboxErrorCode, type OutboxErrorDetai
 
 // Settings of writers and consumers
 
-export type { Clock } from './clock.js'
 export type { KeyNames } from './environment.js'
 export type { ContextSigner } from './event/context.js'
 export { hmacContextSigner } from './event/context.js'
+export type { Clock } from './util/clock.js'

@@ -10,7 +10,7 @@ const ENTRIES = [
   // These stay apart from the SDK, so that users' bundlers can still trim it or leave it out.
   'event/context',
   'event/define-event',
-  'telemetry',
+  'telemetry/names',
 ]
 
 /**

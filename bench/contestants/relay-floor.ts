@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-dynamodb'
 import { EventBridgeClient, PutEventsCommand, type PutEventsCommandInput } from '@aws-sdk/client-eventbridge'
 import pMap from 'p-map'
-import { busCalls, QUICK_CALLS } from '../../lib/function-clients.js'
+import { busCalls, QUICK_CALLS } from '../../lib/aws/function-clients.js'
 
 /** The requests that the relay sent for one batch. */
 export interface RelayRequests {

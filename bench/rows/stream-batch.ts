@@ -1,7 +1,7 @@
 import { type AttributeValue, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { marshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBStreamEvent } from 'aws-lambda'
-import { storeDocumentClient } from '../../lib/aws-clients.js'
+import { storeDocumentClient } from '../../lib/aws/clients.js'
 import { streamRecord } from '../../test/relay/stream-records.js'
 import { localClient } from '../services/local-client.js'
 import { measured } from './measured.js'

@@ -1,6 +1,6 @@
 import { marshall } from '@aws-sdk/util-dynamodb'
-import { chunk } from '../../lib/collections.js'
 import { itemBytes } from '../../lib/store/item-bytes.js'
+import { chunk } from '../../lib/util/collections.js'
 import { streamRecord } from '../../test/relay/stream-records.js'
 import type { BenchRun } from '../bench-run.js'
 import { fillTable } from '../rows/fill-table.js'

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.js'
+import type { Clock } from '../util/clock.js'
 
 /** Where AWS is, in the form that every SDK client takes. The environment supplies whatever is left out. */
 export interface ClientSettings {

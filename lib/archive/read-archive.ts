@@ -1,8 +1,8 @@
 import { createGunzip } from 'node:zlib'
 import { GetObjectCommand, ListObjectsV2Command, type S3Client } from '@aws-sdk/client-s3'
-import { isPlainObject, parseJson } from '../json.js'
-import { paginate } from '../paginate.js'
+import { paginate } from '../aws/paginate.js'
 import { archivePrefix } from '../store/layout.js'
+import { isPlainObject, parseJson } from '../util/json.js'
 import { type ArchivedEvent, hourOfKey, hourPrefix } from './archived-event.js'
 
 /** Where an outbox's archive is. */

@@ -10,7 +10,7 @@ import {
 } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { Construct, type IConstruct } from 'constructs'
-import { isPlainObject } from '../json.js'
+import { isPlainObject } from '../util/json.js'
 import { allowDescribeKey } from './encryption-key.js'
 import { DAY, type PropType, seconds, validationError, type Warning } from './synth/validation.js'
 import type { TransactionalOutboxProps } from './transactional-outbox-props.js'

@@ -35,7 +35,7 @@ export type { ConsumerSubscriber } from './consumer/subscriber.js'
 
 // Alarms and metrics
 
-export type { MetricByEventType } from '../telemetry.js'
+export type { MetricByEventType } from '../telemetry/names.js'
 export type { ConsumerAlarmName, ConsumerAlarms, OutboxAlarmName, OutboxAlarms } from './monitoring/alarms.js'
 export type { OutboxMetricName } from './monitoring/metrics.js'
 export type {

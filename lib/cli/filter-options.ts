@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander'
-import type { Clock } from '../clock.js'
 import { type ReplayFilters, rangeAroundIds } from '../replay/filters.js'
+import type { Clock } from '../util/clock.js'
 import { type AggregateName, aggregateArgument } from './options.js'
 
 /** The flags that select delivered events. */

@@ -1,5 +1,5 @@
 import { Command, CommanderError } from 'commander'
-import { packageManifest } from '../package-manifest.js'
+import { packageManifest } from '../util/package-manifest.js'
 import { acceptCommand } from './accept/command.js'
 import { archiveCommand } from './archive/command.js'
 import { contractsCommand } from './contracts/command.js'

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises'
 import type { Writable } from 'node:stream'
-import type { Clock } from '../clock.js'
+import type { Clock } from '../util/clock.js'
 import { CliError } from './errors.js'
 import { printable } from './text.js'
 

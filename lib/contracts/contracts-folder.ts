@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isPlainObject, parseJson } from '../json.js'
+import { isPlainObject, parseJson } from '../util/json.js'
 import { type Change, compatible, incompatible } from './compare/rule.js'
 import { compareSchemas } from './compare/schemas.js'
 import { type Contract, ContractsError, contractFiles, contractNames } from './contract.js'

@@ -1,5 +1,5 @@
 import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
-import { isPlainObject } from '../json.js'
+import { isPlainObject } from '../util/json.js'
 import { ContractsError, type DescribedEvent } from './contract.js'
 import type { JsonSchema } from './schema.js'
 

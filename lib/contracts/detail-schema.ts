@@ -1,4 +1,4 @@
-import { isPlainObject } from '../json.js'
+import { isPlainObject } from '../util/json.js'
 import type { DescribedEvent } from './contract.js'
 import { dataSchema } from './data-schema.js'
 import type { JsonSchema } from './schema.js'

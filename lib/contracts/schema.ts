@@ -1,4 +1,4 @@
-import { isPlainObject } from '../json.js'
+import { isPlainObject } from '../util/json.js'
 
 /** A schema without a top-level `$ref`, or `false` if no value can match it. */
 export type Resolved = JsonSchema | false

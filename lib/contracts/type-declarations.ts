@@ -1,5 +1,5 @@
-import { isPlainObject } from '../json.js'
-import { missingPeer } from '../package-manifest.js'
+import { isPlainObject } from '../util/json.js'
+import { missingPeer } from '../util/package-manifest.js'
 import { ContractsError } from './contract.js'
 import { mapSubschemas } from './detail-schema.js'
 import type { JsonSchema } from './schema.js'

@@ -1,7 +1,7 @@
 import type { PendingRow } from '../delivery/pending-row.js'
 import { escapeNoncharacters } from '../event/detail.js'
-import { parseJson } from '../json.js'
 import { ATTRIBUTE } from '../store/layout.js'
+import { parseJson } from '../util/json.js'
 
 /** The contents of a dead-letter notice. The row stays in the table and is the source of truth. */
 export interface Death {

@@ -1,7 +1,7 @@
 import type { KeyNames } from '../environment.js'
-import { isPlainObject, parseJson } from '../json.js'
 import { PARTITION_KEY_MAX_BYTES, SORT_KEY_MAX_BYTES } from '../limits.js'
 import { type RowKey, rowIdentity } from '../store/row.js'
+import { isPlainObject, parseJson } from '../util/json.js'
 import { NOTICE_KIND, NOTICE_VERSION } from './notice.js'
 
 /** A request to redrive one dead letter. */

@@ -1,11 +1,11 @@
 import { SendMessageCommand, type SQSClient } from '@aws-sdk/client-sqs'
-import { mapConcurrently } from '../collections.js'
-import { type ApplyOptions, applyChanges } from '../delivery/apply-changes.js'
+import { messageAttributes } from '../aws/sqs-attributes.js'
 import { errorName, OutOfTime } from '../errors.js'
-import { messageAttributes } from '../sqs-attributes.js'
+import { type ApplyOptions, applyChanges } from '../store/apply-changes.js'
 import { withOwner } from '../store/row.js'
-import { METRIC } from '../telemetry.js'
-import type { TelemetrySink } from '../telemetry-sink.js'
+import { METRIC } from '../telemetry/names.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
+import { mapConcurrently } from '../util/collections.js'
 import { type Death, type Notice, notice } from './notice.js'
 
 export interface SendNoticesOptions extends ApplyOptions {

@@ -1,11 +1,11 @@
-import type { Clock } from '../clock.js'
-import { chunk, groupBy, mapConcurrently } from '../collections.js'
 import type {
   EventDestination,
   OutgoingEvent,
   SendError,
   SendResult,
 } from '../destination/event-destination.js'
+import type { Clock } from '../util/clock.js'
+import { chunk, groupBy, mapConcurrently } from '../util/collections.js'
 import { sendCall } from './call.js'
 import { behindFailures, type Followers, isRetriedLater, OUT_OF_TIME, type Outcome } from './outcome.js'
 import { aggregateOfRow, type PendingRow } from './pending-row.js'

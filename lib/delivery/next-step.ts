@@ -1,9 +1,9 @@
-import { backoff } from '../backoff.js'
 import type { Death } from '../dead-letter/notice.js'
 import type { SendError } from '../destination/event-destination.js'
 import { sanitise } from '../errors.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { fenceTime, newFence, withOwner } from '../store/row.js'
+import { backoff } from '../util/backoff.js'
 import type { Outcome } from './outcome.js'
 import { aggregateOfRow, type PendingRow } from './pending-row.js'
 

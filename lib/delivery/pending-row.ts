@@ -1,8 +1,6 @@
-import { sortWithinGroups } from '../collections.js'
 import type { OutgoingEvent } from '../destination/event-destination.js'
 import { entryBytes } from '../event/detail.js'
 import { wellFormedTraceHeader } from '../event/trace.js'
-import { isPlainObject, parseJson } from '../json.js'
 import {
   DETAIL_TYPE_MAX_CHARACTERS,
   PUT_EVENTS_MAX_BYTES,
@@ -11,6 +9,8 @@ import {
 } from '../limits.js'
 import { ATTRIBUTE } from '../store/layout.js'
 import { aggregateKey, type RowIdentity, type RowKey, rowIdentity } from '../store/row.js'
+import { sortWithinGroups } from '../util/collections.js'
+import { isPlainObject, parseJson } from '../util/json.js'
 
 /** A row to deliver, with the fence that it had when the worker read it. */
 export interface PendingRow {

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.js'
+import type { Clock } from '../util/clock.js'
 
 /** Limits sending to `rate` events per second. */
 export class PublishPace {

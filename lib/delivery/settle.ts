@@ -1,9 +1,9 @@
 import { type DeadLetterQueue, sendNotices } from '../dead-letter/send-notices.js'
+import { type ApplyOptions, applyChanges } from '../store/apply-changes.js'
 import type { ChangeResult } from '../store/outbox-store.js'
 import { keyText } from '../store/row.js'
-import { METRIC, METRICS_BY_EVENT_TYPE } from '../telemetry.js'
-import type { MetricName, TelemetrySink } from '../telemetry-sink.js'
-import { type ApplyOptions, applyChanges } from './apply-changes.js'
+import { METRIC, METRICS_BY_EVENT_TYPE } from '../telemetry/names.js'
+import type { MetricName, TelemetrySink } from '../telemetry/sink.js'
 import { deathOf, type Settlement } from './next-step.js'
 import type { PendingRow } from './pending-row.js'
 

@@ -1,5 +1,5 @@
-import { backoff } from '../backoff.js'
-import type { Clock } from '../clock.js'
+import { backoff } from '../util/backoff.js'
+import type { Clock } from '../util/clock.js'
 
 /** The deadlines of a delivery. Milliseconds since the epoch. */
 export interface DeliveryTimes {

@@ -1,6 +1,6 @@
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { EventBridgeV2Client } from '@aws-sdk/client-eventbridgev2'
-import { busCalls } from '../function-clients.js'
+import { busCalls } from '../aws/function-clients.js'
 import { CustomBusDestination, type CustomBusDestinationOptions } from './custom-bus-destination.js'
 import { isCustomBusArn } from './custom-bus-ids.js'
 import { EventBridgeDestination, type EventBridgeDestinationOptions } from './event-bridge-destination.js'

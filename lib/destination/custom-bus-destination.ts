@@ -6,8 +6,8 @@ import {
 } from '@aws-sdk/client-eventbridgev2'
 import { entryBytes } from '../event/detail.js'
 import { CUSTOM_BUS_MAX_ENTRIES, CUSTOM_BUS_MAX_EVENT_BYTES, PUT_EVENTS_MAX_BYTES } from '../limits.js'
-import { HEARTBEAT, METRIC } from '../telemetry.js'
-import type { TelemetrySink } from '../telemetry-sink.js'
+import { HEARTBEAT, METRIC } from '../telemetry/names.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
 import { safeId } from './custom-bus-ids.js'
 import { classifyCallError, classifyCustomBusEntry, sendError } from './event-bridge-errors.js'
 import type {

@@ -4,10 +4,10 @@ import {
   PutEventsCommand,
   type PutEventsRequestEntry,
 } from '@aws-sdk/client-eventbridge'
-import type { Clock } from '../clock.js'
 import { entryBytes } from '../event/detail.js'
 import { PUT_EVENTS_MAX_BYTES, PUT_EVENTS_MAX_ENTRIES } from '../limits.js'
-import { HEARTBEAT } from '../telemetry.js'
+import { HEARTBEAT } from '../telemetry/names.js'
+import type { Clock } from '../util/clock.js'
 import { classifyCallError, classifyEntry, sendError } from './event-bridge-errors.js'
 import type { EventDestination, OutgoingEvent, SendError, SendResult } from './event-destination.js'
 

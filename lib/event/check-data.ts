@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../errors.js'
-import { isPlainObject } from '../json.js'
 import { DETAIL_MAX_DEPTH } from '../limits.js'
+import { isPlainObject } from '../util/json.js'
 import { expected } from './check-input.js'
 
 // `data` itself is already at the second level of the detail.

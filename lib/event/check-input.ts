@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../errors.js'
-import { isPlainObject } from '../json.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../limits.js'
+import { isPlainObject } from '../util/json.js'
 import type { EventDefinitionOptions, EventInput } from './define-event.js'
 
 const OPTIONS: Readonly<Record<keyof EventDefinitionOptions<StandardSchemaV1>, true>> = {

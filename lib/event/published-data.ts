@@ -5,7 +5,7 @@
  */
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { isOutboxError, OutboxError } from '../errors.js'
-import { isPlainObject } from '../json.js'
+import { isPlainObject } from '../util/json.js'
 import { validateData } from './check-data.js'
 
 export interface ReadData {

@@ -1,4 +1,3 @@
-import { groupBy } from '../collections.js'
 import { OutboxError } from '../errors.js'
 import { CONTEXT_MAX_CHARACTERS, expected } from '../event/check-input.js'
 import { ambientCause, type Cause, type ContextSigner, signedText } from '../event/context.js'
@@ -6,6 +5,7 @@ import { isValidatedEvent, type OutboxEvent } from '../event/define-event.js'
 import type { EventPosition } from '../event/detail.js'
 import { wellFormedTraceparent } from '../event/trace.js'
 import { newRow, type RowOrigin } from '../store/row.js'
+import { groupBy } from '../util/collections.js'
 
 export interface OutboxRowsOptions extends Omit<RowOrigin, 'correlationId' | 'contextSignature'> {
   /** @default - any key is allowed, and none is inherited */

@@ -1,11 +1,11 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import type { Clock } from '../clock.js'
 import type { KeyNames } from '../environment.js'
 import { OutboxError } from '../errors.js'
 import { LONE_SURROGATE } from '../event/check-input.js'
 import type { ContextSigner } from '../event/context.js'
 import { PUT_EVENTS_MAX_BYTES, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
+import type { Clock } from '../util/clock.js'
 
 /**
  * The options of `Outbox`. `Outbox.fromEnvironment()` reads `tableName`, `source`, `keys` and `maxEventBytes` from the

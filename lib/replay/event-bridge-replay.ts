@@ -5,9 +5,9 @@ import {
   ListArchivesCommand,
   StartReplayCommand,
 } from '@aws-sdk/client-eventbridge'
-import type { Clock } from '../clock.js'
+import { paginate } from '../aws/paginate.js'
 import { errorName } from '../errors.js'
-import { paginate } from '../paginate.js'
+import type { Clock } from '../util/clock.js'
 import { ReplayError } from './replay-plan.js'
 
 export interface EventBridgeReplay {

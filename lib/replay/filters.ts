@@ -1,6 +1,6 @@
 import { eventTime } from '../event/event-time.js'
-import { isPlainObject } from '../json.js'
 import type { RowIdentity } from '../store/row.js'
+import { isPlainObject } from '../util/json.js'
 import type { ReplayedEvent } from './source.js'
 
 /** Selects events. An absent field matches all. */

@@ -1,7 +1,7 @@
 import type { S3Client } from '@aws-sdk/client-s3'
 import type { ArchivePlace } from '../archive/read-archive.js'
-import { isPlainObject, parseJson } from '../json.js'
 import type { IndexEntry } from '../store/owner-index.js'
+import { isPlainObject, parseJson } from '../util/json.js'
 import { ArchiveSource } from './archive-source.js'
 import { ArchiverRace, CLOCK_SLACK, type Gap } from './archiver-race.js'
 import { type ReplayFilters, rangeAroundIds } from './filters.js'

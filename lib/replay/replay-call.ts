@@ -1,8 +1,8 @@
-import type { Clock } from '../clock.js'
 import { sendCall } from '../delivery/call.js'
 import { isRetriedLater, type Outcome } from '../delivery/outcome.js'
 import { timeBudget } from '../delivery/time-budget.js'
 import type { SendError, SendResult } from '../destination/event-destination.js'
+import type { Clock } from '../util/clock.js'
 import type { ReplayedEvent } from './source.js'
 import type { ReplayTarget } from './targets.js'
 

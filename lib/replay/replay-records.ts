@@ -5,13 +5,13 @@ import {
   QueryCommand,
   UpdateCommand,
 } from '@aws-sdk/lib-dynamodb'
+import { paginate } from '../aws/paginate.js'
 import type { KeyNames } from '../environment.js'
 import { isConditionFailure } from '../errors.js'
-import { isPlainObject } from '../json.js'
-import { paginate } from '../paginate.js'
 import { REPLAY_PREFIX } from '../store/layout.js'
 import type { IndexCursor } from '../store/owner-index.js'
 import { keyAttributes, type RowKey } from '../store/row.js'
+import { isPlainObject } from '../util/json.js'
 import { ReplayError, type ReplayRecord } from './replay-plan.js'
 
 /** The whole record is in one attribute, so that it cannot end up in one of the user's indexes. */

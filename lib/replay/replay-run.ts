@@ -1,7 +1,7 @@
-import type { Clock } from '../clock.js'
 import type { PublishPace } from '../delivery/publish-pace.js'
 import type { SendError } from '../destination/event-destination.js'
 import { sanitise } from '../errors.js'
+import type { Clock } from '../util/clock.js'
 import { matchesFilters, type ReplayFilters } from './filters.js'
 import { replayCall, type SendOutcome } from './replay-call.js'
 import { type FailedEvent, NO_PROGRESS, type ReplayProgress, type RowCounts } from './replay-plan.js'

@@ -1,7 +1,7 @@
 // A subscriber on a custom bus writes a record of the events that it could not deliver. The record has no payload, only
 // the IDs that we set when publishing.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-custom-bus-retry.html
-import { isPlainObject, parseJson } from '../json.js'
+import { isPlainObject, parseJson } from '../util/json.js'
 import { type ReplayCallOptions, replayCall } from './replay-call.js'
 import type { ReplayedEvent } from './source.js'
 import { readDeduplicationId } from './targets.js'

@@ -1,11 +1,8 @@
-import type { Clock } from '../clock.js'
-import { mapConcurrently } from '../collections.js'
 import type { KeyNames } from '../environment.js'
 import { BATCH_GET_MAX_KEYS } from '../limits.js'
 import { ATTRIBUTE } from '../store/layout.js'
 import type { OutboxStore, StoredRow } from '../store/outbox-store.js'
-import type { IndexCursor, IndexEntry, OwnerIndex } from '../store/owner-index.js'
-import { indexPages } from '../store/owner-index.js'
+import { type IndexCursor, type IndexEntry, indexPages, type OwnerIndex } from '../store/owner-index.js'
 import { readWithRetries } from '../store/read-with-retries.js'
 import {
   fenceTime,
@@ -17,6 +14,8 @@ import {
   shardKey,
   shardOf,
 } from '../store/row.js'
+import type { Clock } from '../util/clock.js'
+import { mapConcurrently } from '../util/collections.js'
 import type { ArchiverRace } from './archiver-race.js'
 import { mayMatchFilters, type ReplayFilters } from './filters.js'
 import { rowItem } from './row-source.js'

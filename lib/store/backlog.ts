@@ -1,5 +1,5 @@
-import { groupBy, mapConcurrently } from '../collections.js'
 import { eventTime } from '../event/event-time.js'
+import { groupBy, mapConcurrently } from '../util/collections.js'
 import { OWNERS, type Owner, PENDING_OWNERS } from './layout.js'
 import { type IndexCount, type IndexEntry, indexPages, type OwnerIndex } from './owner-index.js'
 import { fenceTime, isFence, type RowKey, regionIn, rowIdentity, SHARD_NAMES, shardKey } from './row.js'

@@ -7,10 +7,10 @@ import {
 } from '@aws-sdk/client-dynamodb'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { convertToAttr, marshall, unmarshall } from '@aws-sdk/util-dynamodb'
-import { ANY_NUMBER } from '../aws-clients.js'
-import { chunk, mapConcurrently } from '../collections.js'
+import { ANY_NUMBER } from '../aws/clients.js'
 import { errorName, isConditionFailure } from '../errors.js'
 import { BATCH_GET_MAX_KEYS, BATCH_STATEMENT_MAX } from '../limits.js'
+import { chunk, mapConcurrently } from '../util/collections.js'
 import { ATTRIBUTE, type Status } from './layout.js'
 import { keyAttributes, keyOf, keyText, type RowKey } from './row.js'
 import {

@@ -4,7 +4,7 @@ import {
   type QueryCommandInput,
   ScanCommand,
 } from '@aws-sdk/lib-dynamodb'
-import { type PageLimits, paginate } from '../paginate.js'
+import { type PageLimits, paginate } from '../aws/paginate.js'
 import { ATTRIBUTE, OWNER_INDEX } from './layout.js'
 import type { StoredRow } from './outbox-store.js'
 import { keyOf, type RowKey, SHARD_COUNT, SHARD_NAMES } from './row.js'

@@ -1,6 +1,6 @@
-import { backoff } from '../backoff.js'
-import type { Clock } from '../clock.js'
 import { errorName } from '../errors.js'
+import { backoff } from '../util/backoff.js'
+import type { Clock } from '../util/clock.js'
 import type { OutboxStore, StoredRow } from './outbox-store.js'
 import { keyText, type RowKey } from './row.js'
 

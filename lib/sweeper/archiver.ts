@@ -1,13 +1,13 @@
 import { type Archive, archivedLine, hourOf, MAX_ARCHIVE_WAIT } from '../archive/archived-event.js'
-import { backoff } from '../backoff.js'
-import { mapConcurrently } from '../collections.js'
-import { applyChanges } from '../delivery/apply-changes.js'
 import { BATCH_GET_MAX_KEYS } from '../limits.js'
+import { applyChanges } from '../store/apply-changes.js'
 import { ATTRIBUTE } from '../store/layout.js'
 import type { RowChange, StoredRow } from '../store/outbox-store.js'
 import { type IndexCursor, type IndexEntry, isAsIndexed, rotatedShards } from '../store/owner-index.js'
 import { dueBy, fenceTime, keyText, type RowKey, rowIdentity, SHARD_COUNT, shardKey } from '../store/row.js'
-import { METRIC } from '../telemetry.js'
+import { METRIC } from '../telemetry/names.js'
+import { backoff } from '../util/backoff.js'
+import { mapConcurrently } from '../util/collections.js'
 import type { SweeperOptions } from './sweeper.js'
 
 /** The most rows in one round. They all stay in memory until they are written. */

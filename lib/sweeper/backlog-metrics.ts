@@ -9,7 +9,7 @@ import {
 } from '../store/backlog.js'
 import { type IndexCursor, type IndexEntry, rotatedShards } from '../store/owner-index.js'
 import { rowIdentity } from '../store/row.js'
-import { METRIC } from '../telemetry.js'
+import { METRIC } from '../telemetry/names.js'
 import type { SweeperOptions } from './sweeper.js'
 
 /** The `phase` in this part's log lines. */

@@ -1,11 +1,11 @@
-import { type ApplyOptions, applyChanges, isRetryable } from '../delivery/apply-changes.js'
 import { type Settlement, settlements } from '../delivery/next-step.js'
 import type { Outcome } from '../delivery/outcome.js'
 import type { PendingRow } from '../delivery/pending-row.js'
 import { AcceptedMemory, settle } from '../delivery/settle.js'
+import { type ApplyOptions, applyChanges, isRetryable } from '../store/apply-changes.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { keyText, newFence, withOwner } from '../store/row.js'
-import { METRIC } from '../telemetry.js'
+import { METRIC } from '../telemetry/names.js'
 import type { DeliveryDeadlines, SweeperOptions } from './sweeper.js'
 
 interface DeliveryResult {

@@ -1,4 +1,3 @@
-import { backoff } from '../backoff.js'
 import { orderRows, type PendingRow, readRow } from '../delivery/pending-row.js'
 import type { PublishPace } from '../delivery/publish-pace.js'
 import { errorName } from '../errors.js'
@@ -12,7 +11,8 @@ import {
   rotatedShards,
 } from '../store/owner-index.js'
 import { dueBy, keyText, type RowKey, rowIdentity, shardKey } from '../store/row.js'
-import { METRIC } from '../telemetry.js'
+import { METRIC } from '../telemetry/names.js'
+import { backoff } from '../util/backoff.js'
 import type { ClaimedDelivery } from './claimed-delivery.js'
 import type { DeliveryDeadlines, SweeperOptions } from './sweeper.js'
 

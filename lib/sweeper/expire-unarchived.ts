@@ -1,5 +1,5 @@
-import { applyChanges } from '../delivery/apply-changes.js'
 import { BATCH_STATEMENT_MAX } from '../limits.js'
+import { applyChanges } from '../store/apply-changes.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { type IndexEntry, indexPages, rotatedShards } from '../store/owner-index.js'
 import { fenceTime, rowIdentity, shardKey } from '../store/row.js'

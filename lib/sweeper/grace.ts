@@ -1,6 +1,6 @@
 import { GetEventSourceMappingCommand, type LambdaClient } from '@aws-sdk/client-lambda'
-import type { Clock } from '../clock.js'
 import { isNotFound } from '../errors.js'
+import type { Clock } from '../util/clock.js'
 
 export interface GraceOptions {
   readonly mapping: RelayMapping

@@ -1,4 +1,3 @@
-import { mapConcurrently } from '../collections.js'
 import type { Death } from '../dead-letter/notice.js'
 import { sendNotices } from '../dead-letter/send-notices.js'
 import { readRow } from '../delivery/pending-row.js'
@@ -7,7 +6,8 @@ import { ATTRIBUTE } from '../store/layout.js'
 import type { StoredRow } from '../store/outbox-store.js'
 import { type IndexEntry, indexPages, isAsIndexed, rotatedShards } from '../store/owner-index.js'
 import { dueBy, isFence, keyText, rowIdentity, shardKey } from '../store/row.js'
-import { METRIC } from '../telemetry.js'
+import { METRIC } from '../telemetry/names.js'
+import { mapConcurrently } from '../util/collections.js'
 import type { SweeperOptions } from './sweeper.js'
 
 /** Pages are small, because each notice contains a whole event. */

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
+import type { QueueBatch } from '../consumer/message.js'
 import { expected } from '../event/check-input.js'
-import type { QueueBatch } from '../inbox/message.js'
 
 /** Where and when the messages were sent. */
 export interface SqsEventOptions {

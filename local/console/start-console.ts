@@ -1,6 +1,6 @@
 import { awsClients } from '../../lib/cli/aws/clients.js'
 import { outboxesOfStack } from '../../lib/cli/aws/find-outbox.js'
-import { systemClock } from '../../lib/clock.js'
+import { systemClock } from '../../lib/util/clock.js'
 import type { LocalCloud } from '../cloud/index.js'
 import { ClockMover, Outage } from './actions/cloud-controls.js'
 import { act, consoleActions } from './actions/console-actions.js'

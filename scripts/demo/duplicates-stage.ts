@@ -1,5 +1,5 @@
 import type { LocalCloud } from 'serverless-outbox/local'
-import { CONSUMER_METRIC } from '../../lib/telemetry.js'
+import { CONSUMER_METRIC } from '../../lib/telemetry/names.js'
 import type { MessageCopies } from './message-copies.js'
 import type { Operator } from './operator.js'
 import type { Progress } from './progress.js'

@@ -1,5 +1,5 @@
 import type { Ledger, LocalCloud } from 'serverless-outbox/local'
-import { METRIC } from '../../lib/telemetry.js'
+import { METRIC } from '../../lib/telemetry/names.js'
 import type { HandmadeEvent } from './handmade-event.js'
 import type { OrdersClient } from './orders-client.js'
 import type { Progress } from './progress.js'

@@ -1,17 +1,17 @@
 import { SQSClient } from '@aws-sdk/client-sqs'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import type { Clock } from '../../lib/clock.js'
 import { Redrive } from '../../lib/dead-letter/redrive.js'
 import { DeadLetterQueue, sendNotices } from '../../lib/dead-letter/send-notices.js'
-import { type ApplyOptions, applyChanges } from '../../lib/delivery/apply-changes.js'
 import { deathOf, settlements } from '../../lib/delivery/next-step.js'
 import type { Outcome } from '../../lib/delivery/outcome.js'
 import { type PendingRow, readRow } from '../../lib/delivery/pending-row.js'
+import { type ApplyOptions, applyChanges } from '../../lib/store/apply-changes.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { keyText, type RowKey } from '../../lib/store/row.js'
 import type { TableLayout } from '../../lib/store/transition-writes.js'
 import { claimRows } from '../../lib/sweeper/claimed-delivery.js'
-import { silentTelemetry } from '../../lib/telemetry-sink.js'
+import { silentTelemetry } from '../../lib/telemetry/sink.js'
+import type { Clock } from '../../lib/util/clock.js'
 
 const MINUTE = 60_000
 const DAY_SECONDS = 24 * 60 * 60

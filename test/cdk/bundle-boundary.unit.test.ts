@@ -74,7 +74,7 @@ describe("what a service's function gets with the package", () => {
         ...LOCAL,
         'lib/relay/',
         'lib/delivery/',
-        'lib/inbox/',
+        'lib/consumer/',
         'lib/destination/event-bridge',
         'node_modules/@middy/',
         'node_modules/@aws-lambda-powertools/',
@@ -87,7 +87,7 @@ describe("what a service's function gets with the package", () => {
 
   it('that consumes them holds nothing of the CDK, the local cloud or the relay', async () => {
     const bundle = await handlerBundle(ROOT, 'examples/orders/shipping.ts')
-    expect(taken(bundle, 'lib/inbox/consumer.ts')).toHaveLength(1)
+    expect(taken(bundle, 'lib/consumer/consumer.ts')).toHaveLength(1)
     expect(taken(bundle, ...CDK, ...LOCAL, 'lib/relay/', 'lib/delivery/', 'node_modules/@middy/')).toEqual([])
   })
 })

@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
-import { METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../lib/telemetry.js'
+import { METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
 import { outboxFixture } from './fixture.js'
 
 const { outbox } = outboxFixture()

@@ -4,7 +4,7 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it, onTestFinished } from 'vitest'
 import { startConsole } from '../../local/console/start-console.js'
-import { startEnforcedCloud } from '../local/iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
 import { startBrowser } from './start-browser.js'
 
 it('shows the queues of an app without an outbox, and invokes its function', async () => {

@@ -6,7 +6,7 @@ import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { type RunningConsole, startConsole } from '../../local/console/start-console.js'
-import { startEnforcedCloud } from '../local/iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
 import { startBrowser } from './start-browser.js'
 
 // A person with a browser before the example: each test goes on where the one before ended.

@@ -5,11 +5,10 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { App, Stack } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import type { ConsumerProps } from 'serverless-outbox/cdk'
-import { OutboxConsumer } from 'serverless-outbox/cdk'
+import { type ConsumerProps, OutboxConsumer } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../local/iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
 
 const SOURCE = 'orders'
 const MARK = 'received '

@@ -8,7 +8,7 @@ import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
 import { type OutboxCloud, startOutboxCloud } from '../guarantees/outbox-cloud.js'
-import { thingHappened } from '../guarantees/thing-happened.js'
+import { thingHappened } from '../support/thing-happened.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
 // The whole way: the writer's transaction, the relay, EventBridge's rule, the queue, the mapping, the function, its inbox.

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { detailSchema } from '../../lib/contracts/detail-schema.js'
 import { defineEvent } from '../../lib/event/define-event.js'
 import { detailText } from '../../lib/event/detail.js'
-import { isPlainObject } from '../../lib/json.js'
+import { isPlainObject } from '../../lib/util/json.js'
 import { definition } from './definitions.js'
 
 const OPTIONS = { version: 3, aggregateType: 'Order' }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import type { JsonSchema } from '../../lib/contracts/schema.js'
-import { isPlainObject } from '../../lib/json.js'
+import { isPlainObject } from '../../lib/util/json.js'
 
 /** Values that fit a schema and hold nothing that it does not name, as definitions publish them. */
 export function publishedValue(schema: JsonSchema): fc.Arbitrary<unknown> {

@@ -1,5 +1,5 @@
 import type { Death } from '../../lib/dead-letter/notice.js'
-import { makeRow } from '../delivery/make-row.js'
+import { makeRow } from '../support/make-row.js'
 
 /** A dead event; `item` are the attributes of its row that differ from a usual one. */
 export function aDeath(item: Readonly<Record<string, unknown>> = {}, death: Partial<Death> = {}): Death {

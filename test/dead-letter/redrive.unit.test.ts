@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { Redrive } from '../../lib/dead-letter/redrive.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
-import { FakeClock } from '../delivery/fake-clock.js'
-import { makeRow, outboxItem } from '../delivery/make-row.js'
-import { MemoryStore } from '../relay/memory-store.js'
-import { RecordingSink } from '../relay/recording-sink.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { makeRow, outboxItem } from '../support/make-row.js'
+import { MemoryStore } from '../support/memory-store.js'
+import { RecordingSink } from '../support/recording-sink.js'
 import { DIED_AT, deadItem, noticeOf, sqsEvent, sqsRecord } from './redrive-messages.js'
 
 const NONE = { batchItemFailures: [] }

@@ -1,8 +1,8 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { expect, it } from 'vitest'
 import { Redrive } from '../../lib/dead-letter/redrive.js'
-import { idOf } from '../delivery/make-row.js'
-import { ACCEPTED, each, MALFORMED, REFUSED } from '../delivery/scripted-destination.js'
+import { idOf } from '../support/make-row.js'
+import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/scripted-destination.js'
 import { HOUR, keyOf, MINUTE, type SweeperWorld, sweeperWorld } from '../sweeper/sweeper-world.js'
 import { sqsEvent } from './redrive-messages.js'
 

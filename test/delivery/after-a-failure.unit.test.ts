@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Delivery } from '../../lib/delivery/delivery.js'
-import { deliver } from './deliver.js'
-import { FakeClock, START } from './fake-clock.js'
-import { idOf, makeRows } from './make-row.js'
+import { FakeClock, START } from '../support/fake-clock.js'
+import { idOf, makeRows } from '../support/make-row.js'
 import {
   ACCEPTED,
   answered,
@@ -15,7 +14,8 @@ import {
   ScriptedDestination,
   THROTTLED,
   TOO_LARGE,
-} from './scripted-destination.js'
+} from '../support/scripted-destination.js'
+import { deliver } from './deliver.js'
 
 describe('the later events of an aggregate', () => {
   it.each([

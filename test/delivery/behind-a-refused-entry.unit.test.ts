@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { idOf, makeRows } from '../support/make-row.js'
+import { ACCEPTED, each, INTERNAL, REFUSED, type Script, THROTTLED } from '../support/scripted-destination.js'
 import { deliver } from './deliver.js'
-import { idOf, makeRows } from './make-row.js'
-import { ACCEPTED, each, INTERNAL, REFUSED, type Script, THROTTLED } from './scripted-destination.js'
 
 /** `a1` is always refused; the others fail at their first try as said. */
 function refusesA1(failure: typeof INTERNAL | typeof THROTTLED): Script['answer'] {

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import type { OutgoingEvent } from '../../lib/destination/event-destination.js'
+import { START } from '../support/fake-clock.js'
+import { idOf, makeRows } from '../support/make-row.js'
+import { ACCEPTED, BUSY, each } from '../support/scripted-destination.js'
 import { deliver } from './deliver.js'
-import { START } from './fake-clock.js'
-import { idOf, makeRows } from './make-row.js'
-import { ACCEPTED, BUSY, each } from './scripted-destination.js'
 
 const ONLY_A = { answer: each((event: OutgoingEvent) => (event.aggregate === 'thing#a' ? BUSY : ACCEPTED)) }
 

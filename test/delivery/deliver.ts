@@ -1,8 +1,8 @@
 import { Delivery, type DeliveryResult } from '../../lib/delivery/delivery.js'
 import type { Followers } from '../../lib/delivery/outcome.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
-import { FakeClock } from './fake-clock.js'
-import { type Script, ScriptedDestination } from './scripted-destination.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { type Script, ScriptedDestination } from '../support/scripted-destination.js'
 
 export const CALL_TIMEOUT = 5_000
 

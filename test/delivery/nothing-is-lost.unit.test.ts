@@ -7,9 +7,8 @@ import type {
   SendError,
   SendResult,
 } from '../../lib/destination/event-destination.js'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
-import { START } from './fake-clock.js'
-import { idOf, makeRow, makeRows } from './make-row.js'
+import { START } from '../support/fake-clock.js'
+import { idOf, makeRow, makeRows } from '../support/make-row.js'
 import {
   ACCEPTED,
   answered,
@@ -21,7 +20,8 @@ import {
   THROTTLED,
   TOO_LARGE,
   UNAVAILABLE,
-} from './scripted-destination.js'
+} from '../support/scripted-destination.js'
+import { CALL_TIMEOUT, deliver } from './deliver.js'
 
 const entryResults = fc.constantFrom<EntryResult>(
   ACCEPTED,

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SendResult } from '../../lib/destination/event-destination.js'
-import { deliver } from './deliver.js'
-import { idOf, makeRows } from './make-row.js'
+import { idOf, makeRows } from '../support/make-row.js'
 import {
   ACCEPTED,
   answered,
@@ -13,7 +12,8 @@ import {
   type Script,
   UNAVAILABLE,
   untilProbe,
-} from './scripted-destination.js'
+} from '../support/scripted-destination.js'
+import { deliver } from './deliver.js'
 
 /** The first call gets `first`. Then an outage begins, and it ends just before the probe. */
 function outageAfter(first: SendResult, outage: SendResult): Script {

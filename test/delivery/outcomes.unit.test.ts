@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
-import { START } from './fake-clock.js'
-import { idOf, makeRow, makeRows } from './make-row.js'
+import { START } from '../support/fake-clock.js'
+import { idOf, makeRow, makeRows } from '../support/make-row.js'
 import {
   ACCEPTED,
   answered,
@@ -12,7 +11,8 @@ import {
   REFUSED,
   THROTTLED,
   UNAVAILABLE,
-} from './scripted-destination.js'
+} from '../support/scripted-destination.js'
+import { CALL_TIMEOUT, deliver } from './deliver.js'
 
 const accept = each(() => ACCEPTED)
 

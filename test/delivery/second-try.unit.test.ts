@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
-import { idOf, makeRows } from './make-row.js'
+import { idOf, makeRows } from '../support/make-row.js'
 import {
   ACCEPTED,
   answered,
@@ -13,7 +12,8 @@ import {
   THROTTLED,
   UNAVAILABLE,
   untilProbe,
-} from './scripted-destination.js'
+} from '../support/scripted-destination.js'
+import { CALL_TIMEOUT, deliver } from './deliver.js'
 
 describe('what was refused before the probe passed', () => {
   it('is sent once more: the outage may have ended between the two', async () => {

@@ -2,8 +2,8 @@ import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { afterEach, describe, expect, it } from 'vitest'
-import { systemClock } from '../../lib/clock.js'
 import { EventBridgeDestination } from '../../lib/destination/event-bridge-destination.js'
+import { systemClock } from '../../lib/util/clock.js'
 import { EVENT } from './event-bridge.js'
 
 const CALL_TIMEOUT = 50

@@ -2,7 +2,7 @@ import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { type AwsClientStub, mockClient } from 'aws-sdk-client-mock'
 import { EventBridgeDestination } from '../../lib/destination/event-bridge-destination.js'
 import type { OutgoingEvent } from '../../lib/destination/event-destination.js'
-import { FakeClock } from '../delivery/fake-clock.js'
+import { FakeClock } from '../support/fake-clock.js'
 
 export const BUS = 'arn:aws:events:eu-west-1:111122223333:event-bus/shop'
 export const CALL_TIMEOUT = 5_000

@@ -7,10 +7,10 @@ import { DynamoDBClient, type DynamoDBClientConfig, GetItemCommand } from '@aws-
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { HttpRequest } from '@smithy/core/protocols'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { BufferedHttpHandler, type HttpTimeLimits } from '../../lib/aws/http-handler.js'
 import { createDestination } from '../../lib/destination/create-destination.js'
 import { classifyCallError } from '../../lib/destination/event-bridge-errors.js'
-import { BufferedHttpHandler, type HttpTimeLimits } from '../../lib/http-handler.js'
-import { silentTelemetry } from '../../lib/telemetry-sink.js'
+import { silentTelemetry } from '../../lib/telemetry/sink.js'
 
 afterEach(() => {
   vi.useRealTimers()

@@ -1,4 +1,4 @@
-const CONSUMER = 'lib/inbox/create-consumer.ts'
+const CONSUMER = 'lib/consumer/create-consumer.ts'
 const DELIVERED_AS = 'lib/testing/eventbridge-event.ts'
 const STREAMS = 'local/cloud/streams/stream-options.ts'
 

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent } from '../../lib/event/define-event.js'
-import { thrownBy } from './thrown-by.js'
+import { thrownBy } from '../support/thrown-by.js'
 
 // Long enough that no message holds one by chance.
 const secret = fc.stringMatching(/^[A-Za-z0-9äß ]{12,40}$/)

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent } from '../../lib/event/define-event.js'
-import { thrownBy } from './thrown-by.js'
+import { thrownBy } from '../support/thrown-by.js'
 
 const userSignedUp = defineEvent('UserSignedUp', {
   version: 1,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { anythingGoes } from './anything-goes.js'
-import { thrownBy } from './thrown-by.js'
+import { anythingGoes } from '../support/any-schema.js'
+import { thrownBy } from '../support/thrown-by.js'
 
 function create(input: Record<string, unknown>): ReturnType<typeof anythingGoes.create> {
   return anythingGoes.create({ aggregateId: '1', data: {}, ...input } as never)

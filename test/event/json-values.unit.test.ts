@@ -1,8 +1,8 @@
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { anythingGoes } from './anything-goes.js'
-import { thrownBy } from './thrown-by.js'
+import { anythingGoes } from '../support/any-schema.js'
+import { thrownBy } from '../support/thrown-by.js'
 
 function create(data: unknown): { readonly dataText: string } {
   return anythingGoes.create({ aggregateId: '1', data })

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent } from '../../lib/event/define-event.js'
-import { thrownBy } from './thrown-by.js'
+import { thrownBy } from '../support/thrown-by.js'
 
 const orderPlaced = defineEvent('OrderPlaced', {
   version: 1,

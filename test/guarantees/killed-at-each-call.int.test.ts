@@ -1,9 +1,9 @@
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
+import { readRows } from '../support/read-rows.js'
+import { thingHappened } from '../support/thing-happened.js'
 import { startOutboxCloud } from './outbox-cloud.js'
 import { published } from './published.js'
-import { readRows } from './read-rows.js'
-import { thingHappened } from './thing-happened.js'
 import { untilSettled } from './until-settled.js'
 
 // Round by round: three good events and one that can never be sent; the relay dies before or after its nth call.

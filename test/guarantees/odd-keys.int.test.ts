@@ -3,9 +3,9 @@ import { AttributeType, Billing, ProjectionType, StreamViewType, TableV2 } from 
 import { defineEvent } from 'serverless-outbox'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { readRows } from '../support/read-rows.js'
+import { thingHappened } from '../support/thing-happened.js'
 import { startOutboxCloud } from './outbox-cloud.js'
-import { readRows } from './read-rows.js'
-import { thingHappened } from './thing-happened.js'
 import { untilSettled } from './until-settled.js'
 
 const IDS = [

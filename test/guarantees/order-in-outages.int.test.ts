@@ -1,8 +1,8 @@
 import { AwsError, ConnectionReset } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
+import { thingHappened } from '../support/thing-happened.js'
 import { startOutboxCloud } from './outbox-cloud.js'
 import { published } from './published.js'
-import { thingHappened } from './thing-happened.js'
 
 /** An answer of BatchGetItem on the wire. */
 interface Answer {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { thingHappened } from '../support/thing-happened.js'
 import { startOutboxCloud } from './outbox-cloud.js'
 import { published } from './published.js'
-import { thingHappened } from './thing-happened.js'
 
 it('sends the events of an aggregate in the order of its versions', async () => {
   // The order of the stream is what the relay keeps: here it is that of the commits, which AWS does not promise for

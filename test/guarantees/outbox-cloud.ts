@@ -14,7 +14,7 @@ import { Outbox, type OutboxOptions } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { Ledger, type LocalCloud, type LocalCloudOptions } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../local/iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
 
 const SOURCE = 'guarantees'
 const RELAY = 'Shop/Outbox/Relay'

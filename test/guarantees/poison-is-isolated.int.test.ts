@@ -1,9 +1,9 @@
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
+import { readRows } from '../support/read-rows.js'
+import { thingHappened } from '../support/thing-happened.js'
 import { type OutboxCloud, startOutboxCloud } from './outbox-cloud.js'
-import { readRows } from './read-rows.js'
-import { thingHappened } from './thing-happened.js'
 import { untilSettled } from './until-settled.js'
 
 const AGGREGATES = 10

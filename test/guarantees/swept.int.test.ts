@@ -1,9 +1,9 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
+import { readRows } from '../support/read-rows.js'
+import { thingHappened } from '../support/thing-happened.js'
 import { startOutboxCloud } from './outbox-cloud.js'
 import { published } from './published.js'
-import { readRows } from './read-rows.js'
-import { thingHappened } from './thing-happened.js'
 
 // A sweep asks the table some 160 times, and an hour has many.
 vi.setConfig({ testTimeout: 240_000 })

@@ -1,10 +1,10 @@
-import type {
-  PutEventsCommandInput,
-  PutEventsCommandOutput,
-  PutEventsResultEntry,
+import {
+  type PutEventsCommandInput,
+  type PutEventsCommandOutput,
+  type PutEventsResultEntry,
+  ResourceNotFoundException,
 } from '@aws-sdk/client-eventbridge'
-import { ResourceNotFoundException } from '@aws-sdk/client-eventbridge'
-import { HEARTBEAT } from '../../lib/telemetry.js'
+import { HEARTBEAT } from '../../lib/telemetry/names.js'
 import { awsError } from '../destination/event-bridge.js'
 import { INVARIANT } from '../model/invariants.js'
 import type { Circumstances } from './calls.js'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { useDynamoDbEngine } from '../store/dynamodb-engine.js'
+import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { assertWorlds, type WorldsOptions } from './assert-worlds.js'
 import { EngineRows } from './engine-table.js'
 

@@ -1,7 +1,7 @@
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../local/cloud/index.js'
-import { startEnforcedCloud } from './iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
 import { startCloud } from './start-cloud.js'
 import { QUEUES } from './templates.js'
 import { writeAssembly } from './write-assembly.js'

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest'
 import type { LocalCloud, LocalCloudOptions } from '../../local/cloud/index.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
 import { administratorRoles } from './administrator-roles.js'
-import { startEnforcedCloud } from './iam/enforced-cloud.js'
 import { type AssemblyFixture, writeAssembly } from './write-assembly.js'
 
 /**

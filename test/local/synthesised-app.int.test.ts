@@ -6,7 +6,7 @@ import type { LocalCloud } from '../../local/cloud/index.js'
 import { runnerOf } from '../docs/runner-of.js'
 import { shellCommands } from '../docs/shell-commands.js'
 import { WRITTEN_PAGES } from '../docs/written-pages.js'
-import { startEnforcedCloud } from './iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
 
 /** The example app as `npm run synth` wrote it. */
 const ASSEMBLY = 'cdk.out'

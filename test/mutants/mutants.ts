@@ -18,17 +18,17 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     without: 'the token of an effect in progress',
-    file: 'lib/inbox/effect-records.ts',
+    file: 'lib/consumer/effect-records.ts',
     text: '[TOKEN]: token,',
     instead: '',
-    killedBy: 'test/inbox/outside-effects.int.test.ts',
+    killedBy: 'test/consumer/outside-effects.int.test.ts',
   },
   {
     without: 'the condition on forgetting a failed effect',
-    file: 'lib/inbox/effect-records.ts',
+    file: 'lib/consumer/effect-records.ts',
     text: "ConditionExpression: '#token = :token',",
     instead: "ConditionExpression: '#token = :token OR attribute_not_exists(#token)',",
-    killedBy: 'test/inbox/outside-effects.int.test.ts',
+    killedBy: 'test/consumer/outside-effects.int.test.ts',
   },
   {
     without: 'the try after a probe that passed',
@@ -249,10 +249,10 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     without: 'the index within a version',
-    file: 'lib/inbox/order.ts',
+    file: 'lib/consumer/order.ts',
     text: 'if (versionIndex > 0) return false',
     instead: '',
-    killedBy: 'test/inbox/hold-in-any-order.unit.test.ts',
+    killedBy: 'test/consumer/hold-in-any-order.unit.test.ts',
   },
   {
     without: 'keeping the account number out of a report',

@@ -1,6 +1,6 @@
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { describe, expect, it } from 'vitest'
-import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry.js'
+import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
 import { type AlarmProperties, alarmsOf, monitoredFixture } from '../cdk/monitoring/alarm-fixture.js'
 import { DEAD_LETTERS, DELIVERY, PROCEDURES, SWEEPS } from './parts.js'
 import { readRunbook } from './runbook.js'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { anythingGoes } from '../event/anything-goes.js'
+import { anythingGoes } from '../support/any-schema.js'
 import { canceled, mockedOutbox } from './mocked-outbox.js'
 
 const conflict = canceled('None', 'TransactionConflict')

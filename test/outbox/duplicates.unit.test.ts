@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { KeyNames } from '../../lib/environment.js'
 import type { Transaction } from '../../lib/outbox/transaction.js'
-import { anythingGoes } from '../event/anything-goes.js'
+import { anythingGoes } from '../support/any-schema.js'
 import { canceled, mockedOutbox } from './mocked-outbox.js'
 
 const noSortKey: KeyNames = { partitionKey: 'id' }

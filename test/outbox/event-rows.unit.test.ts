@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, type OutboxEvent } from '../../lib/event/define-event.js'
 import type { TransactItem } from '../../lib/outbox/transaction.js'
-import { anythingGoes } from '../event/anything-goes.js'
+import { anythingGoes } from '../support/any-schema.js'
 import { mockedOutbox } from './mocked-outbox.js'
 
 const orderPlaced = defineEvent('OrderPlaced', { version: 1, aggregateType: 'Order', schema: z.any() })

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, type Transaction } from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { thrownBy } from '../event/thrown-by.js'
-import { orderPaid, payment } from '../inbox/order-events.js'
+import { orderPaid, payment } from '../consumer/order-events.js'
+import { thrownBy } from '../support/thrown-by.js'
 
 const Key = { pk: 'a', sk: 'b' }
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ENVIRONMENT, parseRelayEnvironment, parseWriterEnvironment } from '../../lib/environment.js'
 import { Outbox } from '../../lib/outbox/outbox.js'
-import { anythingGoes } from '../event/anything-goes.js'
-import { thrownBy } from '../event/thrown-by.js'
+import { anythingGoes } from '../support/any-schema.js'
+import { thrownBy } from '../support/thrown-by.js'
 import { rawClient } from './mocked-outbox.js'
 
 const valid = { tableName: 'orders', source: 'shop', client: rawClient() }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { missingPeer } from '../../lib/package-manifest.js'
+import { missingPeer } from '../../lib/util/package-manifest.js'
 
 const { peerDependencies, peerDependenciesMeta } = JSON.parse(
   readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),

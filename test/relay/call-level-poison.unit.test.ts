@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { SendResult } from '../../lib/destination/event-destination.js'
-import { idOf } from '../delivery/make-row.js'
-import { ACCEPTED, answered, type Script, UNAVAILABLE } from '../delivery/scripted-destination.js'
+import { idOf } from '../support/make-row.js'
+import { ACCEPTED, answered, type Script, UNAVAILABLE } from '../support/scripted-destination.js'
 import { NONE, relayWorld } from './relay-world.js'
 
 // Isolation: "One bad event delays no event of another aggregate." Here one event makes each call that holds it end

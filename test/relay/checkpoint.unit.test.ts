@@ -2,8 +2,8 @@ import type { DynamoDBRecord } from 'aws-lambda'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RETRY_BUDGET, relayTimes, SETTLE_RESERVE } from '../../lib/relay/relay.js'
-import { START } from '../delivery/fake-clock.js'
-import { idOf } from '../delivery/make-row.js'
+import { START } from '../support/fake-clock.js'
+import { idOf } from '../support/make-row.js'
 import {
   ACCEPTED,
   DENIED,
@@ -13,7 +13,7 @@ import {
   REFUSED,
   THROTTLED,
   UNAVAILABLE,
-} from '../delivery/scripted-destination.js'
+} from '../support/scripted-destination.js'
 import { from, keyOf, NONE, relayWorld } from './relay-world.js'
 
 describe('the answer names the first record that must come again', () => {

@@ -1,7 +1,7 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { idOf } from '../delivery/make-row.js'
-import { ACCEPTED, each, MALFORMED } from '../delivery/scripted-destination.js'
+import { idOf } from '../support/make-row.js'
+import { ACCEPTED, each, MALFORMED } from '../support/scripted-destination.js'
 import { from, NONE, relayWorld } from './relay-world.js'
 
 describe('a rejected event', () => {

@@ -2,7 +2,7 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { marshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
-import { ACCEPTED, each, MALFORMED, REFUSED } from '../delivery/scripted-destination.js'
+import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/scripted-destination.js'
 import { NONE, relayWorld } from './relay-world.js'
 import type { Image } from './stream-records.js'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../lib/store/row.js'
-import { outboxItem } from '../delivery/make-row.js'
-import { ACCEPTED, each, REFUSED } from '../delivery/scripted-destination.js'
+import { outboxItem } from '../support/make-row.js'
+import { ACCEPTED, each, REFUSED } from '../support/scripted-destination.js'
 import { keyOf, NONE, relayWorld } from './relay-world.js'
 
 const noticed = (world: ReturnType<typeof relayWorld>): boolean =>

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
-import { idOf } from '../delivery/make-row.js'
-import { ACCEPTED, DENIED, each, THROTTLED, UNAVAILABLE } from '../delivery/scripted-destination.js'
+import { idOf } from '../support/make-row.js'
+import { ACCEPTED, DENIED, each, THROTTLED, UNAVAILABLE } from '../support/scripted-destination.js'
 import { from, NONE, relayWorld } from './relay-world.js'
 
 const AGGREGATES = [...'abcdefghijklmnopqrst']

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { fenceTime } from '../../lib/store/row.js'
-import { idOf } from '../delivery/make-row.js'
-import { ACCEPTED, each, REFUSED } from '../delivery/scripted-destination.js'
+import { idOf } from '../support/make-row.js'
+import { ACCEPTED, each, REFUSED } from '../support/scripted-destination.js'
 import { from, keyOf, NONE, relayWorld } from './relay-world.js'
 
 type World = ReturnType<typeof relayWorld>

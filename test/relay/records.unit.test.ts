@@ -3,7 +3,7 @@ import { unmarshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
 import { readRecord } from '../../lib/relay/triage.js'
-import { idOf, outboxItem } from '../delivery/make-row.js'
+import { idOf, outboxItem } from '../support/make-row.js'
 import { NONE, relayWorld } from './relay-world.js'
 import { type Image, streamRecord } from './stream-records.js'
 

@@ -5,8 +5,10 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
-import { FakeClock } from '../delivery/fake-clock.js'
-import { idOf, outboxItem } from '../delivery/make-row.js'
+import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { idOf, outboxItem } from '../support/make-row.js'
+import { RecordingSink } from '../support/recording-sink.js'
 import {
   ACCEPTED,
   each,
@@ -15,9 +17,7 @@ import {
   REFUSED,
   type Script,
   ScriptedDestination,
-} from '../delivery/scripted-destination.js'
-import { type EngineTable, useDynamoDbEngine } from '../store/dynamodb-engine.js'
-import { RecordingSink } from './recording-sink.js'
+} from '../support/scripted-destination.js'
 import { keyOf, NONE, relayBetween } from './relay-world.js'
 import { streamRecord } from './stream-records.js'
 

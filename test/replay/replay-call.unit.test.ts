@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type ReplayCallOptions, replayCall, type SendOutcome } from '../../lib/replay/replay-call.js'
-import { FakeClock, START } from '../delivery/fake-clock.js'
+import { FakeClock, START } from '../support/fake-clock.js'
 import {
   ACCEPTED,
   answered,
@@ -13,7 +13,7 @@ import {
   THROTTLED,
   TOO_LARGE,
   UNAVAILABLE,
-} from '../delivery/scripted-destination.js'
+} from '../support/scripted-destination.js'
 import { archived } from './archived.js'
 import { each, ScriptedTarget, type TargetScript } from './scripted-target.js'
 

@@ -14,8 +14,8 @@ import type { BusEvent, LocalCloud } from 'serverless-outbox/local'
 import { afterAll } from 'vitest'
 import type { ArchivedEvent } from '../../lib/archive/archived-event.js'
 import { registerRunningCloud } from '../../lib/cli/local/running-cloud.js'
-import { thingHappened } from '../guarantees/thing-happened.js'
-import { startEnforcedCloud } from '../local/iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { thingHappened } from '../support/thing-happened.js'
 import { packed } from './archived.js'
 
 /** What a consumer's handler says of an event. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { NO_PROGRESS, type ReplayRecord } from '../../lib/replay/replay-plan.js'
 import { ReplayRecords } from '../../lib/replay/replay-records.js'
 import { keyAttributes } from '../../lib/store/row.js'
-import { LAYOUTS, useDynamoDbEngine } from '../store/dynamodb-engine.js'
+import { LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 const engine = useDynamoDbEngine()
 

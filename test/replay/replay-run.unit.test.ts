@@ -15,7 +15,7 @@ import {
   TIME_PER_CHECKPOINT,
 } from '../../lib/replay/replay-run.js'
 import type { ReplaySource, SourceItem } from '../../lib/replay/source.js'
-import { FakeClock } from '../delivery/fake-clock.js'
+import { FakeClock } from '../support/fake-clock.js'
 import {
   ACCEPTED,
   DENIED,
@@ -23,7 +23,7 @@ import {
   MALFORMED,
   REFUSED,
   UNAVAILABLE,
-} from '../delivery/scripted-destination.js'
+} from '../support/scripted-destination.js'
 import { archived } from './archived.js'
 import { each, ScriptedTarget, type TargetScript } from './scripted-target.js'
 

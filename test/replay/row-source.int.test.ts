@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { RowSource } from '../../lib/replay/row-source.js'
 import type { SourceItem } from '../../lib/replay/source.js'
 import { keyAttributes, rowKey } from '../../lib/store/row.js'
-import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../store/dynamodb-engine.js'
+import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 const engine = useDynamoDbEngine()
 const AGGREGATE = { aggregateType: 'Order', aggregateId: 'o#1' }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Recovery } from '../../lib/replay/undelivered.js'
-import { FakeClock } from '../delivery/fake-clock.js'
-import { ACCEPTED, DENIED, MALFORMED } from '../delivery/scripted-destination.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { ACCEPTED, DENIED, MALFORMED } from '../support/scripted-destination.js'
 import { archived } from './archived.js'
 import { each, ScriptedTarget, type TargetScript } from './scripted-target.js'
 

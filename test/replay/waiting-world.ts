@@ -13,7 +13,7 @@ import {
   shardKey,
   shardOf,
 } from '../../lib/store/row.js'
-import { FakeClock } from '../delivery/fake-clock.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { packed } from './archived.js'
 import { type StoredArchive, storedArchive } from './stored-archive.js'
 

@@ -13,7 +13,7 @@ import {
   sentEvents,
 } from '../../scripts/chaos/wire.js'
 import { aDeath } from '../dead-letter/a-death.js'
-import { thingHappened } from '../guarantees/thing-happened.js'
+import { thingHappened } from '../support/thing-happened.js'
 
 // The witness reads what the product writes: when that changes, it must be told here, not by a bound that is too wide.
 

@@ -15,8 +15,8 @@ import { Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { override } from '../cdk/fixture.js'
-import { thingHappened } from '../guarantees/thing-happened.js'
-import { startEnforcedCloud } from '../local/iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { thingHappened } from '../support/thing-happened.js'
 
 const HANDLER = `
   import { createConsumer, on } from '../../lib/index.js'

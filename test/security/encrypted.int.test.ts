@@ -14,10 +14,10 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
-import { editRow } from '../guarantees/faults/edit-row.js'
-import { readRows } from '../guarantees/read-rows.js'
-import { thingHappened } from '../guarantees/thing-happened.js'
-import { startEnforcedCloud } from '../local/iam/enforced-cloud.js'
+import { editRow } from '../support/edit-row.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { readRows } from '../support/read-rows.js'
+import { thingHappened } from '../support/thing-happened.js'
 
 interface KeyStatement {
   readonly Principal: { readonly Service?: unknown; readonly AWS?: unknown }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { keyAttributes, keyText, type RowKey, rowKey } from '../../lib/store/row.js'
-import { type EngineTable, LAYOUTS, useDynamoDbEngine } from './dynamodb-engine.js'
+import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 const engine = useDynamoDbEngine()
 

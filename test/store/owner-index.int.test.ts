@@ -1,10 +1,10 @@
 import { BatchWriteCommand, NumberValue, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { chunk } from '../../lib/collections.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { type IndexCursor, type IndexEntry, OwnerIndex } from '../../lib/store/owner-index.js'
 import { dueBy, keyAttributes, keyText, newFence, type RowKey, rowKey } from '../../lib/store/row.js'
-import { type EngineTable, LAYOUTS, useDynamoDbEngine } from './dynamodb-engine.js'
+import { chunk } from '../../lib/util/collections.js'
+import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 // AWS behaviour relied on: a Query returns at most `Limit` items of one partition of the index in the order of its
 // sort key, and with LastEvaluatedKey where more may follow; a row without the index's partition key is not in it.

@@ -1,6 +1,6 @@
 import type { CreateTableCommandInput } from '@aws-sdk/client-dynamodb'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
-import type { Layout } from './dynamodb-engine.js'
+import type { Layout } from '../support/dynamodb-engine.js'
 
 /** A table as the outbox wants it: the keys, the index of owners, and others that a user might have. */
 export function tableInput(

@@ -7,7 +7,7 @@ import {
 import { marshall } from '@aws-sdk/util-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
-import { storeDocumentClient } from '../../lib/aws-clients.js'
+import { storeDocumentClient } from '../../lib/aws/clients.js'
 import { OutboxStore, type RowChange } from '../../lib/store/outbox-store.js'
 import { isStatement, TransitionStatements } from '../../lib/store/transition-writes.js'
 import { TRANSITIONS, type TransitionName } from '../../lib/store/transitions.js'

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { OutboxStore, type RowChange } from '../../lib/store/outbox-store.js'
 import { keyAttributes, newFence, type RowKey, rowKey } from '../../lib/store/row.js'
 import type { TransitionName } from '../../lib/store/transitions.js'
-import { type EngineTable, LAYOUTS, useDynamoDbEngine } from './dynamodb-engine.js'
+import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 // AWS behaviour relied on: a PartiQL UPDATE whose WHERE does not hold, or that finds no item, answers
 // ConditionalCheckFailed for that statement alone and changes nothing, and never creates an item.

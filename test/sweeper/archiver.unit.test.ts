@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../lib/store/row.js'
 import { ArchiveRound } from '../../lib/sweeper/archiver.js'
-import { METRIC } from '../../lib/telemetry.js'
-import { START } from '../delivery/fake-clock.js'
-import { outboxItem } from '../delivery/make-row.js'
+import { METRIC } from '../../lib/telemetry/names.js'
+import { START } from '../support/fake-clock.js'
+import { outboxItem } from '../support/make-row.js'
 import { MemoryArchive } from './memory-archive.js'
 import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from './sweeper-world.js'
 

@@ -2,7 +2,7 @@ import { uuidv7obj, V7Generator } from 'uuidv7'
 import { describe, expect, it } from 'vitest'
 import { eventTime } from '../../lib/event/event-time.js'
 import { shardOf } from '../../lib/store/row.js'
-import { START } from '../delivery/fake-clock.js'
+import { START } from '../support/fake-clock.js'
 import { HOUR, idsOf, MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
 
 /** The id of an event that was made so many milliseconds after the start. */

@@ -1,14 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { shardKey, shardOf } from '../../lib/store/row.js'
-import { idOf } from '../delivery/make-row.js'
-import {
-  ACCEPTED,
-  answered,
-  each,
-  MALFORMED,
-  REFUSED,
-  UNAVAILABLE,
-} from '../delivery/scripted-destination.js'
+import { idOf } from '../support/make-row.js'
+import { ACCEPTED, answered, each, MALFORMED, REFUSED, UNAVAILABLE } from '../support/scripted-destination.js'
 import { keyOf, MINUTE, SWEEP_TIMEOUT, sweeperWorld } from './sweeper-world.js'
 
 const context = { getRemainingTimeInMillis: () => SWEEP_TIMEOUT }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { START } from '../delivery/fake-clock.js'
+import { START } from '../support/fake-clock.js'
 import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from './sweeper-world.js'
 
 const published = { obStatus: 'PUBLISHED', obPublishedAt: 'then' }

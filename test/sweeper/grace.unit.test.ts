@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { METRIC } from '../../lib/telemetry.js'
+import { METRIC } from '../../lib/telemetry/names.js'
 import { MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
 
 /** A world with a row that only the short grace lets the sweeper take. */

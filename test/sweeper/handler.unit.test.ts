@@ -6,9 +6,9 @@ import { DynamoDBDocumentClient, QueryCommand, ScanCommand } from '@aws-sdk/lib-
 import type { Context } from 'aws-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { METRICS_NAMESPACE } from '../../lib/telemetry.js'
-import { outboxItem } from '../delivery/make-row.js'
-import { found } from '../store/wire-items.js'
+import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
+import { outboxItem } from '../support/make-row.js'
+import { found } from '../support/wire-items.js'
 import { SWEEPER_VARIABLES } from './sweeper-environment.js'
 
 const SECRET = 'SECRET-PAYLOAD-4711'

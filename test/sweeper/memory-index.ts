@@ -9,7 +9,7 @@ import {
   type PageRequest,
 } from '../../lib/store/owner-index.js'
 import { keyText } from '../../lib/store/row.js'
-import type { MemoryStore } from '../relay/memory-store.js'
+import type { MemoryStore } from '../support/memory-store.js'
 
 /** The index over rows in memory: at once, unless a test makes it lag. */
 export class MemoryIndex extends OwnerIndex {

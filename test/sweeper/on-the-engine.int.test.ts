@@ -9,8 +9,10 @@ import type { Owner } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../lib/store/owner-index.js'
 import { Sweeper } from '../../lib/sweeper/sweeper.js'
-import { FakeClock } from '../delivery/fake-clock.js'
-import { idOf, outboxItem } from '../delivery/make-row.js'
+import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { idOf, outboxItem } from '../support/make-row.js'
+import { RecordingSink } from '../support/recording-sink.js'
 import {
   ACCEPTED,
   each,
@@ -19,9 +21,7 @@ import {
   REFUSED,
   type Script,
   ScriptedDestination,
-} from '../delivery/scripted-destination.js'
-import { RecordingSink } from '../relay/recording-sink.js'
-import { type EngineTable, useDynamoDbEngine } from '../store/dynamodb-engine.js'
+} from '../support/scripted-destination.js'
 import { HOUR, idsOf, keyOf, MINUTE, SWEEP_TIMEOUT } from './sweeper-world.js'
 
 // Relies on AWS's behaviour that a PartiQL UPDATE whose WHERE does not hold answers ConditionalCheckFailed and changes

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { PublishPace } from '../../lib/delivery/publish-pace.js'
-import { FakeClock, START } from '../delivery/fake-clock.js'
+import { FakeClock, START } from '../support/fake-clock.js'
 import { HOUR, idsOf, MINUTE, sweeperWorld } from './sweeper-world.js'
 
 describe('the rate of publishing', () => {

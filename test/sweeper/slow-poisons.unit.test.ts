@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
-import { idOf } from '../delivery/make-row.js'
-import { ACCEPTED, answered, UNAVAILABLE } from '../delivery/scripted-destination.js'
 import { relayWorld } from '../relay/relay-world.js'
+import { idOf } from '../support/make-row.js'
+import { ACCEPTED, answered, UNAVAILABLE } from '../support/scripted-destination.js'
 import { MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
 
 // Events that let each call with them end with a time-out, after as long as a call may last, while the bus takes

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { idOf } from '../delivery/make-row.js'
+import { idOf } from '../support/make-row.js'
 import { MINUTE, sweeperWorld } from './sweeper-world.js'
 
 describe('a row whose claims lapsed three times', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { sweepTimes } from '../../lib/sweeper/sweeper.js'
-import { START } from '../delivery/fake-clock.js'
+import { START } from '../support/fake-clock.js'
 import { HOUR, idsOf, MINUTE, SECOND, SWEEP_TIMEOUT, sweeperWorld } from './sweeper-world.js'
 
 describe('a sweep that has too much to do', () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { OutboxError } from '../../lib/errors.js'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { anythingGoes } from '../event/anything-goes.js'
+import { anythingGoes } from '../support/any-schema.js'
 
 const thing = (aggregateId: string, data: unknown = { n: 1 }) => anythingGoes.create({ aggregateId, data })
 

@@ -4,8 +4,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import * as current from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../inbox/captured-output.js'
-import { type EngineTable, useDynamoDbEngine } from '../store/dynamodb-engine.js'
+import { capturedOutput } from '../support/captured-output.js'
+import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { firstRelease } from './first-release.js'
 
 // docs/data-model.md lists what format 2 changes.

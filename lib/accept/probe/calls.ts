@@ -19,10 +19,10 @@ import {
   UpdateCommand,
 } from '@aws-sdk/lib-dynamodb'
 import { s3Client } from '../../archive/s3-archive.js'
-import { systemClock } from '../../clock.js'
 import { errorName } from '../../errors.js'
 import { ArchiveSource } from '../../replay/archive-source.js'
 import { busTarget } from '../../replay/targets.js'
+import { systemClock } from '../../util/clock.js'
 import type { Call, CallResult, Operation, ReplayRequest } from './protocol.js'
 
 const events = new EventBridgeClient()

@@ -1,12 +1,12 @@
 import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { InvocationContext } from '../../clock.js'
+import { type ConsumedEvent, on } from '../../consumer/consumer-options.js'
+import { createConsumer } from '../../consumer/create-consumer.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { defineEvent, type OutboxEvent } from '../../event/define-event.js'
-import { type ConsumedEvent, on } from '../../inbox/consumer-options.js'
-import { createConsumer } from '../../inbox/create-consumer.js'
 import { Outbox } from '../../outbox/outbox.js'
 import type { Transaction } from '../../outbox/transaction.js'
+import type { InvocationContext } from '../../util/clock.js'
 import {
   type CommitRequest,
   type CommittedEvent,

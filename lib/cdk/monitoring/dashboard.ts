@@ -12,7 +12,7 @@ import {
 } from 'aws-cdk-lib/aws-cloudwatch'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
-import { CONSUMER_METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../telemetry.js'
+import { CONSUMER_METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../telemetry/names.js'
 import { OUTBOX_INDEX } from '../table/table.js'
 import { queueDepth, type TableDimensions, tableMetric } from './metrics.js'
 import type { MonitoredConsumer, MonitoredOutbox } from './monitoring-props.js'

@@ -9,7 +9,7 @@ import {
   METRICS_DIMENSION,
   METRICS_NAMESPACE,
   type MetricByEventType,
-} from '../../telemetry.js'
+} from '../../telemetry/names.js'
 
 /** The CloudWatch metrics of an outbox. */
 export abstract class OutboxMetrics extends Construct {
@@ -33,7 +33,7 @@ export abstract class OutboxMetrics extends Construct {
     return metric.with({ dimensionsMap: { ...metric.dimensions, [EVENT_TYPE_DIMENSION]: eventType } })
   }
 
-  // To add a metric, name it in `METRIC` (lib/telemetry.ts) and give it a method here. A gauge also goes into `GAUGES`
+  // To add a metric, name it in `METRIC` (lib/telemetry/names.ts) and give it a method here. A gauge also goes into `GAUGES`
   // below. Graphs are in dashboard.ts, and alarms in alarms.ts.
 
   /** Events that EventBridge accepted and that are marked PUBLISHED. @default - the sum, over 5 minutes */

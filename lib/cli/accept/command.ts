@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { packageManifest } from '../../package-manifest.js'
+import { packageManifest } from '../../util/package-manifest.js'
 import { CliError } from '../errors.js'
 import { interruptible } from '../interrupt.js'
 import type { ExitCode, Terminal } from '../terminal.js'

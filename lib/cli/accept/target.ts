@@ -3,7 +3,7 @@ import { EventBridgeV2Client, ListEventBusesCommand } from '@aws-sdk/client-even
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { ClientSettings } from '../../accept/check.js'
-import { systemClock } from '../../clock.js'
+import { systemClock } from '../../util/clock.js'
 import { withCallNames } from '../aws/clients.js'
 import { CliError, errorLine } from '../errors.js'
 import type { AcceptOptions } from './command.js'

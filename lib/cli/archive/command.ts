@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { type Clock, systemClock } from '../../clock.js'
+import { type Clock, systemClock } from '../../util/clock.js'
 import { type FilterOptions, withFilterOptions, withRangeOptions } from '../filter-options.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'

@@ -4,8 +4,8 @@ import {
   type Message,
   ReceiveMessageCommand,
 } from '@aws-sdk/client-sqs'
-import type { Clock } from '../../clock.js'
-import { chunk } from '../../collections.js'
+import type { Clock } from '../../util/clock.js'
+import { chunk } from '../../util/collections.js'
 import type { AwsClients } from './clients.js'
 
 /** The most messages that SQS accepts or returns in one call. */

@@ -9,10 +9,10 @@ import {
   GetResourcePolicyCommand,
   ListSubscribersCommand,
 } from '@aws-sdk/client-eventbridgev2'
+import { paginate } from '../../aws/paginate.js'
 import { CustomBusDestination } from '../../destination/custom-bus-destination.js'
 import type { EventDestination } from '../../destination/event-destination.js'
 import { isNotFound } from '../../errors.js'
-import { paginate } from '../../paginate.js'
 
 export interface Subscriber {
   readonly arn: string

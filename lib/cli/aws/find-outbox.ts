@@ -4,7 +4,7 @@ import {
   type StackResourceSummary,
 } from '@aws-sdk/client-cloudformation'
 import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
-import { mapConcurrently } from '../../collections.js'
+import { paginate } from '../../aws/paginate.js'
 import {
   DEFAULT_KEYS,
   DEFAULT_TTL_ATTRIBUTE,
@@ -13,7 +13,7 @@ import {
   parseRelayEnvironment,
 } from '../../environment.js'
 import { isNotFound } from '../../errors.js'
-import { paginate } from '../../paginate.js'
+import { mapConcurrently } from '../../util/collections.js'
 import { CliError, isDenied } from '../errors.js'
 import { localFolder } from '../local/running-cloud.js'
 import type { OperateOptions } from '../options.js'

@@ -1,6 +1,6 @@
-import type { Clock } from '../../clock.js'
 import { readRedriveMessage } from '../../dead-letter/redrive-message.js'
 import { keyText, type RowKey } from '../../store/row.js'
+import type { Clock } from '../../util/clock.js'
 import type { SelectedRow } from '../rows/row-summary.js'
 import { type Browsed, browseQueue, MAX_BROWSED_MESSAGES } from './browse-queue.js'
 import type { AwsClients } from './clients.js'

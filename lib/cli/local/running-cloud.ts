@@ -1,7 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { isPlainObject, parseJson } from '../../json.js'
+import { isPlainObject, parseJson } from '../../util/json.js'
 
 /** How other commands reach the local cloud that runs a cloud assembly. */
 interface RunningCloud {

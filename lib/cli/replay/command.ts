@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander'
-import { type Clock, systemClock } from '../../clock.js'
+import { type Clock, systemClock } from '../../util/clock.js'
 import { withFilterOptions } from '../filter-options.js'
 import { countArgument, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'

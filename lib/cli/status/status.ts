@@ -1,10 +1,7 @@
 import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { DescribeTableCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
 import { GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
-import type { Clock } from '../../clock.js'
-import { systemClock } from '../../clock.js'
 import { isNotFound } from '../../errors.js'
-import { outboxBuses } from '../../migration.js'
 import {
   type Backlog,
   type BacklogCounts,
@@ -16,8 +13,10 @@ import {
 } from '../../store/backlog.js'
 import { OWNER_INDEX } from '../../store/layout.js'
 import { OwnerIndex } from '../../store/owner-index.js'
+import { type Clock, systemClock } from '../../util/clock.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../aws/queues.js'
 import { isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'

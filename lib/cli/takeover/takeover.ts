@@ -1,6 +1,6 @@
-import { systemClock } from '../../clock.js'
 import { type BacklogCounts, backlogCounts, countBacklog } from '../../store/backlog.js'
 import { OwnerIndex } from '../../store/owner-index.js'
+import { systemClock } from '../../util/clock.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { CliError } from '../errors.js'

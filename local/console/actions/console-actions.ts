@@ -1,7 +1,7 @@
 import type { AwsClients } from '../../../lib/cli/aws/clients.js'
 import { ageText, plural } from '../../../lib/cli/text.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
-import { isPlainObject } from '../../../lib/json.js'
+import { isPlainObject } from '../../../lib/util/json.js'
 import type { LocalCloud } from '../../cloud/index.js'
 import { ActionRefused } from '../console-state.js'
 import type { EventReader } from '../event-reader.js'

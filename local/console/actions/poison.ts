@@ -3,9 +3,9 @@ import { uuidv7 } from 'uuidv7'
 import type { AwsClients } from '../../../lib/cli/aws/clients.js'
 import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
 import { readItem } from '../../../lib/cli/rows/read-rows.js'
-import { isPlainObject, parseJson } from '../../../lib/json.js'
 import { ATTRIBUTE } from '../../../lib/store/layout.js'
 import { keyAttributes, newFence, type RowKey, rowKey, shardKey, shardOf } from '../../../lib/store/row.js'
+import { isPlainObject, parseJson } from '../../../lib/util/json.js'
 import { dropOldest } from '../../cloud/recording/bounded-log.js'
 
 /** The key of a poisoned event's row, and its correct content. */

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { DescribeStackResourceCommand } from '@aws-sdk/client-cloudformation'
 import type { AwsClients } from '../../../lib/cli/aws/clients.js'
-import { isPlainObject } from '../../../lib/json.js'
+import { isPlainObject } from '../../../lib/util/json.js'
 import type { LocalCloud } from '../../cloud/index.js'
 import { ActionRefused } from '../console-state.js'
 

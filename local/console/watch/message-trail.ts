@@ -1,4 +1,4 @@
-import { isPlainObject } from '../../../lib/json.js'
+import { isPlainObject } from '../../../lib/util/json.js'
 import type { GatewayResponse, Interceptor } from '../../cloud/index.js'
 import { dropOldest } from '../../cloud/recording/bounded-log.js'
 import type { Lane } from './find-lanes.js'

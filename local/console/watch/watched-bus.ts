@@ -1,6 +1,6 @@
 import type { AwsClients } from '../../../lib/cli/aws/clients.js'
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
-import { isPlainObject, parseJson } from '../../../lib/json.js'
+import { isPlainObject, parseJson } from '../../../lib/util/json.js'
 import { recordsIn } from '../../cloud/core/json.js'
 import type { BusEvent, InvocationChange, LocalCloud, MetricDatum, RecordedCall } from '../../cloud/index.js'
 import type { LaneState } from '../console-state.js'

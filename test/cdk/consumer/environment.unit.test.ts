@@ -1,7 +1,12 @@
 import { Duration, type Stack } from 'aws-cdk-lib'
 import { Table } from 'aws-cdk-lib/aws-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { assertAsDeployed, consumerName, holdSettings, inboxTable } from '../../../lib/inbox/check-options.js'
+import {
+  assertAsDeployed,
+  consumerName,
+  holdSettings,
+  inboxTable,
+} from '../../../lib/consumer/check-options.js'
 import { resource, variables, variablesRead } from '../fixture.js'
 import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
 

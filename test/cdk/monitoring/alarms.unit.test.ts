@@ -5,7 +5,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import type { MonitoringProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { kebabCase } from '../../../lib/cdk/monitoring/outbox-monitoring.js'
-import { HEARTBEAT, METRIC } from '../../../lib/telemetry.js'
+import { HEARTBEAT, METRIC } from '../../../lib/telemetry/names.js'
 import { outboxFixture, resource } from '../fixture.js'
 import { alarmsOf, monitoredFixture } from './alarm-fixture.js'
 

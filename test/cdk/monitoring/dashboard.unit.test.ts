@@ -2,7 +2,7 @@ import { App, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { CONSUMER_METRIC, METRIC } from '../../../lib/telemetry.js'
+import { CONSUMER_METRIC, METRIC } from '../../../lib/telemetry/names.js'
 import { handlerFunction } from '../consumer/consumer-fixture.js'
 import { monitoredFixture } from './alarm-fixture.js'
 

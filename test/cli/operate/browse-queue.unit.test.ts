@@ -7,7 +7,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { type Browsed, browseQueue } from '../../../lib/cli/aws/browse-queue.js'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
-import { FakeClock } from '../../delivery/fake-clock.js'
+import { FakeClock } from '../../support/fake-clock.js'
 
 function world() {
   const clients = awsClients({ region: 'us-east-1' })

@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { afterAll, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { readRows } from '../../guarantees/read-rows.js'
 import { untilSettled } from '../../guarantees/until-settled.js'
+import { readRows } from '../../support/read-rows.js'
 import { operateCloud } from './operate-cloud.js'
 
 const EVENTS = 10

@@ -11,7 +11,7 @@ import type { Finding } from '../../../lib/cli/doctor/check.js'
 import type { DoctorContext } from '../../../lib/cli/doctor/context.js'
 import { CHECKS, examine } from '../../../lib/cli/doctor/doctor.js'
 import { newFence } from '../../../lib/store/row.js'
-import { FakeClock, START } from '../../delivery/fake-clock.js'
+import { FakeClock, START } from '../../support/fake-clock.js'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE

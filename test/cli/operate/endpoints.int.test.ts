@@ -4,10 +4,10 @@ import type { AddressInfo } from 'node:net'
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
+import { timeLimits } from '../../../lib/aws/function-clients.js'
 import { archiveClient } from '../../../lib/cli/archive/archive.js'
 import { type AwsClients, awsClients } from '../../../lib/cli/aws/clients.js'
 import { errorLine } from '../../../lib/cli/errors.js'
-import { timeLimits } from '../../../lib/function-clients.js'
 
 const PLACE = { region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } }
 

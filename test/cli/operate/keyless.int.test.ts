@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { readRows } from '../../guarantees/read-rows.js'
 import { untilSettled } from '../../guarantees/until-settled.js'
+import { readRows } from '../../support/read-rows.js'
 import { operateCloud } from './operate-cloud.js'
 import { runHere } from './run-here.js'
 import { findsAggregatesWithSlashes } from './slashes.js'

@@ -9,9 +9,9 @@ import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll } from 'vitest'
-import { editRow } from '../../guarantees/faults/edit-row.js'
-import { thingHappened } from '../../guarantees/thing-happened.js'
-import { startEnforcedCloud } from '../../local/iam/enforced-cloud.js'
+import { editRow } from '../../support/edit-row.js'
+import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { thingHappened } from '../../support/thing-happened.js'
 
 export interface OperateCloud {
   readonly cloud: LocalCloud

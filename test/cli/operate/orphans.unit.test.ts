@@ -13,7 +13,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../lib/dead-letter/notice.js'
-import { found } from '../../store/wire-items.js'
+import { found } from '../../support/wire-items.js'
 import { runHere } from './run-here.js'
 
 const TIME = '2026-03-01T12:00:00.000Z'

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { type RedriveOutcome, redriveRows } from '../../../lib/cli/redrive/redrive.js'
 import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
-import { FakeClock } from '../../delivery/fake-clock.js'
+import { FakeClock } from '../../support/fake-clock.js'
 
 function rows(count: number): SelectedRow[] {
   return Array.from({ length: count }, (_, place) => ({

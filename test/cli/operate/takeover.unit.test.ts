@@ -8,9 +8,9 @@ import { run } from '../../../lib/cli/run.js'
 import type { TakeoverOptions } from '../../../lib/cli/takeover/command.js'
 import { takeOverRows } from '../../../lib/cli/takeover/take-over-rows.js'
 import { runTakeover } from '../../../lib/cli/takeover/takeover.js'
-import { systemClock } from '../../../lib/clock.js'
 import { fenceTime } from '../../../lib/store/row.js'
-import { found } from '../../store/wire-items.js'
+import { systemClock } from '../../../lib/util/clock.js'
+import { found } from '../../support/wire-items.js'
 
 const OUTBOX = {
   name: 'shop',

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
+import { readRows } from '../../support/read-rows.js'
 import { RELAY, SWEEPER } from '../faults/functions.js'
 import { killCaller } from '../faults/kill-caller.js'
 import { writeDue } from '../faults/write-due.js'
 import type { OutboxCloud } from '../outbox-cloud.js'
 import { published } from '../published.js'
-import { readRows } from '../read-rows.js'
 import { PUT_EVENTS, startCustomBusCloud } from './custom-bus-cloud.js'
 
 /** Counts how often the bus is sent an event, by its text. Add it after faults that stop a call. */

@@ -1,9 +1,9 @@
 import { DeleteCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
+import { readRows } from '../../support/read-rows.js'
+import { thingHappened } from '../../support/thing-happened.js'
 import { startOutboxCloud } from '../outbox-cloud.js'
 import { published } from '../published.js'
-import { readRows } from '../read-rows.js'
-import { thingHappened } from '../thing-happened.js'
 import { untilSettled } from '../until-settled.js'
 import { RELAY } from './functions.js'
 

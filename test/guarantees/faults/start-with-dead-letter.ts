@@ -1,11 +1,11 @@
 import type { OutboxEvent } from 'serverless-outbox'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloudOptions } from 'serverless-outbox/local'
+import { editRow } from '../../support/edit-row.js'
+import { readRows } from '../../support/read-rows.js'
+import { thingHappened } from '../../support/thing-happened.js'
 import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
-import { readRows } from '../read-rows.js'
-import { thingHappened } from '../thing-happened.js'
 import { untilSettled } from '../until-settled.js'
-import { editRow } from './edit-row.js'
 
 export interface DeadLetterCloud extends OutboxCloud {
   readonly event: OutboxEvent

@@ -3,8 +3,8 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { Ledger, type LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../../local/iam/enforced-cloud.js'
-import { readRows } from '../read-rows.js'
+import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { readRows } from '../../support/read-rows.js'
 import { untilSettled } from '../until-settled.js'
 
 // The example's order service writes as a function with its own role. Placing an order is one call: the transaction.

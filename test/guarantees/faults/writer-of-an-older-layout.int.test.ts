@@ -2,10 +2,10 @@ import { createHash, randomUUID } from 'node:crypto'
 import { DynamoDBClient, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { editRow } from '../../support/edit-row.js'
+import { readRows } from '../../support/read-rows.js'
 import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
 import { published } from '../published.js'
-import { readRows } from '../read-rows.js'
-import { editRow } from './edit-row.js'
 import { moveNotices } from './move-notices.js'
 
 vi.setConfig({ testTimeout: 240_000 })

@@ -1,6 +1,6 @@
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
+import { thingHappened } from '../../support/thing-happened.js'
 import type { OutboxCloud } from '../outbox-cloud.js'
-import { thingHappened } from '../thing-happened.js'
 
 export interface Written {
   readonly eventId: string

@@ -1,8 +1,8 @@
 import { AwsError } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
+import { readRows } from '../../support/read-rows.js'
+import { thingHappened } from '../../support/thing-happened.js'
 import { startOutboxCloud } from '../outbox-cloud.js'
-import { readRows } from '../read-rows.js'
-import { thingHappened } from '../thing-happened.js'
 import { untilSettled } from '../until-settled.js'
 
 // PutEvents to a bus that does not exist answers success and drops the events:

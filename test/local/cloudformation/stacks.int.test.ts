@@ -12,7 +12,7 @@ import {
 } from '@aws-sdk/client-cloudformation'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/enforced-cloud.js'
 import { writeAssembly } from '../write-assembly.js'
 
 const TOPIC = { Type: 'AWS::SNS::Topic' }

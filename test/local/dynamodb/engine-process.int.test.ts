@@ -40,7 +40,7 @@ describe('the engine that the local cloud starts', () => {
   it('does not outlive a process that is killed', async () => {
     const assembly = await writeAssembly({ stacks: { Shop: { template: { Resources: { Table: TABLE } } } } })
     const script = `
-      import { startEnforcedCloud } from './test/local/iam/enforced-cloud.js'
+      import { startEnforcedCloud } from './test/support/enforced-cloud.js'
       await startEnforcedCloud({ assembly: ${JSON.stringify(assembly.directory)}, dynamodbEndpoint: '' })
       console.log('started')
     `

@@ -9,7 +9,7 @@ import {
 import { afterAll, afterEach, beforeAll, onTestFinished } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import { sentMessages } from '../../../local/cloud/recording/spy-log.js'
-import { startEnforcedCloud } from '../iam/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/enforced-cloud.js'
 import { CODE } from '../iam/function-with-role.js'
 import { type WrittenAssembly, writeAssembly } from '../write-assembly.js'
 import { BY_GROUP, RESOURCES, sourceFilter } from './template.js'

@@ -22,7 +22,7 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from './enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/enforced-cloud.js'
 import { outcome } from './role-clouds.js'
 
 let cloud: LocalCloud

@@ -3,7 +3,7 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it, vi } from 'vitest'
 import { isInvalidLine, readArchivedEvent } from '../../../lib/archive/read-archive.js'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { METRIC } from '../../../lib/telemetry.js'
+import { METRIC } from '../../../lib/telemetry/names.js'
 import {
   type RecordedRow,
   ROW_FORMS,

@@ -1,11 +1,11 @@
 // Checks whether it is safe to take the next step in a migration from a classic bus to a custom one.
 import { ListRulesCommand, ListTargetsByRuleCommand, type Rule } from '@aws-sdk/client-eventbridge'
+import { paginate } from '../../../aws/paginate.js'
 import { ENVIRONMENT } from '../../../environment.js'
-import { isPlainObject, parseJson } from '../../../json.js'
-import { outboxBuses } from '../../../migration.js'
-import { paginate } from '../../../paginate.js'
-import { HEARTBEAT } from '../../../telemetry.js'
+import { HEARTBEAT } from '../../../telemetry/names.js'
+import { isPlainObject, parseJson } from '../../../util/json.js'
 import type { AwsClients } from '../../aws/clients.js'
+import { outboxBuses } from '../../aws/outbox-buses.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 import { checkUndelivered } from './subscribers.js'
 

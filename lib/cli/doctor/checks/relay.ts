@@ -1,6 +1,6 @@
 import { isNotFound } from '../../../errors.js'
-import { parseJson } from '../../../json.js'
 import { ATTRIBUTE } from '../../../store/layout.js'
+import { parseJson } from '../../../util/json.js'
 import { type Check, ok, problem, undoManualChange } from '../check.js'
 
 /** https://docs.aws.amazon.com/lambda/latest/api/API_GetEventSourceMapping.html */

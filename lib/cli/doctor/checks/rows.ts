@@ -1,7 +1,7 @@
 import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
-import { groupBy } from '../../../collections.js'
 import { findStrays } from '../../../store/backlog.js'
 import { regionIn, rowIdentity } from '../../../store/row.js'
+import { groupBy } from '../../../util/collections.js'
 import { queueAttributes } from '../../aws/queues.js'
 import { ageText, plural } from '../../text.js'
 import { type Answer, type Check, ok, problem } from '../check.js'

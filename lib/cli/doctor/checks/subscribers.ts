@@ -1,6 +1,7 @@
 // Checks that events get from a custom bus to its consumers. These checks report nothing if there is no custom bus.
-import { outboxBuses } from '../../../migration.js'
+
 import type { Subscriber } from '../../aws/custom-bus.js'
+import { outboxBuses } from '../../aws/outbox-buses.js'
 import { queueDepth, queueUrl } from '../../aws/queues.js'
 import { isDenied } from '../../errors.js'
 import { plural } from '../../text.js'

@@ -1,0 +1,138 @@
+import { defaultClient, documentClient } from '../aws/clients.js'
+import { type InvocationContext, systemClock } from '../util/clock.js'
+import {
+  assertAsDeployed,
+  assertConsumerOptions,
+  consumerName,
+  type Environment,
+  holdSettings,
+  inboxTable,
+} from './check-options.js'
+import { Consumer, type ConsumerParts } from './consumer.js'
+import type {
+  ConsumerOptions,
+  HoldSettings,
+  PlainConsumerOptions,
+  TransactionalConsumerOptions,
+  TransactionalInboxSettings,
+} from './consumer-options.js'
+import { ConsumerReport } from './consumer-report.js'
+import { EffectRecords } from './effect-records.js'
+import { Hold } from './hold.js'
+import { InboxStore } from './inbox-store.js'
+import { Interpreter, type InterpreterOptions } from './interpreter.js'
+import type { BatchResponse } from './message.js'
+import type { Start } from './order.js'
+import { effectTransactions, TransactionalInbox } from './transactional-inbox.js'
+
+/** A Lambda handler that an SQS queue (with partial batch responses) or EventBridge can invoke. */
+export type ConsumerHandler = (event: unknown, context?: InvocationContext) => Promise<BatchResponse>
+
+const DEFAULT_CONCURRENCY = 10
+
+/**
+ * Creates a Lambda handler that consumes outbox events. It unwraps EventBridge's envelope (or a `$.detail` input),
+ * validates the event, upgrades old versions, skips duplicates, and reports failures per message.
+ *
+ *     export const handler = createConsumer({
+ *       inbox: { effects: 'transaction' },
+ *       events: [on(orderPaid, async (event, tx) => tx.put({ Item: shipmentOf(event) }))],
+ *     })
+ *
+ * A message fails if it is not a valid event (INVALID_EVENT), its type has no handler (UNKNOWN_EVENT), its version is
+ * too new (UNSUPPORTED_VERSION), or its handler throws. SQS retries it up to the queue's `maxReceiveCount`, and then
+ * moves it to the dead-letter queue.
+ * https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-errorhandling.html
+ *
+ * @throws OutboxError INVALID_CONFIGURATION naming the option or the variable, when the function starts
+ */
+export function createConsumer(options: PlainConsumerOptions): ConsumerHandler
+export function createConsumer(options: TransactionalConsumerOptions): ConsumerHandler
+export function createConsumer(options: ConsumerOptions): ConsumerHandler {
+  assertConsumerOptions(options)
+  assertAsDeployed(options, process.env)
+  const { inbox, hold, onError, clock = systemClock } = options
+  const name = consumerName(options, process.env)
+  const parts = {
+    ...consumerParts(name, options, process.env),
+    effectRecords:
+      inbox?.effects === 'outside'
+        ? new EffectRecords(inbox.client ?? defaultClient(), name, inboxTable(inbox, process.env))
+        : undefined,
+    hold: hold === undefined ? undefined : new Hold({ ...holdSettings(hold, process.env), clock }),
+  }
+  const consumer = loadConsumer(name, parts, onError)
+  // If loading fails, each invocation throws the error.
+  consumer.catch(() => undefined)
+  return async (event, context) => (await consumer).handle(event, context)
+}
+
+/**
+ * Powertools is loaded only now, so that a service that just writes events does not pay for it. These two modules must
+ * not import the DynamoDB client, or esbuild would stop trimming that client in everyone's bundle.
+ */
+async function loadConsumer(
+  serviceName: string,
+  { effectRecords, ...parts }: Omit<ConsumerParts, 'report'> & { readonly effectRecords?: EffectRecords },
+  onError: ConsumerOptions['onError'],
+): Promise<Consumer> {
+  const { PowertoolsSink } = await import('../telemetry/powertools-sink.js')
+  const report = new ConsumerReport(new PowertoolsSink({ serviceName }), onError)
+  if (effectRecords === undefined) return new Consumer({ ...parts, report })
+  const { OutsideEffects } = await import('./outside-effects.js')
+  return new Consumer({ ...parts, report, outsideEffects: new OutsideEffects(effectRecords) })
+}
+
+/** The parts that a deployed consumer and `recordConsumer` have in common. */
+export function consumerParts(
+  name: string,
+  options: ConsumerOptions,
+  environment: Environment,
+): Omit<ConsumerParts, 'report' | 'hold' | 'outsideEffects'> {
+  const { events, inbox, contextSigner } = options
+  return {
+    interpreter: new Interpreter({
+      subscriptions: events,
+      onUnknown: unknownTypes(options),
+      onReplay: options.onReplay ?? 'handle',
+      contextSigner,
+    }),
+    concurrency: options.concurrency ?? DEFAULT_CONCURRENCY,
+    getsAllEvents: options.allEventsOf !== undefined,
+    verifiesContext: contextSigner !== undefined,
+    inbox:
+      inbox?.effects === 'transaction' ? transactionalInbox(name, inbox, options, environment) : undefined,
+  }
+}
+
+function unknownTypes({ onUnknown, allEventsOf }: ConsumerOptions): InterpreterOptions['onUnknown'] {
+  // With `allEventsOf`, types without a handler are expected. They only need to be recorded as seen.
+  if (onUnknown === undefined) return allEventsOf === undefined ? 'fail' : 'ignore'
+  // Validation has already rejected a handler that takes `tx` without a transactional inbox.
+  return onUnknown as InterpreterOptions['onUnknown']
+}
+
+function transactionalInbox(
+  name: string,
+  inbox: TransactionalInboxSettings,
+  { hold, clock = systemClock, random = Math.random }: ConsumerOptions,
+  environment: Environment,
+): TransactionalInbox {
+  const table = inboxTable(inbox, environment)
+  const client = documentClient(inbox.client)
+  const { outbox } = inbox
+  return new TransactionalInbox({
+    store: new InboxStore(client, name, table),
+    transact:
+      outbox === undefined
+        ? effectTransactions({ ...table, client, clock, random })
+        : (work) => outbox.transact(work),
+    clock,
+    random,
+    holdFrom: hold === undefined ? undefined : startOf(hold),
+  })
+}
+
+function startOf({ start, firstVersion = 1 }: HoldSettings): Start {
+  return start === 'first' ? { kind: 'first', version: firstVersion } : { kind: 'here' }
+}

@@ -1,0 +1,121 @@
+import { isOutboxError, OutboxError } from '../errors.js'
+import type { OutboxEvent } from '../event/define-event.js'
+import { type CommitOptions, commit } from '../outbox/commit.js'
+import { Transaction } from '../outbox/transaction.js'
+import { backoff } from '../util/backoff.js'
+import type { Clock } from '../util/clock.js'
+import type { InboxStore } from './inbox-store.js'
+import type { Metadata } from './message.js'
+import { type EventOrder, eventOrder, missingBefore, positionOf, type Start } from './order.js'
+
+export interface TransactionalInboxOptions {
+  readonly store: InboxStore
+  readonly transact: Transact
+  readonly clock: Clock
+  /** From 0 (inclusive) to 1 (exclusive). */
+  readonly random: () => number
+  /** Holds an event back while earlier ones are missing. @default - every event is handled when it arrives */
+  readonly holdFrom?: Start
+}
+
+/** Runs the handler. A transactional inbox passes the transaction and the event's order. */
+export type Effect = (tx?: Transaction, order?: EventOrder) => unknown
+
+export type Handled =
+  | { readonly kind: 'handled'; readonly order?: EventOrder }
+  | { readonly kind: 'duplicate' }
+  /** `missing` is human-readable text. */
+  | { readonly kind: 'early'; readonly missing: readonly string[] }
+
+/** Workers compete to move a busy aggregate's position. In each round, one of them succeeds. */
+const MAX_TRIES = 10
+const BASE_DELAY = 25
+const MAX_DELAY = 1_000
+
+/** The indexes of the inbox's own actions, which come before the handler's. */
+const RECORD = 0
+const POSITION = 1
+
+/**
+ * Runs an effect once per event. The effect's writes, the record that the event was handled, and the aggregate's
+ * position all commit in one transaction.
+ */
+export class TransactionalInbox {
+  readonly #options: TransactionalInboxOptions
+
+  constructor(options: TransactionalInboxOptions) {
+    this.#options = options
+  }
+
+  /**
+   * @throws any error from the effect or the transaction (OutboxError or the SDK's). Nothing was written, unless only
+   * the response was lost. The next delivery detects that case.
+   */
+  async handle(metadata: Metadata, effect: Effect): Promise<Handled> {
+    const { clock, random } = this.#options
+    for (let tries = 1; ; tries += 1) {
+      const handled = await this.#try(metadata, effect)
+      if (handled.kind !== 'overtaken') return handled
+      if (tries >= MAX_TRIES) throw handled.error
+      await clock.sleep(backoff({ tries, base: BASE_DELAY, cap: MAX_DELAY, random }))
+    }
+  }
+
+  async #try(
+    metadata: Metadata,
+    effect: Effect,
+  ): Promise<Handled | { readonly kind: 'overtaken'; readonly error: unknown }> {
+    const { store, transact, clock, holdFrom } = this.#options
+    const { isHandled, highest } = await store.read(metadata)
+    if (isHandled) return { kind: 'duplicate' }
+    const position = positionOf(metadata)
+    const order = position === undefined ? undefined : eventOrder(highest, position)
+    if (position !== undefined && holdFrom !== undefined) {
+      const missing = missingBefore(highest, position, holdFrom)
+      if (missing.length > 0) return { kind: 'early', missing }
+    }
+    const moves = position !== undefined && order !== 'old'
+    // A failed condition is identified by its index, but a transaction that the effect runs itself has the same
+    // indexes. This flag shows that the error comes from our commit.
+    let isOurs = false
+    try {
+      await transact(async (tx) => {
+        tx.put(store.recordHandled(metadata, clock.now()))
+        if (moves) tx.put(store.moveTo(position, metadata, highest))
+        await effect(tx, order)
+        isOurs = true
+      })
+      return { kind: 'handled', order }
+    } catch (error) {
+      if (!isOurs || !isOutboxError(error, 'CONDITION_FAILED')) throw error
+      if (error.details.action === RECORD) return { kind: 'duplicate' }
+      if (moves && error.details.action === POSITION) return { kind: 'overtaken', error }
+      throw error
+    }
+  }
+}
+
+type Transact = (work: (tx: Transaction) => Promise<void>) => Promise<void>
+
+/** Runs transactions for a consumer that has no outbox. `tx.publish` throws, because nothing would deliver the event. */
+export function effectTransactions(options: CommitOptions): Transact {
+  return async (work) => {
+    const tx = new EffectTransaction(options.tableName)
+    try {
+      await work(tx)
+    } finally {
+      tx.close()
+    }
+    await commit(tx, [], options)
+  }
+}
+
+class EffectTransaction extends Transaction {
+  override publish(..._events: readonly OutboxEvent[]): void {
+    throw new OutboxError(
+      'NO_TRANSACTION',
+      "The consumer has no outbox to deliver the event: set `inbox: { effects: 'transaction', outbox: Outbox.fromEnvironment() }`",
+      { path: 'inbox.outbox' },
+    )
+  }
+}

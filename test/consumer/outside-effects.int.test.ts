@@ -1,0 +1,204 @@
+import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
+import { createConsumer } from '../../lib/consumer/create-consumer.js'
+import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
+import { capturedOutput } from '../support/captured-output.js'
+import { LAYOUTS, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { orderPaid, payment } from './order-events.js'
+
+const output = capturedOutput()
+const engine = useDynamoDbEngine()
+const nothingFailed = { batchItemFailures: [] }
+const failed = { batchItemFailures: [{ itemIdentifier: 'message-0' }] }
+const MINUTE = 60_000
+const context = { getRemainingTimeInMillis: () => MINUTE }
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+})
+afterEach(() => {
+  vi.useRealTimers()
+})
+
+/** A consumer that sends mails, with a table of its own. */
+async function mailer(
+  act: (event: ConsumedEvent) => unknown = () => undefined,
+  layout: Layout = LAYOUTS['default keys'],
+) {
+  const { client: documents, tableName, keys, ttlAttribute } = await engine.table(layout)
+  const sent: string[] = []
+  const handler = createConsumer({
+    name: 'mailer',
+    inbox: { effects: 'outside', tableName, keys, ttlAttribute, ttlSeconds: 100, client: documents },
+    events: [
+      on(orderPaid, async (event) => {
+        await act(event)
+        sent.push(event.eventId)
+      }),
+    ],
+  })
+  const stored = async () => (await documents.send(new ScanCommand({ TableName: tableName }))).Items
+  return { handler, sent, stored, documents }
+}
+
+describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
+  it('an effect outside happens once, however often the event comes', async () => {
+    const { handler, sent } = await mailer(undefined, layout)
+    const [one, two] = [payment('a'), payment('b')]
+    for (let times = 0; times < 20; times += 1)
+      expect(await handler(sqsEvent([one, two].map((event) => eventBridgeEvent(event))), context)).toEqual(
+        nothingFailed,
+      )
+    expect(sent.toSorted()).toEqual([one.eventId, two.eventId].toSorted())
+  })
+})
+
+it('an effect that fails is tried again at the next delivery', async () => {
+  let isDown = true
+  const { handler, sent } = await mailer(() => {
+    if (isDown) throw new Error('SECRET: no mail')
+  })
+  const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+  expect(await handler(batch, context)).toEqual(failed)
+  isDown = false
+  expect(await handler(batch, context)).toEqual(nothingFailed)
+  expect(sent).toHaveLength(1)
+  expect(output()).not.toContain('SECRET')
+})
+
+it('of two workers at once one has the effect; the other’s message comes again and finds it done', async () => {
+  const second: { handler?: Promise<unknown> } = {}
+  const { handler, sent } = await mailer(async () => {
+    second.handler ??= handler(batch, context)
+    await second.handler
+  })
+  const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+  expect(await handler(batch, context)).toEqual(nothingFailed)
+  expect(await second.handler).toEqual(failed)
+  expect(await handler(batch, context)).toEqual(nothingFailed)
+  expect(sent).toHaveLength(1)
+})
+
+it('after a worker that died in the effect the event waits for the end of its time, then has its effect', async () => {
+  let isInEffect: () => void = () => undefined
+  const inEffect = new Promise<void>((resolve) => {
+    isInEffect = resolve
+  })
+  let dies = true
+  const { handler, sent } = await mailer(() => {
+    isInEffect()
+    return dies ? new Promise(() => undefined) : undefined
+  })
+  const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+  // It never answers: what it noted stays.
+  void handler(batch, context)
+  await inEffect
+  dies = false
+  expect(await handler(batch, context)).toEqual(failed)
+  expect(sent).toEqual([])
+  vi.setSystemTime(Date.now() + MINUTE + 1)
+  expect(await handler(batch, context)).toEqual(nothingFailed)
+  expect(sent).toHaveLength(1)
+})
+
+it('an event is forgotten when the time to live is over', async () => {
+  const { handler, sent } = await mailer()
+  const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+  await handler(batch, context)
+  vi.setSystemTime(Date.now() + 99_000)
+  await handler(batch, context)
+  expect(sent).toHaveLength(1)
+  vi.setSystemTime(Date.now() + 3_000)
+  await handler(batch, context)
+  expect(sent).toHaveLength(2)
+})
+
+it('stores a record of format 1, with a token while the effect is in progress', async () => {
+  vi.setSystemTime(4_000_000_000_000)
+  let during: unknown
+  const { handler, stored } = await mailer(async () => {
+    during = await stored()
+    vi.setSystemTime(4_000_000_007_000)
+  })
+  const event = payment('a')
+  await handler(sqsEvent([eventBridgeEvent(event)]), context)
+  const record = {
+    pk: `INBOX#mailer#outside#${event.eventId}`,
+    sk: 'INBOX',
+    obInProgressUntil: 4_000_000_060_000,
+  }
+  expect(during).toEqual([
+    {
+      ...record,
+      obInboxStatus: 'INPROGRESS',
+      obInProgressToken: expect.any(String),
+      expiresAt: 4_000_000_100,
+    },
+  ])
+  expect(await stored()).toEqual([{ ...record, obInboxStatus: 'COMPLETED', expiresAt: 4_000_000_107 }])
+})
+
+it('reads the record of a duplicate if the failed write does not return it', async () => {
+  const { handler, sent, documents } = await mailer()
+  documents.middlewareStack.add(
+    (next) => (call) => next({ input: { ...call.input, ReturnValuesOnConditionCheckFailure: undefined } }),
+    { name: 'withoutOldItem' },
+  )
+  onTestFinished(() => void documents.middlewareStack.remove('withoutOldItem'))
+  const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+  await handler(batch, context)
+  expect(await handler(batch, context)).toEqual(nothingFailed)
+  expect(sent).toHaveLength(1)
+})
+
+/** Sends the first such command twice, as the SDK does when a response is lost. Returns a function that sends it again. */
+function repeatFirst(documents: DynamoDBDocumentClient, commandName: string) {
+  let again: (() => Promise<unknown>) | undefined
+  documents.middlewareStack.add(
+    (next, context) => async (call) => {
+      if (context.commandName === commandName && again === undefined) {
+        again = () => next(call).catch(() => undefined)
+        await next(call)
+      }
+      return next(call)
+    },
+    { name: 'repeatFirst' },
+  )
+  onTestFinished(() => void documents.middlewareStack.remove('repeatFirst'))
+  return () => {
+    expect(again, `${commandName} was never sent`).toBeDefined()
+    return again?.()
+  }
+}
+
+describe('a request that DynamoDB gets more than once', () => {
+  it.each(['PutItemCommand', 'UpdateItemCommand'])(
+    '%s neither blocks nor repeats the effect',
+    async (name) => {
+      const { handler, sent, documents } = await mailer()
+      const arriveLate = repeatFirst(documents, name)
+      const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+      expect(await handler(batch, context)).toEqual(nothingFailed)
+      await arriveLate()
+      expect(await handler(batch, context)).toEqual(nothingFailed)
+      expect(sent).toHaveLength(1)
+    },
+  )
+
+  it('DeleteItemCommand does not delete the record of a later delivery', async () => {
+    let isDown = true
+    const { handler, sent, documents } = await mailer(() => {
+      if (isDown) throw new RangeError('no mail')
+    })
+    const arriveLate = repeatFirst(documents, 'DeleteItemCommand')
+    const batch = sqsEvent([eventBridgeEvent(payment('a'))])
+    expect(await handler(batch, context)).toEqual(failed)
+    expect(output()).toContain('RangeError')
+    isDown = false
+    await handler(batch, context)
+    await arriveLate()
+    expect(await handler(batch, context)).toEqual(nothingFailed)
+    expect(sent).toHaveLength(1)
+  })
+})
