@@ -6,7 +6,7 @@ import * as current from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
 import { capturedOutput } from '../support/captured-output.js'
 import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { firstRelease } from './first-release.js'
+import { releaseCode } from './earlier-releases.js'
 
 // docs/data-model.md lists what format 2 changes.
 // Each format's recording comes from the code that introduced it. Both releases must work with both.
@@ -30,7 +30,7 @@ const succeeded = { batchItemFailures: [] }
 
 capturedOutput()
 const engine = useDynamoDbEngine()
-const first = await firstRelease()
+const first = await releaseCode('0.1.0')
 const recording = (format: number): Recording =>
   JSON.parse(readFileSync(new URL(`formats/${format}.json`, import.meta.url), 'utf8'))
 
