@@ -153,7 +153,9 @@ export function toAttributeValues(
 /** The SDK's message can suggest an option, but it does not say where the option goes. */
 function hintFor(reason: string): string {
   if (!reason.includes('options.')) return ''
-  const where = ' That option goes in the `marshallOptions` of a DocumentClient, which you pass as `client`.'
+  const where =
+    ' That option goes in the `marshallOptions` of a DocumentClient, which you pass as `client`. ' +
+    'In a test, pass `marshallOptions` to `recordOutbox` or `recordConsumer`.'
   return reason.includes('convertClassInstanceToMap')
     ? `${where} If the value is a Date, convert it to a string or a number, because the option would store an empty map.`
     : where

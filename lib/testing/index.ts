@@ -3,7 +3,7 @@
 // Writers
 
 export { type RecordedOutbox, recordOutbox } from './record-outbox.js'
-export type { RecordedEvent, RecordedWrite } from './recorded-table.js'
+export type { RecordedEvent, RecordedWrite, RecorderOptions } from './recorded-table.js'
 
 // Consumers
 

@@ -7,10 +7,15 @@ import { DEFAULT_KEYS } from '../environment.js'
 import { OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { Outbox } from '../outbox/outbox.js'
-import type { OutboxOptions } from '../outbox/outbox-options.js'
 import { silentTelemetry } from '../telemetry/sink.js'
 import { type EventBridgeEvent, eventBridgeEvent } from './eventbridge-event.js'
-import { RECORDED_CONSUMER, type RecordedEvent, RecordedTable, type RecordedWrite } from './recorded-table.js'
+import {
+  RECORDED_CONSUMER,
+  type RecordedEvent,
+  RecordedTable,
+  type RecordedWrite,
+  type RecorderOptions,
+} from './recorded-table.js'
 import { sqsEvent } from './sqs-event.js'
 
 /** A consumer with an in-memory inbox, and a record of what its handlers have committed. */
@@ -51,11 +56,11 @@ export interface HeldEvent {
  */
 export function recordConsumer(
   consumer: ConsumerOptions | ((outbox: Outbox) => ConsumerOptions),
-  options: Partial<Omit<OutboxOptions, 'client'>> = {},
+  { marshallOptions, ...options }: RecorderOptions = {},
 ): RecordedConsumer {
   const inbox = typeof consumer === 'function' ? undefined : consumer?.inbox
   const { tableName = inbox?.tableName ?? 'recorded', keys = inbox?.keys ?? DEFAULT_KEYS } = options
-  const table = new RecordedTable({ tableName, keys, hasInbox: true })
+  const table = new RecordedTable({ tableName, keys, checksKeys: true, marshallOptions, hasInbox: true })
   const outbox = new Outbox({ source: 'recorded', ...options, tableName, keys, client: table.client })
   const given = optionsOf(consumer, outbox)
   const held: HeldEvent[] = []

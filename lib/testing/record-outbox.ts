@@ -1,7 +1,11 @@
 import { DEFAULT_KEYS } from '../environment.js'
 import { Outbox } from '../outbox/outbox.js'
-import type { OutboxOptions } from '../outbox/outbox-options.js'
-import { type RecordedEvent, RecordedTable, type RecordedWrite } from './recorded-table.js'
+import {
+  type RecordedEvent,
+  RecordedTable,
+  type RecordedWrite,
+  type RecorderOptions,
+} from './recorded-table.js'
 
 /** An outbox for the code under test, and a record of what that code commits. */
 export interface RecordedOutbox {
@@ -17,15 +21,22 @@ export interface RecordedOutbox {
 
 /**
  * Records the events and writes that your code would commit, for unit tests without a table. It runs all the checks of
- * a real outbox (schemas, sizes, keys, …). Conditions are not evaluated, because there are no items.
+ * a real outbox (schemas, sizes, …). If you pass `keys`, it also checks that your writes have them. Conditions are not
+ * evaluated, because there are no items.
  *
  *     const { outbox, events } = recordOutbox()
  *     await payOrder(outbox, 'o-1')
  *     expect(events).toMatchObject([{ eventType: 'OrderPaid', aggregateId: 'o-1' }])
  */
-export function recordOutbox(options: Partial<Omit<OutboxOptions, 'client'>> = {}): RecordedOutbox {
+export function recordOutbox({ marshallOptions, ...options }: RecorderOptions = {}): RecordedOutbox {
   const { tableName = 'recorded', keys = DEFAULT_KEYS } = options
-  const { client, events, writes, failures } = new RecordedTable({ tableName, keys, hasInbox: false })
+  const { client, events, writes, failures } = new RecordedTable({
+    tableName,
+    keys,
+    checksKeys: options.keys !== undefined,
+    marshallOptions,
+    hasInbox: false,
+  })
   const outbox = new Outbox({ source: 'recorded', ...options, tableName, client })
   return { outbox, events, writes, failNext: (error) => void failures.push(error) }
 }

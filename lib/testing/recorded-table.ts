@@ -6,9 +6,10 @@ import {
   type TransactWriteItemsInput,
 } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import { unmarshall } from '@aws-sdk/util-dynamodb'
+import { type marshallOptions, unmarshall } from '@aws-sdk/util-dynamodb'
 import type { KeyNames } from '../environment.js'
 import { OutboxError } from '../errors.js'
+import type { OutboxOptions } from '../outbox/outbox-options.js'
 import { ATTRIBUTE, INBOX_PREFIX, ORDER_PREFIX, PARTITION_PREFIX } from '../store/layout.js'
 
 /** An event as it would be committed. */
@@ -31,9 +32,18 @@ export interface RecordedEvent {
  */
 export type RecordedWrite = Readonly<Record<string, unknown>>
 
+/** The options of `Outbox`. A recorder brings its own client, so it takes the client's `marshallOptions` instead. */
+export interface RecorderOptions extends Partial<Omit<OutboxOptions, 'client'>> {
+  /** The `marshallOptions` of your real DocumentClient, such as `removeUndefinedValues`. @default - none */
+  readonly marshallOptions?: marshallOptions
+}
+
 interface RecordedTableOptions {
   readonly tableName: string
   readonly keys: KeyNames
+  /** If true, a write that does not match `keys` is rejected, as DynamoDB would. */
+  readonly checksKeys: boolean
+  readonly marshallOptions: marshallOptions | undefined
   /** If true, inbox records are stored so that they can be read back, and are left out of `writes`. */
   readonly hasInbox: boolean
 }
@@ -52,9 +62,11 @@ export class RecordedTable {
   readonly client: DynamoDBDocumentClient
   readonly tableName: string
   readonly keys: KeyNames
+  readonly #checksKeys: boolean
   readonly #inbox: Map<string, Item> | undefined
 
-  constructor({ tableName, keys, hasInbox }: RecordedTableOptions) {
+  constructor({ tableName, keys, checksKeys, marshallOptions, hasInbox }: RecordedTableOptions) {
+    this.#checksKeys = checksKeys
     this.#inbox = hasInbox ? new Map() : undefined
     this.tableName = tableName
     this.keys = keys
@@ -73,11 +85,12 @@ export class RecordedTable {
         },
       { step: 'build', priority: 'high', name: 'recordedTable' },
     )
-    this.client = DynamoDBDocumentClient.from(client)
+    // Pass a copy, because the SDK adds its own options to the object.
+    this.client = DynamoDBDocumentClient.from(client, { marshallOptions: { ...marshallOptions } })
   }
 
   #commit({ TransactItems: actions = [] }: TransactWriteItemsInput): void {
-    for (const [index, action] of actions.entries()) this.#assertKey(action, index)
+    if (this.#checksKeys) for (const [index, action] of actions.entries()) this.#assertKey(action, index)
     const failure = this.failures.shift()
     if (failure !== undefined) throw failure
     for (const action of actions) {

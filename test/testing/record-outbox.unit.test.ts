@@ -70,3 +70,33 @@ it('knows tables with other keys', async () => {
   })
   expect([events.length, writes.length]).toEqual([1, 1])
 })
+
+it.each([{ PK: 'ORDER#1', SK: 'ORDER' }, { pk: 'ORDER#1' }, { id: 7 }])(
+  'accepts any key names if you pass no `keys`: %o',
+  async (Key) => {
+    const { outbox, events, writes } = recordOutbox()
+    await outbox.transact((tx) => tx.put({ Item: { ...Key, total: 5 } }))
+    await outbox.transact((tx) => {
+      tx.delete({ Key })
+      tx.publish(thing('1'))
+    })
+    expect(writes).toMatchObject([{ Put: { Item: Key } }, { Delete: { Key } }])
+    expect(events).toHaveLength(1)
+  },
+)
+
+it('rejects an item that lacks one of the `keys` you passed', async () => {
+  const { outbox } = recordOutbox({ keys: { partitionKey: 'PK', sortKey: 'SK' } })
+  await expect(outbox.transact((tx) => tx.put({ Item: { PK: 'ORDER#1' } }))).rejects.toMatchObject({
+    details: { path: 'actions[0].Item.SK' },
+  })
+})
+
+it('takes the `marshallOptions` that an error suggests', async () => {
+  const Item = { pk: 'a', sk: 'a', address: { city: 'Oslo', floor: undefined } }
+  await expect(recordOutbox().outbox.transact((tx) => tx.put({ Item }))).rejects.toThrow('`recordOutbox`')
+
+  const { outbox, writes } = recordOutbox({ marshallOptions: { removeUndefinedValues: true } })
+  await outbox.transact((tx) => tx.put({ Item }))
+  expect(writes).toMatchObject([{ Put: { Item: { address: { city: 'Oslo' } } } }])
+})
