@@ -83,7 +83,8 @@ export interface TransactionalOutboxProps extends NetworkProps {
    */
   readonly keys?: KeyNames
   /**
-   * The table's time-to-live attribute; a table has only one.
+   * The table's time-to-live attribute; a table has only one. DynamoDB deletes every item whose attribute of this name
+   * has passed. If your own items have an `expiresAt` that must not delete them, choose another, such as `obExpiresAt`.
    * @default 'expiresAt'
    */
   readonly ttlAttribute?: string

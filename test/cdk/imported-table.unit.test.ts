@@ -45,8 +45,8 @@ describe('what it lacks fails synth with the commands that add it', () => {
     [
       'time to live',
       { ...ALL, timeToLive: undefined },
-      `The table needs time to live on the attribute \`expiresAt\`. A table can have only one. If yours already uses another attribute, set \`ttlAttribute\` to its name.
-    aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=expiresAt
+      `The table needs time to live, and can have only one attribute for it. If yours has one, set \`ttlAttribute\` to its name. If not, run this command and set \`ttlAttribute: 'obExpiresAt'\`. DynamoDB then deletes every item whose \`obExpiresAt\` has passed, including your own.
+    aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=obExpiresAt
   Then set \`tableHas.timeToLive: true\`.`,
     ],
     [

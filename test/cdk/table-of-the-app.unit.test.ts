@@ -71,7 +71,7 @@ describe('what it lacks fails synth with the line of the app that adds it', () =
     [
       'no time to live',
       (stack) => new TableV2(stack, 'Orders', { ...good, timeToLiveAttribute: undefined }),
-      "The table needs time to live on the attribute `expiresAt`. Set `timeToLiveAttribute: 'expiresAt'` on it.",
+      "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it, and `ttlAttribute: 'obExpiresAt'` on the outbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
     ],
     [
       'another TTL attribute',

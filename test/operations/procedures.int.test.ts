@@ -143,7 +143,11 @@ walk(fixture, PROCEDURES, {
     // Nothing is delivered then: the row waits at the restore point.
     cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'unavailable' })
     const event = await writeOne('at the restore point')
-    const names = { 'new table': 'Restored', time: new Date(cloud.clock.now()).toISOString() }
+    const names = {
+      'new table': 'Restored',
+      'TTL attribute': 'expiresAt',
+      time: new Date(cloud.clock.now()).toISOString(),
+    }
     const standIns = restoring()
     await step(
       'aws dynamodb restore-table-to-point-in-time --source-table-name <table> --target-table-name <new table> --restore-date-time <time>',
@@ -163,7 +167,7 @@ walk(fixture, PROCEDURES, {
     )
     expect(await problems(1)).not.toContain('stream')
     await step(
-      'aws dynamodb update-time-to-live --table-name <new table> --time-to-live-specification Enabled=true,AttributeName=expiresAt',
+      'aws dynamodb update-time-to-live --table-name <new table> --time-to-live-specification Enabled=true,AttributeName=<TTL attribute>',
       { names },
     )
     await step(

@@ -86,7 +86,8 @@ export interface SharedInboxProps extends InboxCommonProps {
    */
   readonly keys?: KeyNames
   /**
-   * The table's time-to-live attribute; a table has only one.
+   * The table's time-to-live attribute; a table has only one. DynamoDB deletes every item whose attribute of this name
+   * has passed. If your own items have an `expiresAt` that must not delete them, choose another, such as `obExpiresAt`.
    * @default 'expiresAt'
    */
   readonly ttlAttribute?: string
@@ -202,7 +203,7 @@ export function inboxTable(scope: Construct, inbox: InboxSettings, encryptionKey
       fix: (here) => `The handler looks the table up by name in ${here}, so use a table there.`,
     }),
     ...(resource === undefined && tableHas.timeToLive !== true
-      ? missingTtlErrors(table, ttlAttribute, 'inbox.tableHas')
+      ? missingTtlErrors(table, ttlAttribute, 'inbox.')
       : []),
   ]
   if (errors.length > 0) throw invalidConfiguration(scope, errors)

@@ -3,6 +3,7 @@ import { CfnGlobalTable, CfnTable, type ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { IConstruct } from 'constructs'
 import type { KeyNames } from '../../environment.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
+import { proposedTtlAttribute, ttlCaution } from '../../store/table-advice.js'
 import { finalProperty } from '../synth/final-values.js'
 import { addWarnings, overrideWarnings } from '../synth/validation.js'
 
@@ -84,14 +85,16 @@ export function validateStream(table: Pick<DescribedTable, 'kind' | 'streamViewT
 
 export function validateTtl(table: DescribedTable, ttlAttribute: string, user: TableUser): string[] {
   if (table.ttlAttribute === ttlAttribute) return []
-  return table.ttlAttribute === undefined
-    ? [
-        `The table needs time to live on the attribute \`${ttlAttribute}\`. Set \`timeToLiveAttribute: '${ttlAttribute}'\` on it.`,
-      ]
-    : [
-        `The table's time-to-live attribute is \`${table.ttlAttribute}\`, but the ${user} expects ` +
-          `\`${ttlAttribute}\`. Set \`ttlAttribute: '${table.ttlAttribute}'\` on the ${user}.`,
-      ]
+  if (table.ttlAttribute !== undefined)
+    return [
+      `The table's time-to-live attribute is \`${table.ttlAttribute}\`, but the ${user} expects ` +
+        `\`${ttlAttribute}\`. Set \`ttlAttribute: '${table.ttlAttribute}'\` on the ${user}.`,
+    ]
+  const proposed = proposedTtlAttribute(ttlAttribute)
+  return [
+    `The table needs time to live. Set \`timeToLiveAttribute: '${proposed}'\` on it, and ` +
+      `\`ttlAttribute: '${proposed}'\` on the ${user}. ${ttlCaution(proposed)}.`,
+  ]
 }
 
 function validateIndex(table: DescribedTable): string[] {

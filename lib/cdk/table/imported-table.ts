@@ -1,6 +1,7 @@
 import { Token } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
+import { proposedTtlAttribute, ttlCaution } from '../../store/table-advice.js'
 
 /**
  * The features of an imported table. The CDK cannot inspect the table, so you declare them. If one is missing,
@@ -35,7 +36,7 @@ export function validateImportedTable(table: ITable, has: TableFeatures, ttlAttr
       ),
     )
   }
-  if (has.timeToLive !== true) errors.push(...missingTtlErrors(table, ttlAttribute, 'tableHas'))
+  if (has.timeToLive !== true) errors.push(...missingTtlErrors(table, ttlAttribute, ''))
   if (has.ownerIndex !== true) {
     errors.push(
       withCommands(
@@ -63,13 +64,16 @@ function isWildcard(streamArn: string): boolean {
   return streamArn.endsWith('/stream/*')
 }
 
-/** @param features the path of the prop that declares the table's features */
-export function missingTtlErrors(table: ITable, ttlAttribute: string, features: string): string[] {
+/** @param parent the path of the prop that holds `tableHas`, with a trailing dot; empty for top-level props */
+export function missingTtlErrors(table: ITable, ttlAttribute: string, parent: string): string[] {
+  const proposed = proposedTtlAttribute(ttlAttribute)
   return [
     withCommands(
-      `The table needs time to live on the attribute \`${ttlAttribute}\`. A table can have only one. If yours already uses another attribute, set \`ttlAttribute\` to its name.`,
-      commandsOf(table, ttlAttribute).timeToLive,
-      `Then set \`${features}.timeToLive: true\`.`,
+      'The table needs time to live, and can have only one attribute for it. If yours has one, set ' +
+        `\`${parent}ttlAttribute\` to its name. If not, run this command and set \`${parent}ttlAttribute: '${proposed}'\`. ` +
+        `${ttlCaution(proposed)}.`,
+      commandsOf(table, proposed).timeToLive,
+      `Then set \`${parent}tableHas.timeToLive: true\`.`,
     ),
   ]
 }

@@ -62,7 +62,7 @@ describe('what a table of this app lacks fails synth with the line that adds it'
       'time to live',
       (stack) => new TableV2(stack, 'Orders', { partitionKey: pk, sortKey: sk }),
       {},
-      "The table needs time to live on the attribute `expiresAt`. Set `timeToLiveAttribute: 'expiresAt'` on it.",
+      "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it, and `ttlAttribute: 'obExpiresAt'` on the inbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
     ],
     [
       'another time-to-live attribute',
@@ -124,8 +124,8 @@ describe('an imported table', () => {
     const props = (stack: Stack) => ({ inbox: { table: Table.fromTableName(stack, 'Orders', 'orders') } })
     expect(messageOf(() => consumerFixture(props))).toBe(
       `OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:
-- The table needs time to live on the attribute \`expiresAt\`. A table can have only one. If yours already uses another attribute, set \`ttlAttribute\` to its name.
-    aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=expiresAt
+- The table needs time to live, and can have only one attribute for it. If yours has one, set \`inbox.ttlAttribute\` to its name. If not, run this command and set \`inbox.ttlAttribute: 'obExpiresAt'\`. DynamoDB then deletes every item whose \`obExpiresAt\` has passed, including your own.
+    aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=obExpiresAt
   Then set \`inbox.tableHas.timeToLive: true\`.`,
     )
   })

@@ -1,6 +1,7 @@
 import { DescribeTimeToLiveCommand } from '@aws-sdk/client-dynamodb'
 import { isNotFound } from '../../../errors.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../../store/layout.js'
+import { proposedTtlAttribute, ttlCaution } from '../../../store/table-advice.js'
 import { type Check, ok, problem } from '../check.js'
 
 export const tableExists: Check = {
@@ -54,10 +55,11 @@ export const tableTtl: Check = {
       new DescribeTimeToLiveCommand({ TableName: tableName }),
     )
     const { AttributeName: there, TimeToLiveStatus: status = 'DISABLED' } = TimeToLiveDescription ?? {}
+    const proposed = proposedTtlAttribute(ttlAttribute)
     if (status !== 'ENABLED' && status !== 'ENABLING')
       return problem(
         `It is ${status}: published events never expire`,
-        `timeToLiveAttribute: '${ttlAttribute}' on the table`,
+        `timeToLiveAttribute: '${proposed}' on the table, and ttlAttribute: '${proposed}' on the outbox. ${ttlCaution(proposed)}`,
       )
     return there === ttlAttribute
       ? ok(`enabled on ${ttlAttribute}`)

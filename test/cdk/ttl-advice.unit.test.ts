@@ -1,0 +1,66 @@
+import type { Stack } from 'aws-cdk-lib'
+import { AttributeType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
+import { describe, expect, it } from 'vitest'
+import { consumerFixture, handlerFunction } from './consumer/consumer-fixture.js'
+import { messageOf, outboxFixture } from './fixture.js'
+
+const appTable = (stack: Stack, timeToLiveAttribute?: string) =>
+  new TableV2(stack, 'Orders', {
+    partitionKey: { name: 'pk', type: AttributeType.STRING },
+    sortKey: { name: 'sk', type: AttributeType.STRING },
+    dynamoStream: StreamViewType.NEW_IMAGE,
+    globalSecondaryIndexes: [OUTBOX_INDEX],
+    timeToLiveAttribute,
+  })
+
+const importedTable = (stack: Stack) =>
+  Table.fromTableAttributes(stack, 'Orders', {
+    tableName: 'orders',
+    tableStreamArn: 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders/stream/2026-01-01T00:00:00.000',
+  })
+
+const tableHas = { ownerIndex: true, newImages: true }
+
+describe.each([
+  ["the outbox's table", (names) => outboxFixture((stack) => ({ table: appTable(stack), ...names }))],
+  [
+    "the outbox's imported table",
+    (names) => outboxFixture((stack) => ({ table: importedTable(stack), tableHas, ...names })),
+  ],
+  [
+    "an inbox's table",
+    (names) => consumerFixture((stack) => ({ inbox: { table: appTable(stack), ...names } })),
+  ],
+  [
+    "an inbox's imported table",
+    (names) => consumerFixture((stack) => ({ inbox: { table: importedTable(stack), ...names } })),
+  ],
+] satisfies [string, (names: { ttlAttribute?: string }) => unknown][])('%s has no TTL', (_, fixture) => {
+  it("synth proposes a name that the user's items don't have", () => {
+    const advice = messageOf(() => fixture({}).template())
+    expect(advice).toMatch(/(AttributeName=|timeToLiveAttribute: ')obExpiresAt/)
+    expect(advice).toContain("ttlAttribute: 'obExpiresAt'")
+    expect(advice).not.toContain('expiresAt')
+  })
+
+  it('synth keeps a name that the user chose, and says what TTL deletes', () => {
+    const advice = messageOf(() => fixture({ ttlAttribute: 'until' }).template())
+    expect(advice).toMatch(/(AttributeName=|timeToLiveAttribute: ')until/)
+    expect(advice).toContain('deletes every item whose `until` has passed, including your own')
+  })
+})
+
+it('accepts the proposed name for an outbox and an inbox on one table', () => {
+  const ttlAttribute = 'obExpiresAt'
+  const { outbox, template } = outboxFixture((stack) => ({
+    table: appTable(stack, ttlAttribute),
+    ttlAttribute,
+  }))
+  outbox.addConsumer('Shipping', {
+    events: ['OrderPaid'],
+    handler: handlerFunction(outbox),
+    inbox: { table: outbox.table, ttlAttribute },
+  })
+  expect(JSON.stringify(template().toJSON())).not.toContain('expiresAt')
+})
