@@ -40,12 +40,7 @@ import {
   overrideWarnings,
   warnAtSynth,
 } from './synth/validation.js'
-import {
-  outboxTable,
-  validateOneOutboxPerTable,
-  validateTableEncryption,
-  warnOfStreamReaders,
-} from './table/table.js'
+import { outboxTable, validateOneOutboxPerTable, validateTableEncryption } from './table/table.js'
 import {
   finalSettings,
   OUTBOX_PROP_TYPES,
@@ -294,7 +289,6 @@ export class TransactionalOutbox extends OutboxMetrics {
         ...overrideWarnings(validateFinalSettings(this, final)),
       ]
     })
-    warnOfStreamReaders(this, this.table)
   }
 
   #validateWithinApp(): string[] {

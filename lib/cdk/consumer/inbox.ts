@@ -10,6 +10,7 @@ import {
   type KeyNames,
 } from '../../environment.js'
 import { INBOX_PREFIX, ORDER_PREFIX } from '../../store/layout.js'
+import { inboxIndexRisks } from '../../table-advice.js'
 import { QUEUE_RETENTION } from '../queue.js'
 import { isSameTable } from '../synth/same-resource.js'
 import {
@@ -30,6 +31,7 @@ import {
 } from '../table/app-table.js'
 import { missingTtlErrors } from '../table/imported-table.js'
 import { ownTableProps, validateAttributeNames } from '../table/table.js'
+import { warnOfTableRisks } from '../table/table-warnings.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 
 /**
@@ -213,6 +215,7 @@ export function inboxTable(scope: Construct, inbox: InboxSettings, encryptionKey
     ...validateTtl(described, ttlAttribute, 'inbox'),
     ...(inbox.effects === 'outside' ? [] : validateTransactionSupport(described)),
   ])
+  warnOfTableRisks(scope, table, (shape) => inboxIndexRisks(shape, ttlAttribute))
   return table
 }
 

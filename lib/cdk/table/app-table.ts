@@ -3,7 +3,7 @@ import { CfnGlobalTable, CfnTable, type ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { IConstruct } from 'constructs'
 import type { KeyNames } from '../../environment.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
-import { proposedTtlAttribute, ttlCaution } from '../../store/table-advice.js'
+import { proposedTtlAttribute, ttlCaution } from '../../table-advice.js'
 import { finalProperty } from '../synth/final-values.js'
 import { addWarnings, overrideWarnings } from '../synth/validation.js'
 
@@ -152,6 +152,7 @@ interface DescribedTable {
   /** Types of key attributes, `S`, `N` or `B`, by name. */
   readonly types: ReadonlyMap<string, string>
   readonly indexes: readonly Index[]
+  readonly localIndexes: readonly Index[]
   readonly streamViewType?: string
   readonly ttlAttribute?: string
   readonly strongMultiRegion: boolean
@@ -192,6 +193,7 @@ export function describeTable(
     sortKey: keys.find(({ keyType }) => keyType === 'RANGE')?.attributeName,
     types: new Map(attributes.map(({ attributeName, attributeType }) => [attributeName, attributeType])),
     indexes: list<Index>('globalSecondaryIndexes'),
+    localIndexes: list<Index>('localSecondaryIndexes'),
     streamViewType: read<{ streamViewType?: string } | undefined>('streamSpecification')?.streamViewType,
     ttlAttribute: enabledTtl(read('timeToLiveSpecification')),
     strongMultiRegion:

@@ -1,7 +1,7 @@
 import { Token } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
-import { proposedTtlAttribute, ttlCaution } from '../../store/table-advice.js'
+import { proposedTtlAttribute, ttlCaution } from '../../table-advice.js'
 
 /**
  * The features of an imported table. The CDK cannot inspect the table, so you declare them. If one is missing,

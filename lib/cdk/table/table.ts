@@ -2,7 +2,6 @@ import { RemovalPolicy, Stack, Token } from 'aws-cdk-lib'
 import {
   AttributeType,
   Billing,
-  CfnGlobalTable,
   type GlobalSecondaryIndexPropsV2,
   type ITable,
   ProjectionType,
@@ -12,11 +11,10 @@ import {
   TableV2,
 } from 'aws-cdk-lib/aws-dynamodb'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
-import { CfnEventSourceMapping } from 'aws-cdk-lib/aws-lambda'
 import type { Construct, IConstruct } from 'constructs'
 import { ENVIRONMENT, type KeyNames } from '../../environment.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
-import { finalProperty } from '../synth/final-values.js'
+import { outboxIndexRisks } from '../../table-advice.js'
 import { isSameTable } from '../synth/same-resource.js'
 import {
   invalidConfiguration,
@@ -33,6 +31,8 @@ import {
   validateTableAtSynth,
 } from './app-table.js'
 import { validateImportedTable } from './imported-table.js'
+import { streamReaderWarnings } from './stream-readers.js'
+import { warnOfTableRisks } from './table-warnings.js'
 
 interface StreamingTable {
   readonly table: ITable
@@ -53,6 +53,7 @@ export function outboxTable(
   const { keys, ttlAttribute } = settings
   const table = props.table ?? ownTable(scope, settings)
   const resource = tableResource(table)
+  const hasArchive = Boolean(props.archive)
   const errors = [
     // The relay and the sweeper handle the rows of their own Region, and look the table up by name.
     ...validateEnvironment(scope, {
@@ -70,7 +71,12 @@ export function outboxTable(
   }
   if (resource !== undefined)
     validateTableAtSynth(scope, resource, (described) => validateAppTable(described, keys, ttlAttribute))
-  return { table, tableStreamArn: table.tableStreamArn }
+  const { tableStreamArn } = table
+  warnOfTableRisks(scope, table, (shape) =>
+    outboxIndexRisks(shape, { keys, ttlAttribute: hasArchive ? undefined : ttlAttribute }),
+  )
+  warnAtSynth(scope, () => streamReaderWarnings(scope, table, tableStreamArn))
+  return { table, tableStreamArn }
 }
 
 function ownTable(scope: Construct, settings: OutboxSettings): TableV2 {
@@ -189,47 +195,4 @@ export function validateOneOutboxPerTable(outbox: TableOwner, all: readonly Tabl
       (other) =>
         `The outbox at '${other.node.path}' uses the same table, so every event would be published twice. Keep one, and call its grantWrite for all writers.`,
     )
-}
-
-/**
- * How many processes may read a shard at once. With more, all readers are throttled, including the relay.
- * https://docs.aws.amazon.com/lambda/latest/dg/with-ddb.html
- */
-const MAX_READERS = 2
-const MAX_READERS_OF_GLOBAL_TABLE = 1
-
-/** Warns at synth, when the app is complete, because the app may add stream readers after it creates the outbox. */
-export function warnOfStreamReaders(outbox: IConstruct, table: ITable): void {
-  warnAtSynth(outbox, () => {
-    const max = isGlobal(table) ? MAX_READERS_OF_GLOBAL_TABLE : MAX_READERS
-    const readers = readersOf(outbox, table)
-    if (readers.length <= max) return []
-    return [
-      {
-        id: 'streamReaders',
-        text:
-          `${readers.length} functions read the table's stream: ${readers.join(', ')}. With more than ${max} readers ` +
-          `(the limit is ${MAX_READERS}, or ${MAX_READERS_OF_GLOBAL_TABLE} for a global table), they throttle each other, and ` +
-          "events are late. Let the other functions consume the outbox's events, or let one of them forward the stream to the rest.",
-      },
-    ]
-  })
-}
-
-function readersOf(outbox: IConstruct, table: ITable): string[] {
-  return (
-    outbox.node.root.node
-      .findAll()
-      .filter((node) => node instanceof CfnEventSourceMapping)
-      // Compared unresolved, because sources in other stacks or Regions cannot be resolved here.
-      .filter((mapping) => mapping.eventSourceArn === table.tableStreamArn)
-      .map(({ node }) => node.scope?.node.path ?? node.path)
-  )
-}
-
-function isGlobal(table: ITable): boolean {
-  const resource = tableResource(table)
-  if (!(resource instanceof CfnGlobalTable)) return false
-  const replicas = finalProperty(resource, 'replicas')
-  return Array.isArray(replicas) && replicas.length > 1
 }

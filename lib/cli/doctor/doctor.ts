@@ -14,7 +14,15 @@ import { deadLetterQueue, redriveQueue, relayFailureQueue } from './checks/queue
 import { mappingFilter, mappingSettings, mappingSource, relayMapping } from './checks/relay.js'
 import { deadLetters, foreignRegions, oldPending, strayRows } from './checks/rows.js'
 import { subscriberStates, undeliveredEvents } from './checks/subscribers.js'
-import { ownerIndex, tableExists, tableKeys, tableStream, tableTtl } from './checks/table.js'
+import {
+  ownerIndex,
+  streamReaders,
+  tableExists,
+  tableKeys,
+  tableSettings,
+  tableStream,
+  tableTtl,
+} from './checks/table.js'
 import { type DoctorContext, doctorContextOf } from './context.js'
 
 /** Runs all checks, and fails if one finds a problem. @throws CliError, the SDK's error */
@@ -38,6 +46,8 @@ export const CHECKS: readonly Check[] = [
   tableTtl,
   tableStream,
   ownerIndex,
+  tableSettings,
+  streamReaders,
   relayMapping,
   mappingSource,
   mappingFilter,

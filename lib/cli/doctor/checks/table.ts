@@ -1,8 +1,17 @@
-import { DescribeTimeToLiveCommand } from '@aws-sdk/client-dynamodb'
+import { DescribeTimeToLiveCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
+import { paginateListEventSourceMappings } from '@aws-sdk/client-lambda'
+import { ENVIRONMENT } from '../../../environment.js'
 import { isNotFound } from '../../../errors.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../../store/layout.js'
-import { proposedTtlAttribute, ttlCaution } from '../../../store/table-advice.js'
-import { type Check, ok, problem } from '../check.js'
+import {
+  outboxIndexRisks,
+  proposedTtlAttribute,
+  streamReaderRisks,
+  type TableRisk,
+  type TableShape,
+  ttlCaution,
+} from '../../../table-advice.js'
+import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 
 export const tableExists: Check = {
   name: 'table',
@@ -117,4 +126,69 @@ export const ownerIndex: Check = {
           'wait until it is ACTIVE, which can take hours for a large table',
         )
   },
+}
+
+/** Reports nothing if the table's other settings suit the outbox. */
+export const tableSettings: Check = {
+  name: 'table settings',
+  run: async ({ table, outbox: { keys, ttlAttribute, environment } }) => {
+    const described = await table()
+    const layout = { keys, ttlAttribute: environment[ENVIRONMENT.archiveBucket] ? undefined : ttlAttribute }
+    const answers = outboxIndexRisks(shapeOf(described), layout).map(riskAnswer)
+    if (described.MultiRegionConsistency === 'STRONG')
+      answers.push(
+        problem(
+          'The table has strong multi-Region consistency, so every transaction fails',
+          'use a table with eventual consistency; see docs/multi-region.md',
+        ),
+      )
+    return answers
+  },
+}
+
+/** Reports nothing unless there are too many. DynamoDB does not list a stream's readers, so only functions are seen. */
+export const streamReaders: Check = {
+  name: 'stream readers',
+  run: async ({ clients, table, region }) => {
+    const { LatestStreamArn: EventSourceArn, Replicas = [] } = await table()
+    if (EventSourceArn === undefined) return []
+    const readers: string[] = []
+    for await (const page of paginateListEventSourceMappings({ client: clients.lambda }, { EventSourceArn }))
+      for (const { FunctionArn = '', State } of page.EventSourceMappings ?? [])
+        if (State !== 'Disabled') readers.push(FunctionArn.replace(/^.*?:function:/, ''))
+    const isGlobal = Replicas.some(({ RegionName }) => RegionName !== region)
+    return streamReaderRisks(readers, isGlobal).map(riskAnswer)
+  },
+}
+
+/** Whether capacity and readers cause throttling depends on the load and on auto scaling, which the check cannot see. */
+function riskAnswer({ id, what, fix }: TableRisk): Answer {
+  return id === 'indexKeyType' ? problem(what, fix) : unknown(what, fix)
+}
+
+function shapeOf(table: TableDescription): TableShape {
+  const { AttributeDefinitions = [], GlobalSecondaryIndexes = [], LocalSecondaryIndexes = [] } = table
+  return {
+    types: new Map(
+      AttributeDefinitions.map(({ AttributeName = '', AttributeType = '' }) => [
+        AttributeName,
+        AttributeType,
+      ]),
+    ),
+    writeUnits: writeUnitsOf(table),
+    // A local index has no throughput of its own, so it counts as unlimited.
+    indexes: [...GlobalSecondaryIndexes, ...LocalSecondaryIndexes].map((index) => ({
+      name: index.IndexName ?? '',
+      keyNames: (index.KeySchema ?? []).map(({ AttributeName = '' }) => AttributeName),
+      writeUnits: writeUnitsOf(index),
+    })),
+  }
+}
+
+type Throughput = Pick<TableDescription, 'KeySchema' | 'ProvisionedThroughput' | 'OnDemandThroughput'>
+
+/** On demand, DynamoDB reports 0 provisioned units, and -1 if there is no maximum. */
+function writeUnitsOf({ ProvisionedThroughput, OnDemandThroughput }: Throughput): number {
+  const limits = [ProvisionedThroughput?.WriteCapacityUnits, OnDemandThroughput?.MaxWriteRequestUnits]
+  return limits.find((units = 0) => units > 0) ?? Number.POSITIVE_INFINITY
 }

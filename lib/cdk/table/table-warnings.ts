@@ -1,0 +1,70 @@
+import { Stack } from 'aws-cdk-lib'
+import { CfnScalableTarget } from 'aws-cdk-lib/aws-applicationautoscaling'
+import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
+import type { IConstruct } from 'constructs'
+import type { TableRisk, TableShape } from '../../table-advice.js'
+import { finalNumber, finalProperty } from '../synth/final-values.js'
+import { resourcesIn } from '../synth/resource-type.js'
+import { type Warning, warnAtSynth } from '../synth/validation.js'
+import { describeTable, tableResource } from './app-table.js'
+
+/** Warns about the settings of a table of this app. Only `outbox doctor` can see those of an imported table. */
+export function warnOfTableRisks(
+  scope: IConstruct,
+  table: ITable,
+  risks: (shape: TableShape) => readonly TableRisk[],
+): void {
+  const resource = tableResource(table)
+  if (resource === undefined) return
+  warnAtSynth(scope, () => {
+    const { types, indexes, localIndexes } = describeTable(resource, { withOverrides: true })
+    const writeUnits = (path: string, indexName?: string): number | undefined =>
+      scaledWriteUnits(table, indexName) ?? declaredWriteUnits(resource, path)
+    return risks({
+      types,
+      writeUnits: writeUnits(''),
+      indexes: [...indexes, ...localIndexes].map(({ indexName, keySchema }, place) => ({
+        name: indexName,
+        keyNames: Array.isArray(keySchema) ? keySchema.map(({ attributeName }) => attributeName) : [],
+        // A local index uses the table's capacity.
+        writeUnits:
+          place < indexes.length ? writeUnits(`globalSecondaryIndexes.${place}.`, indexName) : undefined,
+      })),
+    }).map(riskWarning)
+  })
+}
+
+export function riskWarning({ id, what, fix }: TableRisk): Warning {
+  return { id, text: `${what}. To fix it, ${fix}.` }
+}
+
+/** Where `Table` and `TableV2` keep the most write units, for a table and for an index alike. */
+const PROVISIONED = [
+  'provisionedThroughput.writeCapacityUnits',
+  'writeProvisionedThroughputSettings.writeCapacityAutoScalingSettings.maxCapacity',
+]
+const ON_DEMAND = [
+  'onDemandThroughput.maxWriteRequestUnits',
+  'writeOnDemandThroughputSettings.maxWriteRequestUnits',
+]
+
+/** @param parent the path of an index, with a trailing dot; empty for the table */
+function declaredWriteUnits(resource: IConstruct, parent: string): number | undefined {
+  const path = [...PROVISIONED, ...ON_DEMAND]
+    .map((name) => `${parent}${name}`)
+    .find((candidate) => finalProperty(resource, candidate) !== undefined)
+  // -1 removes an on-demand maximum.
+  const units = path === undefined ? -1 : finalNumber(resource, path)
+  return units === -1 ? Number.POSITIVE_INFINITY : units
+}
+
+/** A `Table` and its indexes scale through separate resources, which name them `table/NAME[/index/NAME]`. */
+function scaledWriteUnits(table: ITable, indexName: string | undefined): number | undefined {
+  const dimension = `dynamodb:${indexName === undefined ? 'table' : 'index'}:WriteCapacityUnits`
+  const stack = Stack.of(table)
+  const id = `table/${table.tableName}${indexName === undefined ? '' : `/index/${indexName}`}`
+  const target = resourcesIn(stack, CfnScalableTarget).find(
+    ({ scalableDimension, resourceId }) => scalableDimension === dimension && resourceId === id,
+  )
+  return target && finalNumber(target, 'maxCapacity')
+}
