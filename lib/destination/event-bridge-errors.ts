@@ -9,6 +9,9 @@ import type { EntryResult, SendError, SendResult } from './event-destination.js'
  */
 const SIZE_REFUSAL = /\b(?:size|too large|entity too large)\b/i
 
+/** What a classic bus and a custom bus call an invalid request, including an oversized one. */
+const INVALID_REQUEST: ReadonlySet<string> = new Set(['ValidationException', 'InvalidInputException'])
+
 /**
  * Classifies the error of a call that failed as a whole. A client error may concern one entry or all of them, such as a
  * missing permission. Server errors, throttling, timeouts and unreadable responses are never an entry's fault.
@@ -19,8 +22,7 @@ export function classifyCallError(thrown: unknown): Exclude<SendResult, { kind: 
   const status = (thrown as { $metadata?: { httpStatusCode?: number } } | null)?.$metadata?.httpStatusCode
   if (status === 413) return { kind: 'too-large', error }
   if (!isClientError(thrown, status)) return { kind: 'unavailable', error }
-  if (error.code === 'ValidationException' && SIZE_REFUSAL.test(error.message))
-    return { kind: 'too-large', error }
+  if (INVALID_REQUEST.has(error.code) && SIZE_REFUSAL.test(error.message)) return { kind: 'too-large', error }
   return { kind: isDenial(error.code) ? 'denied' : 'refused', error }
 }
 
@@ -104,6 +106,7 @@ export function classifyEntry(entry: PutEventsResultEntry | undefined): EntryRes
 export function classifyCustomBusEntry(entry: CustomBusResultEntry | undefined): EntryResult {
   if (!entry?.ErrorCode) return entry?.SuccessCode || entry?.EventId ? { kind: 'accepted' } : NO_ANSWER
   const error = { code: entry.ErrorCode, message: withoutQuotedValue(entry.ErrorMessage ?? '') }
+  if (error.code === 'MalformedDetail') return { kind: 'malformed', error }
   // Exceeding the account's limit fails the whole call, so a throttled entry must have hit its group's limit.
   if (/throttl/i.test(error.code) || /rate.?exceeded/i.test(`${error.code} ${error.message}`))
     return { kind: 'aggregate-throttled', error }

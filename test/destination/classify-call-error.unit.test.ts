@@ -83,6 +83,13 @@ describe('the error of a whole call', () => {
     })
   })
 
+  it.each([
+    ['Total size of the entries in the request is over the limit.', 'too-large'],
+    ['DeduplicationId is too long', 'refused'],
+  ])("reads a custom bus's InvalidInputException `%s` as %s", (message, kind) => {
+    expect(classifyCallError(awsError('InvalidInputException', 400, message))).toMatchObject({ kind })
+  })
+
   it('status 413 is too-large whatever its name', () => {
     expect(classifyCallError(awsError('RequestEntityTooLargeException', 413))).toMatchObject({
       kind: 'too-large',

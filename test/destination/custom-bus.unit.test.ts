@@ -94,6 +94,8 @@ it.each([
   [{ ErrorCode: 'LIMIT', ErrorMessage: 'Rate exceeded.' }, 'aggregate-throttled'],
   [{ ErrorCode: 'INTERNAL_ERROR', EventId: 'x' }, 'internal'],
   [{ ErrorCode: 'ACCESS_DENIED' }, 'denied'],
+  [{ ErrorCode: 'MalformedDetail' }, 'malformed'],
+  [{ ErrorCode: 'ValidationError' }, 'refused'],
   [{ ErrorCode: 'VALIDATION_ERROR', ErrorMessage: "Value 'rate exceeded' at 'detail' is wrong" }, 'refused'],
   [{}, 'internal'],
 ])('reads the entry %j as %s', async (entry, kind) => {
