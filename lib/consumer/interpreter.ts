@@ -1,6 +1,7 @@
 import { OutboxError } from '../errors.js'
 import { type ContextSigner, signedText } from '../event/context.js'
 import { type ReadData, readPublishedData } from '../event/published-data.js'
+import { readSecondRun } from '../event/second-run.js'
 import type { ConsumedDefinition, ConsumedEvent, Subscription } from './consumer-options.js'
 import type { Message, Metadata } from './message.js'
 
@@ -18,6 +19,7 @@ export type Task =
       readonly metadata: Metadata
       readonly event: ConsumedEvent
       readonly handler: Subscription['handler']
+      readonly guessedTransform?: boolean
       readonly skippedTransform?: boolean
     }
   /** There is nothing to do, now or later. */
@@ -59,8 +61,15 @@ export class Interpreter {
           'as in its definition, got a different one: two services publish this event type',
         { path: 'metadata.aggregateType', eventId: metadata.eventId, eventType: metadata.eventType },
       )
-    const { data, skippedTransform } = readData(definition, message)
-    return { kind: 'handle', metadata, event: eventOf(message, data), handler, skippedTransform }
+    const { data, guessedTransform } = readData(definition, message)
+    return {
+      kind: 'handle',
+      metadata,
+      event: eventOf(message, data),
+      handler,
+      guessedTransform,
+      skippedTransform: guessedTransform,
+    }
   }
 
   #unknown({ eventId, eventType }: Metadata): OutboxError {
@@ -116,11 +125,9 @@ async function verifyContext(metadata: Metadata, signer: ContextSigner): Promise
  * @throws OutboxError UNSUPPORTED_VERSION for a newer version, and for an older one when the definition has no `upcast`
  * @throws OutboxError INVALID_EVENT when the data does not fit
  */
-function readData(
-  definition: ConsumedDefinition,
-  { metadata: { eventId, eventType, schemaVersion }, data }: Message,
-): ReadData {
-  const { version, upcast, schema } = definition
+function readData(definition: ConsumedDefinition, { metadata, data, secondRun }: Message): ReadData {
+  const { eventId, eventType, schemaVersion } = metadata
+  const { version, upcast } = definition
   if (schemaVersion > version)
     throw new OutboxError(
       'UNSUPPORTED_VERSION',
@@ -136,5 +143,10 @@ function readData(
     )
   let current = data
   for (let from = schemaVersion; from < version; from += 1) current = upcast?.(current, from)
-  return readPublishedData(eventType, schema, current)
+  return readPublishedData(definition, {
+    eventId,
+    data: current,
+    secondRun: readSecondRun(metadata, secondRun),
+    isUpcast: schemaVersion < version,
+  })
 }

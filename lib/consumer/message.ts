@@ -1,4 +1,5 @@
 import { OutboxError } from '../errors.js'
+import type { FieldHashes } from '../event/second-run.js'
 import { REPLAY_MARK } from '../store/layout.js'
 import { parseJson } from '../util/json.js'
 
@@ -7,6 +8,8 @@ export interface Message {
   readonly metadata: Metadata
   /** The data, in version `metadata.schemaVersion`. */
   readonly data: unknown
+  /** What the writer's schema changes in the data if it runs again. */
+  readonly secondRun?: FieldHashes
   readonly isReplay: boolean
 }
 
@@ -108,6 +111,7 @@ export function readMessage(body: unknown): Message {
   return {
     metadata: metadata as unknown as Metadata,
     data: detail['data'],
+    ...(isTexts(detail['secondRun']) ? { secondRun: detail['secondRun'] as FieldHashes } : {}),
     isReplay: isEnvelope && isMarkedAsReplay(outer),
   }
 }

@@ -43,7 +43,10 @@ export class ContractsError extends Error {
 }
 
 /** The parts of an event definition that go into its contract. */
-export type DescribedEvent = Pick<EventDefinition, 'type' | 'version' | 'aggregateType' | 'schema'>
+export type DescribedEvent = Pick<
+  EventDefinition,
+  'type' | 'version' | 'aggregateType' | 'schema' | 'transforms'
+>
 
 /** The names of the files of one version of an event. */
 interface ContractFiles {

@@ -7,11 +7,12 @@ const FIX =
   'use zod 4.2 or later, arktype 2.1.28 or later, or wrap a valibot schema in `toStandardJsonSchema` of @valibot/to-json-schema'
 
 /**
- * Returns the JSON Schema 2020-12 of the data as it is published, after defaults and transformations.
+ * Returns the JSON Schema 2020-12 of the data as it is published, after defaults and transforms. A consumer's own transforms
+ * run later, so for those it is the schema's input.
  * https://standardschema.dev/json-schema
  * @throws ContractsError naming the event, and the path if the schema library reports one
  */
-export function dataSchema({ type, version, schema }: DescribedEvent): JsonSchema {
+export function dataSchema({ type, version, schema, transforms }: DescribedEvent): JsonSchema {
   const event = `event \`${type}\` v${version}`
   const standard = schema['~standard']
   if (!hasJsonSchema(standard))
@@ -20,7 +21,8 @@ export function dataSchema({ type, version, schema }: DescribedEvent): JsonSchem
     )
   const libraryOptions = optionsFor(standard.vendor, event)
   try {
-    const described = standard.jsonSchema.output({ target: 'draft-2020-12', libraryOptions })
+    const side = transforms === 'consumer' ? 'input' : 'output'
+    const described = standard.jsonSchema[side]({ target: 'draft-2020-12', libraryOptions })
     assertRepresentable(described, event)
     return described
   } catch (cause) {

@@ -10,6 +10,7 @@ const OPTIONS: Readonly<Record<keyof EventDefinitionOptions<StandardSchemaV1>, t
   schema: true,
   upcast: true,
   denyFields: true,
+  transforms: true,
 }
 
 /** @throws OutboxError INVALID_EVENT naming the invalid option */
@@ -22,7 +23,7 @@ export function assertDefinition(type: unknown, options: EventDefinitionOptions<
   for (const name of Object.keys(options))
     if (!Object.hasOwn(OPTIONS, name))
       throw expected(name, `be one of the options ${Object.keys(OPTIONS).join(', ')}`, name, type)
-  const { version, aggregateType, schema, upcast, denyFields } = options
+  const { version, aggregateType, schema, upcast, denyFields, transforms } = options
   if (!Number.isSafeInteger(version) || version < 1)
     throw expected('version', 'be a whole number from 1', version, type)
   if (typeof aggregateType !== 'string' || aggregateType.length === 0 || aggregateType.includes('#'))
@@ -34,6 +35,8 @@ export function assertDefinition(type: unknown, options: EventDefinitionOptions<
     throw expected('upcast', 'be a function', upcast, type)
   if (denyFields !== undefined && !isListOfNames(denyFields))
     throw expected('denyFields', 'be a list of property names', denyFields, type)
+  if (transforms !== undefined && transforms !== 'writer' && transforms !== 'consumer')
+    throw expected('transforms', "be `'writer'` or `'consumer'`", transforms, type)
 }
 
 function assertWellFormed(path: string, text: string, eventType?: string): void {

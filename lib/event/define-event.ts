@@ -1,10 +1,11 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import { uuidv7 } from 'uuidv7'
+import { OutboxError } from '../errors.js'
 import { assertJsonValue, assertNoDeniedField, validateData } from './check-data.js'
 import { assertDefinition, assertEventInput } from './check-input.js'
 import { escapeNoncharacters } from './detail.js'
-import { assertReadable } from './published-data.js'
+import { recordSecondRun } from './second-run.js'
 import { wellFormedTraceparent } from './trace.js'
+import { markValidated } from './validated-event.js'
 
 /**
  * Defines an event type. EventBridge rules match `type` as `detail-type`. It must have 1 to 128 characters, because
@@ -18,21 +19,27 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
   options: EventDefinitionOptions<Schema>,
 ): EventDefinition<Type, Schema> {
   assertDefinition(type, options)
-  const { version, aggregateType, schema, upcast, denyFields = [] } = options
+  const { version, aggregateType, schema, upcast, transforms, denyFields = [] } = options
   return {
     type,
     version,
     aggregateType,
     schema,
     upcast,
+    ...(transforms === undefined ? {} : { transforms }),
     create(input) {
+      if (transforms === 'consumer') throw onlyForConsumers(type)
       assertEventInput(type, input)
       const data = validateData(type, schema, input.data)
       assertJsonValue(data, 'data', type)
       assertNoDeniedField(data, denyFields, 'data', type)
-      assertReadable(type, schema, data)
-      return markValidated({
-        eventId: uuidv7(),
+      const dataText = escapeNoncharacters(JSON.stringify(data))
+      const { eventId, hashes } = recordSecondRun(schema, dataText, {
+        aggregateType,
+        aggregateId: input.aggregateId,
+      })
+      const event: OutboxEvent<Type, StandardSchemaV1.InferOutput<Schema>> = {
+        eventId,
         eventType: type,
         schemaVersion: version,
         aggregateType,
@@ -45,10 +52,20 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
         traceparent: wellFormedTraceparent(input.traceparent),
         context: input.context === undefined ? undefined : Object.freeze({ ...input.context }),
         data,
-        dataText: escapeNoncharacters(JSON.stringify(data)),
-      } satisfies OutboxEvent<Type, StandardSchemaV1.InferOutput<Schema>>)
+        dataText,
+      }
+      return markValidated(event, { hashes })
     },
   }
+}
+
+function onlyForConsumers(eventType: string): OutboxError {
+  return new OutboxError(
+    'INVALID_EVENT',
+    `The definition of event \`${eventType}\` has \`transforms: 'consumer'\`, so it can only read events. Create ` +
+      "them with the writer's definition, or with one whose schema describes the published data",
+    { path: 'transforms', eventType },
+  )
 }
 
 /** An event type, as returned by `defineEvent`. */
@@ -66,6 +83,8 @@ export interface EventDefinition<
   readonly schema: Schema
   /** Upgrades data from older versions. Without it, consumers reject older versions. */
   readonly upcast?: Upcast
+  /** Who runs the schema's transforms. Without it, a consumer works that out for each event. */
+  readonly transforms?: 'writer' | 'consumer'
   /**
    * Creates an event. It validates `data`, assigns the ID and time, and serialises the data. The event is only
    * published if you add it to a transaction that commits.
@@ -90,13 +109,20 @@ export interface EventDefinitionOptions<Schema extends StandardSchemaV1> {
   /** The kind of thing that the event is about, for example `Order`. It must not be empty or contain `#`. */
   readonly aggregateType: string
   /**
-   * Validates the data. Use any synchronous Standard Schema (zod, valibot, arktype, …). Its output is published and
-   * passed to handlers, so the schema must accept its own output.
+   * Validates the data. Use any synchronous Standard Schema (zod, valibot, arktype, …). Its output is published. A consumer
+   * can share the schema only if it accepts its own output.
    * https://standardschema.dev
    */
   readonly schema: Schema
   /** Upgrades data from older versions for consumers. @default - older versions are rejected */
   readonly upcast?: Upcast
+  /**
+   * Who runs the schema's transforms, such as cents to euros. `'consumer'` means that they are the consumer's own, so they
+   * always run before the handler. Such a definition cannot create events. `'writer'` means that the published data has
+   * been through them, so a consumer does not repeat them.
+   * @default - a consumer works it out for each event, and logs a warning if it has to guess
+   */
+  readonly transforms?: 'writer' | 'consumer'
   /**
    * Property names that must not appear at any depth of the data, such as `['password', 'iban']`. Case is ignored.
    * @default - none
@@ -188,17 +214,4 @@ export interface OutboxEvent<Type extends string = string, Data = unknown> {
   readonly data: Data
   /** `data` as JSON, captured when the event was created. Later changes to `data` are not published. */
   readonly dataText: string
-}
-
-// The mark is not enumerable, so an unvalidated copy (`{ ...event, … }`) loses it. It is a registered symbol, because a
-// bundle can contain two copies of this package.
-const VALIDATED = Symbol.for('serverless-outbox.made-event')
-
-/** Marks an event as one that its definition has validated. */
-function markValidated<Event extends OutboxEvent>(event: Event): Event {
-  return Object.freeze(Object.defineProperty(event, VALIDATED, { value: true }))
-}
-
-export function isValidatedEvent(value: unknown): value is OutboxEvent {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, VALIDATED)
 }

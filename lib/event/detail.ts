@@ -1,4 +1,5 @@
 import type { OutboxEvent } from './define-event.js'
+import { findingsOf } from './validated-event.js'
 
 /** An event's position among its transaction's events for the same aggregate. */
 export interface EventPosition {
@@ -37,7 +38,9 @@ export function detailText(
     context: event.context,
     contextSignature,
   })
-  return `{"metadata":${escapeNoncharacters(metadata)},"data":${event.dataText}}`
+  const { hashes } = findingsOf(event)
+  const secondRun = hashes === undefined ? '' : `,"secondRun":${escapeNoncharacters(JSON.stringify(hashes))}`
+  return `{"metadata":${escapeNoncharacters(metadata)},"data":${event.dataText}${secondRun}}`
 }
 
 /**

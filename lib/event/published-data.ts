@@ -1,142 +1,137 @@
 /**
- * An event's data on the bus is what its schema returned in `create`, and a handler with the same schema gets exactly
- * that. A Standard Schema cannot validate without also transforming, so the reader has to undo the second transform.
- * The reasons are in docs/decisions/0018-published-data.md.
+ * An event's data on the bus is what the writer's schema returned. A handler gets that data with its own schema applied,
+ * except for the transforms that the writer has already run. A Standard Schema cannot validate without transforming, so
+ * those have to be taken back. The reasons are in docs/decisions/0018-published-data.md.
  */
-import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { isDeepStrictEqual } from 'node:util'
 import { isOutboxError, OutboxError } from '../errors.js'
-import { isPlainObject } from '../util/json.js'
+import { groupBy } from '../util/collections.js'
+import { type Change, changesBetween, changesOf, copyOf, isJson, valueAt, withValues } from './changes.js'
 import { validateData } from './check-data.js'
+import type { EventDefinition } from './define-event.js'
+import { type Reading, withoutRepeatedTransforms } from './guess-transforms.js'
+import { type FieldHashes, hashOf, type SecondRun } from './second-run.js'
+
+export interface PublishedEvent {
+  readonly eventId: string
+  /** The data, in the definition's version. */
+  readonly data: unknown
+  /** Undefined if the writer recorded nothing. */
+  readonly secondRun: SecondRun | undefined
+  /** If true, `secondRun` is about an older version's schema. */
+  readonly isUpcast: boolean
+}
 
 export interface ReadData {
   readonly data: unknown
-  /** The schema has a transform that changes a value on every run, such as euros to cents. It was not applied. */
-  readonly skippedTransform: boolean
+  /** The schema has a transform such as euros to cents, and nothing says whether the writer has already run it. */
+  readonly guessedTransform: boolean
 }
 
+type Definition = Pick<EventDefinition, 'type' | 'schema' | 'transforms'>
+
 /**
- * Validates published data for a handler. If the writer used a different schema, this schema's defaults and conversions
- * still apply.
+ * Validates published data for a handler.
  *
  * @throws OutboxError INVALID_EVENT when the data does not fit, or would be only half transformed
  */
-export function readPublishedData(eventType: string, schema: StandardSchemaV1, published: unknown): ReadData {
+export function readPublishedData(definition: Definition, event: PublishedEvent): ReadData {
+  const { transforms } = definition
+  const { eventId, secondRun, isUpcast } = event
+  const reading = validate(definition, event)
+  const changes = changesBetween(reading.published, reading.once)
+  if (changes.length === 0 || transforms === 'consumer') return known(reading.once)
+
+  // The event says which fields the writer's schema changes again, and how. All other changes are the consumer's own.
+  const hashes = typeof secondRun === 'object' ? secondRun : {}
+  const isRecorded = !isUpcast && secondRun !== undefined && secondRun !== 'rejected'
+  const shared = isRecorded ? sharedChanges(eventId, changes, hashes) : undefined
+  const allowsOwn = transforms !== 'writer' || shared?.length === changes.length
+  if (shared !== undefined && allowsOwn && areIndependent(reading, changes, shared))
+    return known(shared.length === 0 ? reading.once : withValues(reading.once, shared, 'before'))
+  if (transforms === 'writer') return known(withoutRepeatedTransforms(reading))
+
+  // No writer's schema returns a Date, and this schema accepted the data. So if it returns a Date, or if the writer's
+  // rejected the data, it is probably the consumer's own. A hash can still show that it has a writer's transform.
+  const looksOwn = !isJson(reading.once) || (!isUpcast && secondRun === 'rejected')
+  const isOwn = looksOwn && !sharesAnyChange(eventId, changes, hashes)
+  const data = isOwn ? reading.once : withoutRepeatedTransforms(reading)
+  const differsFromWriter = isRecorded && shared === undefined
+  const repeats = isOwn ? hasRepeatedTransform(reading) : data !== reading.once
+  return { data, guessedTransform: differsFromWriter || repeats }
+}
+
+function known(data: unknown): ReadData {
+  return { data, guessedTransform: false }
+}
+
+function validate({ type, schema }: Definition, { data, secondRun }: PublishedEvent): Reading {
   // Validate a copy, because a transform may change its input in place.
-  const run = (data: unknown): unknown =>
-    validateData(
-      eventType,
-      schema,
-      mapLeaves(data, (leaf) => leaf),
-    )
-  const once = run(published)
-  const asValidated = { data: once, skippedTransform: false }
-  // A writer cannot use a schema that returns a non-JSON value such as a Date, so it has not run on this data before.
-  if (isSame(published, once) || !isJson(once)) return asValidated
-  let twice: unknown
+  const run = (input: unknown): unknown => validateData(type, schema, copyOf(input))
   try {
-    twice = run(once)
-  } catch {
-    // A writer cannot use a schema that rejects its own output either. The exception is a transform that changed a
-    // number, because running it again may only have pushed that number out of range.
-    if (!changesNumber(published, once)) return asValidated
-    twice = mapLeaves(once, (leaf) => (typeof leaf === 'number' ? Number.NaN : leaf))
-  }
-  if (isSame(once, twice)) return asValidated
-  return { data: undoTransform(eventType, published, once, twice), skippedTransform: true }
-}
-
-/**
- * Reads a new event as a consumer will, so that a schema that would fail there fails before anything is written.
- *
- * @throws OutboxError INVALID_EVENT with the path of the first value that a handler would not get
- */
-export function assertReadable(eventType: string, schema: StandardSchemaV1, published: unknown): void {
-  let path: string | undefined
-  try {
-    path = firstDifference(published, readPublishedData(eventType, schema, published).data)
+    return { eventType: type, published: data, once: run(data), run }
   } catch (error) {
-    path =
-      (isOutboxError(error) && error.details.path !== 'schema' ? error.details.path : undefined) ?? 'data'
+    throw secondRun === 'rejected' ? oneWaySchema(type, error) : error
   }
-  if (path === undefined) return
-  throw new OutboxError(
+}
+
+function oneWaySchema(eventType: string, cause: unknown): OutboxError {
+  // A transform's own error may quote the data, and the one about a promise would point to the wrong fix.
+  const rejection = isOutboxError(cause) && cause.details.path !== 'schema' ? cause : undefined
+  return new OutboxError(
     'INVALID_EVENT',
-    `The schema of event \`${eventType}\` cannot read the value that it returns for \`${path}\`, so consumers would reject or change it. Convert the value before you call \`create\`, or use a schema that accepts both forms, such as \`z.coerce.number()\` or \`z.coerce.date()\``,
-    { path, eventType },
+    `${rejection?.message ?? `The schema of event \`${eventType}\` failed on the published data`}. The writer's ` +
+      "schema does not accept its own result, so a consumer cannot share it. Give the consumer a schema for the published data, without the writer's transforms, then redrive",
+    rejection?.details ?? { path: 'data', eventType },
   )
 }
 
 /**
- * Returns the published values, with the schema's defaults added and unknown properties removed. If the schema makes
- * any other change that a second run does not repeat, the data really needs that conversion. This throws in that case,
- * because applying only part of a schema could corrupt the data.
+ * Returns the changes that the writer's second run made too. Undefined if the consumer changes one of the writer's fields
+ * in another way, because its own transform and an edited copy of the writer's look alike.
  */
-function undoTransform(
-  eventType: string,
-  published: unknown,
-  once: unknown,
-  twice: unknown,
-  path = 'data',
-): unknown {
-  if (isSame(published, once)) return once
-  const undoMember = (key: string | number, below: string): unknown =>
-    undoTransform(eventType, memberOf(published, key), memberOf(once, key), memberOf(twice, key), below)
-  if (Array.isArray(published) && Array.isArray(once) && published.length === once.length)
-    return once.map((_, index) => undoMember(index, `${path}[${index}]`))
-  if (isPlainObject(published) && isPlainObject(once) && isSame(Object.keys(once), Object.keys(twice ?? {})))
-    return Object.fromEntries(Object.keys(once).map((key) => [key, undoMember(key, `${path}.${key}`)]))
-  const isStable = isSame(once, twice)
-  if (isStable && published === undefined) return once
-  if (!isStable && kindOf(published) === kindOf(once)) return published
-  throw new OutboxError(
-    'INVALID_EVENT',
-    `The schema of event \`${eventType}\` has to convert \`${path}\`, but it also has a transform that must not run on published data. Move that transform out of the schema`,
-    { path, eventType },
+function sharedChanges(
+  eventId: string,
+  changes: readonly Change[],
+  hashes: FieldHashes,
+): Change[] | undefined {
+  const shared: Change[][] = []
+  for (const [field, hash] of Object.entries(hashes)) {
+    const own = changesOf(field, changes)
+    if (hashOf(eventId, own) === hash) shared.push(own)
+    // A consumer may leave the field as it is, or drop it.
+    else if (own.some(({ after }) => after !== undefined)) return undefined
+  }
+  return [...new Set(shared.flat())]
+}
+
+function sharesAnyChange(eventId: string, changes: readonly Change[], hashes: FieldHashes): boolean {
+  const ofWriter = Object.values(hashes)
+  return [...groupBy(changes, ({ field }) => field).values()].some((own) =>
+    ofWriter.includes(hashOf(eventId, own)),
   )
 }
 
-function isSame(one: unknown, other: unknown): boolean {
-  return firstDifference(one, other) === undefined
-}
-
-/** The path of the first value that differs. A property that is `undefined` counts as absent. */
-function firstDifference(one: unknown, other: unknown, path = 'data'): string | undefined {
-  if (one === other) return undefined
-  const kind = kindOf(one)
-  if (kind !== kindOf(other) || (kind !== 'array' && kind !== 'record')) return path
-  for (const key of new Set([...Object.keys(one as object), ...Object.keys(other as object)])) {
-    const below = kind === 'array' ? `${path}[${key}]` : `${path}.${key}`
-    const found = firstDifference(memberOf(one, key), memberOf(other, key), below)
-    if (found !== undefined) return found
+/**
+ * Whether the consumer's own changes stay the same when the shared fields have other values. A tax that is computed from
+ * a price that was converted twice does not.
+ */
+function areIndependent(reading: Reading, changes: readonly Change[], shared: readonly Change[]): boolean {
+  const isShared = new Set(shared)
+  const own = changes.filter((change) => !isShared.has(change) && change.after !== undefined)
+  if (shared.length === 0 || own.length === 0) return true
+  try {
+    const other = reading.run(withValues(reading.published, shared, 'after'))
+    return own.every(({ keys, after }) => isDeepStrictEqual(valueAt(other, keys), after))
+  } catch {
+    return false
   }
-  return undefined
 }
 
-function kindOf(value: unknown): string {
-  if (value === null) return 'null'
-  if (Array.isArray(value)) return 'array'
-  return isPlainObject(value) ? 'record' : typeof value
-}
-
-function memberOf(value: unknown, key: string | number): unknown {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, key)
-    ? Reflect.get(value, key)
-    : undefined
-}
-
-function isJson(value: unknown): boolean {
-  if (Array.isArray(value) || isPlainObject(value)) return Object.values(value).every(isJson)
-  return ['null', 'undefined', 'string', 'number', 'boolean'].includes(kindOf(value))
-}
-
-function changesNumber(before: unknown, after: unknown): boolean {
-  if (Array.isArray(before) || isPlainObject(before))
-    return Object.entries(before).some(([key, child]) => changesNumber(child, memberOf(after, key)))
-  return typeof before === 'number' && typeof after === 'number' && before !== after
-}
-
-function mapLeaves(value: unknown, map: (leaf: unknown) => unknown): unknown {
-  if (Array.isArray(value)) return value.map((child) => mapLeaves(child, map))
-  if (!isPlainObject(value)) return map(value)
-  return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, mapLeaves(child, map)]))
+function hasRepeatedTransform(reading: Reading): boolean {
+  try {
+    return withoutRepeatedTransforms(reading) !== reading.once
+  } catch {
+    return true
+  }
 }

@@ -1,9 +1,10 @@
 import { OutboxError } from '../errors.js'
 import { CONTEXT_MAX_CHARACTERS, expected } from '../event/check-input.js'
 import { ambientCause, type Cause, type ContextSigner, signedText } from '../event/context.js'
-import { isValidatedEvent, type OutboxEvent } from '../event/define-event.js'
+import type { OutboxEvent } from '../event/define-event.js'
 import type { EventPosition } from '../event/detail.js'
 import { wellFormedTraceparent } from '../event/trace.js'
+import { eventWith, isValidatedEvent } from '../event/validated-event.js'
 import { newRow, type RowOrigin } from '../store/row.js'
 import { groupBy } from '../util/collections.js'
 
@@ -120,13 +121,12 @@ function causedEvent(
     }),
   )
   const context = { ...inherited, ...event.context }
-  return {
-    ...event,
+  return eventWith(event, {
     correlationId: event.correlationId ?? cause.correlationId,
     causationId: event.causationId ?? cause.eventId,
     traceparent: event.traceparent ?? wellFormedTraceparent(cause.traceparent),
     context: Object.keys(context).length === 0 ? event.context : context,
-  }
+  })
 }
 
 /** @throws OutboxError INVALID_EVENT naming the key that the outbox does not allow */

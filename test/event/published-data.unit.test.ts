@@ -1,6 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { type } from 'arktype'
 import fc from 'fast-check'
+import { uuidv7 } from 'uuidv7'
 import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
@@ -15,8 +16,8 @@ const output = capturedOutput()
 const define = (schema: StandardSchemaV1, upcast?: Upcast) =>
   defineEvent('Paid', { version: upcast === undefined ? 1 : 2, aggregateType: 'Order', schema, upcast })
 const create = (schema: StandardSchemaV1, data: unknown) => define(schema).create({ aggregateId: '1', data })
-/** An event that is on the bus already, whoever wrote it. */
-const onTheBus = (data: unknown) => create(z.any(), data)
+/** An event that says nothing about its writer's schema, like those from before format 3. */
+const onTheBus = (data: unknown) => ({ ...create(z.any(), data), eventId: uuidv7() })
 
 async function handlerGets(definition: ReturnType<typeof define>, event: OutboxEvent, isReplay = false) {
   const got: unknown[] = []
@@ -55,6 +56,7 @@ describe('the bus, the recorder, the handler and a replay have the same data', (
     ],
     ['zod: a change in place', zod(z.any().transform((list) => list.reverse())), [1, 2], [2, 1]],
     ['zod: anything to text', zod(z.unknown().transform((x) => JSON.stringify(x))), [1], '[1]'],
+    ['zod: a result that reads as another', zod(z.unknown().transform((x) => x === 'yes')), 'yes', true],
     ['valibot: default', valibot(v.optional(v.number(), 3)), undefined, 3],
     ['valibot: coercion', valibot(v.pipe(v.unknown(), v.toNumber())), '5', 5],
     ['valibot: trim', valibot(v.pipe(v.string(), v.trim())), ' a ', 'a'],
@@ -77,7 +79,7 @@ describe('the bus, the recorder, the handler and a replay have the same data', (
     expect(await handlerGets(define(schema), event, true)).toEqual({ x })
   })
 
-  it('for any transform of JSON values that `create` accepts', async () => {
+  it('for any transform that returns JSON', async () => {
     const json = fc.jsonValue({ maxDepth: 2 })
     await fc.assert(
       fc.asyncProperty(json, fc.func(json), async (given, transform) => {
@@ -93,31 +95,14 @@ describe('the bus, the recorder, the handler and a replay have the same data', (
   })
 })
 
-describe('`create` rejects a schema that cannot read its own result', () => {
-  it.each<[string, StandardSchemaV1, unknown]>([
-    ['zod: text to number', zod(z.string().transform(Number)), '5'],
-    ['zod: date to text', zod(z.date().transform(iso)), new Date(NOON)],
-    ['zod: a result beyond the bound', zod(z.number().max(100).transform(cents)), 5],
-    ['zod: a result that reads as another', zod(z.unknown().transform((x) => x === 'yes')), 'yes'],
-    ['valibot: text to number', valibot(v.pipe(v.string(), v.transform(Number))), '5'],
-    ['arktype: text to number', type({ x: 'string.numeric.parse' }), '5'],
-  ])('%s', (_, schema, x) => {
-    const error = thrownBy(() => create(schema, { x }))
-    expect(error).toMatchObject({ code: 'INVALID_EVENT', details: { path: 'data.x', eventType: 'Paid' } })
-    expect(error.message).toContain('Convert the value before you call `create`')
-  })
-
-  it('also when the transform throws', () => {
-    const error = thrownBy(() => create(zod(z.any().transform(iso)), { x: new Date(NOON) }))
-    expect(error).toMatchObject({ code: 'INVALID_EVENT', details: { path: 'data' } })
-  })
-
-  it.each([zod(z.date()), valibot(v.date()), type({ x: 'Date' })])('or that returns a Date: %#', (schema) => {
+it.each([zod(z.date()), valibot(v.date()), type({ x: 'Date' })])(
+  '`create` rejects a schema that returns a Date: %#',
+  (schema) => {
     expect(thrownBy(() => create(schema, { x: new Date() })).message).toMatch(/`data\.x`.*toISOString/)
-  })
-})
+  },
+)
 
-describe('data that was published with another schema', () => {
+describe('data whose writer is unknown', () => {
   const schema = z.object({ x: z.number().transform(cents), currency: z.string().default('EUR') })
 
   it('gets new defaults, loses unknown properties, and is not transformed again', async () => {
@@ -147,7 +132,7 @@ describe('data that was published with another schema', () => {
   })
 })
 
-describe('a schema that only the consumer has', () => {
+describe('a schema that only the consumer has, for data whose writer is unknown', () => {
   const date = z.string().transform((text) => new Date(text))
   const euros = z.int().transform((value) => value / 100)
   const byName = (list: { name: string }[]) => list.toSorted((a, b) => a.name.localeCompare(b.name))
@@ -198,4 +183,20 @@ it.each([
   expect(contract.safeParse(create(schema, { x: '5' }).data).data).toEqual({ x: 500, currency: 'EUR' })
   expect(contract.safeParse({ x: '5', currency: 'EUR' }).success).toBe(false)
   expect(dataSchema(define(schema))['required']).toContain('currency')
+})
+
+it("a contract describes the input of a consumer's own transforms, because that is what is published", () => {
+  for (const schema of [zod(z.int().transform(String)), type({ x: type('number.integer').pipe(String) })]) {
+    const contract = z.fromJSONSchema(dataSchema({ ...define(schema), transforms: 'consumer' }))
+    expect([500, '500'].map((x) => contract.safeParse({ x }).success)).toEqual([true, false])
+  }
+})
+
+it.each([
+  zod(z.date().transform(iso).pipe(z.iso.datetime())),
+  type({ x: type('Date').pipe(iso).to('string') }),
+])('a contract describes the result of a schema that cannot read it: %#', (schema) => {
+  const contract = z.fromJSONSchema(dataSchema(define(schema)))
+  expect(contract.parse(create(schema, { x: new Date(NOON) }).data)).toEqual({ x: NOON })
+  expect(contract.safeParse({ x: 1 }).success).toBe(false)
 })

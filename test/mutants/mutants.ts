@@ -12,9 +12,16 @@ export const MUTANTS: readonly Mutant[] = [
   {
     without: 'the published value as what a handler gets',
     file: 'lib/event/published-data.ts',
-    text: 'data: undoTransform(eventType, published, once, twice)',
-    instead: 'data: once',
+    text: 'isOwn ? reading.once : withoutRepeatedTransforms(reading)',
+    instead: 'reading.once',
     killedBy: 'test/event/published-data.unit.test.ts',
+  },
+  {
+    without: "the writer's record of the fields that its schema changes again",
+    file: 'lib/event/detail.ts',
+    text: 'const { hashes } = findingsOf(event)',
+    instead: 'const hashes = undefined',
+    killedBy: 'test/event/whose-transform.unit.test.ts',
   },
   {
     without: 'the token of an effect in progress',

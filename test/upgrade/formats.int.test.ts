@@ -8,8 +8,8 @@ import { capturedOutput } from '../support/captured-output.js'
 import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { releaseCode } from './earlier-releases.js'
 
-// docs/data-model.md lists what format 2 changes.
-// Each format's recording comes from the code that introduced it. Both releases must work with both.
+// docs/data-model.md lists what each format changes. Each format's recording comes from the code that introduced it.
+// Today's code must work with all of them, and each release with today's.
 
 type Release = typeof current
 type Item = Record<string, string | number>
@@ -21,6 +21,8 @@ interface Recording {
   readonly mixed: readonly Item[]
   /** The inbox record of a consumer that crashed during the first event's effect. */
   readonly inProgress: Item
+  /** Since format 3: the rows of 5 euros from a writer that converts them to cents, and of 500 cents as text. */
+  readonly transformed?: readonly Item[]
 }
 
 const NOW = 4_000_000_000_000
@@ -31,6 +33,7 @@ const succeeded = { batchItemFailures: [] }
 capturedOutput()
 const engine = useDynamoDbEngine()
 const first = await releaseCode('0.1.0')
+const second = await releaseCode('0.2.0')
 const recording = (format: number): Recording =>
   JSON.parse(readFileSync(new URL(`formats/${format}.json`, import.meta.url), 'utf8'))
 
@@ -43,11 +46,19 @@ const changed = (release: Release) =>
 const items = async ({ client, tableName }: EngineTable): Promise<Item[]> =>
   (await client.send(new ScanCommand({ TableName: tableName }))).Items ?? []
 
-async function write(release: Release, versions: readonly (number | undefined)[]): Promise<Item[]> {
-  const table = await engine.table()
+const paid = (release: Release, total: z.ZodType) =>
+  release.defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({ total }) })
+const inCents = z.number().transform((euros) => euros * 100)
+
+function write(release: Release, versions: readonly (number | undefined)[]): Promise<Item[]> {
   const events = versions.map((aggregateVersion, step) =>
     changed(release).create({ aggregateId: 'a', aggregateVersion, data: { step } }),
   )
+  return commit(release, events)
+}
+
+async function commit(release: Release, events: readonly current.OutboxEvent[]): Promise<Item[]> {
+  const table = await engine.table()
   const outbox = new release.Outbox({ tableName: table.tableName, client: table.client, source: 'things' })
   await outbox.transact((tx) => tx.publish(...events))
   const rows = await items(table)
@@ -81,27 +92,37 @@ async function record(release: Release): Promise<Recording> {
   await mailer(release, table, async () => {
     inProgress = (await items(table))[0] ?? {}
   })(batchOf(rows.slice(0, 1)), context)
-  return { rows, mixed: await write(release, [2, undefined, 1]), inProgress }
+  const mixed = await write(release, [2, undefined, 1])
+  if (release !== current) return { rows, mixed, inProgress }
+  const transformed = await commit(release, [
+    paid(release, inCents).create({ aggregateId: 'a', data: { total: 5 } }),
+    paid(release, z.string().transform(Number)).create({ aggregateId: 'a', data: { total: '500' } }),
+  ])
+  return { rows, mixed, inProgress, transformed }
 }
 
-/** Hides the IDs, times and random suffixes that differ in each run. */
+/** Hides the IDs, hashes, times and random suffixes that differ in each run. */
 const masked = (value: Recording): unknown =>
   JSON.parse(
     JSON.stringify(value)
       .replace(/[0-9a-f]{8}-[0-9a-f-]{27}/g, 'id')
+      .replace(/(?<=data\.total\\":\\")[\w-]{12}/g, 'hash')
       .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z(#[0-9a-f]+)?/g, 'time'),
   )
 
 it.each([
   [1, first],
-  [2, current],
+  [2, second],
+  [3, current],
 ])('the recording of format %i is what its release writes', async (format, release) => {
   expect(masked(await record(release))).toEqual(masked(recording(format)))
 })
 
 describe.each([
-  { change: 'an upgrade', format: 1, before: first, after: current },
-  { change: 'a rollback', format: 2, before: current, after: first },
+  { change: 'an upgrade from 0.1.0', format: 1, before: first, after: current },
+  { change: 'an upgrade from 0.2.0', format: 2, before: second, after: current },
+  { change: 'a rollback to 0.1.0', format: 3, before: current, after: first },
+  { change: 'a rollback to 0.2.0', format: 3, before: current, after: second },
 ])('after $change', ({ format, before, after }) => {
   it('a consumer continues an aggregate in order, and skips what it handled before', async () => {
     const { tableName, client } = await engine.table()
@@ -147,5 +168,38 @@ describe.each([
     for (const release of [after, after, before])
       expect(await mailer(release, table, effect)(batch, context)).toEqual(succeeded)
     expect(effect).toHaveBeenCalledOnce()
+  })
+})
+
+describe('what the recording of format 3 says about its schemas', () => {
+  const { rows, transformed = [] } = recording(3)
+
+  async function handled(release: Release, definition: Parameters<Release['on']>[0], items: readonly Item[]) {
+    const got: unknown[] = []
+    const events = [release.on(definition, ({ data }) => void got.push(data))]
+    expect(await release.createConsumer({ name: 'books', events })(batchOf(items), context)).toEqual(
+      succeeded,
+    )
+    return got
+  }
+
+  it("lets a consumer run its own transform on a plain writer's data", async () => {
+    const schema = z.object({ step: z.int().transform((step) => step + 10) })
+    expect(await handled(current, { ...changed(current), schema }, rows.slice(0, 1))).toEqual([{ step: 10 }])
+  })
+
+  it("lets a consumer skip the writer's transform, and run one that the writer cannot have", async () => {
+    const withDate = z.object({ total: inCents, at: z.date().default(new Date(0)) })
+    const shared = { ...paid(current, inCents), schema: withDate }
+    expect(await handled(current, shared, transformed.slice(0, 1))).toEqual([{ total: 500, at: new Date(0) }])
+    const inEuros = z.number().transform((cents) => cents / 100)
+    expect(await handled(current, paid(current, inEuros), transformed.slice(1))).toEqual([{ total: 5 }])
+  })
+
+  it.each([first, second])('is ignored after a rollback: %#', async (release) => {
+    expect(await handled(release, paid(release, z.int()), transformed)).toEqual([
+      { total: 500 },
+      { total: 500 },
+    ])
   })
 })

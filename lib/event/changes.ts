@@ -1,0 +1,98 @@
+/** Finds what a run of a schema changed in an event's data. */
+import { isPlainObject } from '../util/json.js'
+
+type Key = string | number
+
+/** One value that differs. `undefined` stands for a property that is absent. */
+export interface Change {
+  readonly keys: readonly Key[]
+  /** The path without list indexes, such as `data.lines[].price`. */
+  readonly field: string
+  readonly before: unknown
+  readonly after: unknown
+}
+
+/** Lists the innermost values that differ. The order does not depend on the order of an object's properties. */
+export function changesBetween(one: unknown, other: unknown): Change[] {
+  const changes: Change[] = []
+  const keys: Key[] = []
+  visit(one, other)
+  return changes
+
+  function visit(before: unknown, after: unknown): void {
+    if (before === after) return
+    const members = membersOfBoth(before, after)
+    if (members === undefined) changes.push({ keys: [...keys], field: fieldOf(keys), before, after })
+    for (const key of members ?? []) {
+      keys.push(key)
+      visit(memberOf(before, key), memberOf(after, key))
+      keys.pop()
+    }
+  }
+}
+
+/** Undefined unless both values are objects, or lists of the same length. */
+function membersOfBoth(one: unknown, other: unknown): Iterable<Key> | undefined {
+  if (Array.isArray(one) && Array.isArray(other) && one.length === other.length) return one.keys()
+  if (!isPlainObject(one) || !isPlainObject(other)) return undefined
+  return [...new Set([...Object.keys(one), ...Object.keys(other)])].sort()
+}
+
+function fieldOf(keys: readonly Key[]): string {
+  return `data${keys.map((key) => (typeof key === 'number' ? '[]' : `.${key}`)).join('')}`
+}
+
+export function isSame(one: unknown, other: unknown): boolean {
+  return changesBetween(one, other).length === 0
+}
+
+/** Returns the changes of a field, of its parts, and of the values that contain it. */
+export function changesOf(field: string, changes: readonly Change[]): Change[] {
+  return changes.filter((change) => isWithin(change.field, field) || isWithin(field, change.field))
+}
+
+function isWithin(field: string, outer: string): boolean {
+  return field === outer || field.startsWith(`${outer}.`) || field.startsWith(`${outer}[`)
+}
+
+/** Returns a copy of the data that has each change's value from `before` or `after`. */
+export function withValues(data: unknown, changes: readonly Change[], side: 'before' | 'after'): unknown {
+  const root = { data: copyOf(data) }
+  for (const { keys, [side]: value } of changes) {
+    const path = ['data', ...keys]
+    const key = path.pop() as Key
+    const parent = valueAt(root, path) as object
+    if (value === undefined) Reflect.deleteProperty(parent, key)
+    // An assignment to `__proto__` would change the prototype instead.
+    else Object.defineProperty(parent, key, { value, enumerable: true, writable: true, configurable: true })
+  }
+  return root.data
+}
+
+export function valueAt(data: unknown, keys: readonly Key[]): unknown {
+  return keys.reduce(memberOf, data)
+}
+
+export function memberOf(value: unknown, key: Key): unknown {
+  return typeof value === 'object' && value !== null && Object.hasOwn(value, key)
+    ? Reflect.get(value, key)
+    : undefined
+}
+
+export function kindOf(value: unknown): string {
+  if (value === null) return 'null'
+  if (Array.isArray(value)) return 'array'
+  return isPlainObject(value) ? 'record' : typeof value
+}
+
+export function isJson(value: unknown): boolean {
+  if (Array.isArray(value) || isPlainObject(value)) return Object.values(value).every(isJson)
+  return ['null', 'undefined', 'string', 'number', 'boolean'].includes(kindOf(value))
+}
+
+/** Copies lists and plain objects at every depth, and passes all other values through `map`. */
+export function copyOf(value: unknown, map: (leaf: unknown) => unknown = (leaf) => leaf): unknown {
+  if (Array.isArray(value)) return value.map((child) => copyOf(child, map))
+  if (!isPlainObject(value)) return map(value)
+  return Object.fromEntries(Object.entries(value).map(([key, child]) => [key, copyOf(child, map)]))
+}

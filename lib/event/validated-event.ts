@@ -1,0 +1,33 @@
+import { isPlainObject } from '../util/json.js'
+import type { OutboxEvent } from './define-event.js'
+import type { FieldHashes } from './second-run.js'
+
+// The mark is not enumerable, so an unvalidated copy (`{ ...event, … }`) loses it. It is a registered symbol, because a
+// bundle can contain two copies of this package.
+const VALIDATED = Symbol.for('serverless-outbox.made-event')
+
+/** What `create` found out about an event, beyond its public fields. */
+export interface Findings {
+  /** Present if the schema changes the published data again. */
+  readonly hashes?: FieldHashes
+}
+
+/** Marks an event as one that its definition has validated. */
+export function markValidated<Event extends OutboxEvent>(event: Event, findings: Findings): Event {
+  return Object.freeze(Object.defineProperty(event, VALIDATED, { value: findings }))
+}
+
+/** Empty for a copy of an event, and for an event from an older copy of this package. */
+export function findingsOf(event: OutboxEvent): Findings {
+  const findings: unknown = Reflect.get(event, VALIDATED)
+  return isPlainObject(findings) ? findings : {}
+}
+
+/** Returns a copy of an event with some other values, which keeps what `create` found out. */
+export function eventWith(event: OutboxEvent, values: Partial<OutboxEvent>): OutboxEvent {
+  return markValidated({ ...event, ...values }, findingsOf(event))
+}
+
+export function isValidatedEvent(value: unknown): value is OutboxEvent {
+  return typeof value === 'object' && value !== null && Object.hasOwn(value, VALIDATED)
+}

@@ -1,0 +1,249 @@
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { createConsumer, defineEvent, type EventDefinition, on } from '../../lib/index.js'
+import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
+import { capturedOutput } from '../support/captured-output.js'
+import { thrownBy } from '../support/thrown-by.js'
+import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from './transforms.js'
+
+const output = capturedOutput()
+const warnings = () => output().match(/"WARN"/g)?.length ?? 0
+
+type Options = Partial<Pick<EventDefinition, 'version' | 'upcast' | 'transforms'>>
+const define = (schema: StandardSchemaV1, options?: Options) =>
+  defineEvent('Paid', { version: 1, aggregateType: 'Order', schema, ...options })
+const nextVersion = { version: 2, upcast: (data: unknown) => data }
+
+/** What the handler gets. It must be the same for a delivery, a replay, and a FIFO queue's bare detail. */
+async function handlerGets(writer: StandardSchemaV1, data: unknown, consumer: EventDefinition) {
+  const event = define(writer).create({ aggregateId: '1', data })
+  const got: unknown[] = []
+  const events = [on(consumer, ({ data }) => void got.push(data))]
+  await recordConsumer({ events }).deliver(event)
+  const bodies = [eventBridgeEvent(event, { isReplay: true }), eventBridgeEvent(event).detail]
+  await createConsumer({ name: 'c', events })(sqsEvent(bodies))
+  expect(got).toEqual([got[0], got[0], got[0]])
+  return got[0]
+}
+
+describe.each(LIBRARIES)('%s', (_, object) => {
+  const plain = object({ total: 'number', at: 'string' })
+  const inCents = object({ total: ['number', toCents], at: 'string' })
+  const inCentsWithDate = object({ total: ['number', toCents], at: ['string', toDate] })
+  const inEuros = object({ total: ['number', toEuros], at: 'string' })
+  const five = { total: 5, at: NOON }
+
+  describe("a transform that only the consumer's schema has", () => {
+    const own: [string, Exclude<Field, string>, unknown, unknown][] = [
+      ['cents to euros', ['number', toEuros], 1999, 19.99],
+      ['a key prefix', ['string', (id: string) => `ORDER#${id}`], '1', 'ORDER#1'],
+      ['HTML escaping', ['string', (text: string) => text.replaceAll('&', '&amp;')], 'a&b', 'a&amp;b'],
+      ['base64', ['string', (text: string) => Buffer.from(text, 'base64').toString()], 'aGk=', 'hi'],
+      ['a negation', ['boolean', (flag: boolean) => !flag], true, false],
+      ['rounding to nothing', ['number', (cents: number) => Math.round(cents / 100)], 49, 0],
+      ['rounding', ['number', (cents: number) => Math.round(cents / 100)], 4900, 49],
+    ]
+
+    it.each(own)('runs: %s', async (_, field, published, x) => {
+      const consumer = define(object({ x: field }))
+      expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
+      expect(warnings()).toBe(0)
+    })
+
+    it.each(own)(
+      'runs after `upcast`, if the definition says that it is its own: %s',
+      async (_, field, published, x) => {
+        const consumer = define(object({ x: field }), { ...nextVersion, transforms: 'consumer' })
+        expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
+      },
+    )
+
+    it('runs when the writer transforms another field', async () => {
+      const consumer = define(object({ total: 'number', at: ['string', (at: string) => `on ${at}`] }))
+      expect(await handlerGets(inCents, five, consumer)).toEqual({ total: 500, at: `on ${NOON}` })
+      expect(warnings()).toBe(0)
+    })
+
+    it("is skipped with one warning if it changes the same field as the writer's", async () => {
+      expect(await handlerGets(inCents, five, define(inEuros))).toEqual({ total: 500, at: NOON })
+      expect(warnings()).toBe(1)
+    })
+
+    it("runs on the writer's field if the definition says that it is its own", async () => {
+      expect(await handlerGets(inCents, five, define(inEuros, { transforms: 'consumer' }))).toEqual(five)
+      expect(warnings()).toBe(0)
+    })
+
+    it("runs on the writer's field, with a warning, in a schema that returns a Date", async () => {
+      const consumer = define(object({ total: ['number', toEuros], at: ['string', toDate] }))
+      expect(await handlerGets(inCents, five, consumer)).toEqual({ total: 5, at: new Date(NOON) })
+      expect(warnings()).toBe(1)
+    })
+  })
+
+  describe('a transform that the writer has run', () => {
+    const withDate = { total: 500, at: new Date(NOON) }
+
+    it('does not run again', async () => {
+      expect(await handlerGets(inCents, five, define(inCents))).toEqual({ total: 500, at: NOON })
+      expect(warnings()).toBe(0)
+    })
+
+    it('does not run again when the consumer reads another field as a Date', async () => {
+      expect(await handlerGets(inCents, five, define(inCentsWithDate))).toEqual(withDate)
+      expect(warnings()).toBe(0)
+    })
+
+    it('does not run again when the consumer leaves out another field that the writer transforms', async () => {
+      const writer = object({ total: ['number', toCents], tip: ['number', toCents], at: 'string' })
+      expect(await handlerGets(writer, { ...five, tip: 1 }, define(inCentsWithDate))).toEqual(withDate)
+    })
+
+    it('does not run again after `upcast`', async () => {
+      expect(await handlerGets(inCents, five, define(inCents, nextVersion))).toEqual({ total: 500, at: NOON })
+      expect(await handlerGets(inCents, five, define(inCentsWithDate, nextVersion))).toEqual(withDate)
+    })
+
+    it('does not run again after `upcast` has renamed its field', async () => {
+      const writer = object({ sum: ['number', toCents] })
+      const upcast = (data: unknown) => ({ total: (data as { sum: number }).sum, at: NOON })
+      expect(await handlerGets(writer, { sum: 5 }, define(inCentsWithDate, { version: 2, upcast }))).toEqual(
+        withDate,
+      )
+    })
+
+    it('does not run again if a third run would change nothing', async () => {
+      const schema = object({ x: ['string', (text: string) => (text === 'Y' ? 'yes' : 'no')] })
+      expect(await handlerGets(schema, { x: 'Y' }, define(schema))).toEqual({ x: 'yes' })
+    })
+
+    it("does not run on a plain writer's data, if the definition says that it is the writer's", async () => {
+      for (const options of [{}, nextVersion]) {
+        const consumer = define(inCentsWithDate, { ...options, transforms: 'writer' })
+        expect(await handlerGets(plain, { total: 500, at: NOON }, consumer)).toEqual(withDate)
+      }
+      expect(warnings()).toBe(0)
+    })
+  })
+
+  describe.each<[string, StandardSchemaV1, unknown, Record<string, Field>, unknown]>([
+    ['a Date to text', object({ x: ['Date', toIso] }), new Date(NOON), { x: 'string' }, { x: NOON }],
+    ['a rename', object({ x: 'number' }, ({ x }: { x: number }) => ({ y: x })), 1, { y: 'number' }, { y: 1 }],
+    [
+      'text to a boolean',
+      object({ x: ['string', (x: string) => x === 'on'] }),
+      'on',
+      { x: 'boolean' },
+      { x: true },
+    ],
+  ])('a writer whose schema cannot read its own result: %s', (_, writer, x, fields, published) => {
+    it('commits the result', async () => {
+      const { outbox, events } = recordOutbox()
+      await outbox.transact((tx) => tx.publish(define(writer).create({ aggregateId: '1', data: { x } })))
+      expect(events.map(({ data }) => data)).toEqual([published])
+    })
+
+    it.each([{}, nextVersion])('reaches a consumer that has a schema for the result: %#', async (options) => {
+      expect(await handlerGets(writer, { x }, define(object(fields), options))).toEqual(published)
+    })
+
+    it.each([{}, nextVersion])(
+      'is refused with the fix by a consumer that shares it: %#',
+      async (options) => {
+        await expect(handlerGets(writer, { x }, define(writer, options))).rejects.toMatchObject({
+          code: 'INVALID_EVENT',
+          message: expect.stringContaining('Give the consumer a schema for the published data'),
+          details: { path: 'data.x' },
+        })
+      },
+    )
+  })
+
+  it("applies the consumer's transform to the result of a schema that cannot read it", async () => {
+    const writer = object({ total: 'number', at: ['Date', toIso] })
+    expect(await handlerGets(writer, { total: 500, at: new Date(NOON) }, define(inEuros))).toEqual(five)
+  })
+
+  it('names the fix, and no data, when a shared transform throws on its own result', async () => {
+    const once = (text: string) => {
+      if (text.startsWith('#')) throw new Error(text)
+      return `#${text}`
+    }
+    const schema = object({ x: ['string', once] })
+    const message = await handlerGets(schema, { x: 'secret' }, define(schema)).catch(String)
+    expect(message).toContain('Give the consumer a schema for the published data')
+    expect(message).not.toContain('secret')
+  })
+})
+
+describe("a consumer that builds on the writer's schema", () => {
+  const cents = z.number().transform(toCents)
+  const line = z.object({ price: cents, at: z.string() })
+  const lines = z.array(line)
+  const withDates = z.array(line.extend({ at: z.coerce.date() }))
+  const [early, late] = ['2026-01-01T00:00:00.000Z', NOON]
+  const given = [
+    { price: 2, at: late },
+    { price: 1, at: early },
+  ]
+
+  it.each([{}, nextVersion])('can read dates in a list: %#', async (options) => {
+    expect(await handlerGets(lines, given, define(withDates, options))).toEqual([
+      { price: 200, at: new Date(late) },
+      { price: 100, at: new Date(early) },
+    ])
+  })
+
+  it('can trim another field', async () => {
+    const consumer = define(line.extend({ at: z.string().trim() }))
+    expect(await handlerGets(line, { price: 5, at: ' a ' }, consumer)).toEqual({ price: 500, at: 'a' })
+  })
+
+  it("is refused, rather than given one item's price with another's date, if it sorts the list", async () => {
+    const sorted = withDates.transform((list) => list.toSorted((a, b) => +a.at - +b.at))
+    await expect(handlerGets(lines, given, define(sorted, { transforms: 'writer' }))).rejects.toMatchObject({
+      code: 'INVALID_EVENT',
+      details: { path: 'data[].at' },
+    })
+  })
+
+  it('is refused if it computes a value from one that was transformed twice', async () => {
+    const taxed = line.transform((data) => ({ ...data, tax: data.price / 5 }))
+    await expect(handlerGets(line, given[0], define(taxed))).rejects.toMatchObject({
+      code: 'INVALID_EVENT',
+      message: expect.stringContaining("`transforms: 'consumer'`"),
+      details: { path: 'data.tax' },
+    })
+  })
+
+  it('gets the published value of a transform that gives another result on each run', async () => {
+    let runs = 0
+    const counted = line.extend({ at: z.string().transform(() => `run ${++runs}`) })
+    expect(await handlerGets(counted, given[0], define(counted))).toEqual({ price: 200, at: 'run 1' })
+  })
+
+  it('gets the published values of a record with many keys', async () => {
+    const prices = z.record(z.string(), cents)
+    const priced = (price: number) =>
+      Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`sku${i}`, price]))
+    expect(await handlerGets(prices, priced(1), define(prices))).toEqual(priced(100))
+    expect(warnings()).toBe(0)
+  })
+})
+
+describe('the option `transforms`', () => {
+  it("does not let a consumer's definition publish what it has converted", () => {
+    const definition = define(z.number().transform(toEuros), { transforms: 'consumer' })
+    expect(thrownBy(() => definition.create({ aggregateId: '1', data: 500 }))).toMatchObject({
+      code: 'INVALID_EVENT',
+      message: expect.stringContaining('can only read events'),
+    })
+  })
+
+  it('is checked', () => {
+    expect(thrownBy(() => define(z.any(), { transforms: true as never })).message).toBe(
+      "Expected `transforms` of event `Paid` to be `'writer'` or `'consumer'`, got `true` (boolean)",
+    )
+  })
+})
