@@ -74,8 +74,13 @@ const S3_OPERATIONS: readonly string[] = [
 const SQS_OPERATIONS: readonly string[] = [
   ...EMULATOR_OPERATIONS,
   'CancelMessageMoveTask',
+  'ChangeMessageVisibility',
+  'ChangeMessageVisibilityBatch',
+  'DeleteMessage',
+  'DeleteMessageBatch',
   'ListDeadLetterSourceQueues',
   'ListMessageMoveTasks',
+  'SendMessageBatch',
   'StartMessageMoveTask',
 ].sort()
 

@@ -1,5 +1,4 @@
-import { AwsError } from '../core/errors.js'
-import { isRecord, type JsonRecord, recordsIn } from '../core/json.js'
+import { isRecord, type JsonRecord } from '../core/json.js'
 import type { LocalEnvironment } from '../core/resource-provider.js'
 import type { ApiCall } from '../core/service.js'
 import type { Fauxqs } from '../fauxqs/start-fauxqs.js'
@@ -27,7 +26,7 @@ export function sqsBackend(
         queryError: emulated,
       } = operation === 'ReceiveMessage'
         ? await receiveMessage(fauxqs, clock, call, signal)
-        : await callWithValidIds(fauxqs, operation, engineInput(operation, input))
+        : await fauxqs.sqs(operation, engineInput(operation, input))
       if (statusCode < 400) return jsonResponse(clientOutput(operation, body, address))
       const response = jsonResponse(body, statusCode)
       const code = errorCodeOf(response) ?? ''
@@ -100,6 +99,7 @@ const WITHOUT_PREFIX: ReadonlySet<string> = new Set([
   'InvalidMessageContents',
   'InvalidParameterValue',
   'MissingParameter',
+  'ReceiptHandleIsInvalid',
   'ResourceNotFoundException',
 ])
 
@@ -195,48 +195,4 @@ async function receiveMessage(
 function receiptsOf({ Messages: messages }: JsonRecord): string[] {
   if (!Array.isArray(messages)) return []
   return messages.filter(isRecord).map(({ ReceiptHandle: receipt }) => String(receipt))
-}
-
-/**
- * SQS's rule for group and deduplication IDs, which the emulator does not check.
- * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
- */
-const VALID_ID = /^[!-~]{1,128}$/
-const INVALID_ID_CODE = 'InvalidParameterValue'
-
-/** Calls the emulator. An invalid ID fails a SendMessage call, or its own entry of a batch. */
-async function callWithValidIds(
-  fauxqs: Pick<Fauxqs, 'sqs'>,
-  operation: string,
-  input: JsonRecord,
-): Promise<SqsResponse> {
-  if (operation === 'SendMessageBatch') return sendBatch(fauxqs, input)
-  const problem = operation === 'SendMessage' ? idProblem(input) : undefined
-  if (problem !== undefined) throw new AwsError(INVALID_ID_CODE, problem)
-  return fauxqs.sqs(operation, input)
-}
-
-async function sendBatch(fauxqs: Pick<Fauxqs, 'sqs'>, input: JsonRecord): Promise<SqsResponse> {
-  const valid: JsonRecord[] = []
-  const failed: JsonRecord[] = []
-  for (const entry of recordsIn(input['Entries'])) {
-    const Message = idProblem(entry)
-    if (Message === undefined) valid.push(entry)
-    else failed.push({ Id: entry['Id'], SenderFault: true, Code: INVALID_ID_CODE, Message })
-  }
-  if (failed.length === 0) return fauxqs.sqs('SendMessageBatch', input)
-  if (valid.length === 0) return { statusCode: 200, body: { Successful: [], Failed: failed } }
-  const answer = await fauxqs.sqs('SendMessageBatch', { ...input, Entries: valid })
-  if (answer.statusCode !== 200) return answer
-  return { ...answer, body: { ...answer.body, Failed: [...recordsIn(answer.body['Failed']), ...failed] } }
-}
-
-function idProblem(message: JsonRecord): string | undefined {
-  for (const member of ['MessageGroupId', 'MessageDeduplicationId']) {
-    const id = message[member]
-    if (typeof id === 'string' && !VALID_ID.test(id)) {
-      return `Expected \`${member}\` to have 1 to 128 ASCII letters, digits or punctuation marks.`
-    }
-  }
-  return undefined
 }

@@ -82,7 +82,7 @@ export function queueTime(start: () => Promise<QueueTime>): void {
       const { sqs, QueueUrl, send, receive, bodies, clock } = await queue()
       await send('a')
       const [message] = await receive({ VisibilityTimeout: 43_200 })
-      await clock.advance('11h')
+      await clock.advance('9h')
       await sqs.send(
         new ChangeMessageVisibilityCommand({
           QueueUrl,
@@ -204,7 +204,7 @@ export function queueTime(start: () => Promise<QueueTime>): void {
       expect(await inDead()).toBe('0')
     })
 
-    it('that begins anew in a dead-letter queue that is FIFO', async () => {
+    it('that begins anew in a FIFO dead-letter queue, although the sent time stays', async () => {
       const { sqs, arnOf, create, clock } = await queue()
       const dead = await create('dead.fifo', {
         FifoQueue: 'true',
@@ -223,7 +223,9 @@ export function queueTime(start: () => Promise<QueueTime>): void {
         }),
       )
       await clock.advance(DAY)
-      await sqs.send(new ReceiveMessageCommand({ QueueUrl: source, VisibilityTimeout: 0 }))
+      const { Messages: [original] = [] } = await sqs.send(
+        new ReceiveMessageCommand({ QueueUrl: source, VisibilityTimeout: 0, AttributeNames: ['All'] }),
+      )
       await sqs.send(new ReceiveMessageCommand({ QueueUrl: source }))
       await clock.advance(2 * DAY - HOUR)
       const { Messages: messages = [] } = await sqs.send(
@@ -233,6 +235,7 @@ export function queueTime(start: () => Promise<QueueTime>): void {
         {
           Body: 'a',
           Attributes: {
+            SentTimestamp: original?.Attributes?.SentTimestamp,
             MessageDeduplicationId: messages[0]?.MessageId,
             DeadLetterQueueSourceArn: arnOf('source.fifo'),
           },

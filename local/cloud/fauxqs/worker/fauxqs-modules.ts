@@ -1,5 +1,6 @@
 import type { BuildAppOptions } from 'fauxqs'
 import type { JsonRecord } from '../../core/json.js'
+import { VALID_TEXT } from './send-messages.js'
 
 type Stores = NonNullable<BuildAppOptions['stores']>
 
@@ -11,12 +12,18 @@ export type S3Store = Stores['s3Store']
 export type S3Object = ReturnType<S3Store['getObject']>
 export type FauxqsApp = Awaited<ReturnType<typeof import('fauxqs')['buildApp']>>
 
-/** An SQS action of the emulator. Each finishes in the same turn, because ReceiveMessage is told not to wait. */
+/** An SQS action of the emulator. Only ReceiveMessage returns a promise, and it is told not to wait. */
 export type SqsAction = (
   body: JsonRecord,
   store: SqsStore,
   request: { readonly headers: Readonly<Record<string, string>> },
-) => JsonRecord | Promise<JsonRecord>
+) => JsonRecord
+
+/** Why SQS refuses a call or an entry of a batch. */
+export interface Refusal {
+  readonly Code: string
+  readonly Message: string
+}
 
 export interface SqsErrorConstructor {
   new (code: string, message: string, statusCode?: number): SqsError
@@ -60,13 +67,9 @@ export function isSqsError(error: unknown): error is SqsError {
   return error instanceof Error && error.name === 'SqsError' && 'queryErrorHeader' in error
 }
 
-/** The SQS operations that the emulator implements. */
+/** The SQS operations that the emulator's own actions answer. */
 export const EMULATOR_OPERATIONS: readonly string[] = [
-  'ChangeMessageVisibility',
-  'ChangeMessageVisibilityBatch',
   'CreateQueue',
-  'DeleteMessage',
-  'DeleteMessageBatch',
   'DeleteQueue',
   'GetQueueAttributes',
   'GetQueueUrl',
@@ -75,7 +78,6 @@ export const EMULATOR_OPERATIONS: readonly string[] = [
   'PurgeQueue',
   'ReceiveMessage',
   'SendMessage',
-  'SendMessageBatch',
   'SetQueueAttributes',
   'TagQueue',
   'UntagQueue',
@@ -115,15 +117,9 @@ export async function loadFauxqs(fauxqsUrl: string): Promise<FauxqsModules> {
   }
 }
 
-/**
- * The characters that SQS allows in a message body.
- * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
- */
-const ALLOWED = /^[\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]*$/u
-
 /** Makes the emulator accept what SQS accepts: characters beyond 16 bits (emoji), and all queue attributes. */
 export function patchModules({ invalidCharacter, settableAttributes }: FauxqsModules): void {
-  invalidCharacter.test = (body) => !ALLOWED.test(body)
+  invalidCharacter.test = (body) => !VALID_TEXT.test(body)
   for (const name of [
     'RedriveAllowPolicy',
     'SqsManagedSseEnabled',
@@ -141,6 +137,8 @@ export interface StoredMessage extends SqsMessage {
   traceHeader?: string
   /** When the message entered this queue. Milliseconds since the epoch. */
   enqueuedAt?: number
-  /** The receipt handle of the latest receive. In a standard queue, it still deletes a message that is visible again. */
+  /** When the latest receive happened. Milliseconds since the epoch. */
+  receivedAt?: number
+  /** The receipt handle of the latest receive. */
   latestReceipt?: string
 }

@@ -1,5 +1,6 @@
 import type { QueueStatistics } from '../worker-message.js'
 import type { SqsMessage, SqsQueue, StoredMessage } from './fauxqs-modules.js'
+import { ReceiptHandles } from './receipt-handles.js'
 import { groupOf, insertIntoGroup, unlockGroup } from './receive-messages.js'
 
 /** A message that was received more often than this does not count for the age, because it would hide all others. */
@@ -7,16 +8,26 @@ const POISON_PILL_THRESHOLD = 3
 
 /** The state of a queue that the emulator does not track. */
 export class QueueState {
-  /** A lower bound for the time at which the oldest message was sent. It may be too early, but never too late. */
-  oldestSent: number = Number.POSITIVE_INFINITY
+  /** A lower bound for the earliest start of a message's retention. It may be too early, but never too late. */
+  oldestStart: number = Number.POSITIVE_INFINITY
+  readonly handles: ReceiptHandles
   readonly #queue: SqsQueue
 
   constructor(queue: SqsQueue) {
     this.#queue = queue
+    this.handles = new ReceiptHandles(queue)
   }
 
   get retention(): number {
     return Number(this.#queue.attributes['MessageRetentionPeriod']) * 1000
+  }
+
+  /**
+   * A standard dead letter expires by its original send. A FIFO one starts again, although it keeps its `SentTimestamp`.
+   * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/setting-up-dead-letter-queue-retention.html
+   */
+  retentionStart({ sentTimestamp, enqueuedAt = sentTimestamp }: StoredMessage): number {
+    return this.#queue.isFifo() ? enqueuedAt : sentTimestamp
   }
 
   /** Every message, in no order. */
@@ -34,9 +45,9 @@ export class QueueState {
       for (const { delayUntil = 0 } of group) due = Math.min(due, delayUntil)
     }
     if (due === Number.POSITIVE_INFINITY && messages.length === 0 && fifoMessages.size === 0) {
-      this.oldestSent = Number.POSITIVE_INFINITY
+      this.oldestStart = Number.POSITIVE_INFINITY
     }
-    return Math.min(due, this.oldestSent + this.retention)
+    return Math.min(due, this.oldestStart + this.retention)
   }
 
   statistics(): QueueStatistics {
@@ -65,7 +76,7 @@ export class QueueState {
  */
 export function settleDue(queue: SqsQueue, state: QueueState, now: number): boolean {
   const freed = expire(queue, state, now)
-  const returned = endVisibility(queue, now)
+  const returned = endVisibility(queue, state, now)
   const arrived = endDelays(queue, now)
   return freed || returned || arrived
 }
@@ -75,8 +86,8 @@ export function settleDue(queue: SqsQueue, state: QueueState, now: number): bool
  * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html
  */
 function expire(queue: SqsQueue, state: QueueState, now: number): boolean {
-  if (state.oldestSent + state.retention > now) return false
-  const kept = (message: SqsMessage): boolean => message.sentTimestamp + state.retention > now
+  if (state.oldestStart + state.retention > now) return false
+  const kept = (message: SqsMessage): boolean => state.retentionStart(message) + state.retention > now
   queue.messages = queue.messages.filter(kept)
   queue.delayedMessages = queue.delayedMessages.filter(kept)
   for (const groups of [queue.fifoMessages, queue.fifoDelayed]) {
@@ -89,17 +100,18 @@ function expire(queue: SqsQueue, state: QueueState, now: number): boolean {
     if (queue.isFifo()) unlockGroup(queue, groupOf(message))
     freed = true
   }
-  state.oldestSent = state
+  state.oldestStart = state
     .messages()
-    .reduce((oldest, { sentTimestamp }) => Math.min(oldest, sentTimestamp), Number.POSITIVE_INFINITY)
+    .reduce((oldest, message) => Math.min(oldest, state.retentionStart(message)), Number.POSITIVE_INFINITY)
   return freed && queue.isFifo()
 }
 
-function endVisibility(queue: SqsQueue, now: number): boolean {
+function endVisibility(queue: SqsQueue, { handles }: QueueState, now: number): boolean {
   let returned = false
   for (const [receipt, { message, visibilityDeadline }] of queue.inflightMessages) {
     if (visibilityDeadline > now) continue
     queue.inflightMessages.delete(receipt)
+    handles.lapse(receipt)
     returned = true
     if (queue.isFifo()) {
       unlockGroup(queue, groupOf(message))

@@ -1,7 +1,8 @@
 import type { QueueStatistics } from '../worker-message.js'
 import type { FauxqsModules, SqsQueue, SqsStore, StoredMessage } from './fauxqs-modules.js'
 import { QueueState, settleDue } from './queue-state.js'
-import { insertIntoGroup, takeMessages } from './receive-messages.js'
+import type { ReceiptHandles } from './receipt-handles.js'
+import { takeMessages } from './receive-messages.js'
 
 /** The account that the emulator puts into ARNs. */
 const ENGINE_ACCOUNT = '000000000000'
@@ -50,6 +51,12 @@ export class QueueStore {
     return `arn:aws:sqs:${this.#options.region}:${this.#options.accountId}:${queueName}`
   }
 
+  handlesOf(queue: SqsQueue): ReceiptHandles {
+    const state = this.#states.get(queue)
+    if (state === undefined) throw new Error(`${queue.name} is not in this store`)
+    return state.handles
+  }
+
   /** Applies everything that is due by `now`. */
   settle(now: number): void {
     for (const [queue, state] of this.#states) {
@@ -73,12 +80,10 @@ export class QueueStore {
     this.#states.set(queue, state)
     const { onChange, onEnqueued } = this.#options
     const enqueue = queue.enqueue.bind(queue)
-    const changeVisibility = queue.changeVisibility.bind(queue)
-    const remove = queue.deleteMessage.bind(queue)
     const notify = (): void => onChange(queue.name)
     queue.enqueue = (message: StoredMessage) => {
       message.enqueuedAt = Date.now()
-      state.oldestSent = Math.min(state.oldestSent, message.sentTimestamp)
+      state.oldestStart = Math.min(state.oldestStart, state.retentionStart(message))
       onEnqueued(message)
       enqueue(message)
     }
@@ -89,13 +94,6 @@ export class QueueStore {
     queue.processTimers = () => {
       if (settleDue(queue, state, Date.now())) notify()
     }
-    queue.changeVisibility = (receipt, seconds) => {
-      const message = queue.inflightMessages.get(receipt)?.message
-      changeVisibility(receipt, seconds)
-      // The emulator puts the message at the front of its group, even ahead of older messages.
-      if (seconds === 0 && message !== undefined && queue.isFifo()) sortGroup(queue, message)
-    }
-    queue.deleteMessage = (receipt) => remove(receipt) || deleteVisible(queue, receipt)
     // Long polls wait outside the worker. Wake them wherever the emulator would wake its own waiters.
     Object.assign(queue, { notifyWaiters: notify })
   }
@@ -104,23 +102,6 @@ export class QueueStore {
   #ownArn(arn: string): string {
     return arn.replace(`:${ENGINE_ACCOUNT}:`, `:${this.#options.accountId}:`)
   }
-}
-
-/**
- * In a standard queue, a message's latest receipt handle still deletes it after its visibility timeout.
- * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_DeleteMessage.html
- */
-function deleteVisible(queue: SqsQueue, receipt: string): boolean {
-  const index = queue.messages.findIndex((message: StoredMessage) => message.latestReceipt === receipt)
-  if (index === -1) return false
-  queue.messages.splice(index, 1)
-  return true
-}
-
-function sortGroup(queue: SqsQueue, message: StoredMessage): void {
-  const group = queue.fifoMessages.get(message.messageGroupId ?? '') ?? []
-  group.splice(group.indexOf(message), 1)
-  insertIntoGroup(queue, message)
 }
 
 function lastSegment(url: string): string {

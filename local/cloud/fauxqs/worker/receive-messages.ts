@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import type { JsonRecord } from '../../core/json.js'
 import type {
   FauxqsModules,
@@ -8,6 +7,7 @@ import type {
   SqsStore,
   StoredMessage,
 } from './fauxqs-modules.js'
+import { newReceiptHandle } from './receipt-handles.js'
 import { redrivePolicyOf } from './redrive-policy.js'
 
 /** Seconds. https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ReceiveMessage.html */
@@ -92,7 +92,7 @@ export function takeMessages(
       if (message === undefined) break
       const deadLetters = deadLetterQueueFor(queue, message, findQueue)
       if (deadLetters === undefined) taken.push(hold(queue, message, now, visibility))
-      else moveToDeadLetters(queue, message, deadLetters, now)
+      else moveToDeadLetters(queue, message, deadLetters)
     }
     return taken
   }
@@ -107,9 +107,10 @@ export function takeMessages(
 }
 
 function hold(queue: SqsQueue, message: StoredMessage, now: number, visibility: number): ReceivedMessage {
-  const receipt = randomUUID()
+  const receipt = newReceiptHandle(queue)
   message.approximateReceiveCount += 1
   message.approximateFirstReceiveTimestamp ??= now
+  message.receivedAt = now
   message.latestReceipt = receipt
   queue.inflightMessages.set(receipt, {
     message,
@@ -144,16 +145,13 @@ function deadLetterQueueFor(
 }
 
 /**
- * Moves a message to the dead-letter queue, where it keeps its ID. In a standard queue, it also keeps its sent time,
- * which decides when it expires. In a FIFO queue, the sent time is reset, and the message ID replaces the deduplication
- * ID, so that two messages with the same deduplication ID are both kept.
- * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/setting-up-dead-letter-queue-retention.html
+ * Moves a message to the dead-letter queue, where it keeps its ID and its sent time. In a FIFO queue, the message ID
+ * replaces the deduplication ID, so that two messages with the same deduplication ID are both kept.
  * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-configure-dead-letter-queue-redrive.html
  */
-function moveToDeadLetters(queue: SqsQueue, message: StoredMessage, target: SqsQueue, now: number): void {
+function moveToDeadLetters(queue: SqsQueue, message: StoredMessage, target: SqsQueue): void {
   message.deadLetterSourceArn = queue.arn
   if (target.isFifo()) {
-    message.sentTimestamp = now
     message.messageDeduplicationId = message.messageId
     message.sequenceNumber = target.nextSequenceNumber()
   }

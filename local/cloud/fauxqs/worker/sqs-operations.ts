@@ -1,10 +1,18 @@
 import { isRecord, type JsonRecord, recordsIn } from '../../core/json.js'
 import type { QueueStatistics, SqsResponse } from '../worker-message.js'
-import { type FauxqsModules, isSqsError, type SqsQueue, type StoredMessage } from './fauxqs-modules.js'
+import { batchRefusal, emptyBodyRefusal, runBatch, sendBatchRefusal } from './batches.js'
+import {
+  type FauxqsModules,
+  isSqsError,
+  type Refusal,
+  type SqsQueue,
+  type StoredMessage,
+} from './fauxqs-modules.js'
 import { MoveTasks } from './move-tasks.js'
 import { QueueStore, type QueueStoreOptions } from './queue-store.js'
 import { groupOf, insertIntoGroup, receiveMessages, unlockGroup } from './receive-messages.js'
 import { assertRedrivePolicies, deadLetterSources } from './redrive-policy.js'
+import { completeMessage, sendRefusal } from './send-messages.js'
 
 /**
  * The operations of SQS's API. It adds missing AWS behaviour to the emulator's operations, and implements the ones that
@@ -15,21 +23,22 @@ export class SqsOperations {
   readonly #moves: MoveTasks
   readonly #modules: FauxqsModules
   readonly #onChange: QueueStoreOptions['onChange']
-  /** The messages that the current call has enqueued, by ID. */
-  readonly #enqueued = new Map<string, StoredMessage>()
+  /** The message that was enqueued last, in any queue. */
+  #enqueued: StoredMessage | undefined
 
   constructor(modules: FauxqsModules, options: Omit<QueueStoreOptions, 'onEnqueued'>) {
     this.#modules = modules
     this.#onChange = options.onChange
     this.#queues = new QueueStore(modules, {
       ...options,
-      onEnqueued: (message) => this.#enqueued.set(message.messageId, message),
+      onEnqueued: (message) => {
+        this.#enqueued = message
+      },
     })
     this.#moves = new MoveTasks(modules, this.#queues)
   }
 
   async call(operation: string, input: JsonRecord): Promise<SqsResponse> {
-    this.#enqueued.clear()
     try {
       if (operation === 'ReceiveMessage') {
         const queue = this.#queueOf(input)
@@ -38,7 +47,7 @@ export class SqsOperations {
           ...(await receiveMessages(this.#modules, this.#queues.store, queue, input)),
         }
       }
-      return { statusCode: 200, body: await this.#dispatch(operation, input) }
+      return { statusCode: 200, body: this.#dispatch(operation, input) }
     } catch (error) {
       if (!isSqsError(error)) throw error
       const { statusCode, queryErrorHeader } = error
@@ -81,8 +90,21 @@ export class SqsOperations {
     }
   }
 
-  async #dispatch(operation: string, input: JsonRecord): Promise<JsonRecord> {
+  #dispatch(operation: string, input: JsonRecord): JsonRecord {
     switch (operation) {
+      case 'SendMessage':
+        return this.#send(this.#queueOf(input), input, 'MissingParameter')
+      case 'SendMessageBatch':
+        this.#refuse(sendBatchRefusal(this.#queueOf(input), recordsIn(input['Entries'])))
+        return this.#batch(input, (queue, entry) => this.#send(queue, entry, 'EmptyValue'))
+      case 'DeleteMessage':
+        return this.#delete(this.#queueOf(input), input)
+      case 'DeleteMessageBatch':
+        return this.#batch(input, (queue, entry) => this.#delete(queue, entry))
+      case 'ChangeMessageVisibility':
+        return this.#changeVisibility(this.#queueOf(input), input)
+      case 'ChangeMessageVisibilityBatch':
+        return this.#batch(input, (queue, entry) => this.#changeVisibility(queue, entry))
       case 'StartMessageMoveTask':
         return this.#moves.start(input)
       case 'ListMessageMoveTasks':
@@ -95,60 +117,53 @@ export class SqsOperations {
         }
       case 'CreateQueue':
         this.#assertRedrivePolicies(input, String(input['QueueName']))
-        break
+        return this.#emulated(operation, input)
       case 'SetQueueAttributes':
         this.#assertRedrivePolicies(input, this.#queueOf(input).name)
-        break
-      case 'DeleteMessage':
-        this.#assertNotExpired(input)
-        break
-      default:
-    }
-    const output = await this.#emulated(operation, input)
-    switch (operation) {
-      case 'SendMessage':
-        return { ...output, ...this.#completeSent(input, output) }
-      case 'SendMessageBatch':
-        return {
-          ...output,
-          Successful: recordsIn(output['Successful']).map((sent) => this.#sentEntry(input, sent)),
-        }
-      case 'DeleteMessageBatch':
-        return this.#withoutExpired(input, output)
-      case 'SetQueueAttributes':
+        this.#emulated(operation, input)
         removeEmptyPolicies(this.#queueOf(input))
-        return output
+        return {}
       default:
-        return output
+        return this.#emulated(operation, input)
     }
   }
 
-  async #emulated(operation: string, input: JsonRecord): Promise<JsonRecord> {
+  #emulated(operation: string, input: JsonRecord): JsonRecord {
     const action = this.#modules.actions.get(operation)
     if (action === undefined)
       throw new this.#modules.SqsError('InvalidAction', `Unknown action: ${operation}`)
     return action(input, this.#queues.store, { headers: { host: 'localhost' } })
   }
 
-  #sentEntry(input: JsonRecord, sent: JsonRecord): JsonRecord {
-    const entry = recordsIn(input['Entries']).find(({ Id: id }) => id === sent['Id'])
-    const queueUrl = input['QueueUrl']
-    return { ...sent, ...this.#completeSent({ ...entry, QueueUrl: queueUrl }, sent) }
+  #batch(input: JsonRecord, run: (queue: SqsQueue, entry: JsonRecord) => JsonRecord): JsonRecord {
+    const queue = this.#queueOf(input)
+    const entries = recordsIn(input['Entries'])
+    this.#refuse(batchRefusal(entries))
+    return runBatch(entries, (entry) => run(queue, entry))
   }
 
-  /** Stores what the emulator leaves out: the trace header, and a message's group in a standard (fair) queue. */
-  #completeSent(entry: JsonRecord, sent: JsonRecord): JsonRecord {
-    const message = this.#enqueued.get(String(sent['MessageId']))
-    if (message === undefined) return {}
-    if (typeof entry['MessageGroupId'] === 'string') message.messageGroupId = entry['MessageGroupId']
-    const { MessageSystemAttributes: attributes } = entry
-    const header = isRecord(attributes) ? attributes['AWSTraceHeader'] : undefined
-    if (!isRecord(header) || typeof header['StringValue'] !== 'string') return {}
-    message.traceHeader = header['StringValue']
-    const digest = this.#modules.md5OfAttributes({
-      AWSTraceHeader: { DataType: 'String', StringValue: message.traceHeader },
-    })
-    return { MD5OfMessageSystemAttributes: digest }
+  #send(queue: SqsQueue, input: JsonRecord, emptyBodyCode: string): JsonRecord {
+    this.#refuse(emptyBodyRefusal(input, emptyBodyCode) ?? sendRefusal(queue, input))
+    const previous = this.#enqueued
+    const sent = this.#emulated('SendMessage', { ...input, QueueUrl: queue.url })
+    // A FIFO queue enqueues nothing for a duplicate.
+    const message = this.#enqueued === previous ? undefined : this.#enqueued
+    return { ...sent, ...(message && completeMessage(this.#modules, message, input)) }
+  }
+
+  #delete(queue: SqsQueue, { ReceiptHandle: handle }: JsonRecord): JsonRecord {
+    this.#refuse(this.#queues.handlesOf(queue).delete(String(handle)))
+    return {}
+  }
+
+  #changeVisibility(queue: SqsQueue, input: JsonRecord): JsonRecord {
+    const { ReceiptHandle: handle, VisibilityTimeout: seconds } = input
+    this.#refuse(this.#queues.handlesOf(queue).changeVisibility(String(handle), Number(seconds), Date.now()))
+    return {}
+  }
+
+  #refuse(refusal: Refusal | undefined): void {
+    if (refusal !== undefined) throw new this.#modules.SqsError(refusal.Code, refusal.Message)
   }
 
   #assertRedrivePolicies({ Attributes: attributes }: JsonRecord, queueName: string): void {
@@ -156,29 +171,6 @@ export class SqsOperations {
     const texts = Object.fromEntries(Object.entries(attributes).map(([name, value]) => [name, String(value)]))
     const { store } = this.#queues
     assertRedrivePolicies(texts, queueName, this.#queues.arn(queueName), store, this.#modules.SqsError)
-  }
-
-  #assertNotExpired(input: JsonRecord): void {
-    const receipt = String(input['ReceiptHandle'])
-    if (!isExpired(this.#queueOf(input), receipt)) return
-    throw new this.#modules.SqsError('InvalidParameterValue', expiredReason(receipt))
-  }
-
-  #withoutExpired(input: JsonRecord, output: JsonRecord): JsonRecord {
-    const queue = this.#queueOf(input)
-    const expired = recordsIn(input['Entries']).filter((entry) =>
-      isExpired(queue, String(entry['ReceiptHandle'])),
-    )
-    const ids = new Set(expired.map(({ Id: id }) => id))
-    return {
-      Successful: recordsIn(output['Successful']).filter(({ Id: id }) => !ids.has(id)),
-      Failed: expired.map(({ Id: id, ReceiptHandle: receipt }) => ({
-        Id: id,
-        SenderFault: true,
-        Code: 'InvalidParameterValue',
-        Message: expiredReason(String(receipt)),
-      })),
-    }
   }
 
   /** @throws SqsError QueueDoesNotExist */
@@ -194,19 +186,4 @@ function removeEmptyPolicies({ attributes }: SqsQueue): void {
   for (const name of ['Policy', 'RedrivePolicy', 'RedriveAllowPolicy']) {
     if (attributes[name] === '') delete attributes[name]
   }
-}
-
-/**
- * Once a FIFO message is visible again, its old receipt handle cannot delete it, because it is back in its group's
- * order.
- */
-function isExpired(queue: SqsQueue, receipt: string): boolean {
-  if (!queue.isFifo()) return false
-  const has = (group: readonly StoredMessage[]): boolean =>
-    group.some(({ latestReceipt }) => latestReceipt === receipt)
-  return [...queue.fifoMessages.values()].some(has)
-}
-
-function expiredReason(receipt: string): string {
-  return `Value ${receipt} for parameter ReceiptHandle is invalid. Reason: The receipt handle has expired.`
 }
