@@ -9,7 +9,8 @@ import type { StreamRegistry } from '../streams/stream-registry.js'
 import type { Clock } from '../time/clock.js'
 import { type CapacityMeter, capacityMeter } from './consumed-capacity.js'
 import type { DynamoDbEngine } from './dynamodb-engine.js'
-import { type CorrectedCall, correctPartiql } from './partiql/rewrite.js'
+import { withFailedItems } from './partiql/failed-items.js'
+import { correctPartiql } from './partiql/rewrite.js'
 import { tableNameOf } from './table-provider.js'
 import type { ArnTranslation, TableOperation, Tables } from './tables.js'
 import type { ExpirySweep, TimeToLive } from './time-to-live.js'
@@ -81,16 +82,14 @@ export function dynamoDbBackend(options: DynamoDbBackendOptions): Backend {
   async function read(call: Call, request: GatewayRequest, meter: CapacityMeter): Promise<GatewayResponse> {
     const running = await engine()
     const input = engineInput(call, meter)
+    const send = (sent: JsonRecord): Promise<GatewayResponse> =>
+      forward(call.operation, request, sent === call.input ? request.body : JSON.stringify(sent))
     // A shared engine is DynamoDB Local, whose PartiQL needs no correction.
-    const corrected: CorrectedCall = running.shared
-      ? { input }
-      : await correctPartiql(running, call.operation, input, (tableName) => tables.keysOf(tableName))
-    if ('output' in corrected) return jsonResponse(corrected.output)
-    return forward(
-      call.operation,
-      request,
-      corrected.input === call.input ? request.body : JSON.stringify(corrected.input),
-    )
+    if (running.shared) return send(input)
+    const keysOf = (tableName: string): readonly string[] => tables.keysOf(tableName)
+    const corrected = await correctPartiql(running, call.operation, input, keysOf)
+    const response = 'output' in corrected ? jsonResponse(corrected.output) : await send(corrected.input)
+    return withFailedItems(running, input, response, keysOf)
   }
 
   async function write(

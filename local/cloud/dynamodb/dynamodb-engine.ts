@@ -20,6 +20,7 @@ export type EngineOperation =
   | 'DeleteItem'
   | 'DeleteTable'
   | 'DescribeTable'
+  | 'GetItem'
   | 'PutItem'
   | 'Scan'
   | 'UpdateItem'

@@ -6,7 +6,7 @@ import { isSymbol, nameOf, notWellFormed, type PartiqlToken, partiqlTokens, uppe
 type Tokens = readonly PartiqlToken[]
 
 /** The key attributes of a table, partition key first. */
-type KeysOf = (tableName: string) => readonly string[]
+export type KeysOf = (tableName: string) => readonly string[]
 
 /** An item API call that has the same effect as a statement. */
 interface ItemCall {
@@ -135,28 +135,50 @@ function itemCall(
   const shape = [...head.slice(0, -1).map(upper), ...clauses.map(({ keyword }) => keyword)].join(' ')
   const isUpdate = /^UPDATE( SET| REMOVE)+ WHERE$/.test(shape)
   if (!isUpdate && shape !== 'DELETE FROM WHERE') return undefined
-  const TableName = nameOf(head.at(-1)) ?? ''
+  const item = namedItem(head, clauses, parameters, keysOf)
+  if (item === undefined) return undefined
   const where = bodies(clauses, 'WHERE').flat()
-  const keys = keysOf(TableName)
-  const Key = Object.fromEntries(keys.map((name) => [name, comparedValue(where, name, parameters)]))
   const expressions = new Expressions(parameters)
   const update = mergeClauses(clauses, ['SET', 'REMOVE'], (tokens) => expressions.write(tokens))
   // The condition includes the key, so an UPDATE never creates an item. A DELETE of a missing item succeeds on AWS.
-  const orMissing = isUpdate ? '' : ` OR attribute_not_exists(${expressions.name(keys[0] ?? '')})`
+  const orMissing = isUpdate
+    ? ''
+    : ` OR attribute_not_exists(${expressions.name(keysOf(item.TableName)[0] ?? '')})`
   const ConditionExpression = `${expressions.write(where)}${orMissing}`
-  if (!expressions.isComplete || Object.values(Key).includes(undefined)) return undefined
+  if (!expressions.isComplete) return undefined
   return {
     kind: 'item',
     operation: isUpdate ? 'UpdateItem' : 'DeleteItem',
     input: {
-      TableName,
-      Key,
+      ...item,
       ...(isUpdate ? { UpdateExpression: update } : {}),
       ConditionExpression,
       ExpressionAttributeNames: expressions.names,
       ExpressionAttributeValues: expressions.values,
     },
   }
+}
+
+type NamedItem = { readonly TableName: string; readonly Key: JsonRecord }
+
+/** The item that an UPDATE or DELETE writes. Undefined if the statement does not give its whole key. */
+export function itemOf({ Statement, Parameters }: JsonRecord, keysOf: KeysOf): NamedItem | undefined {
+  const { head, clauses } = splitClauses(tokensOf(Statement))
+  return namedItem(head, clauses, asList(Parameters), keysOf)
+}
+
+function namedItem(
+  head: Tokens,
+  clauses: readonly Clause[],
+  parameters: readonly unknown[],
+  keysOf: KeysOf,
+): NamedItem | undefined {
+  const TableName = nameOf(head.at(-1)) ?? ''
+  const where = bodies(clauses, 'WHERE').flat()
+  const key = keysOf(TableName).map((name) => [name, comparedValue(where, name, parameters)])
+  return key.some(([, value]) => value === undefined)
+    ? undefined
+    : { TableName, Key: Object.fromEntries(key) }
 }
 
 function comparedValue(where: Tokens, name: string, parameters: readonly unknown[]): unknown {
@@ -209,7 +231,7 @@ class Expressions {
 }
 
 /** Either the input to forward to the engine, or the output of a call that has already run. */
-export type CorrectedCall = { readonly input: JsonRecord } | { readonly output: JsonRecord }
+type CorrectedCall = { readonly input: JsonRecord } | { readonly output: JsonRecord }
 
 /** https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_BatchExecuteStatement.html */
 const MAX_BATCH = 25
