@@ -100,7 +100,7 @@ const send = (path: string) =>
 
 describe('a role with every right of the account', () => {
   it('cannot publish as the outbox', async () => {
-    expect(await put(intruder.events, 'Shop/Outbox/EventBus', 'shop')).toMatch(/NotAuthorized|AccessDenied/)
+    await expect(put(intruder.events, 'Shop/Outbox/EventBus', 'shop')).rejects.toThrow(/explicit deny/)
   })
 
   it('may publish what is its own', async () => {
@@ -108,7 +108,7 @@ describe('a role with every right of the account', () => {
   })
 
   it('cannot publish as the outbox on a bus of yours that is guarded, and may as others', async () => {
-    expect(await put(intruder.events, 'Shop/Shared', 'guest')).toMatch(/NotAuthorized|AccessDenied/)
+    await expect(put(intruder.events, 'Shop/Shared', 'guest')).rejects.toThrow(/explicit deny/)
     expect(await put(intruder.events, 'Shop/Shared', 'shop')).toBeUndefined()
   })
 

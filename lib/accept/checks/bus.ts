@@ -70,10 +70,9 @@ export const BUS_CHECKS: readonly Check[] = [
   {
     id: 'bus-denied-source',
     kind: 'observation',
-    assumption:
-      'When a bus policy denies a source, does the entry fail or the whole call, and with which code?',
+    assumption: "Does a source that the bus's policy denies fail the whole call?",
     dependents: [ERRORS, 'local/cloud/iam/guarded-backend.ts'],
-    expected: 'NotAuthorizedForSourceException',
+    expected: 'the whole call: AccessDeniedException',
     run: (context) => answerTo(context, putEvents(context.output('MainBus'), SOURCE)),
   },
 ]

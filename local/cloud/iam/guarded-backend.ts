@@ -69,21 +69,18 @@ function withRefusals(
 type ElementRefusal = JsonRecord
 
 /**
- * EventBridge reports a denial for a single entry if the cause is the entry's source, its detail type, or the bus's own
- * policy. A caller with no permission on the bus at all gets an error for the whole call.
+ * A Deny in the bus's policy fails the whole call, and so does a caller with no permission on the bus. An entry fails
+ * alone only if the caller's own policies rule out its source or its detail type.
  * https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutEventsResultEntry.html
  *
  * @throws AwsError AccessDeniedException for the whole call
  */
 async function entryRefusal(access: AccessControl, result: AccessResult): Promise<ElementRefusal> {
   const { request, decision } = result
-  const { message } = result.refusal()
-  const code = await entryCode(access, request)
-  if (code !== undefined) return { ErrorCode: code, ErrorMessage: message }
-  const { resourceStatements } = request
-  const deniedByBus = decision.deniedBy?.some((statement) => resourceStatements.includes(statement)) ?? false
-  if (!deniedByBus) throw result.refusal()
-  return { ErrorCode: 'AccessDeniedException', ErrorMessage: message }
+  const isDeniedByBus = decision.deniedBy?.some((statement) => request.resourceStatements.includes(statement))
+  const code = isDeniedByBus ? undefined : await entryCode(access, request)
+  if (code === undefined) throw result.refusal()
+  return { ErrorCode: code, ErrorMessage: result.refusal().message }
 }
 
 const ENTRY_CODES: readonly (readonly [code: string, keys: readonly string[]])[] = [

@@ -117,18 +117,6 @@ describe('of the entries of PutEvents', () => {
       [entry('shop', 'Broken'), entry('shop', 'Sold')],
       ['NotAuthorizedForDetailTypeException', undefined],
     ],
-    [
-      'those of a source that the bus denies are refused',
-      'Publisher',
-      [entry('secret', 'Sold'), entry('shop', 'Sold')],
-      ['NotAuthorizedForSourceException', undefined],
-    ],
-    [
-      'those for a bus that denies all are refused',
-      'Publisher',
-      [entry('shop', 'Sold', 'closed'), entry('shop', 'Sold')],
-      ['AccessDeniedException', undefined],
-    ],
     ['all are refused', 'OneSource', [entry('other', 'Sold')], ['NotAuthorizedForSourceException']],
     ['those sent by a call are no invocation by a bus', 'Direct', [entry('shop', 'Sold')], [undefined]],
   ])('%s (%s)', async (_, role, entries, codes) => {
@@ -137,6 +125,18 @@ describe('of the entries of PutEvents', () => {
     const failed = codes.filter((code) => code !== undefined).length
     expect(answer).toEqual({ failed, codes })
     expect(shop.cloud.events().length - before).toBe(codes.length - failed)
+  })
+
+  it.each([
+    ['the source of one', entry('secret', 'Sold')],
+    ['everything', entry('shop', 'Sold', 'closed')],
+  ])("none is sent when a bus's policy denies %s", async (_, denied) => {
+    const before = shop.cloud.events().length
+    await expect(send('Publisher', entry('shop', 'Sold'), denied)).rejects.toMatchObject({
+      name: 'AccessDeniedException',
+      message: expect.stringContaining('with an explicit deny in a resource-based policy'),
+    })
+    expect(shop.cloud.events()).toHaveLength(before)
   })
 
   it('none is looked at when the caller may not put events on the bus at all', async () => {
