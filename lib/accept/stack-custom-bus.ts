@@ -82,12 +82,14 @@ function addExperiments(stack: Stack, busArn: string): void {
   // A standard queue, because a FIFO queue or an inbox would hide a duplicate that the bus let through.
   subscribe(addQueue('Arrivals'), SOURCE)
   subscribe(addQueue('Rate', FAST_FIFO), sourceOf('Rate'))
+  // AWS promises no deduplication ID for a failure record, and a FIFO queue refuses a message that has none.
+  const failures = addQueue('BlockingFailures', { fifo: true, contentBasedDeduplication: true })
   subscribe(
     addQueue('Blocking', { fifo: true, maxMessageSizeBytes: BLOCKING.maxBytes }),
     sourceOf('Blocking'),
     {
       RetryPolicy: { MaxRetryAttempts: 185, MaxEventAgeInSeconds: BLOCKING.retrySeconds },
-      OnFailureConfiguration: { Arn: addQueue('BlockingFailures', { fifo: true }).queueArn },
+      OnFailureConfiguration: { Arn: failures.queueArn },
     },
   )
   subscribe(addQueue('Large', { maxMessageSizeBytes: 1024 * 1024 }), sourceOf('Large'), {

@@ -81,6 +81,7 @@ beforeAll(async () => {
   blocking.addPropertyOverride('Type', 'UNORDERED')
   const failures = stack.node.findChild('BlockingFailures').node.defaultChild as CfnResource
   failures.addPropertyDeletionOverride('FifoQueue')
+  failures.addPropertyDeletionOverride('ContentBasedDeduplication')
   cloud = await LocalCloud.start({ authoriser: simulatedAuthoriser(), assembly: app.synth().directory })
   cloud.intercept(oddTemplates)
   cloud.intercept(forgetfulBus)

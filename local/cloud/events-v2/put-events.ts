@@ -71,10 +71,11 @@ function readEntry(record: JsonRecord, byContent: boolean): Entry {
   return { ...entry, groupId, deduplicationId: givenId ?? contentId, bytes }
 }
 
-/** AWS lists no error codes for entries. `VALIDATION_ERROR` is its only example, and the other code is ours. */
+/** The codes for invalid entries were recorded on AWS. It lists none for a throttled entry, so that code is ours. */
 function publish(registry: BusRegistry, bus: CustomBus, entry: Entry): JsonRecord {
   const invalid = checkEntry(entry)
-  if (invalid !== undefined) return { ...invalid, ErrorCode: 'VALIDATION_ERROR' }
+  if (invalid?.ErrorCode === 'MalformedDetail') return { ...invalid }
+  if (invalid !== undefined) return { ...invalid, ErrorCode: 'ValidationError' }
   if (entry.groupId !== undefined && !bus.admit(entry.groupId, entry.bytes)) {
     return { ErrorCode: 'THROTTLING_ERROR', ErrorMessage: 'Rate exceeded.' }
   }

@@ -165,11 +165,11 @@ export async function deadLetter(
     metrics.count('EventsDropped', events.length)
     return spies.warn(`${lost}, because it has no dead-letter queue.`)
   }
-  // A FIFO subscriber writes one record for each event group.
+  // A FIFO subscriber writes one record for each event group. AWS promises no deduplication ID, so it gets none.
   const groupOf = ({ groupId }: StoredEvent): string | undefined => (isFifo ? groupId : undefined)
   for (const messageGroupId of new Set(events.map(groupOf))) {
     const named = events.filter((event) => groupOf(event) === messageGroupId)
-    const fifo = messageGroupId !== undefined && { messageGroupId, deduplicationId: randomUUID() }
+    const fifo = messageGroupId !== undefined && { messageGroupId }
     try {
       await queues.send({ queueArn, ...recordOf(subscriber, named, failure), ...fifo }, caller)
       metrics.count('OnFailureDestinationDelivered')

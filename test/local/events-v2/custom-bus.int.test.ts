@@ -59,10 +59,17 @@ describe('publishing', () => {
     })
     expect(await put(entry('1'), { ...entry('2'), Detail: '[' }, entry('3'))).toEqual([
       'NEW',
-      'VALIDATION_ERROR',
+      'MalformedDetail',
       'PUBLISHED',
     ])
     expect(await put(entry('1'), entry('2'))).toEqual(['PUBLISHED', 'PUBLISHED'])
+  })
+
+  it('fails only the entry that has a reserved source', async () => {
+    expect(await put({ ...entry('1'), Source: 'aws.ec2' }, entry('2'))).toEqual([
+      'ValidationError',
+      'PUBLISHED',
+    ])
   })
 
   it.each([
@@ -240,10 +247,21 @@ describe('an event that cannot be delivered', () => {
     expect(bodies('FifoDead').map(({ failedMessages }) => failedMessages.length)).toEqual([2, 1])
   })
 
-  it('is lost if SQS rejects its group ID', async () => {
+  it('is lost if a FIFO queue rejects its group ID, and fails the rest of its batch', async () => {
     const arn = await subscribe('Fifo', { RetryPolicy: { MaxRetryAttempts: 0 } })
     await put(entry('1', 'with space'), entry('2'))
-    expect([arrived('Fifo'), bodies('FifoDead')]).toEqual([['2'], []])
+    expect(arrived('Fifo')).toEqual([])
+    expect(bodies('FifoDead')).toMatchObject([{ failedMessages: [{ deduplicationId: '2' }] }])
+    expect(await values('OnFailureDestinationFailed', arn)).toEqual([1])
+  })
+
+  it('is lost if its FIFO dead-letter queue lacks content-based deduplication', async () => {
+    const arn = await subscribe('Fifo', {
+      RetryPolicy: { MaxRetryAttempts: 0 },
+      OnFailureConfiguration: { Arn: cloud.attribute('FifoDeadById', 'Arn') },
+    })
+    cloud.faults.inject({ service: 'sqs', resource: 'Fifo', kind: 'throttle' })
+    await put(entry('1'))
     expect(await values('OnFailureDestinationFailed', arn)).toEqual([1])
   })
 

@@ -49,7 +49,8 @@ export const RESOURCES = {
   Dead: resource('SQS::Queue'),
   Forbidden: resource('SQS::Queue'),
   Fifo: resource('SQS::Queue', { FifoQueue: true }),
-  FifoDead: resource('SQS::Queue', { FifoQueue: true }),
+  FifoDead: resource('SQS::Queue', { FifoQueue: true, ContentBasedDeduplication: true }),
+  FifoDeadById: resource('SQS::Queue', { FifoQueue: true }),
   Classic: resource('Events::EventBus', { Name: 'classic' }),
   Delivery: resource('IAM::Role', {
     AssumeRolePolicyDocument: trust('events.amazonaws.com'),
@@ -59,7 +60,7 @@ export const RESOURCES = {
           Statement: {
             Effect: 'Allow',
             Action: ['sqs:SendMessage', 'events:PutEvents'],
-            Resource: ['Queue', 'Dead', 'Fifo', 'FifoDead', 'Classic'].map(arnOf),
+            Resource: ['Queue', 'Dead', 'Fifo', 'FifoDead', 'FifoDeadById', 'Classic'].map(arnOf),
           },
         },
       },

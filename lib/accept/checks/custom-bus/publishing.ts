@@ -72,12 +72,14 @@ async function errorCodes(context: CheckContext): Promise<Finding> {
   await quietMinute(context)
   const { id, entry } = testEvent('Unheard')
   const invalid = await answerTo(context, { id, entry: { ...entry, Detail: '{' } })
+  const reserved = await answerTo(context, { id, entry: { ...entry, Source: 'aws.acceptance' } })
+  const refusals = `invalid JSON: ${invalid.code}, reserved source: ${reserved.code}`
   const calls = await throttledCalls(context).catch((error: Error) => {
-    throw new CannotRun(`${error.message} Invalid JSON was answered with ${invalid.code}.`)
+    throw new CannotRun(`${error.message} The other codes were ${refusals}.`)
   })
   const throttled = calls.flat().filter(isThrottled)
   return {
-    actual: `throttled: ${codesOf(throttled)}, invalid JSON: ${invalid.code}`,
+    actual: `throttled: ${codesOf(throttled)}, ${refusals}`,
     detail: `A throttled entry says "${throttled[0]?.answer?.ErrorMessage}". Other errors were not provoked.`,
   }
 }
@@ -172,7 +174,7 @@ export const PUBLISHING_CHECKS: readonly Check[] = [
     kind: 'observation',
     assumption: 'Which error codes do throttled and invalid entries have?',
     dependents: [ERROR_CODES, 'local/cloud/events-v2/put-events.ts'],
-    expected: 'throttled: THROTTLING_ERROR, invalid JSON: VALIDATION_ERROR',
+    expected: 'throttled: THROTTLING_ERROR, invalid JSON: MalformedDetail, reserved source: ValidationError',
     run: errorCodes,
   },
   {

@@ -89,7 +89,6 @@ export interface QueueMessage {
   readonly queueArn: string
   readonly body: string
   readonly messageGroupId?: string
-  readonly deduplicationId?: string
   readonly attributes?: Readonly<Record<string, string>>
   readonly traceHeader?: string
 }
@@ -110,7 +109,6 @@ export class QueueSender {
         QueueUrl: this.#urlOf(message.queueArn),
         MessageBody: message.body,
         ...(message.messageGroupId !== undefined && { MessageGroupId: message.messageGroupId }),
-        ...(message.deduplicationId !== undefined && { MessageDeduplicationId: message.deduplicationId }),
         ...(message.attributes !== undefined && { MessageAttributes: stringAttributes(message.attributes) }),
         ...(message.traceHeader !== undefined && {
           MessageSystemAttributes: stringAttributes({ AWSTraceHeader: message.traceHeader }),
