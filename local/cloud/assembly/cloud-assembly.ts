@@ -158,7 +158,8 @@ export async function readJsonFile(path: string): Promise<JsonRecord> {
   const text = await readFile(path, 'utf8').catch((cause: unknown) => {
     throw new LocalCloudError(`${path} cannot be read.`, { cause })
   })
-  const value = parse(path, text)
+  // Editors on Windows add a byte order mark to cdk.json. The CDK ignores it too.
+  const value = parse(path, text.replace(/^\ufeff/, ''))
   if (!isRecord(value)) throw new LocalCloudError(`Expected ${path} to contain a JSON object.`)
   return value
 }
@@ -167,7 +168,7 @@ function parse(path: string, text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (cause) {
-    throw new LocalCloudError(`Expected ${path} to contain valid JSON.`, { cause })
+    throw new LocalCloudError(`Expected ${path} to contain valid JSON in UTF-8.`, { cause })
   }
 }
 
