@@ -18,7 +18,7 @@ export type InvocationOutcome =
 export interface ExecutionEnvironmentOptions {
   readonly id: string
   readonly entry: RuntimeEntry
-  readonly settings: Omit<RuntimeSettings, 'clockOffset' | 'heldCalls'>
+  readonly settings: Omit<RuntimeSettings, 'clockOffset' | 'heldCalls' | 'invocations'>
   readonly variables: Readonly<Record<string, string>>
   readonly memoryMegabytes: number
   readonly clock: SharedClock
@@ -30,13 +30,14 @@ export interface ExecutionEnvironmentOptions {
 /** How the worker ended, as reported to the invocation that was running. */
 type Ending = { readonly errorType: string; readonly reason: string }
 
-/** One worker thread. It runs one invocation at a time, and is reused as long as it is alive. */
+/** One worker thread. It runs one invocation at a time, is frozen in between, and is reused as long as it is alive. */
 export class ExecutionEnvironment {
   readonly #worker: Worker
   readonly #options: ExecutionEnvironmentOptions
   readonly #ready: Promise<ErrorReport | undefined>
   readonly #exited: Promise<void>
   readonly #probes = new Map<number, (due: number | undefined) => void>()
+  readonly #invocations = new Int32Array(new SharedArrayBuffer(4))
   #settle: ((outcome: InvocationOutcome) => void) | undefined
   #probed = 0
   #ending: Ending | undefined
@@ -52,6 +53,7 @@ export class ExecutionEnvironment {
         ...options.settings,
         clockOffset: options.clock.offset,
         heldCalls: options.heldCalls.countOf(options.id),
+        invocations: this.#invocations.buffer,
       } satisfies RuntimeSettings,
       env: { ...options.variables },
       argv: [],
@@ -121,6 +123,7 @@ export class ExecutionEnvironment {
       })
       // An earlier probe may report the worker as ready and idle, so force the idle check to run again.
       activity.begin('the start of an invocation')()
+      this.#thaw()
       this.#post({ kind: 'invoke', ...invocation, deadline: clock.now() + timeoutSeconds * 1000 })
       const first = await Promise.race([
         outcome,
@@ -172,6 +175,11 @@ export class ExecutionEnvironment {
       case 'fatal':
         this.#fatal = message.error
     }
+  }
+
+  #thaw(): void {
+    Atomics.add(this.#invocations, 0, 1)
+    Atomics.notify(this.#invocations, 0)
   }
 
   #post(message: ServiceMessage): void {

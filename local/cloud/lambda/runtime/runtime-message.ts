@@ -13,6 +13,8 @@ export interface RuntimeSettings {
   readonly clockOffset: SharedArrayBuffer
   /** One shared Int32: the number of this worker's calls that are being held. */
   readonly heldCalls: SharedArrayBuffer
+  /** One shared Int32: how many invocations were sent to this worker. A frozen worker waits for it to change. */
+  readonly invocations: SharedArrayBuffer
 }
 
 /** From the service to the worker. */

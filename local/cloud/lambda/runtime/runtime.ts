@@ -1,4 +1,4 @@
-import { isNativeError } from 'node:util/types'
+import { isNativeError, isPromise } from 'node:util/types'
 import { parentPort, workerData } from 'node:worker_threads'
 import { WorkerTime } from '../../time/worker/worker-time.js'
 import { RESPONSE_HOST, redirectResponses } from './custom-resource-answer.js'
@@ -30,6 +30,7 @@ endLikeAProcess()
 const loaded = loadHandler(settings.taskRoot, settings.handler)
 
 let isLoaded = false
+let invocationCount = 0
 
 /**
  * The work of Node's module loader is invisible here. While it loads, the worker must look idle this many times in a
@@ -58,15 +59,28 @@ async function answerProbe(id: number): Promise<void> {
 
 async function run(handler: Handler, invocation: InvokeMessage): Promise<void> {
   const { requestId } = invocation
+  invocationCount += 1
+  let returned: unknown
   process.env['_X_AMZN_TRACE_ID'] = invocation.traceId
   if (invocation.payload.includes(RESPONSE_HOST)) redirectResponses()
   try {
     const event: unknown = JSON.parse(invocation.payload)
-    const result = await handler(event, invocationContext(settings, invocation))
-    post({ kind: 'response', requestId, payload: serialise(result) })
+    returned = handler(event, invocationContext(settings, invocation))
+    post({ kind: 'response', requestId, payload: serialise(await returned) })
   } catch (error) {
     post({ kind: 'error', requestId, error: errorReport(error) })
   }
+  // Without a promise, Lambda waits until the handler's work has ended. With one, only the current turn still finishes.
+  if (isPromise(returned)) setImmediate(freeze, invocationCount)
+}
+
+/**
+ * Blocks the whole thread until another invocation is sent, so no timer fires and no response is read meanwhile.
+ * https://docs.aws.amazon.com/lambda/latest/dg/lambda-runtime-environment.html
+ * @param finished how many invocations this worker has finished
+ */
+function freeze(finished: number): void {
+  Atomics.wait(new Int32Array(settings.invocations), 0, finished)
 }
 
 function serialise(result: unknown): string {
