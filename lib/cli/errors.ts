@@ -1,4 +1,5 @@
 import { errorName } from '../errors.js'
+import { EncodingError } from '../util/decode-text.js'
 import { localFolder, noCloud } from './local/running-cloud.js'
 import type { OperateOptions } from './options.js'
 
@@ -31,7 +32,7 @@ const UNREACHABLE = /ECONNREFUSED|ENOTFOUND|ECONNRESET|EAI_AGAIN|ETIMEDOUT|EHOST
 
 /** What went wrong, and what to do, in one line. */
 export function errorLine(error: unknown, where: Where): string {
-  if (error instanceof CliError) return error.message
+  if (error instanceof CliError || error instanceof EncodingError) return error.message
   if (!(error instanceof Error)) return collapseSpaces(String(error))
   const { message } = error
   const name = errorName(error)

@@ -18,12 +18,14 @@ export function decodeText(bytes: Uint8Array, name: string): string {
   // No text file contains NUL. It is the sign of UTF-32, or of UTF-16 appended to UTF-8.
   if (text !== undefined && !text.includes('\0')) return text
   const [valid = ''] = (text ?? validStart(bytes, encoding)).split('\0', 1)
-  const lines = valid.split(/\r\n|\r|\n/)
-  const column = [...(lines.at(-1) ?? '')].length + 1
-  throw new EncodingError(
-    `${name} is not valid ${encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} at line ${lines.length}, column ${column}: ` +
-      'save it as UTF-8',
-  )
+  const family = encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'
+  throw new EncodingError(`${name} is not valid ${family} at ${positionAfter(valid)}: save it as UTF-8`)
+}
+
+/** Where the character that follows this text is, as an editor shows it: `line 2, column 14`. */
+export function positionAfter(text: string): string {
+  const lines = text.split(/\r\n|\r|\n/)
+  return `line ${lines.length}, column ${[...(lines.at(-1) ?? '')].length + 1}`
 }
 
 /** Without a BOM, UTF-16 is recognised by the zero byte in its first character, which is ASCII in JSON and in code. */

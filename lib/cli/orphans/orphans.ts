@@ -1,11 +1,7 @@
-import { readFile } from 'node:fs/promises'
 import { isCustomBusArn } from '../../destination/custom-bus-ids.js'
 import { EventBridgeDestination } from '../../destination/event-bridge-destination.js'
 import type { EventDestination, OutgoingEvent } from '../../destination/event-destination.js'
-import { escapeNoncharacters } from '../../event/detail.js'
-import { aggregateKey, fenceTime } from '../../store/row.js'
 import { systemClock } from '../../util/clock.js'
-import { isPlainObject, parseJson } from '../../util/json.js'
 import type { AwsClients } from '../aws/clients.js'
 import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
 import { CliError, errorLine } from '../errors.js'
@@ -14,6 +10,7 @@ import { confirmed, EXIT_CODE, type ExitCode, type Terminal } from '../terminal.
 import { jsonText, plural, printable, textTable } from '../text.js'
 import type { OrphanAction, OrphanOptions } from './command.js'
 import { deleteOrphans, findOrphans, type Orphan } from './find-orphans.js'
+import { orphanEvent } from './orphan-event.js'
 
 interface OrphanRun {
   readonly clients: AwsClients
@@ -177,43 +174,6 @@ function timeOf(diedAt: string): string {
 
 /** Milliseconds. */
 const CALL_TIMEOUT = 30_000
-
-/**
- * The event to publish for an orphan.
- *
- * @param detailFile a file that replaces the notice's detail
- * @throws CliError when the notice does not hold a complete event
- */
-async function orphanEvent(
-  { identity: { eventId, aggregateType, aggregateId }, diedAt, event = {} }: Orphan,
-  detailFile: string | undefined,
-): Promise<OutgoingEvent> {
-  const { source, type, time = '' } = event
-  if (!source || !type)
-    throw new CliError(
-      `The message for ${eventId} has no \`event.source\` or \`event.detailType\`, so it cannot be sent. Publish the event from your service, then run \`outbox orphans drop\``,
-    )
-  const given = detailFile === undefined ? event.detail : await readFile(detailFile, 'utf8')
-  const detail = typeof given === 'string' ? given.trim() : JSON.stringify(given ?? null)
-  if (eventIdOf(detail) !== eventId)
-    throw new CliError(
-      `Expected ${detailFile ?? "the notice's `event.detail`"} to be a JSON object whose \`metadata.eventId\` is ${eventId}. Read the notice with \`outbox orphans show\`, and pass the corrected detail with --detail <file>`,
-    )
-  return {
-    id: eventId,
-    aggregate: aggregateKey({ aggregateType, aggregateId }),
-    source,
-    type,
-    detail: escapeNoncharacters(detail),
-    // A broken time may be why the event died. Consumers read the real one from the detail.
-    time: new Date(Date.parse(time) || fenceTime(diedAt)).toISOString(),
-  }
-}
-
-function eventIdOf(detail: string): unknown {
-  const value = parseJson(detail)
-  return isPlainObject(value) && isPlainObject(value['metadata']) ? value['metadata']['eventId'] : undefined
-}
 
 /** The outbox's bus. Each call has one entry, so the SDK's own retries never repeat another event. @throws CliError */
 async function outboxBus(clients: AwsClients, outbox: OutboxResources): Promise<EventDestination> {

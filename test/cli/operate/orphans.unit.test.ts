@@ -19,7 +19,28 @@ import { runHere } from './run-here.js'
 const TIME = '2026-03-01T12:00:00.000Z'
 const FLAGS = ['--table', 'table', '--bus', 'bus', '--dead-letter-queue', 'dead', '--region', 'us-east-1']
 
-const detailOf = (eventId: string): object => ({ metadata: { eventId }, data: { text: 'secret' } })
+const METADATA = {
+  eventType: 'Placed',
+  schemaVersion: 1,
+  aggregateType: 'Order',
+  aggregateId: '1',
+  eventIndex: 0,
+  eventCount: 1,
+  occurredAt: TIME,
+  correlationId: 'c1',
+}
+
+const detailOf = (eventId: string, metadata: object = {}): object => ({
+  metadata: { eventId, ...METADATA, ...metadata },
+  data: { text: 'secret of Zoë' },
+})
+
+async function fileWith(content: string | Buffer): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-orphans-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  await writeFile(join(folder, 'detail.json'), content)
+  return join(folder, 'detail.json')
+}
 
 function noticeOf(eventId: string, event: object = {}, diedAt: string = TIME): object {
   return {
@@ -109,17 +130,49 @@ it('reports an event as sent when its notice cannot be deleted', async () => {
 it.each([['broken'], [undefined]])('needs a corrected detail when the notice has %s', async (detail) => {
   const { sent } = world(noticeOf('e1', { detail }))
   expect((await orphans('send', 'e1', '--yes')).error).toContain('--detail <file>')
-  const folder = await mkdtemp(join(tmpdir(), 'outbox-orphans-'))
-  onTestFinished(() => rm(folder, { recursive: true }))
-  const file = join(folder, 'detail.json')
   for (const [eventId, code] of [
     ['another', 1],
     ['e1', 0],
   ] as const) {
-    await writeFile(file, JSON.stringify(detailOf(eventId)))
+    const file = await fileWith(JSON.stringify(detailOf(eventId)))
     expect(await orphans('send', 'e1', '--yes', '--detail', file)).toMatchObject({ code })
   }
   expect(sent()).toMatchObject([{ Detail: JSON.stringify(detailOf('e1')) }])
+})
+
+const SAVED = JSON.stringify(detailOf('e1'), undefined, 2).replaceAll('\n', '\r\n')
+
+it.each([
+  ['UTF-8 with a BOM', Buffer.from(`\ufeff${SAVED}\r\n\r\n`)],
+  ['UTF-16, as PowerShell does', Buffer.from(`\ufeff${SAVED}\r\n`, 'utf16le')],
+])('sends a detail that was saved as %s', async (_, content) => {
+  const { sent } = world(noticeOf('e1', { detail: 'broken' }))
+  expect(await orphans('send', 'e1', '--yes', '--detail', await fileWith(content))).toMatchObject({ code: 0 })
+  expect(sent()).toMatchObject([{ Detail: SAVED }])
+})
+
+it.each([
+  ['is in Windows-1252', Buffer.from(SAVED, 'latin1'), 'is not valid UTF-8 at line 14, column 26'],
+  ['has curly quotes', SAVED.replace('"Order"', '“Order”'), 'is not valid JSON at line 6, column 22'],
+  ['has a trailing comma', SAVED.replace('"c1"', '"c1",'), 'is not valid JSON at line 12, column 3'],
+  ['is cut short', SAVED.slice(0, -1), 'is not valid JSON at line 16, column 1'],
+  ['has incomplete metadata', '{"metadata":{"eventId":"e1"},"data":{}}', '`metadata.eventType`'],
+  ['has a quoted number', JSON.stringify(detailOf('e1', { schemaVersion: '1' })), '`metadata.schemaVersion`'],
+  ['has no data', JSON.stringify({ ...detailOf('e1'), data: undefined }), 'with `metadata` and `data`'],
+])('sends nothing and keeps the notice when the file %s', async (_, content, message) => {
+  const { queue, sent } = world(noticeOf('e1'))
+  const file = await fileWith(content)
+  const { code, error } = await orphans('send', 'e1', '--yes', '--detail', file)
+  expect([code, queue.size, sent()]).toEqual([1, 1, []])
+  expect(error).toContain(file)
+  expect(error).toContain(message)
+  expect(error).not.toContain('secret')
+})
+
+it('keeps a notice whose own detail no consumer could read', async () => {
+  const { queue, sent } = world(noticeOf('e1', { detail: detailOf('e1', { occurredAt: undefined }) }))
+  expect((await orphans('send', 'e1', '--yes')).error).toMatch(/`metadata.occurredAt`.*--detail <file>/)
+  expect([queue.size, sent()]).toEqual([1, []])
 })
 
 it.each(['send', 'drop'])('%s changes nothing without consent, or when a row exists', async (action) => {
