@@ -51,6 +51,8 @@ export function errorLine(error: unknown, where: Where): string {
   if (name === 'CredentialsProviderError' || /could not load credentials/i.test(message))
     return 'No credentials were found: sign in, for example with `aws sso login`, or set AWS_PROFILE'
   if (/Region is missing/.test(message)) return 'No Region is set: use --region, or set AWS_REGION'
+  if (codeOf(error) === 'ERR_INVALID_URL')
+    return 'An endpoint is not a URL: check that those in your AWS_ENDPOINT_URL variables and profile start with http:// or https://'
   if (UNREACHABLE.test(`${name} ${message} ${codeOf(error)}`)) return unreachable(error, where)
   if (name === 'ResourceNotFoundException' || name === 'QueueDoesNotExist')
     return `${callPrefix(error)}${name}: ${collapseSpaces(message)}. Check --stack, --region and the flags that name a part of the outbox`

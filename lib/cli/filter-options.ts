@@ -1,7 +1,9 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import { type ReplayFilters, rangeAroundIds } from '../replay/filters.js'
 import type { Clock } from '../util/clock.js'
-import { type AggregateName, aggregateArgument } from './options.js'
+import { type AggregateName, aggregateArgument } from './arguments.js'
+import { RepeatableOption } from './repeated-flags.js'
+import { timeArgument } from './time-argument.js'
 
 /** The flags that select delivered events. */
 export interface FilterOptions {
@@ -16,12 +18,14 @@ export interface FilterOptions {
 
 export function withFilterOptions(command: Command, clock: Clock): Command {
   return withRangeOptions(command.optionsGroup('Which events:'), clock)
-    .option('--type <type>', 'only events with this detail-type (repeatable)', collected)
+    .addOption(new RepeatableOption('--type <type>', 'only events with this detail-type', collected))
     .option('--aggregate <Type/id>', 'only events of this aggregate', aggregateArgument)
-    .option(
-      '--context <key=value>',
-      'only events with this context entry (repeatable; all must match)',
-      contextArgument,
+    .addOption(
+      new RepeatableOption(
+        '--context <key=value>',
+        'only events with this context entry; all must match',
+        contextArgument,
+      ),
     )
     .option('--event <id>', 'only this event')
 }
@@ -52,40 +56,6 @@ function contextArgument(
   if (Object.hasOwn(before, key))
     throw new InvalidArgumentError(`Expected ${key} only once, because an event has one value per key.`)
   return { ...before, [key]: text.slice(equals + 1) }
-}
-
-const ISO = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?Z)?$/
-const AGO = /^(\d{1,6})(s|m|h|d|w)$/
-const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 }
-
-/**
- * Parses a time flag into ISO 8601 in UTC with milliseconds. It accepts a date (`2026-11-30`), a time
- * (`2026-11-30T09:00Z`) or an age (`90m`, `3d`).
- *
- * @param now returns milliseconds since the epoch
- */
-export function timeArgument(now: () => number): (text: string) => string {
-  return (text) => {
-    const [, count, unit = ''] = AGO.exec(text) ?? []
-    const seconds = SECONDS[unit]
-    const time =
-      count !== undefined && seconds !== undefined
-        ? now() - Number(count) * seconds * 1_000
-        : ISO.test(text)
-          ? Date.parse(text)
-          : Number.NaN
-    const date = new Date(time)
-    if (!(date.getTime() >= 0) || !isThatDay(date, text))
-      throw new InvalidArgumentError(
-        'Expected a time in UTC, such as 2026-11-30 or 2026-11-30T09:00Z, or an age, such as 90m, 2h or 3d.',
-      )
-    return date.toISOString()
-  }
-}
-
-/** Rejects days that do not exist. `Date.parse` would read 31 February as a day in March. */
-function isThatDay(date: Date, text: string): boolean {
-  return AGO.test(text) || date.toISOString().startsWith(text.slice(0, 10))
 }
 
 /** Converts flags to filters. An event's ID contains its time, so `--event` needs to read only a few objects. */

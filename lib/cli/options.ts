@@ -1,4 +1,5 @@
-import { type Command, InvalidArgumentError, Option } from 'commander'
+import { type Command, Option } from 'commander'
+import { endpointArgument, regionArgument, tidy, uuidArgument } from './arguments.js'
 
 /** The options shared by all commands that work on an outbox. */
 export interface OperateOptions {
@@ -13,6 +14,7 @@ export interface OperateOptions {
   readonly bus?: string
   /** UUID of the relay's event source mapping. */
   readonly relayMapping?: string
+  /** The URL, ARN or name, as for the other two queues. */
   readonly deadLetterQueue?: string
   readonly redriveQueue?: string
   readonly relayFailureQueue?: string
@@ -30,10 +32,10 @@ const PARTS = 'Without a stack, or to override its settings:'
 export function withOperateOptions(command: Command): Command {
   command
     .optionsGroup(FIND)
-    .addOption(new Option('--stack <name>', 'the stack with the outbox').env('OUTBOX_STACK'))
-    .option('--outbox <name>', "the outbox's name, or part of it, if the stack has several")
-    .option('--region <region>', 'the AWS Region (default: from your AWS configuration)')
-    .option('--endpoint-url <url>', 'a custom endpoint for all AWS services')
+    .addOption(new Option('--stack <name>', 'the stack with the outbox').env('OUTBOX_STACK').argParser(tidy))
+    .option('--outbox <name>', "the outbox's name, or part of it, if the stack has several", tidy)
+    .option('--region <region>', 'the AWS Region (default: from your AWS configuration)', regionArgument)
+    .option('--endpoint-url <url>', 'a custom endpoint for all AWS services', endpointArgument)
     .addOption(
       new Option(
         '--local [folder]',
@@ -43,7 +45,7 @@ export function withOperateOptions(command: Command): Command {
         .conflicts('endpointUrl'),
     )
     .optionsGroup(PARTS)
-    .option('--table <name>', 'the table (default: OUTBOX_TABLE_NAME)')
+    .option('--table <name>', 'the table (default: OUTBOX_TABLE_NAME)', tidy)
     .option('--partition-key <name>', "the table's partition key (default: OUTBOX_PARTITION_KEY, or pk)")
     .option(
       '--sort-key <name>',
@@ -53,45 +55,20 @@ export function withOperateOptions(command: Command): Command {
       '--ttl-attribute <name>',
       "the table's TTL attribute (default: OUTBOX_TTL_ATTRIBUTE, or expiresAt)",
     )
-    .option('--bus <name>', "the event bus's name or ARN (default: OUTBOX_EVENT_BUS_ARN)")
+    .option('--bus <name>', "the event bus's name or ARN (default: OUTBOX_EVENT_BUS_ARN)", tidy)
     .option(
       '--dead-letter-queue <url>',
       'the queue for dead-letter notices (default: OUTBOX_DEAD_LETTER_QUEUE_URL)',
+      tidy,
     )
-    .option('--redrive-queue <url>', 'the queue that receives redriven notices')
-    .option('--relay-failure-queue <url>', 'the queue for records that the stream mapping discarded')
-    .option('--relay-mapping <uuid>', "the relay's event source mapping (default: OUTBOX_RELAY_MAPPING_ID)")
+    .option('--redrive-queue <url>', 'the queue that receives redriven notices', tidy)
+    .option('--relay-failure-queue <url>', 'the queue for records that the stream mapping discarded', tidy)
+    .option(
+      '--relay-mapping <uuid>',
+      "the relay's event source mapping (default: OUTBOX_RELAY_MAPPING_ID)",
+      uuidArgument,
+    )
     .optionsGroup('Options:')
     .option('--json', 'print the result as one JSON document')
   return command
-}
-
-/** An aggregate's type and ID, as given with `--aggregate`. */
-export interface AggregateName {
-  readonly aggregateType: string
-  readonly aggregateId: string
-}
-
-/**
- * Parses `Type/id` by splitting at the first slash. `resolveAggregate` tries the other slashes later. `%2F` in the type
- * stands for a slash.
- *
- * @throws InvalidArgumentError showing the expected format
- */
-export function aggregateArgument(text: string): AggregateName {
-  const slash = text.indexOf('/')
-  const aggregateType = text.slice(0, slash).replace(/%2F/gi, '/')
-  const aggregateId = text.slice(slash + 1)
-  if (slash < 1 || aggregateId === '' || aggregateType.includes('#'))
-    throw new InvalidArgumentError('Expected <Type>/<id>, such as Order/42.')
-  return { aggregateType, aggregateId }
-}
-
-/** Returns a parser for a flag that takes a whole number from 1 to `max`. */
-export function countArgument(max: number): (text: string) => number {
-  return (text) => {
-    const value = /^\d{1,15}$/.test(text) ? Number(text) : 0
-    if (value < 1 || value > max) throw new InvalidArgumentError(`Expected a whole number from 1 to ${max}.`)
-    return value
-  }
 }

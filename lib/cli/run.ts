@@ -9,17 +9,19 @@ import { localCommand } from './local/command.js'
 import { orphansCommand } from './orphans/command.js'
 import { recoverCommand } from './recover/command.js'
 import { redriveCommand } from './redrive/command.js'
+import { refuseRepeatedFlags } from './repeated-flags.js'
 import { replayCommand } from './replay/command.js'
 import { showCommand } from './show/command.js'
 import { statusCommand } from './status/command.js'
 import { takeoverCommand } from './takeover/command.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from './terminal.js'
+import { EXIT_CODE, type ExitCode, escapingTerminal, type Terminal } from './terminal.js'
 
 /**
  * Runs the command that the arguments name.
  * @param args the command line, without the paths of Node and the script
  */
-export async function run(args: readonly string[], terminal: Terminal): Promise<ExitCode> {
+export async function run(args: readonly string[], output: Terminal): Promise<ExitCode> {
+  const terminal = escapingTerminal(output)
   let code: ExitCode = EXIT_CODE.done
   const lines = (write: (line: string) => void) => (text: string) => write(text.replace(/\n$/, ''))
   const program = new Command('outbox')
@@ -46,9 +48,11 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
     archiveCommand(terminal, ended),
     contractsCommand(terminal, ended),
     acceptCommand(terminal, ended),
-    await localCommand(terminal, ended, args),
+    // It shows the logs of the user's own functions, which may have colours.
+    await localCommand(escapingTerminal(output, { keepColours: true }), ended, args),
   ]
   for (const command of commands) program.addCommand(command.copyInheritedSettings(program))
+  refuseRepeatedFlags(program)
   try {
     await program.parseAsync([...args], { from: 'user' })
     return code

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises'
 import type { Writable } from 'node:stream'
 import type { Clock } from '../util/clock.js'
 import { CliError } from './errors.js'
-import { printable } from './text.js'
+import { printable, printableLines } from './text.js'
 
 /** A command's input and output. */
 export interface Terminal {
@@ -76,6 +76,26 @@ export function processTerminal(
     isClosed: () => closed.has(stdout),
     isCut: () => isCut,
     ...(stdin.isTTY && stderr.isTTY ? { ask: (question: string) => terminalQuestion(question) } : {}),
+  }
+}
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: a colour code starts with the escape character
+const COLOUR = /(\u001b\[[\d;]*m)/
+
+/**
+ * Escapes whatever a terminal would obey, in everything that a command prints. Line breaks pass, so text that must stay
+ * on one line still needs `printable`.
+ */
+export function escapingTerminal(terminal: Terminal, { keepColours = false } = {}): Terminal {
+  const escaped = (text: string): string =>
+    text
+      .split(COLOUR)
+      .map((part) => (keepColours && COLOUR.test(part) ? part : printableLines(part)))
+      .join('')
+  return {
+    ...terminal,
+    out: (line) => terminal.out(escaped(line)),
+    error: (line) => terminal.error(escaped(line)),
   }
 }
 

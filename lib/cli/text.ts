@@ -15,20 +15,35 @@ export function plural(count: number, word: string): string {
   return `${count} ${count === 1 ? word : `${word}s`}`
 }
 
-/** Makes a row's text safe to print on one line, by replacing control characters. */
+/**
+ * Control characters, and invisible ones such as U+202E, which reverses the text after it. The two joiners are left
+ * out, because emoji and some scripts need them.
+ */
+const UNPRINTABLE = /(?!\u200c|\u200d)[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu
+
+/** Makes stored text safe to print on one line. It uses JSON's escapes, so a string in JSON keeps its value. */
 export function printable(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cs}\u2028\u2029]/gu, '?')
+  return text.replace(UNPRINTABLE, (character) =>
+    character.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
+  )
 }
 
-/**
- * One JSON document on one line. It also escapes DEL and the 8-bit control characters, which `JSON.stringify` leaves in
- * and terminals may obey. The parsed value stays the same.
- */
+/** Like `printable`, but keeps line breaks and tabs. */
+export function printableLines(text: string): string {
+  return text.replaceAll('\r\n', '\n').replace(/[^\n\t]+/g, printable)
+}
+
+/** One JSON document on one line. `JSON.stringify` alone would leave in some characters that terminals obey. */
 export function jsonText(value: unknown): string {
-  return JSON.stringify(value).replace(
-    /[\u007f-\u009f\u2028\u2029]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
+  return printable(JSON.stringify(value))
+}
+
+/** Quotes a value for a command that the user may paste into a shell. Unprintable characters need bash or zsh. */
+export function shellWord(text: string): string {
+  if (/^(?!=)[\w./:@=+-]+$/.test(text)) return text
+  if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`
+  const bytes = (character: string): string => Buffer.from(character).toString('hex').replace(/../g, '\\x$&')
+  return `$'${text.replace(/['\\!]/g, bytes).replace(UNPRINTABLE, bytes)}'`
 }
 
 /** Formats a text table. Each column is as wide as its widest cell. */

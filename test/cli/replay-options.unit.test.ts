@@ -1,13 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { archiveBucket } from '../../lib/cli/archive/archive.js'
 import { awsClients } from '../../lib/cli/aws/clients.js'
-import { filtersOf, timeArgument } from '../../lib/cli/filter-options.js'
+import { filtersOf } from '../../lib/cli/filter-options.js'
 import { originOf, type ReplayOptions, usageError } from '../../lib/cli/replay/options.js'
 import { originOfRange, planOf, resumedPlan } from '../../lib/cli/replay/plan.js'
 import { archiveLag, inboxNote } from '../../lib/cli/replay/preview.js'
 import { nothingFound, resumeCommand } from '../../lib/cli/replay/report.js'
 import { run } from '../../lib/cli/run.js'
 import { bytesText } from '../../lib/cli/text.js'
+import { timeArgument } from '../../lib/cli/time-argument.js'
 import { NO_PROGRESS, type ReplayPlan, type ReplayRecord } from '../../lib/replay/replay-plan.js'
 import { assertResumable } from '../../lib/replay/replay-records.js'
 import { archived, packed } from '../replay/archived.js'
@@ -27,6 +28,15 @@ describe('a time', () => {
     ['90m', '2026-11-30T10:30:00.000Z'],
     ['2h', '2026-11-30T10:00:00.000Z'],
     ['3d', '2026-11-27T12:00:00.000Z'],
+    ['2026-11-30T00:30+01:00', '2026-11-29T23:30:00.000Z'],
+    ['2026-11-30 09:30:00 -0530', '2026-11-30T15:00:00.000Z'],
+    ['2026-11-30 09:30:00.123+00', '2026-11-30T09:30:00.123Z'],
+    ['2026-11-30 09:30 UTC', '2026-11-30T09:30:00.000Z'],
+    ['"2026-11-30t09:30:00.123456z",\r', '2026-11-30T09:30:00.124Z'],
+    ['5 min', '2026-11-30T11:55:00.000Z'],
+    ['3 h 20 min ago', '2026-11-30T08:40:00.000Z'],
+    ['1h30m', '2026-11-30T10:30:00.000Z'],
+    ['1.5 Hours', '2026-11-30T10:30:00.000Z'],
     ['1w', '2026-11-23T12:00:00.000Z'],
   ])('%s is %s', (text, expected) => {
     expect(time(text)).toBe(expected)
@@ -36,10 +46,19 @@ describe('a time', () => {
     '',
     'yesterday',
     '2026-11-30T09:30',
-    '2026-11-30T09:30+01:00',
+    '2026-11-30T09:30 CET',
+    '2026-11-30T09:30+25:00',
+    '2026-11-30T24:00Z',
+    '2026-02-31T00:30+01:00',
+    '01/02/2026',
     '2026-02-31',
     '2026-13-01',
-    '2 h',
+    '2',
+    '1M',
+    '1 month',
+    '1.000s',
+    '1,5h',
+    '2h tomorrow',
     '-2h',
     '999999w',
   ])('%s is refused with the form', (text) => {
@@ -194,7 +213,7 @@ describe('what people are told', () => {
     [
       { from: 'archive', filters: { eventId: 'e\u001b]0;x\u0007' } },
       0,
-      'Nothing was found: the archive has no delivered event with the id e?]0;x?.',
+      'Nothing was found: the archive has no delivered event with the id e\\u001b]0;x\\u0007.',
     ],
     [
       { from: 'both', filters: { since: SINCE } },

@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { packageManifest } from '../../util/package-manifest.js'
+import { regionArgument } from '../arguments.js'
 import { CliError } from '../errors.js'
 import { interruptible } from '../interrupt.js'
 import type { ExitCode, Terminal } from '../terminal.js'
@@ -22,7 +23,9 @@ export function acceptCommand(terminal: Terminal, ended: (code: ExitCode) => voi
   return new Command('accept')
     .description("Deploys temporary stacks, checks the outbox's assumptions about AWS, and deletes them.")
     .option('--profile <name>', 'the AWS profile (default: from your AWS configuration)', nonEmpty)
-    .option('--region <region>', 'where to deploy (default: from your AWS configuration)', nonEmpty)
+    .option('--region <region>', 'where to deploy (default: from your AWS configuration)', (text) =>
+      regionArgument(nonEmpty(text)),
+    )
     .addOption(new Option('--local', 'use a new local cloud instead of AWS').conflicts(['profile', 'region']))
     .option('--out <folder>', 'where to write the reports', '.')
     .option('--dry-run', 'only show the account, the resources and the cost')

@@ -24,6 +24,7 @@ import { type SynthesisedSuite, stackNames } from '../../accept/app.js'
 import { errorName } from '../../errors.js'
 import { withCallNames } from '../aws/clients.js'
 import { CliError } from '../errors.js'
+import { shellWord } from '../text.js'
 import { describeError, type Target } from './target.js'
 
 /** Milliseconds before each further attempt to delete. A rollback may have to finish first. */
@@ -179,10 +180,6 @@ export class Deployment {
       throw error
     }
   }
-}
-
-function shellWord(text: string): string {
-  return /^[\w@./:+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }
 
 const CDK_FLAGS: Readonly<Record<'deploy' | 'destroy', readonly string[]>> = {

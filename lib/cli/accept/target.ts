@@ -4,7 +4,7 @@ import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { ClientSettings } from '../../accept/check.js'
 import { systemClock } from '../../util/clock.js'
-import { withCallNames } from '../aws/clients.js'
+import { assertEndpointVariable, withCallNames } from '../aws/clients.js'
 import { CliError, errorLine } from '../errors.js'
 import type { AcceptOptions } from './command.js'
 
@@ -35,6 +35,7 @@ const PATIENCE = {
 
 /** @throws CliError if there is no Region, or the credentials do not work */
 export async function awsTarget(options: Pick<AcceptOptions, 'profile' | 'region'>): Promise<Target> {
+  assertEndpointVariable()
   // When both AWS_PROFILE and access keys are set, the SDK uses the profile and the CDK uses the keys. We pass the
   // profile to both explicitly, so that they agree.
   const profile = options.profile ?? (process.env['AWS_PROFILE'] || undefined)

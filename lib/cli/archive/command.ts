@@ -1,5 +1,6 @@
 import { Command } from 'commander'
 import { type Clock, systemClock } from '../../util/clock.js'
+import { bucketArgument } from '../arguments.js'
 import { type FilterOptions, withFilterOptions, withRangeOptions } from '../filter-options.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
@@ -62,6 +63,7 @@ function withBucket(command: Command): Command {
   return command.option(
     '--bucket <name>',
     "the bucket of an archive that was switched off (default: the sweeper's bucket)",
+    bucketArgument,
   )
 }
 

@@ -7,9 +7,11 @@ import { SQSClient } from '@aws-sdk/client-sqs'
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { clientRegion, storeDocumentClient } from '../../aws/clients.js'
+import { isAwsRegion, isHttpUrl, tidy } from '../arguments.js'
 import { CliError, FAILED_CALLS } from '../errors.js'
 import { localFolder, noCloud, readRunningCloud } from '../local/running-cloud.js'
 import type { OperateOptions } from '../options.js'
+import { shellWord } from '../text.js'
 import type { CustomBusApi } from './custom-bus.js'
 
 /** Time-outs for connecting and for the response, in milliseconds. The SDK makes three attempts. */
@@ -93,12 +95,29 @@ export function awsClients(
     },
     lambda,
     sqs,
-    region: () => clientRegion(dynamodb.config),
+    region: async () => checkedRegion(await clientRegion(dynamodb.config)),
     caller: async () => (await sts.send(new GetCallerIdentityCommand({}))).Arn ?? 'unknown',
     close: () => {
       for (const client of open) client.destroy()
     },
   }
+}
+
+/** Rows name their Region in lower case, so with any other spelling the outbox would look empty. */
+function checkedRegion(region: string): string {
+  const clean = tidy(region).toLowerCase()
+  if (region === clean || !isAwsRegion(clean)) return region
+  throw new CliError(
+    `The Region is set to ${shellWord(region)}: write it as ${clean} in AWS_REGION or your profile`,
+  )
+}
+
+/** The SDK would read `localhost:4566` as a URL without a host. @throws CliError */
+export function assertEndpointVariable(): void {
+  if (process.env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] === 'true') return
+  const url = process.env['AWS_ENDPOINT_URL']
+  if (url && !isHttpUrl(url))
+    throw new CliError(`Expected AWS_ENDPOINT_URL to start with http:// or https://, got ${shellWord(url)}`)
 }
 
 /** Records in `FAILED_CALLS` which call each of the client's errors came from. */
@@ -130,8 +149,9 @@ interface AwsPlace {
   readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
 }
 
-/** @throws CliError when no local cloud is running for the `--local` folder */
+/** @throws CliError when no local cloud is running for the `--local` folder, or the endpoint is malformed */
 export async function awsPlace({ local, region, endpointUrl }: OperateOptions): Promise<AwsPlace> {
+  if (local === undefined && !endpointUrl) assertEndpointVariable()
   if (local === undefined) return { region, endpointUrl }
   const folder = localFolder(local)
   const running = await readRunningCloud(folder)

@@ -4,6 +4,7 @@ import {
   type StackResourceSummary,
 } from '@aws-sdk/client-cloudformation'
 import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { GetQueueUrlCommand } from '@aws-sdk/client-sqs'
 import { paginate } from '../../aws/paginate.js'
 import {
   DEFAULT_KEYS,
@@ -14,9 +15,11 @@ import {
 } from '../../environment.js'
 import { isNotFound } from '../../errors.js'
 import { mapConcurrently } from '../../util/collections.js'
+import { isHttpUrl, tidy } from '../arguments.js'
 import { CliError, isDenied } from '../errors.js'
 import { localFolder } from '../local/running-cloud.js'
 import type { OperateOptions } from '../options.js'
+import { shellWord } from '../text.js'
 import type { AwsClients } from './clients.js'
 
 /**
@@ -55,10 +58,38 @@ export interface OutboxResources {
  */
 export async function findOutbox(clients: AwsClients, options: OperateOptions): Promise<OutboxResources> {
   const { stack, local } = options
-  if (stack !== undefined)
-    return overridden(chooseOutbox(await outboxesOfStack(clients, stack), stack, options.outbox), options)
-  if (local !== undefined) return overridden(await onlyOutbox(clients, options, local), options)
-  return overridden(outboxOfEnvironment(process.env, options), options)
+  const found =
+    stack !== undefined
+      ? chooseOutbox(await outboxesOfStack(clients, stack), stack, options.outbox)
+      : local !== undefined
+        ? await onlyOutbox(clients, options, local)
+        : outboxOfEnvironment(process.env, options)
+  const outbox = overridden(found, options)
+  return {
+    ...outbox,
+    deadLetterQueueUrl: await asQueueUrl(clients, outbox.deadLetterQueueUrl),
+    redriveQueueUrl: await asQueueUrl(clients, outbox.redriveQueueUrl),
+    relayFailureQueueUrl: await asQueueUrl(clients, outbox.relayFailureQueueUrl),
+  }
+}
+
+const QUEUE_ARN_OR_NAME = /^(?:arn:[\w-]+:sqs:([\w-]+):(\d+):)?([\w-]+(?:\.fifo)?)$/
+
+/** Looks up a queue that was given by its ARN or its name. @throws CliError, the SDK's error */
+async function asQueueUrl(
+  { sqs, region }: AwsClients,
+  queue: string | undefined,
+): Promise<string | undefined> {
+  if (!queue || isHttpUrl(queue)) return queue
+  const [, arnRegion, QueueOwnerAWSAccountId, QueueName] = QUEUE_ARN_OR_NAME.exec(queue) ?? []
+  if (QueueName === undefined)
+    throw new CliError(
+      `Expected a queue's URL with its https://, its ARN or its name, got ${shellWord(queue)}`,
+    )
+  // Otherwise SQS would return the queue of the same name in this Region.
+  if (arnRegion !== undefined && arnRegion !== (await region()))
+    throw new CliError(`The queue ${queue} is in another Region: use --region ${arnRegion}`)
+  return (await sqs.send(new GetQueueUrlCommand({ QueueName, QueueOwnerAWSAccountId }))).QueueUrl
 }
 
 async function onlyOutbox(
@@ -231,7 +262,8 @@ function outboxOfEnvironment(
   { table }: OperateOptions,
 ): OutboxResources {
   const fromEnvironment = (name: string): string | undefined => environment[name] || undefined
-  const tableName = table ?? fromEnvironment(ENVIRONMENT.tableName)
+  const resource = (name: string): string | undefined => tidy(environment[name] ?? '') || undefined
+  const tableName = table ?? resource(ENVIRONMENT.tableName)
   if (tableName === undefined)
     throw new CliError(
       `No outbox was specified. Use --stack <name>, --table <name> or --local, or set OUTBOX_STACK or ${ENVIRONMENT.tableName}`,
@@ -239,13 +271,13 @@ function outboxOfEnvironment(
   const partitionKey = fromEnvironment(ENVIRONMENT.partitionKey) ?? DEFAULT_KEYS.partitionKey
   const sortKey = environment[ENVIRONMENT.sortKey] ?? DEFAULT_KEYS.sortKey
   return {
-    name: fromEnvironment(ENVIRONMENT.name) ?? tableName,
+    name: resource(ENVIRONMENT.name) ?? tableName,
     tableName,
     keys: sortKey ? { partitionKey, sortKey } : { partitionKey },
     ttlAttribute: fromEnvironment(ENVIRONMENT.ttlAttribute) ?? DEFAULT_TTL_ATTRIBUTE,
-    eventBusArn: fromEnvironment(ENVIRONMENT.eventBusArn),
-    relayMappingId: fromEnvironment(ENVIRONMENT.relayMappingId),
-    deadLetterQueueUrl: fromEnvironment(ENVIRONMENT.deadLetterQueueUrl),
+    eventBusArn: resource(ENVIRONMENT.eventBusArn),
+    relayMappingId: resource(ENVIRONMENT.relayMappingId),
+    deadLetterQueueUrl: resource(ENVIRONMENT.deadLetterQueueUrl),
     environment,
   }
 }

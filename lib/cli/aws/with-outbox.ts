@@ -4,8 +4,9 @@ import { OWNERS } from '../../store/layout.js'
 import { OutboxStore } from '../../store/outbox-store.js'
 import { OwnerIndex } from '../../store/owner-index.js'
 import { rowKey } from '../../store/row.js'
+import type { AggregateName } from '../arguments.js'
 import { errorLine, isDenied } from '../errors.js'
-import type { AggregateName, OperateOptions } from '../options.js'
+import type { OperateOptions } from '../options.js'
 import { selectRows } from '../rows/select-rows.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { printable } from '../text.js'
@@ -25,6 +26,8 @@ export async function withOutbox<Options extends OperateOptions & { readonly agg
   let clients: AwsClients | undefined
   try {
     clients = awsClients(await awsPlace(options))
+    // Checks the Region's spelling first, because CloudFormation would blame the credentials.
+    if (options.stack !== undefined) await clients.region()
     const outbox = await findOutbox(clients, options)
     if (options.aggregate === undefined) return await work(clients, outbox, options)
     const aggregate = await resolveAggregate(clients, outbox, options.aggregate, terminal)

@@ -1,11 +1,7 @@
-import { Command, Option } from 'commander'
-import {
-  type AggregateName,
-  aggregateArgument,
-  countArgument,
-  type OperateOptions,
-  withOperateOptions,
-} from '../options.js'
+import { Command } from 'commander'
+import { type AggregateName, aggregateArgument, choiceOption, countArgument } from '../arguments.js'
+import { type OperateOptions, withOperateOptions } from '../options.js'
+import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
 const LIST_STATUSES = ['pending', 'retrying', 'scheduled', 'dead', 'published'] as const
@@ -13,9 +9,9 @@ export type ListStatus = (typeof LIST_STATUSES)[number]
 
 export interface ListOptions extends OperateOptions {
   readonly status: ListStatus
-  readonly type?: string
+  readonly type?: readonly string[]
   readonly aggregate?: AggregateName
-  readonly error?: string
+  readonly error?: readonly string[]
   readonly limit: number
   /** The most read units that `--scan` may use. */
   readonly maxRcu?: number
@@ -31,13 +27,11 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
   const command = new Command('list')
     .description('Lists events by status, oldest first. Never shows a payload. Changes nothing.')
     .addOption(
-      new Option('--status <status>', 'only events with this status')
-        .choices(LIST_STATUSES)
-        .default('pending'),
+      choiceOption('--status <status>', 'only events with this status', LIST_STATUSES).default('pending'),
     )
-    .option('--type <type>', 'only events with this detail-type')
+    .addOption(new RepeatableOption('--type <type>', 'only events with this detail-type', collectAll))
     .option('--aggregate <Type/id>', 'only events of this aggregate', aggregateArgument)
-    .option('--error <code>', 'only events with this error code')
+    .addOption(new RepeatableOption('--error <code>', 'only events with this error code', collectAll))
     .option('--limit <number>', 'the maximum number of events', countArgument(MAX_LIMIT), DEFAULT_LIMIT)
     .option('--scan', 'scan the whole table for published events, up to --max-rcu')
     .option('--max-rcu <number>', 'read units that --scan may use', countArgument(MAX_RCU))

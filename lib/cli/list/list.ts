@@ -5,12 +5,13 @@ import { OutboxStore } from '../../store/outbox-store.js'
 import { OwnerIndex } from '../../store/owner-index.js'
 import { keyOf, rowKey } from '../../store/row.js'
 import { systemClock } from '../../util/clock.js'
+import type { AggregateName } from '../arguments.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { CliError } from '../errors.js'
-import type { AggregateName } from '../options.js'
+import { filterHints, isFiltered, MAX_OTHERS, noMatchLine } from '../rows/no-match.js'
 import { rowLines, type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
-import { isOfAggregate, selectRows } from '../rows/select-rows.js'
+import { isOfAggregate, isOneOf, selectRows } from '../rows/select-rows.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { jsonText } from '../text.js'
 import type { ListOptions, ListStatus } from './command.js'
@@ -27,10 +28,12 @@ export async function runList(
     status === 'published'
       ? await listPublished(clients, outbox, options)
       : await listOpen(clients, outbox, status, options)
-  if (options.json === true) terminal.out(jsonText(document(outbox.name, options, listing)))
-  else print(options, listing, terminal)
-  if (options.json !== true && listing.rows.length === 0)
-    for (const hint of await otherStatusHints(clients, outbox, options)) terminal.error(hint)
+  if (options.json === true) {
+    terminal.out(jsonText(document(outbox.name, options, listing)))
+    return EXIT_CODE.done
+  }
+  if (listing.rows.length === 0) await printNoMatch(clients, outbox, options, terminal)
+  print(options, listing, terminal)
   return EXIT_CODE.done
 }
 
@@ -47,9 +50,8 @@ function document(outbox: string, { status }: ListOptions, { rows, more, cut }: 
   return { outbox, status, events: rows.map(shownRow), more, complete: !more && cut === undefined }
 }
 
-function print({ status, limit }: ListOptions, { rows, more, cut }: Listing, terminal: Terminal): void {
-  if (rows.length === 0) terminal.out(`No ${status} events.`)
-  else for (const line of rowLines(rows, systemClock.now())) terminal.out(line)
+function print({ limit }: ListOptions, { rows, more, cut }: Listing, terminal: Terminal): void {
+  if (rows.length > 0) for (const line of rowLines(rows, systemClock.now())) terminal.out(line)
   if (more)
     terminal.error(`There are more than ${limit}: raise --limit, or filter with --type and --aggregate.`)
   if (cut !== undefined) terminal.error(`The list is incomplete: ${cut}.`)
@@ -70,7 +72,7 @@ async function listOpen(
   clients: AwsClients,
   outbox: OutboxResources,
   status: Exclude<ListStatus, 'published'>,
-  { type, aggregate, error, limit }: ListOptions,
+  { type, aggregate, error, limit }: Pick<ListOptions, 'type' | 'aggregate' | 'error' | 'limit'>,
 ): Promise<Listing> {
   let isCut = false
   const rows: SelectedRow[] = []
@@ -97,11 +99,34 @@ async function listOpen(
   }
 }
 
+type Wanted = Pick<ListOptions, 'status' | 'type' | 'aggregate' | 'error'>
+
+/**
+ * Says that nothing was found, and what the filters left out, so that a typo does not look like an empty outbox.
+ *
+ * @throws CliError, the SDK's error
+ */
+export async function printNoMatch(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  options: Wanted,
+  terminal: Terminal,
+): Promise<void> {
+  const { status } = options
+  const others =
+    status === 'published' || !isFiltered(options)
+      ? undefined
+      : (await listOpen(clients, outbox, status, { limit: MAX_OTHERS + 1 })).rows
+  terminal.out(noMatchLine(status, options, others))
+  const hints = [...filterHints(options, others), ...(await otherStatusHints(clients, outbox, options))]
+  for (const hint of hints) terminal.error(hint)
+}
+
 /** Points to dead and scheduled events, because "No pending events" could suggest that everything was delivered. */
 async function otherStatusHints(
   clients: AwsClients,
   outbox: OutboxResources,
-  options: ListOptions,
+  options: Wanted,
 ): Promise<string[]> {
   if (options.status !== 'pending' && options.status !== 'retrying') return []
   const hints: string[] = []
@@ -151,7 +176,7 @@ export async function listPublished(
   for await (const page of paginate('next', read)) {
     consumed += page.consumed
     for (const row of rowsOf(page.items, outbox)) {
-      if (row.status !== 'PUBLISHED' || (type !== undefined && row.type !== type)) continue
+      if (row.status !== 'PUBLISHED' || !isOneOf(row.type, type)) continue
       if (!isOfAggregate(row, aggregate)) continue
       if (rows.length === limit) return { rows, more: true }
       rows.push(row)

@@ -1,6 +1,12 @@
 import { Command, InvalidArgumentError } from 'commander'
 import type { Fault } from '../../../local/cloud/index.js'
+import { countArgument, regionArgument, tidy } from '../arguments.js'
+import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+
+const MAX_PORT = 65_535
+
+type Context = Readonly<Record<string, string>>
 
 export interface LocalOptions {
   readonly assembly: string
@@ -13,7 +19,7 @@ export interface LocalOptions {
   readonly console: boolean
   readonly json?: true
   readonly watch?: true
-  readonly context?: Readonly<Record<string, string>>
+  readonly context?: Context
 }
 
 /**
@@ -30,10 +36,18 @@ export async function localCommand(
   const command = new Command('local')
     .description('Runs the synthesised app (cdk.out) on this machine until ctrl-C.')
     .option('--watch', 'synthesise the app in cdk.json, and apply every change to its handlers and stacks')
-    .option('-c, --context <key=value>', 'CDK context for --watch, repeatable', contextArgument)
+    .addOption(new RepeatableOption('-c, --context <key=value>', 'CDK context for --watch', contextArgument))
     .option('--assembly <folder>', 'the output folder of `cdk synth`', 'cdk.out')
-    .option('--stack <name...>', 'stacks to run, with what they depend on (default: all)')
-    .option('--region <region>', "the region to run in (default: the stacks' Region, or us-east-1)")
+    .option(
+      '--stack <name...>',
+      'stacks to run, with what they depend on (default: all)',
+      (text, before?: readonly string[]) => collectAll(tidy(text), before),
+    )
+    .option(
+      '--region <region>',
+      "the region to run in (default: the stacks' Region, or us-east-1)",
+      regionArgument,
+    )
 
   if (args.includes('local')) await addFaultOption(command)
   return command
@@ -42,7 +56,12 @@ export async function localCommand(
       'repeat the random choices of an earlier run (default: a new seed)',
       seedArgument,
     )
-    .option('--console-port <number>', 'the port of the web console; 0 picks a free one', portArgument, 0)
+    .option(
+      '--console-port <number>',
+      'the port of the web console; 0 picks a free one',
+      countArgument(MAX_PORT, 0),
+      0,
+    )
     .option('--no-console', 'do not start the web console')
     .option('--json', 'one JSON object per line')
     .action(async (options: LocalOptions) => {
@@ -56,31 +75,29 @@ export async function localCommand(
 
 async function addFaultOption(command: Command): Promise<void> {
   const { FAULT_FORM, parseFault } = await import('../../../local/cloud/faults/fault-spec.js')
-  const collect = (text: string, before: readonly Fault[]): readonly Fault[] => {
+  const collect = (text: string, before: readonly Fault[] = []): readonly Fault[] => {
     try {
-      return [...before, parseFault(text)]
+      return [...before, parseFault(text.trim())]
     } catch (error) {
       throw new InvalidArgumentError(error instanceof Error ? error.message : String(error))
     }
   }
-  command.option('--fault <spec>', `inject a fault (repeatable): ${FAULT_FORM}`, collect, [])
+  command.addOption(
+    new RepeatableOption('--fault <spec>', `inject a fault: ${FAULT_FORM}`, collect).default([]),
+  )
 }
 
-function contextArgument(text: string, before: LocalOptions['context']): LocalOptions['context'] {
+function contextArgument(text: string, before: Context = {}): Context {
   const equals = text.indexOf('=')
   if (equals < 1) throw new InvalidArgumentError('Expected key=value, such as bus=custom.')
-  return { ...before, [text.slice(0, equals)]: text.slice(equals + 1) }
+  const [key, value] = [text.slice(0, equals), text.slice(equals + 1)]
+  if (Object.hasOwn(before, key) && before[key] !== value)
+    throw new InvalidArgumentError(`Expected only one value for ${key}.`)
+  return { ...before, [key]: value }
 }
 
 /** @throws InvalidArgumentError unless the text is a whole number, 0 or greater */
 function seedArgument(text: string): number {
-  if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError('Expected a whole number from 0.')
-  return Number(text)
-}
-
-/** @throws InvalidArgumentError unless the text is a TCP port number */
-export function portArgument(text: string): number {
-  const port = /^\d{1,5}$/.test(text) ? Number(text) : 0
-  if (port < 1 || port > 65_535) throw new InvalidArgumentError('Expected a port, from 1 to 65535.')
-  return port
+  if (!/^\d{1,15}$/.test(tidy(text))) throw new InvalidArgumentError('Expected a whole number from 0.')
+  return Number(tidy(text))
 }

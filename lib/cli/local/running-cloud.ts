@@ -2,6 +2,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import { isPlainObject, parseJson } from '../../util/json.js'
+import { shellWord } from '../text.js'
 
 /** How other commands reach the local cloud that runs a cloud assembly. */
 interface RunningCloud {
@@ -77,6 +78,6 @@ export function localFolder(local: string | true): string {
 
 /** The error message for when no local cloud is running. */
 export function noCloud(folder: string): string {
-  const assembly = folder === DEFAULT_FOLDER ? '' : ` --assembly ${folder}`
+  const assembly = folder === DEFAULT_FOLDER ? '' : ` --assembly ${shellWord(folder)}`
   return `No local cloud runs \`${folder}\`: start it with \`npx serverless-outbox local${assembly}\``
 }

@@ -6,8 +6,9 @@ import type { AwsClients } from '../aws/clients.js'
 import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
 import { CliError, errorLine } from '../errors.js'
 import { interruptible } from '../interrupt.js'
+import { meantIds, possibleIds } from '../rows/event-ids.js'
 import { confirmed, EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { jsonText, plural, printable, textTable } from '../text.js'
+import { jsonText, plural, printable, printableLines, textTable } from '../text.js'
 import type { OrphanAction, OrphanOptions } from './command.js'
 import { deleteOrphans, findOrphans, type Orphan } from './find-orphans.js'
 import { orphanEvent } from './orphan-event.js'
@@ -48,13 +49,16 @@ async function list({ clients, outbox, options, terminal }: OrphanRun): Promise<
 
 async function show(run: OrphanRun): Promise<ExitCode> {
   const { options, terminal } = run
-  for (const orphan of await namedOrphans(run)) {
+  const orphans = await namedOrphans(run)
+  if (new Set(orphans.map(({ identity }) => identity.eventId)).size > 1)
+    throw new CliError('`outbox orphans show` prints one event: give only one ID')
+  for (const orphan of orphans) {
     const detail = orphan.event?.detail ?? null
     if (options.json === true) terminal.out(jsonText({ ...summary(orphan), detail }))
     else {
       // Only the detail goes to stdout, so that it can be saved, corrected and passed to `send --detail`.
       for (const line of table([orphan])) terminal.error(line)
-      terminal.out(typeof detail === 'string' ? printable(detail) : jsonText(detail))
+      terminal.out(typeof detail === 'string' ? printableLines(detail) : jsonText(detail))
     }
   }
   return EXIT_CODE.done
@@ -89,9 +93,11 @@ async function drop(run: OrphanRun): Promise<ExitCode> {
 
 /** @throws CliError unless every ID names an orphan */
 async function namedOrphans({ clients, outbox, eventIds }: OrphanRun): Promise<readonly Orphan[]> {
-  const { orphans, isComplete } = await findOrphans(clients, outbox, eventIds)
-  const missing = eventIds.filter((id) => !orphans.some(({ identity }) => identity.eventId === id))
-  if (missing.length === 0) return orphans
+  const { orphans, isComplete } = await findOrphans(clients, outbox, possibleIds(eventIds))
+  const exists = (id: string): boolean => orphans.some(({ identity }) => identity.eventId === id)
+  const meant = meantIds(eventIds, exists)
+  const missing = meant.filter((id) => !exists(id))
+  if (missing.length === 0) return orphans.filter(({ identity }) => meant.includes(identity.eventId))
   const hint = isComplete
     ? 'If the row still exists, use `outbox redrive`. If the notice is in the redrive queue, wait until it returns.'
     : PARTLY_READ

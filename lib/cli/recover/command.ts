@@ -1,4 +1,5 @@
 import { Command } from 'commander'
+import { tidy } from '../arguments.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 
@@ -15,8 +16,8 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
   const command = new Command('recover')
     .description('Sends a consumer the events that a custom event bus could not deliver to it.')
     .argument('<consumer>', "the consumer's name")
-    .option('--consumer-stack <name>', "the consumer's stack (default: the outbox's)")
-    .option('--to-queue <url>', "the consumer's queue, if its function reads several")
+    .option('--consumer-stack <name>', "the consumer's stack (default: the outbox's)", tidy)
+    .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option('--scan', 'scan the table once, to find aggregates whose group ID is a hash')
     .option('--dry-run', 'count the records and change nothing')
     .option('--yes', 'do not ask for confirmation')

@@ -12,9 +12,9 @@ import { OutboxStore } from '../../store/outbox-store.js'
 import type { IndexCursor } from '../../store/owner-index.js'
 import { aggregateKey, keyOf, keyText, type RowKey, rowIdentity, rowKey } from '../../store/row.js'
 import { explainArchiveError } from '../archive/archive.js'
+import type { AggregateName } from '../arguments.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import type { AggregateName } from '../options.js'
 import { findEntries, readRows } from '../rows/read-rows.js'
 
 interface EventFinderOptions {

@@ -1,17 +1,13 @@
 import { Command } from 'commander'
-import {
-  type AggregateName,
-  aggregateArgument,
-  countArgument,
-  type OperateOptions,
-  withOperateOptions,
-} from '../options.js'
+import { type AggregateName, aggregateArgument, countArgument } from '../arguments.js'
+import { type OperateOptions, withOperateOptions } from '../options.js'
+import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
 export interface RedriveOptions extends OperateOptions {
-  readonly type?: string
+  readonly type?: readonly string[]
   readonly aggregate?: AggregateName
-  readonly error?: string
+  readonly error?: readonly string[]
   readonly all?: true
   /** Events per second. */
   readonly rate: number
@@ -29,13 +25,13 @@ export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => vo
       'Hands dead letters back to the sweeper, which sends them on its next run. Deletes their notices.',
     )
     .argument('[eventId...]', 'the dead letters to redrive')
-    .option('--type <type>', 'all dead letters with this detail-type')
+    .addOption(new RepeatableOption('--type <type>', 'all dead letters with this detail-type', collectAll))
     .option(
       '--aggregate <Type/id>',
       'all dead letters of this aggregate; with IDs, the aggregate to look in',
       aggregateArgument,
     )
-    .option('--error <code>', 'all dead letters with this error code')
+    .addOption(new RepeatableOption('--error <code>', 'all dead letters with this error code', collectAll))
     .option('--all', 'all dead letters')
     .option(
       '--rate <number>',

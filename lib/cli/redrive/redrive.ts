@@ -13,6 +13,9 @@ import { deleteNotices } from '../aws/notices.js'
 import { queueDepth } from '../aws/queues.js'
 import { errorLine } from '../errors.js'
 import { interruptible } from '../interrupt.js'
+import { printNoMatch } from '../list/list.js'
+import { meantIds, possibleIds } from '../rows/event-ids.js'
+import { filterHints, isFiltered } from '../rows/no-match.js'
 import { findEntries, readRows } from '../rows/read-rows.js'
 import { rowLines, type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { selectRows } from '../rows/select-rows.js'
@@ -39,6 +42,12 @@ export async function runRedrive(
   const clock = systemClock
   const chosen = await chooseDead(clients, outbox, eventIds, options)
   const { rows, missing } = chosen
+  if (rows.length === 0 && isFiltered(options) && options.json !== true) {
+    // On stderr, like the list of events that it replaces.
+    const notes = { ...terminal, out: terminal.error }
+    if (eventIds.length === 0) await printNoMatch(clients, outbox, { ...options, status: 'dead' }, notes)
+    else for (const hint of filterHints(options)) terminal.error(hint)
+  }
   const warning = oldEventsLine(rows, clock.now())
   if (options.dryRun === true) {
     printDryRun(outbox, chosen, options, terminal)
@@ -154,12 +163,12 @@ async function chooseDead(
 ): Promise<ChosenDead> {
   const store = new OutboxStore(clients.documents, outbox)
   if (eventIds.length > 0) {
-    const ids = [...new Set(eventIds)]
+    const ids = possibleIds(eventIds)
     const keys =
       aggregate === undefined
-        ? (await findEntries(clients, outbox, ids, ['N', 'D'])).keys
-        : new Map(ids.map((eventId) => [eventId, rowKey({ ...aggregate, eventId }, outbox.keys)]))
-    return named(store, ids, keys)
+        ? [...(await findEntries(clients, outbox, ids, ['N', 'D'])).keys.values()]
+        : ids.map((eventId) => rowKey({ ...aggregate, eventId }, outbox.keys))
+    return named(store, eventIds, keys)
   }
   const rows: SelectedRow[] = []
   const selected = selectRows(
@@ -179,17 +188,19 @@ async function chooseDead(
 
 async function named(
   store: OutboxStore,
-  ids: readonly string[],
-  keys: ReadonlyMap<string, RowKey>,
+  typed: readonly string[],
+  keys: readonly RowKey[],
 ): Promise<ChosenDead> {
-  const items = await readRows(store, [...keys.values()])
-  const rows = [...keys.values()].flatMap((key) => {
+  const items = await readRows(store, keys)
+  const found = keys.flatMap((key) => {
     const item = items.get(keyText(key))
-    const row = item === undefined ? undefined : selectedRow(key, item)
-    return row?.status === 'DEAD' ? [row] : []
+    return (item && selectedRow(key, item)) ?? []
   })
-  const found = new Set(rows.map(({ identity }) => identity.eventId))
-  return { rows, missing: ids.filter((id) => !found.has(id)) }
+  const existing = new Set(found.map(({ identity }) => identity.eventId))
+  const meant = new Set(meantIds(typed, (id) => existing.has(id)))
+  const rows = found.filter(({ status, identity }) => status === 'DEAD' && meant.has(identity.eventId))
+  const dead = new Set(rows.map(({ identity }) => identity.eventId))
+  return { rows, missing: [...meant].filter((id) => !dead.has(id)) }
 }
 
 /** The number of rows written between checks for an interruption. */

@@ -1,7 +1,8 @@
-import { Command, Option } from 'commander'
+import { Command } from 'commander'
 import { type Clock, systemClock } from '../../util/clock.js'
+import { bucketArgument, choiceOption, countArgument, tidy, uuidArgument } from '../arguments.js'
 import { withFilterOptions } from '../filter-options.js'
-import { countArgument, withOperateOptions } from '../options.js'
+import { withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { type ReplayOptions, usageError } from './options.js'
 
@@ -19,17 +20,22 @@ export function replayCommand(
   )
   withFilterOptions(command, clock)
     .addOption(
-      new Option(
+      choiceOption(
         '--from <where>',
         "read from the table, the S3 archive, both, or EventBridge's archive (default: wherever the events are)",
-      ).choices(['rows', 'archive', 'both', 'event-bridge']),
+        ['rows', 'archive', 'both', 'event-bridge'],
+      ),
     )
-    .option('--archive <name>', 'the EventBridge archive, if the bus has several')
-    .option('--bucket <name>', 'with --from archive: the bucket of an archive that was switched off')
+    .option('--archive <name>', 'the EventBridge archive, if the bus has several', tidy)
+    .option(
+      '--bucket <name>',
+      'with --from archive: the bucket of an archive that was switched off',
+      bucketArgument,
+    )
     .optionsGroup('How:')
     .option('--to <consumer>', "send directly to this consumer's queue, bypassing the bus")
-    .option('--consumer-stack <name>', "the consumer's stack (default: the outbox's)")
-    .option('--to-queue <url>', "the consumer's queue, if its function reads several")
+    .option('--consumer-stack <name>', "the consumer's stack (default: the outbox's)", tidy)
+    .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option(
       '--rate <number>',
       'the maximum number of events per second (default: 100)',
@@ -44,7 +50,7 @@ export function replayCommand(
     .option('--dry-run', 'count by type, send nothing')
     .option('--yes', 'do not ask for confirmation')
     .optionsGroup('Earlier replays:')
-    .option('--resume <id>', 'continue a replay that was interrupted or failed')
+    .option('--resume <id>', 'continue a replay that was interrupted or failed', uuidArgument)
     .option('--history', 'list earlier replays, newest first')
     .option(
       '--limit <number>',

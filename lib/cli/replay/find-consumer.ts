@@ -7,6 +7,7 @@ import type { AwsClients } from '../aws/clients.js'
 import { functionVariable, type OutboxResources, physicalIds, stackFunctions } from '../aws/find-outbox.js'
 import { queueUrl } from '../aws/queues.js'
 import { CliError, isDenied } from '../errors.js'
+import { shellWord } from '../text.js'
 
 /** A consumer's queue and its limits. */
 export interface ConsumerQueue {
@@ -52,7 +53,7 @@ export async function findConsumer(
   const names = [...new Set(consumers.map(({ consumer }) => consumer))].sort().join(', ')
   if (fn === undefined)
     throw new CliError(
-      `Stack ${stack} has no consumer ${name}: ${names === '' ? 'it has none' : `it has ${names}`}. ` +
+      `Stack ${stack} has no consumer ${shellWord(name)}: ${names === '' ? 'it has none' : `it has ${names}`}. ` +
         'Use --consumer-stack if it is in another stack',
     )
   if (other !== undefined)
@@ -93,7 +94,7 @@ export function consumerStack(outbox: OutboxResources, requested: string | undef
 
 /** Returns a queue's name, given its ARN or its URL. */
 export function queueName(queue: string): string {
-  return queue.split(/[:/]/).at(-1) ?? queue
+  return queue.split(/[:/]/).findLast((part) => part !== '') ?? queue
 }
 
 async function mappingsOf(

@@ -4,8 +4,9 @@ import type { ReplayRecords } from '../../replay/replay-records.js'
 import type { SourceItem } from '../../replay/source.js'
 import { filterText } from '../filter-options.js'
 import type { OperateOptions } from '../options.js'
+import { filterHints } from '../rows/no-match.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { jsonText, printable, textTable } from '../text.js'
+import { jsonText, printable, shellWord, textTable } from '../text.js'
 import type { ReplayOptions } from './options.js'
 
 export function report(record: ReplayRecord, options: ReplayOptions, terminal: Terminal): ExitCode {
@@ -108,8 +109,10 @@ export function nothingFound(
     unpublished === 0
       ? ''
       : ` ${unpublished} ${unpublished === 1 ? 'row is' : 'rows are'} not delivered yet. A replay only sends delivered events.`
+  const { eventTypes: type, aggregate, context, eventId: event } = filters
+  const hints = filterHints({ type, aggregate, context, event }).map((hint) => ` ${hint}`)
   return printable(
-    `Nothing was found: ${PLACE[from]} ${from === 'both' || from === 'rows' ? 'have' : 'has'} no delivered event ${filterText(filters)}.${undelivered}`,
+    `Nothing was found: ${PLACE[from]} ${from === 'both' || from === 'rows' ? 'have' : 'has'} no delivered event ${filterText(filters)}.${undelivered}${hints.join('')}`,
   )
 }
 
@@ -131,13 +134,9 @@ export function resumeCommand(id: string, options: OperateOptions): string {
   const flags = Object.entries(FLAGS).flatMap(([name, flag]) => {
     const value: unknown = Object.entries(options).find(([option]) => option === name)?.[1]
     if (value === true) return [flag]
-    return typeof value === 'string' ? [flag, quoted(value)] : []
+    return typeof value === 'string' ? [flag, shellWord(value)] : []
   })
-  return ['outbox', 'replay', '--resume', id, ...flags].join(' ')
-}
-
-function quoted(text: string): string {
-  return /^[A-Za-z0-9_./:@=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+  return ['outbox', 'replay', '--resume', shellWord(id), ...flags].join(' ')
 }
 
 /** The default number of replays that `--history` lists. */

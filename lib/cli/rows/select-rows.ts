@@ -4,18 +4,19 @@ import type { OutboxStore } from '../../store/outbox-store.js'
 import { type IndexEntry, indexPages, type OwnerIndex } from '../../store/owner-index.js'
 import { fenceTime, keyText, rowIdentity, SHARD_NAMES, shardKey, shardOf } from '../../store/row.js'
 import { mapConcurrently } from '../../util/collections.js'
-import type { AggregateName } from '../options.js'
+import type { AggregateName } from '../arguments.js'
+import { CliError } from '../errors.js'
 import { readRows } from './read-rows.js'
 import { type SelectedRow, selectedRow } from './row-summary.js'
 
 /** Selects among the rows that still need work. An absent field matches all. */
 export interface Selection {
   readonly owners: readonly Owner[]
-  /** EventBridge's `detail-type`. */
-  readonly type?: string
+  /** Matches any of these values of EventBridge's `detail-type`. */
+  readonly type?: readonly string[]
   readonly aggregate?: AggregateName
-  /** The code at the start of the row's error. */
-  readonly error?: string
+  /** Matches any of these codes at the start of the row's error. */
+  readonly error?: readonly string[]
 }
 
 /** How many rows are read at once. */
@@ -48,6 +49,7 @@ export async function* selectRows(
       break
     }
     lookedAt += 1
+    assertKeyNames(entry)
     if (!isOfAggregate(entry, selection.aggregate)) continue
     chunk.push(entry)
     if (chunk.length < CHUNK) continue
@@ -89,10 +91,21 @@ async function* matchingRows(
     if (row === undefined) continue
     const owner = OWNERS.find((letter) => row.shard?.startsWith(`${letter}#`))
     if (owner === undefined || !owners.includes(owner)) continue
-    if (type !== undefined && row.type !== type) continue
-    if (error !== undefined && row.errorCode !== error) continue
-    yield row
+    if (isOneOf(row.type, type) && isOneOf(row.errorCode, error)) yield row
   }
+}
+
+/** Without a list, every value matches. */
+export function isOneOf(value: string | undefined, wanted: readonly string[] | undefined): boolean {
+  return wanted === undefined || (value !== undefined && wanted.includes(value))
+}
+
+/** Every index entry has the table's keys. If one seems to lack them, their names are wrong and no row would match. */
+function assertKeyNames({ key }: IndexEntry): void {
+  if (key.partition === '' || key.sort === '')
+    throw new CliError(
+      "The table's keys have other names: check --partition-key and --sort-key, or use --stack",
+    )
 }
 
 /** A partition of the index. */

@@ -1,5 +1,6 @@
 import { Command } from 'commander'
-import { type AggregateName, aggregateArgument, type OperateOptions, withOperateOptions } from '../options.js'
+import { type AggregateName, aggregateArgument } from '../arguments.js'
+import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 
 export interface ShowOptions extends OperateOptions {

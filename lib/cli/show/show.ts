@@ -8,10 +8,12 @@ import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { findNotice, type NoticePlace } from '../aws/notices.js'
 import { CliError } from '../errors.js'
+import { spellingsOf } from '../rows/event-ids.js'
+import { filterHints } from '../rows/no-match.js'
 import { findEntries, readItem } from '../rows/read-rows.js'
 import { type SelectedRow, type ShownRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { ageText, fieldLines, isoTime, jsonText, printable } from '../text.js'
+import { ageText, fieldLines, isoTime, jsonText, printable, shellWord } from '../text.js'
 import type { ShowOptions } from './command.js'
 
 /** Prints one event with its history and payload. @throws CliError, the SDK's error */
@@ -46,31 +48,44 @@ async function readEvent(
   eventId: string,
   { aggregate, notice }: ShowOptions,
 ): Promise<EventWithNotice> {
-  const key =
+  const ids = spellingsOf(eventId)
+  const keys =
     aggregate === undefined
-      ? await keyInIndex(clients, outbox, eventId)
-      : rowKey({ ...aggregate, eventId }, outbox.keys)
-  const item = await readItem(clients, outbox, key)
-  const event = item === undefined ? undefined : shownEvent(key, item, outbox, await clients.region())
-  if (item === undefined || event === undefined)
+      ? [await keyInIndex(clients, outbox, ids)]
+      : ids.map((id) => rowKey({ ...aggregate, eventId: id }, outbox.keys))
+  const items = await Promise.all(keys.map((key) => readItem(clients, outbox, key)))
+  const place = Math.max(
+    0,
+    items.findIndex((found) => found !== undefined),
+  )
+  const [key, item] = [keys[place], items[place]]
+  const event = key && item && shownEvent(key, item, outbox, await clients.region())
+  if (key === undefined || item === undefined || event === undefined)
     throw new CliError(
-      `There is no event ${eventId} in ${key.partition}. Check --aggregate. ` +
-        'The event may also have been published and then expired',
+      [
+        `There is no event ${eventId} in ${key?.partition}. Check --aggregate.`,
+        'The event may also have been published and then expired.',
+        ...filterHints({ aggregate }),
+      ].join(' '),
     )
   const diedAt = deathOfItem(item)
   const { deadLetterQueueUrl } = outbox
   if (!notice || diedAt === undefined || deadLetterQueueUrl === undefined) return { event }
-  const place = await findNotice(clients, { ...outbox, deadLetterQueueUrl }, { key, diedAt }, systemClock)
-  return { event, notice: place }
+  const queue = { ...outbox, deadLetterQueueUrl }
+  return { event, notice: await findNotice(clients, queue, { key, diedAt }, systemClock) }
 }
 
-async function keyInIndex(clients: AwsClients, outbox: OutboxResources, eventId: string): Promise<RowKey> {
-  const { keys, isComplete } = await findEntries(clients, outbox, [eventId], UNPUBLISHED_OWNERS)
-  const key = keys.get(eventId)
+async function keyInIndex(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  ids: readonly string[],
+): Promise<RowKey> {
+  const { keys, isComplete } = await findEntries(clients, outbox, ids, UNPUBLISHED_OWNERS)
+  const [key] = ids.flatMap((id) => keys.get(id) ?? [])
   if (key !== undefined) return key
   const much = isComplete ? '' : ' that were searched'
   throw new CliError(
-    `Event ${eventId} is not among the waiting or dead events${much}. If it is published, find it with --aggregate <Type/id>`,
+    `Event ${ids[0]} is not among the waiting or dead events${much}. If it is published, find it with --aggregate <Type/id>`,
   )
 }
 
@@ -225,12 +240,17 @@ export function nextActor(
     case 'N':
       return { who: `the sweeper${where}: it sends the notice to the dead-letter queue`, at: null }
     case 'D':
-      return { who: `you: fix the cause, then run outbox redrive ${identity.eventId}`, at: null }
+      return { who: `you: fix the cause, then run ${redriveCommandLine(identity.eventId)}`, at: null }
     case 'A':
       return { who: `the sweeper${where}: it archives the row`, at }
     default:
       return { who: 'stuck: someone edited the row; see `outbox doctor`', at: null }
   }
+}
+
+function redriveCommandLine(eventId: string): string {
+  // Without the two dashes, a row with the ID `--all` would suggest redriving everything.
+  return `outbox redrive ${eventId.startsWith('-') ? '-- ' : ''}${shellWord(eventId)}`
 }
 
 function unowned(status: string, expiresAt: number | undefined): NextActor {

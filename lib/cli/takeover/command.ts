@@ -1,4 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander'
+import { isAwsRegion, regionArgument } from '../arguments.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 
@@ -15,7 +16,7 @@ export function takeoverCommand(terminal: Terminal, ended: (code: ExitCode) => v
     .description(
       "Reassigns a lost Region's rows in a global table to this Region, which then delivers their events.",
     )
-    .requiredOption('--from <region>', 'the lost Region', regionArgument)
+    .requiredOption('--from <region>', 'the lost Region', lostRegionArgument)
     .option('--dry-run', 'count the rows and change nothing')
     .option('--yes', 'do not ask for confirmation')
   return withOperateOptions(command).action(async (options: TakeoverOptions) => {
@@ -30,10 +31,8 @@ export function takeoverCommand(terminal: Terminal, ended: (code: ExitCode) => v
   })
 }
 
-/** Matches names such as us-east-1, us-gov-west-1, us-isob-east-1 and eusc-de-east-1. */
-const REGION = /^[a-z]{2,}(-[a-z]+)+-\d+$/
-
-function regionArgument(text: string): string {
-  if (!REGION.test(text)) throw new InvalidArgumentError('Expected a Region such as eu-west-1.')
-  return text
+function lostRegionArgument(text: string): string {
+  const region = regionArgument(text)
+  if (!isAwsRegion(region)) throw new InvalidArgumentError('Expected a Region such as eu-west-1.')
+  return region
 }

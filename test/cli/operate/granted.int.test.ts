@@ -7,6 +7,7 @@ import { S3Client } from '@aws-sdk/client-s3'
 import { DeleteCommand, GetCommand, PutCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { archivedLine } from '../../../lib/archive/archived-event.js'
 import { S3Archive } from '../../../lib/archive/s3-archive.js'
@@ -109,13 +110,14 @@ it('whoever has nothing but `grantOperate` can use every command', async () => {
 })
 
 it('and can send an event whose row was deleted', async () => {
-  const { eventId } = await writeBroken('orphan')
+  const event = await writeBroken('orphan')
+  const { eventId } = event
   await untilSettled(cloud, async () =>
     (await readRows(fixture)).some(({ sk, obShard }) => sk === eventId && String(obShard).startsWith('D#')),
   )
   const Key = { pk: 'OUTBOX#Thing#orphan', sk: eventId }
   await fixture.documents.send(new DeleteCommand({ TableName: fixture.tableName, Key }))
-  const detail = JSON.stringify({ metadata: { eventId }, data: { text: 'corrected' } })
+  const detail = JSON.stringify({ ...eventBridgeEvent(event).detail, data: { text: 'corrected' } })
   const file = join(code, 'detail.json')
   await writeFile(file, detail)
   const onBus: string[] = []

@@ -194,17 +194,23 @@ describe('outbox list', () => {
       `${HEADER}<bad1>  ThingHappened  Thing/bad-1  <age>  <age> ago  1  InvalidRow\n-- stderr\nThere are more than 1: raise --limit, or filter with --type and --aggregate.\n`,
     )
     const none = await runHere(['list', local, '--status', 'dead', '--error', 'Other'])
-    expect(none).toEqual({ code: 0, out: 'No dead events.\n', error: '' })
+    expect(none).toEqual({
+      code: 0,
+      out: 'No dead events match --error Other. 3 events are dead.\n',
+      error: '',
+    })
     for (const [id, status] of [
       ['bad-1', 'dead'],
       ['later', 'scheduled'],
     ])
       expect(await runHere(['list', local, '--aggregate', `Thing/${id}`])).toEqual({
         code: 0,
-        out: 'No pending events.\n',
+        out: `No pending events match --aggregate Thing/${id}. 2 events are pending.\n`,
         error: `There are ${status} events. List them with --status ${status}.\n`,
       })
-    expect((await runHere(['list', local, '--type', 'Other'])).out).toBe('No pending events.\n')
+    expect((await runHere(['list', local, '--type', 'Other'])).out).toBe(
+      'No pending events match --type Other. 2 events are pending.\n',
+    )
   })
 
   it('is one document for programs, without a payload', async () => {

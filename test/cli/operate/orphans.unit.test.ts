@@ -17,7 +17,16 @@ import { found } from '../../support/wire-items.js'
 import { runHere } from './run-here.js'
 
 const TIME = '2026-03-01T12:00:00.000Z'
-const FLAGS = ['--table', 'table', '--bus', 'bus', '--dead-letter-queue', 'dead', '--region', 'us-east-1']
+const FLAGS = [
+  '--table',
+  'table',
+  '--bus',
+  'bus',
+  '--dead-letter-queue',
+  'https://sqs.invalid/1/dead',
+  '--region',
+  'us-east-1',
+]
 
 const METADATA = {
   eventType: 'Placed',

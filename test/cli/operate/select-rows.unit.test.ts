@@ -114,7 +114,7 @@ describe('selectRows', () => {
       { shard: 'S#us-east-1#00', due: 2, id: 'paid-2', now: 'R#us-east-1#00' },
       { shard: 'S#us-east-1#00', due: 3, id: 'placed-1' },
     ])
-    expect((await select({ owners: ['S'], type: 'OrderPaid' })).ids).toEqual(['paid-1'])
+    expect((await select({ owners: ['S'], type: ['OrderPaid'] })).ids).toEqual(['paid-1'])
   })
 
   it('stops where it has looked at enough, and says so', async () => {

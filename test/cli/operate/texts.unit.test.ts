@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
+import { aggregateArgument, countArgument } from '../../../lib/cli/arguments.js'
 import { withOutbox } from '../../../lib/cli/aws/with-outbox.js'
-import { aggregateArgument, countArgument } from '../../../lib/cli/options.js'
 import { oldEventsLine } from '../../../lib/cli/redrive/report.js'
 import { errorCodeOf } from '../../../lib/cli/rows/row-summary.js'
 import { confirmed } from '../../../lib/cli/terminal.js'
@@ -29,7 +29,7 @@ describe('texts of the operating commands', () => {
           ['y', ''],
         ],
       ),
-    ).toEqual(['A          B', '?[31mred?  x', 'y'])
+    ).toEqual(['A                    B', '\\u001b[31mred\\u000a  x', 'y'])
   })
 
   it('makes a table of more rows than a function takes arguments', () => {
@@ -58,7 +58,10 @@ describe('texts of the operating commands', () => {
       throw new Error('of AWS \u009b2J')
     }
     await withOutbox({ table: 't', region: 'us-east-1' }, { out: vi.fn(), error }, aws)
-    expect([...asked, ...error.mock.calls.flat()]).toEqual(['Redrive ?]0;a?? [y/N] ', 'Error: of AWS ?2J'])
+    expect([...asked, ...error.mock.calls.flat()]).toEqual([
+      'Redrive \\u001b]0;a\\u0007? [y/N] ',
+      'Error: of AWS \\u009b2J',
+    ])
   })
 
   it.each([

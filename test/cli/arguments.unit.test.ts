@@ -1,0 +1,52 @@
+import { afterEach, expect, it, vi } from 'vitest'
+import { bucketArgument, countArgument, regionArgument, uuidArgument } from '../../lib/cli/arguments.js'
+import { runHere } from './operate/run-here.js'
+
+afterEach(() => vi.unstubAllEnvs())
+
+const UUID = '0192f0c4-7c1e-7a3b-9d7e-0f5a4b2c1d3e'
+
+it.each([
+  ['\ufeffUS-EAST-1\r', 'us-east-1', regionArgument],
+  ['Local', 'Local', regionArgument],
+  [`‘${UUID.toUpperCase()}’,`, UUID, uuidArgument],
+  ['s3://my-bucket/', 'my-bucket', bucketArgument],
+  ['arn:aws-cn:s3:::my-bucket', 'my-bucket', bucketArgument],
+  ['s3://my-bucket/folder', 's3://my-bucket/folder', bucketArgument],
+  [' 50\r', 50, countArgument(100)],
+])('reads %j as %j', (typed, value, parse) => {
+  expect(parse(typed)).toBe(value)
+})
+
+it.each([
+  [['status', '--endpoint-url', '127.0.0.1:9'], 'starts with http:// or https://'],
+  [['status', '--endpoint-url', 'localhost:9'], 'starts with http:// or https://'],
+  [['status', '--region', 'us east 1'], 'Expected a Region'],
+  [['takeover', '--from', 'Ireland'], 'Expected a Region'],
+  [['list', '--limit', '1,000'], 'without separators'],
+  [['replay', '--since', '2026-11-30 09:00'], 'no time zone'],
+  [['local', '--console-port', '65536'], 'from 0 to 65535'],
+])('refuses %j, and names the cause', async (args, message) => {
+  expect(await runHere([...args, '--help'])).toMatchObject({
+    code: 2,
+    error: expect.stringContaining(message),
+  })
+})
+
+it.each([
+  [['takeover', '--from', 'EU-WEST-1']],
+  [['status', '--endpoint-url', '', '--outbox', '', '--sort-key', '']],
+  [['replay', '--from', 'Archive\r']],
+  [['local', '--console-port', '0', '--seed', ' 7']],
+])('accepts %j', async (args) => {
+  expect(await runHere([...args, '--help'])).toMatchObject({ code: 0 })
+})
+
+it('refuses an endpoint without a scheme in the environment', async () => {
+  vi.stubEnv('AWS_ENDPOINT_URL', '127.0.0.1:9')
+  expect(await runHere(['status', '--table', 'table', '--region', 'us-east-1'])).toEqual({
+    code: 1,
+    out: '',
+    error: 'Expected AWS_ENDPOINT_URL to start with http:// or https://, got 127.0.0.1:9\n',
+  })
+})

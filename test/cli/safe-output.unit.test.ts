@@ -1,0 +1,50 @@
+import { execFileSync } from 'node:child_process'
+import { expect, it, vi } from 'vitest'
+import { overviewLines } from '../../lib/cli/local/overview.js'
+import { escapingTerminal } from '../../lib/cli/terminal.js'
+import { jsonText, printable, shellWord } from '../../lib/cli/text.js'
+import { runHere } from './operate/run-here.js'
+
+it.each(['a b', '$(echo x)', '`echo x`', "it's; echo x", '*', '~', '', 'a\\b', "\u202e'\\n!\r\n\u001b[2Jé"])(
+  'a shell reads the quoted %j as one unchanged word',
+  (text) => {
+    const word = shellWord(text)
+    expect(word).toBe(printable(word))
+    expect(execFileSync('bash', ['-c', `printf '<%s>' ${word}`], { encoding: 'utf8' })).toBe(`<${text}>`)
+  },
+)
+
+it('escapes invisible characters without changing the value of JSON', () => {
+  const value = { text: 'a\u202eb\u2066c\u200bd\u{e0041}' }
+  expect(jsonText(value)).toBe('{"text":"a\\u202eb\\u2066c\\u200bd\\udb40\\udc41"}')
+  expect(JSON.parse(printable(JSON.stringify(value)))).toEqual(value)
+})
+
+it('leaves emoji and other scripts as they are', () => {
+  const text = '👩\u200d💻 می\u200cخواهم שלום'
+  expect(printable(text)).toBe(text)
+})
+
+it('escapes whatever a command prints, even if the command forgot to', async () => {
+  const { error } = await runHere(['list', '--limit', '\u001b[2J\u202e1'])
+  expect(error).toContain('\\u001b[2J\\u202e1')
+})
+
+it("keeps only the colours and line breaks of a function's log", () => {
+  const out = vi.fn()
+  escapingTerminal({ out, error: out }, { keepColours: true }).out('\u001b[31mred\u001b[0m\r\n\t\u001b[2J')
+  expect(out).toHaveBeenCalledWith('\u001b[31mred\u001b[0m\n\t\\u001b[2J')
+})
+
+it('the lines for AWS tools set the Region for both versions of the AWS CLI, and warn of version 1', () => {
+  const lines = overviewLines({
+    endpoint: 'http://127.0.0.1:9',
+    region: 'eu-west-1',
+    accountId: '0',
+    seed: 1,
+    credentials: { accessKeyId: 'a', secretAccessKey: 'b' },
+    ...{ tables: {}, buses: {}, queues: {}, functions: {}, functionUrls: {}, outputs: {} },
+  }).join('\n')
+  expect(lines).toMatch(/export .* AWS_REGION=eu-west-1 AWS_DEFAULT_REGION=eu-west-1 /)
+  expect(lines).toMatch(/Version 1 .*--endpoint-url/)
+})
