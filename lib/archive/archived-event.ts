@@ -102,10 +102,17 @@ export function hourOf(time: unknown): string | undefined {
   return typeof time === 'string' ? /^\d{4}-\d\d-\d\dT\d\d/.exec(time)?.[0] : undefined
 }
 
-const OBJECT_KEY = /^date=(\d{4}-\d\d-\d\d)\/hour=(\d\d)\/[^/]+\.ndjson\.gz$/
+const HOUR_FOLDER = /^date=(\d{4}-\d\d-\d\d)\/hour=(\d\d)\/(.*)$/s
 
-/** The hour in a key that `objectKey` made. Undefined for any other object under the outbox's prefix. */
-export function hourOfKey(outboxName: string, key: string): string | undefined {
-  const [, date, hour] = OBJECT_KEY.exec(key.slice(archivePrefix(outboxName).length)) ?? []
-  return date === undefined ? undefined : `${date}T${hour}`
+/**
+ * The hour of the folder that a key is in, and whether its name is one that `objectKey` makes. Undefined for a key
+ * outside those folders.
+ */
+export function parseKey(
+  outboxName: string,
+  key: string,
+): { readonly hour: string; readonly hasArchiveName: boolean } | undefined {
+  const [, date, hour, name = ''] = HOUR_FOLDER.exec(key.slice(archivePrefix(outboxName).length)) ?? []
+  if (date === undefined) return undefined
+  return { hour: `${date}T${hour}`, hasArchiveName: name.endsWith(EXTENSION) && !name.includes('/') }
 }

@@ -3,12 +3,14 @@ import { GetObjectCommand, ListObjectsV2Command, type S3Client } from '@aws-sdk/
 import { paginate } from '../aws/paginate.js'
 import { archivePrefix } from '../store/layout.js'
 import { isPlainObject, parseJson } from '../util/json.js'
-import { type ArchivedEvent, hourOfKey, hourPrefix } from './archived-event.js'
+import { type ArchivedEvent, hourPrefix, parseKey } from './archived-event.js'
 
 /** Where an outbox's archive is. */
 export interface ArchivePlace {
   readonly bucket: string
   readonly outboxName: string
+  /** Called with the key of each object that is not read because of its name, such as a copy ending in `.json`. */
+  readonly onUnread?: (key: string) => void
 }
 
 /** A range of event times: ISO 8601, UTC. */
@@ -31,14 +33,14 @@ export interface ArchiveObject {
 
 /**
  * Lists the objects that may contain events in the range, hour by hour, and within an hour by when they were written.
- * Keys sort by time, so this takes one list request per thousand objects. Other objects in the bucket are skipped.
+ * Keys sort by time, so this takes one list request per thousand objects.
  * https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html
  *
  * @throws the SDK's error
  */
 export async function* archiveObjects(
   client: S3Client,
-  { bucket, outboxName }: ArchivePlace,
+  { bucket, outboxName, onUnread }: ArchivePlace,
   { since, until }: TimeRange,
 ): AsyncGenerator<ArchiveObject, void, undefined> {
   const pages = paginate('NextContinuationToken', (ContinuationToken?: string) =>
@@ -53,10 +55,12 @@ export async function* archiveObjects(
   )
   for await (const { Contents = [] } of pages)
     for (const { Key = '', Size = 0, LastModified } of Contents) {
-      const hour = hourOfKey(outboxName, Key)
-      if (hour === undefined) continue
-      if (until !== undefined && Date.parse(`${hour}:00:00Z`) >= Date.parse(until)) return
-      yield { key: Key, hour, bytes: Size, writtenAt: LastModified?.toISOString() ?? '' }
+      const parsed = parseKey(outboxName, Key)
+      if (parsed && until !== undefined && Date.parse(`${parsed.hour}:00:00Z`) >= Date.parse(until)) return
+      // Another name is not guessed at: someone may have renamed the object to keep it out of replays.
+      if (parsed?.hasArchiveName)
+        yield { key: Key, hour: parsed.hour, bytes: Size, writtenAt: LastModified?.toISOString() ?? '' }
+      else if (Size > 0) onUnread?.(Key)
     }
 }
 
@@ -82,6 +86,7 @@ export async function readObject(client: S3Client, bucket: string, key: string):
 }
 
 const NEWLINE = 0x0a
+const OPENING_BRACE = 0x7b
 
 /**
  * Decompresses gzip data on demand, and yields its lines as bytes without line endings. Node's `readline` would also
@@ -111,12 +116,17 @@ const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z$/
 const TEXTS = ['eventId', 'eventType', 'source', 'aggregateType', 'aggregateId', 'detail'] as const
 const TIMES = ['occurredAt', 'publishedAt'] as const
 
-/** Keep any BOM, because it is part of the data. */
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+/** It drops a BOM at the start of a line, where an editor may have put one. */
+const decoder = new TextDecoder('utf-8', { fatal: true })
 
 /** Says what is wrong with a line, without quoting any of it. */
 interface InvalidLine {
   readonly reason: string
+}
+
+/** Whether the line has only white space, which editors tend to add at the end of a file. */
+export function isBlankLine(line: Buffer): boolean {
+  return line[0] !== OPENING_BRACE && line.toString().trim() === ''
 }
 
 /** Parses a line of the archive. If the line is invalid, it returns the reason. */

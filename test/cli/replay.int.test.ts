@@ -1,9 +1,11 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { PutObjectCommand } from '@aws-sdk/client-s3'
 import { DeleteCommand, GetCommand, PutCommand, QueryCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { AwsError } from 'serverless-outbox/local'
 import { uuidv7 } from 'uuidv7'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { s3Client } from '../../lib/archive/s3-archive.js'
 import { listArchive, printArchive } from '../../lib/cli/archive/archive.js'
 import type { ReplayOptions } from '../../lib/cli/replay/options.js'
 import { replay } from '../../lib/cli/replay/replay.js'
@@ -12,7 +14,7 @@ import { NO_PROGRESS } from '../../lib/replay/replay-plan.js'
 import { EVENTS_PER_CHECKPOINT } from '../../lib/replay/replay-run.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { type Clock, systemClock } from '../../lib/util/clock.js'
-import { archived } from '../replay/archived.js'
+import { archived, packed } from '../replay/archived.js'
 import { outboxProcess } from '../replay/outbox-process.js'
 import { type ReplayCloud, replayCloud } from '../replay/replay-cloud.js'
 import { runOutbox } from './operate/run-outbox.js'
@@ -337,6 +339,20 @@ describe('a replay of the archive', () => {
     const printed = await inProcess({ ...range, aggregate }, printArchive)
     expect(printed).toMatchObject({ code: 0, error: '' })
     expect(printed.out.split('\n').map((line) => JSON.parse(line))).toEqual([events[1]])
+
+    const none = await inProcess({ ...range, type: ['ThingHappened '], json: undefined }, printArchive)
+    expect(none).toMatchObject({ code: 0, out: '' })
+    expect(none.error).toMatch(/No archived events match.*other events.*Did you mean --type ThingHappened\?/s)
+  })
+
+  it('names an object that was uploaded under another ending', async () => {
+    const s3 = s3Client(cloud.clientConfig)
+    onTestFinished(() => s3.destroy())
+    const Key = `${outboxName}/date=2026-10-20/hour=09/1.json.gz`
+    await s3.send(new PutObjectCommand({ Bucket: world.bucket, Key, Body: packed(archived('renamed')) }))
+    const range = { since: '2026-10-20T09:00:00.000Z', until: '2026-10-20T10:00:00.000Z' }
+    for (const command of [undefined, listArchive, printArchive])
+      expect((await inProcess(range, command)).error).toContain(`not read  ${Key}`)
   })
 
   it('may be piped into what has enough of it', async () => {

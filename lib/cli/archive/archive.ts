@@ -16,6 +16,7 @@ import { withOutbox } from '../aws/with-outbox.js'
 import { CliError, isDenied } from '../errors.js'
 import { type FilterOptions, filtersOf } from '../filter-options.js'
 import { malformedLine } from '../replay/report.js'
+import { filterHints, isFiltered, noMatchLine } from '../rows/no-match.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { bytesText, jsonText, plural, printable, textTable } from '../text.js'
 import type { ArchiveOptions } from './command.js'
@@ -52,6 +53,7 @@ export function printArchive(options: PrintOptions, terminal: Terminal): Promise
   return withArchive(options, terminal, async (client, place, resolved) => {
     const filters = filtersOf(resolved)
     const source = new ArchiveSource({ client, ...place, since: filters.since, until: filters.until })
+    let [printed, others] = [0, 0]
     for await (const item of source.read()) {
       if (terminal.isClosed?.() === true) break
       if (item.kind === 'malformed') {
@@ -60,8 +62,16 @@ export function printArchive(options: PrintOptions, terminal: Terminal): Promise
             `${item.place} is not a valid event: ${item.reason}. Use --skip-malformed to skip it`,
           )
         terminal.error(printable(malformedLine(item)))
-      } else if (item.kind === 'event' && matchesFilters(item.event, filters))
+      } else if (item.kind === 'event' && matchesFilters(item.event, filters)) {
+        printed += 1
         terminal.out(jsonText(item.event))
+      } else if (item.kind === 'event') others += 1
+    }
+    if (printed === 0 && isFiltered(resolved) && options.json !== true) {
+      terminal.error(
+        `${noMatchLine('archived', resolved)} The objects that were read have ${plural(others, 'other event')}.`,
+      )
+      for (const hint of filterHints(resolved)) terminal.error(hint)
     }
     return EXIT_CODE.done
   })
@@ -77,7 +87,11 @@ function withArchive<Options extends ArchiveOptions>(
     const bucket = archiveBucket(outbox, options.bucket)
     const client = archiveClient(clients)
     try {
-      return await work(client, { bucket, outboxName: outbox.name }, resolved)
+      return await work(
+        client,
+        { bucket, outboxName: outbox.name, onUnread: warnOfUnread(terminal) },
+        resolved,
+      )
     } catch (error) {
       throw explainArchiveError(error, bucket)
     } finally {
@@ -101,6 +115,21 @@ export function archiveBucket({ name, environment }: OutboxResources, requested?
       'Published events stay in the table until they expire: ' +
       'replay those with `outbox replay --aggregate <Type/id>`',
   )
+}
+
+/** Keeps a folder of unrelated files from flooding the terminal. */
+const MAX_UNREAD_NAMED = 20
+
+/** Returns a function that warns of objects which are not read, because their events would silently be missing. */
+export function warnOfUnread(terminal: Terminal): (key: string) => void {
+  let count = 0
+  return (key) => {
+    count += 1
+    if (count === 1)
+      terminal.error('Warning: only objects named date=<day>/hour=<hour>/<name>.ndjson.gz are read.')
+    if (count <= MAX_UNREAD_NAMED) terminal.error(printable(`not read  ${key}`))
+    if (count === MAX_UNREAD_NAMED + 1) terminal.error('not read  further objects')
+  }
 }
 
 /** Creates the S3 client that reads the archive. */

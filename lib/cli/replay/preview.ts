@@ -1,6 +1,6 @@
 import type { S3Client } from '@aws-sdk/client-s3'
 import { MAX_ARCHIVE_WAIT } from '../../archive/archived-event.js'
-import { archiveObjects } from '../../archive/read-archive.js'
+import { type ArchivePlace, archiveObjects } from '../../archive/read-archive.js'
 import { isCustomBusArn } from '../../destination/custom-bus-ids.js'
 import { DEFAULT_INBOX_TTL_SECONDS, ENVIRONMENT } from '../../environment.js'
 import { eventBridgeArchive } from '../../replay/event-bridge-replay.js'
@@ -101,6 +101,7 @@ interface PreviewOptions {
   readonly plan: ReplayPlan
   /** The source, for a replay from rows. */
   readonly source?: ReplaySource
+  readonly onUnread?: ArchivePlace['onUnread']
 }
 
 /** Summarises the plan's events with cheap reads only. @throws the SDK's error */
@@ -110,6 +111,7 @@ export async function previewSource({
   outboxName,
   plan,
   source,
+  onUnread,
 }: PreviewOptions): Promise<Preview> {
   const { from, filters, archive = '', eventBusArn } = plan
   if (from === 'event-bridge') {
@@ -123,7 +125,7 @@ export async function previewSource({
     let objects = 0
     let bytes = 0
     let oldest: string | undefined
-    for await (const object of archiveObjects(s3, { bucket: archive, outboxName }, filters)) {
+    for await (const object of archiveObjects(s3, { bucket: archive, outboxName, onUnread }, filters)) {
       objects += 1
       bytes += object.bytes
       oldest ??= `${object.hour}:00:00.000Z`

@@ -5,7 +5,7 @@ import { ENVIRONMENT } from '../../environment.js'
 import { NO_PROGRESS, ReplayError, type ReplayPlan, type ReplayRecord } from '../../replay/replay-plan.js'
 import { assertResumable, ReplayRecords } from '../../replay/replay-records.js'
 import type { Clock } from '../../util/clock.js'
-import { archiveClient, explainArchiveError } from '../archive/archive.js'
+import { archiveClient, explainArchiveError, warnOfUnread } from '../archive/archive.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { withOutbox } from '../aws/with-outbox.js'
@@ -71,7 +71,14 @@ async function replayOutbox(work: ReplayContext): Promise<ExitCode> {
   const source = sourceOf({ clients, s3, outbox, plan: planned, clock })
   // Find the consumer before asking for confirmation, so that a missing one is reported immediately.
   const consumer = planned.consumer === undefined ? undefined : await findConsumer(clients, planned.consumer)
-  const found = await previewSource({ clients, s3, outboxName: outbox.name, plan: planned, source })
+  const found = await previewSource({
+    clients,
+    s3,
+    outboxName: outbox.name,
+    plan: planned,
+    source,
+    onUnread: warnOfUnread(terminal),
+  })
   const { counted = before === undefined ? found.counted : undefined } = planned
   const plan: ReplayPlan = counted === undefined ? planned : { ...planned, counted }
   for (const line of planLines(plan, outbox, found, clock.now())) terminal.error(line)
