@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../errors.js'
-import { DETAIL_MAX_DEPTH } from '../limits.js'
+import { DETAIL_MAX_DEPTH, ITEM_MAX_BYTES } from '../limits.js'
 import { isPlainObject } from '../util/json.js'
 import { expected } from './check-input.js'
 
@@ -15,12 +15,20 @@ const INTEGER_BOUND = 2 ** 63
  * passed. JSON.stringify drops `undefined` properties, and turns NaN into null, a Date into a string, and a Map into
  * `{}`. It also turns -0 into 0, which is allowed because they are the same number.
  *
+ * It stops once it has seen more than `maxBytes`, because shared references can make a small object's JSON endless.
+ *
+ * @returns the bytes that it has seen. The JSON has at least that many.
  * @throws OutboxError INVALID_EVENT naming the path of the first such value
  */
-export function assertJsonValue(value: unknown, path: string, eventType: string): void {
-  visit(value, path, 0, new Set())
+export function checkJsonValue(value: unknown, eventType: string, maxBytes: number): number {
+  const ancestors = new Set<object>()
+  let bytes = 0
+  visit(value, 'data', 0)
+  return bytes
 
-  function visit(current: unknown, at: string, depth: number, ancestors: Set<object>): void {
+  function visit(current: unknown, at: string, depth: number): void {
+    // Two quotes or brackets, or at least one character.
+    bytes += typeof current === 'string' ? current.length + 2 : typeof current === 'object' ? 2 : 1
     if (current === null || typeof current === 'string' || typeof current === 'boolean') return
     if (typeof current === 'number') {
       if (!Number.isFinite(current)) throw refuse(at, `\`${current}\``)
@@ -35,15 +43,21 @@ export function assertJsonValue(value: unknown, path: string, eventType: string)
     ancestors.add(current)
     if (Array.isArray(current)) {
       // forEach would skip the holes of a sparse array, which JSON turns into null.
-      for (let index = 0; index < current.length; index += 1)
-        visit(current[index], `${at}[${index}]`, depth + 1, ancestors)
+      for (let index = 0; index < current.length; index += 1) {
+        visit(current[index], `${at}[${index}]`, depth + 1)
+        if (bytes > maxBytes) return
+      }
       // JSON would drop an array's extra properties. A regular expression match has some, for example.
       if (Reflect.ownKeys(current).length > current.length + 1)
         throw refuse(at, 'an array with properties of its own; copy its elements to a new one')
     } else {
       if (!isPlainObject(current)) throw refuse(at, instanceFix(classOf(current)))
       if (Object.getOwnPropertySymbols(current).length > 0) throw refuse(at, 'an object with symbol keys')
-      for (const [name, child] of Object.entries(current)) visit(child, `${at}.${name}`, depth + 1, ancestors)
+      for (const name of Object.keys(current)) {
+        bytes += name.length + 3
+        visit(current[name], `${at}.${name}`, depth + 1)
+        if (bytes > maxBytes) return
+      }
     }
     ancestors.delete(current)
   }
@@ -67,7 +81,7 @@ function classOf(value: object): string {
 
 /**
  * Rejects data that has a property with one of the given names, at any depth and ignoring case. The value must already
- * have passed `assertJsonValue`.
+ * have passed `checkJsonValue`.
  *
  * @throws OutboxError INVALID_EVENT naming the path of the first such property, never its value
  */
@@ -164,28 +178,33 @@ const MIN_VALUE_CHARACTERS = 3
 const MAX_MESSAGE_CHARACTERS = 300
 
 /** An error ends up in logs, so its message must not contain event data. */
-function redact(message: string, values: readonly string[]): string {
+function redact(message: string, values: readonly string[] | undefined): string {
   let text = QUOTES.reduce((rest, [quote, instead]) => rest.replace(quote, instead), message)
   if (text.length > MAX_MESSAGE_CHARACTERS) return 'see `details.issues`'
   if (WITHOUT_DATA.test(text)) return text
   // A custom message can quote any value, in any way.
+  if (values === undefined) return 'see `details.issues`'
   for (const value of values)
     if (text.toLowerCase().includes(value.toLowerCase()))
       text = text.replace(new RegExp(value.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'gi'), '…')
   return text.replace(/\s+/g, ' ')
 }
 
-/** Lists the strings and numbers in the data, both raw and JSON-escaped, longest first. */
-function quotableValues(data: unknown): string[] {
+/** No event that fits a row has this many different values. */
+const MAX_VALUES = ITEM_MAX_BYTES / 2
+
+/** Lists the data's strings and numbers, both raw and JSON-escaped, longest first. Undefined if there are too many. */
+function quotableValues(data: unknown): string[] | undefined {
   const texts = new Set<string>()
   // Iterating over a Set also visits the values that are added during the loop, and visits each object only once.
   const values = new Set([data])
   for (const value of values) {
-    if (typeof value === 'object' && value !== null)
-      for (const child of Object.values(value)) values.add(child)
-    else if (['string', 'number', 'bigint'].includes(typeof value)) {
+    if (typeof value === 'object' && value !== null) {
+      for (const child of Object.values(value)) if (values.add(child).size > MAX_VALUES) return undefined
+    } else if (['string', 'number', 'bigint'].includes(typeof value)) {
       const text = String(value).trim()
-      if (text.length >= MIN_VALUE_CHARACTERS) texts.add(text).add(JSON.stringify(text).slice(1, -1))
+      if (text.length >= MIN_VALUE_CHARACTERS && text.length <= MAX_MESSAGE_CHARACTERS)
+        texts.add(text).add(JSON.stringify(text).slice(1, -1))
     }
   }
   return [...texts].sort((a, b) => b.length - a.length)

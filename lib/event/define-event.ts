@@ -1,6 +1,8 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { uuidv7 } from 'uuidv7'
 import { OutboxError } from '../errors.js'
-import { assertJsonValue, assertNoDeniedField, validateData } from './check-data.js'
+import { TRANSACTION_MAX_BYTES } from '../limits.js'
+import { assertNoDeniedField, checkJsonValue, validateData } from './check-data.js'
 import { assertDefinition, assertEventInput } from './check-input.js'
 import { escapeNoncharacters } from './detail.js'
 import { recordSecondRun } from './second-run.js'
@@ -31,15 +33,7 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
       if (transforms === 'consumer') throw onlyForConsumers(type)
       assertEventInput(type, input)
       const data = validateData(type, schema, input.data)
-      assertJsonValue(data, 'data', type)
-      assertNoDeniedField(data, denyFields, 'data', type)
-      const dataText = escapeNoncharacters(JSON.stringify(data))
-      const { eventId, hashes } = recordSecondRun(schema, dataText, {
-        aggregateType,
-        aggregateId: input.aggregateId,
-      })
-      const event: OutboxEvent<Type, StandardSchemaV1.InferOutput<Schema>> = {
-        eventId,
+      const fields = {
         eventType: type,
         schemaVersion: version,
         aggregateType,
@@ -52,11 +46,42 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
         traceparent: wellFormedTraceparent(input.traceparent),
         context: input.context === undefined ? undefined : Object.freeze({ ...input.context }),
         data,
-        dataText,
       }
-      return markValidated(event, { hashes })
+      const bytes = checkJsonValue(data, type, TRANSACTION_MAX_BYTES)
+      if (bytes > TRANSACTION_MAX_BYTES) return oversizedEvent(fields, denyFields, bytes)
+      const dataText = serialise(fields, denyFields)
+      const { eventId, hashes } = recordSecondRun(schema, dataText, fields)
+      return markValidated({ eventId, ...fields, dataText }, { hashes })
     },
   }
+}
+
+function serialise(
+  { eventType, data }: Pick<OutboxEvent, 'eventType' | 'data'>,
+  denyFields: readonly string[],
+): string {
+  assertNoDeniedField(data, denyFields, 'data', eventType)
+  return escapeNoncharacters(JSON.stringify(data))
+}
+
+/**
+ * An event that no transaction could hold. It is refused when it is published, like any other event that is too large,
+ * because that is where programs catch the error. Its text is built only if the program asks for it.
+ */
+function oversizedEvent<Type extends string, Data>(
+  fields: Omit<OutboxEvent<Type, Data>, 'eventId' | 'dataText'>,
+  denyFields: readonly string[],
+  bytes: number,
+): OutboxEvent<Type, Data> {
+  const event = {
+    eventId: uuidv7(),
+    ...fields,
+    get dataText(): string {
+      checkJsonValue(fields.data, fields.eventType, Number.POSITIVE_INFINITY)
+      return serialise(fields, denyFields)
+    },
+  }
+  return markValidated(event, { oversizedBytes: bytes })
 }
 
 function onlyForConsumers(eventType: string): OutboxError {

@@ -10,6 +10,8 @@ const VALIDATED = Symbol.for('serverless-outbox.made-event')
 export interface Findings {
   /** Present if the schema changes the published data again. */
   readonly hashes?: FieldHashes
+  /** Present if no transaction could hold the data: the bytes that were counted before the checks stopped. */
+  readonly oversizedBytes?: number
 }
 
 /** Marks an event as one that its definition has validated. */

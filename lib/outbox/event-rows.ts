@@ -4,7 +4,8 @@ import { ambientCause, type Cause, type ContextSigner, signedText } from '../eve
 import type { OutboxEvent } from '../event/define-event.js'
 import type { EventPosition } from '../event/detail.js'
 import { wellFormedTraceparent } from '../event/trace.js'
-import { eventWith, isValidatedEvent } from '../event/validated-event.js'
+import { eventWith, findingsOf, isValidatedEvent } from '../event/validated-event.js'
+import { ITEM_MAX_BYTES } from '../limits.js'
 import { newRow, type RowOrigin } from '../store/row.js'
 import { groupBy } from '../util/collections.js'
 
@@ -20,6 +21,7 @@ export interface OutboxRowsOptions extends Omit<RowOrigin, 'correlationId' | 'co
  * for the same aggregate, so a consumer can tell whether it has them all.
  *
  * @throws OutboxError DUPLICATE_EVENT when an event is given twice
+ * @throws OutboxError EVENT_TOO_LARGE when `create` stopped counting an event's bytes
  * @throws OutboxError INVALID_EVENT for a value that does not come from a definition's `create`
  */
 export async function outboxRows(
@@ -29,6 +31,7 @@ export async function outboxRows(
   const seen = new Set<string>()
   for (const [index, event] of events.entries()) {
     assertValidatedEvent(event, index)
+    assertNotOversized(event)
     if (seen.has(event.eventId))
       throw new OutboxError(
         'DUPLICATE_EVENT',
@@ -79,6 +82,17 @@ function assertValidatedEvent(event: unknown, index: number): void {
     undefined,
     undefined,
     `a value of type ${typeof event}`,
+  )
+}
+
+function assertNotOversized(event: OutboxEvent): void {
+  const { oversizedBytes: actual } = findingsOf(event)
+  if (actual === undefined) return
+  const { eventId, eventType } = event
+  throw new OutboxError(
+    'EVENT_TOO_LARGE',
+    `The event \`${eventType}\` has at least ${actual} bytes of data; a DynamoDB item holds at most ${ITEM_MAX_BYTES}. Store the payload elsewhere (S3) and publish a reference`,
+    { path: 'data', eventId, eventType, actual, maximum: ITEM_MAX_BYTES },
   )
 }
 
