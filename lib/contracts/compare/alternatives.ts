@@ -25,7 +25,7 @@ export function compareAlternatives(
 ): readonly Change[] {
   const before = [...published]
   const now = current.filter((schema) => {
-    const same = before.findIndex((other) => comparison.compare(other, schema, path).length === 0)
+    const same = before.findIndex((other) => comparison.judge(other, schema) === 'same')
     if (same >= 0) before.splice(same, 1)
     return same < 0
   })
@@ -42,7 +42,7 @@ export function compareAlternatives(
     if (partner >= 0 && isOnly(published) && isOnly(current)) {
       const [other] = before.splice(partner, 1)
       changes.push(...comparison.compare(other, schema, pathOf(path, schema, tag)))
-    } else if (!published.some((other) => narrows(comparison.compare(other, schema, path)))) {
+    } else if (published.every((other) => comparison.judge(other, schema) === 'incompatible')) {
       const what = key === 'null' ? 'may be null now' : `alternative added: ${describe(schema, tag)}`
       changes.push(incompatible(path, what))
     } else changes.push(compatible(path, `alternative narrowed: ${describe(schema, tag)}`))
@@ -53,10 +53,6 @@ export function compareAlternatives(
     changes.push(compatible(path, what))
   }
   return changes
-}
-
-function narrows(changes: readonly Change[]): boolean {
-  return changes.every((change) => change.compatible)
 }
 
 /** True if no value can match two of the schemas. */
@@ -94,19 +90,23 @@ interface Alternatives {
 /**
  * Returns the flattened members of a plain `anyOf` or `oneOf`, or one schema per type for a list of types. Undefined
  * for any other schema.
+ * @param flattened the unions whose members are already included, because unions can contain each other
  */
 export function alternativesOf(
   schema: JsonSchema,
   resolve: (schema: unknown) => Resolved,
+  flattened: Set<JsonSchema> = new Set(),
 ): Alternatives | undefined {
   const [keyword, ...others] = constraintsOf(schema)
   if (others.length === 0 && (keyword === 'anyOf' || keyword === 'oneOf')) {
     const parts = schema[keyword]
     if (!Array.isArray(parts)) return undefined
+    if (flattened.has(schema)) return { schemas: [], exactlyOne: false }
+    flattened.add(schema)
     const inner = parts.map((part): Alternatives => {
       const resolved = resolve(part)
       if (resolved === false) return { schemas: [], exactlyOne: false }
-      return alternativesOf(resolved, resolve) ?? { schemas: [resolved], exactlyOne: false }
+      return alternativesOf(resolved, resolve, flattened) ?? { schemas: [resolved], exactlyOne: false }
     })
     return {
       schemas: inner.flatMap(({ schemas }) => schemas),

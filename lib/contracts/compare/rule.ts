@@ -13,9 +13,13 @@ export interface Comparison {
   /** The root documents, which `$ref` points into. */
   readonly publishedRoot: JsonSchema
   readonly currentRoot: JsonSchema
-  /** Returns all differences between two schemas, or an empty list if they are equivalent. */
+  /** Returns the differences between two schemas, unless they were already reported at another path. */
   readonly compare: (published: unknown, current: unknown, path: string) => readonly Change[]
+  /** Says how two schemas relate, without reporting anything. */
+  readonly judge: (published: unknown, current: unknown) => Verdict
 }
+
+export type Verdict = 'same' | 'compatible' | 'incompatible'
 
 /** One difference between the published contract and the current one. */
 export interface Change {

@@ -12,7 +12,16 @@ import {
 } from '../schema.js'
 import { alternativesOf, compareAlternatives } from './alternatives.js'
 import { compareObjects } from './objects.js'
-import { type Change, type Comparison, compatible, incompatible, notJudged, type Rule } from './rule.js'
+import { judgeAll, PairMap } from './pairs.js'
+import {
+  type Change,
+  type Comparison,
+  compatible,
+  incompatible,
+  notJudged,
+  type Rule,
+  type Verdict,
+} from './rule.js'
 
 /** Compares `enum` and `const`. A `const` counts as an enum with one value. */
 const compareValues: Rule = (published, current, path) => {
@@ -100,31 +109,23 @@ const RULES = [
 /**
  * Lists a schema's changes from a consumer's point of view. A change is compatible if every value that matches the
  * current schema also matches the published one, where that allows unknown properties. A change that cannot be judged
- * is incompatible. Titles, descriptions, defaults and examples are ignored.
+ * is incompatible. Titles, descriptions, defaults and examples are ignored. A change to a type that is used in
+ * several places is listed once.
  * @returns an empty list when both mean the same
  */
 export function compareSchemas(published: JsonSchema, current: JsonSchema): readonly Change[] {
   const resolvePublished = resolver(published)
   const resolveCurrent = resolver(current)
-  // A recursive type leads back to a pair that is being compared.
-  const open = new Map<Resolved, Set<Resolved>>()
+  const roots = { publishedRoot: published, currentRoot: current }
 
-  const compare = (one: unknown, other: unknown, path: string): readonly Change[] => {
-    const before = resolvePublished(one)
-    const now = resolveCurrent(other)
+  const comparePair = (
+    before: Resolved,
+    now: Resolved,
+    path: string,
+    comparison: Comparison,
+  ): readonly Change[] => {
     if (before === false) return now === false ? [] : [incompatible(path, 'is now allowed')]
     if (now === false) return [compatible(path, 'is no longer allowed')]
-    const against = open.get(before) ?? new Set()
-    if (against.has(now)) return []
-    open.set(before, against.add(now))
-    try {
-      return compareResolved(before, now, path)
-    } finally {
-      against.delete(now)
-    }
-  }
-
-  const compareResolved = (before: JsonSchema, now: JsonSchema, path: string): readonly Change[] => {
     if (constraintsOf(before).length === 0)
       return constraintsOf(now).length === 0
         ? []
@@ -140,8 +141,36 @@ export function compareSchemas(published: JsonSchema, current: JsonSchema): read
     return [...types, ...RULES.flatMap((rule) => rule(before, now, path, comparison))]
   }
 
-  const comparison: Comparison = { publishedRoot: published, currentRoot: current, compare }
-  return compare(published, current, '')
+  // First every pair gets a verdict, because the members of a union can only be matched by their verdicts.
+  const judgePair = judgeAll(
+    resolvePublished(published),
+    resolveCurrent(current),
+    (before, now, judgeInner) => {
+      const judge = (one: unknown, other: unknown): Verdict =>
+        judgeInner(resolvePublished(one), resolveCurrent(other))
+      const compare = (one: unknown, other: unknown): readonly Change[] => summaryOf(judge(one, other))
+      return comparePair(before, now, '', { ...roots, judge, compare })
+    },
+  )
+
+  // Then each pair reports its changes, at the first path that leads to it.
+  const reported = new PairMap<true>()
+  const report: Comparison = {
+    ...roots,
+    judge: (one, other) => judgePair(resolvePublished(one), resolveCurrent(other)),
+    compare(one, other, path) {
+      const [before, now] = [resolvePublished(one), resolveCurrent(other)]
+      if (reported.get(before, now)) return []
+      if (before !== false && now !== false) reported.set(before, now, true)
+      return comparePair(before, now, path, report)
+    },
+  }
+  return report.compare(published, current, '')
+}
+
+/** Stands in for a pair's changes while only its verdict matters. */
+function summaryOf(verdict: Verdict): readonly Change[] {
+  return verdict === 'same' ? [] : [{ path: '', what: verdict, compatible: verdict === 'compatible' }]
 }
 
 function without(values: readonly unknown[], others: readonly unknown[]): readonly unknown[] {
