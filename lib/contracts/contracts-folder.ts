@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { decodeText, EncodingError } from '../util/decode-text.js'
 import { isPlainObject, parseJson } from '../util/json.js'
 import { type Change, compatible, incompatible } from './compare/rule.js'
 import { compareSchemas } from './compare/schemas.js'
@@ -24,22 +25,29 @@ interface PlannedFile {
   readonly state: 'missing' | 'outdated' | 'unchanged'
 }
 
+/** A file's text, or why it has none. Undefined if the file is missing. */
+type Published = string | EncodingError | undefined
+
 /** The difference between a contracts folder and its expected content. Files of other versions stay unchanged. */
 export interface Plan {
   readonly folder: string
   readonly events: readonly Judgement[]
   readonly files: readonly PlannedFile[]
+  /** The schema files that cannot be compared because of their encoding. */
+  readonly encodingErrors: readonly EncodingError[]
 }
 
 /** Compares contracts with a folder, which need not exist. @throws ContractsError when the folder cannot be read */
 export async function planContracts(contracts: readonly Contract[], folder: string): Promise<Plan> {
   const events: Judgement[] = []
   const files: PlannedFile[] = []
+  const encodingErrors: EncodingError[] = []
   const names = new Set(await list(folder))
   for (const contract of contracts) {
     const file = contractFiles(contract.names.file, contract.version)
     const text = schemaText(contract.schema)
     const published = await read(folder, file.schema)
+    if (published instanceof EncodingError) encodingErrors.push(published)
     events.push(judge(contract, text, published))
     files.push(planned(file.schema, text, published))
     const types = await typeDeclarations(contract.schema, contract.names.type)
@@ -47,10 +55,10 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
     names.add(file.schema)
   }
   files.push(planned('index.ts', indexFile(names), await read(folder, 'index.ts')))
-  return { folder, events, files }
+  return { folder, events, files, encodingErrors }
 }
 
-function planned(name: string, text: string, published: string | undefined): PlannedFile {
+function planned(name: string, text: string, published: Published): PlannedFile {
   if (published === undefined) return { name, text, state: 'missing' }
   return { name, text, state: published === text ? 'unchanged' : 'outdated' }
 }
@@ -64,13 +72,17 @@ async function list(folder: string): Promise<readonly string[]> {
   }
 }
 
-async function read(folder: string, name: string): Promise<string | undefined> {
+async function read(folder: string, name: string): Promise<Published> {
+  const path = join(folder, name)
   try {
-    // Git may have converted the line endings.
-    return (await readFile(join(folder, name), 'utf8')).replaceAll('\r\n', '\n')
+    // Git or an editor may have changed the line endings, or the end of the file.
+    return `${decodeText(await readFile(path), path)
+      .replaceAll('\r\n', '\n')
+      .trimEnd()}\n`
   } catch (error) {
     if (isMissing(error)) return undefined
-    throw unreadable(join(folder, name), error)
+    if (error instanceof EncodingError) return error
+    throw unreadable(path, error)
   }
 }
 
@@ -88,8 +100,7 @@ function schemaText(schema: JsonSchema): string {
   return `${JSON.stringify(schema, undefined, 2)}\n`
 }
 
-/** @param published the text of the published schema, undefined when there is none */
-function judge({ type, version, schema }: Contract, text: string, published: string | undefined): Judgement {
+function judge({ type, version, schema }: Contract, text: string, published: Published): Judgement {
   if (published === undefined) return { type, version, state: 'new', compatible: true, changes: [] }
   if (published === text) return { type, version, state: 'unchanged', compatible: true, changes: [] }
   const changes = changesOf(published, schema)
@@ -102,7 +113,8 @@ function judge({ type, version, schema }: Contract, text: string, published: str
   }
 }
 
-function changesOf(published: string, schema: Contract['schema']): readonly Change[] {
+function changesOf(published: string | EncodingError, schema: Contract['schema']): readonly Change[] {
+  if (published instanceof EncodingError) return [incompatible('', 'the published file cannot be read')]
   const before = parseJson(published)
   if (!isPlainObject(before)) return [incompatible('', 'the published file is not a JSON Schema: restore it')]
   const changes = compareSchemas(before, schema)

@@ -89,6 +89,37 @@ describe('outbox contracts', () => {
     expect(await contracts(module, '--check')).toMatchObject({ code: 0 })
   })
 
+  it.each<[string, (text: string) => string | Buffer]>([
+    ['a byte order mark', (text) => `\ufeff${text}`],
+    ['UTF-16 and CRLF', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
+    ['a blank last line', (text) => `${text}\n`],
+    ['no last line break', (text) => text.trimEnd()],
+  ])('reads files that were saved with %s', async (_, saved) => {
+    const { event, contracts, files, folder } = await workspace()
+    const module = await event('OrderPaid', 1, PAID)
+    await contracts(module)
+    for (const [name, text] of Object.entries(await files()))
+      await writeFile(join(folder, 'contracts', name), saved(text))
+    expect(await contracts(module, '--check')).toMatchObject({ code: 0 })
+  })
+
+  it('names a schema file in another encoding, and can still replace it', async () => {
+    const { event, contracts, files, folder } = await workspace()
+    const module = await event('OrderPaid', 1, "z.object({ city: z.literal('Köln') })")
+    await contracts(module)
+    const written = await files()
+    for (const [name, text] of Object.entries(written))
+      await writeFile(join(folder, 'contracts', name), text, 'latin1')
+    expect(await contracts(module, '--check')).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(
+        /OrderPaid\.v1\.schema\.json is not valid UTF-8 at line \d+, column \d+: save it/,
+      ),
+    })
+    expect(await contracts(module, '--force')).toMatchObject({ code: 0 })
+    expect(await files()).toEqual(written)
+  })
+
   it('says how a contract changed, and writes what is compatible', async () => {
     const { event, contracts, files } = await workspace()
     await contracts(await event('OrderPaid', 1, PAID))

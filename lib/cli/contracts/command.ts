@@ -52,6 +52,8 @@ async function runContracts(
 
 /** Returns why the command fails and how to fix it, or undefined if it succeeds. */
 function failureOf(plan: Plan, module: string, { out, check, force }: ContractsOptions): string | undefined {
+  const [undecodable] = plan.encodingErrors
+  if (undecodable !== undefined && force !== true) return undecodable.message
   const broken = plan.events.filter(({ compatible }) => !compatible)
   const names = broken.map(({ type, version }) => `${type} v${version}`).join(', ')
   const raise = 'Raise its `version` and give it an `upcast`'
