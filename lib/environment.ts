@@ -40,6 +40,7 @@ export const ENVIRONMENT = {
   holdRetrySeconds: 'OUTBOX_HOLD_RETRY_SECONDS',
   consumerDeadLetterQueueUrl: 'OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL',
   consumerQueueUrl: 'OUTBOX_CONSUMER_QUEUE_URL',
+  partialResponsesQueueArn: 'OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN',
 } as const
 
 type Variable = (typeof ENVIRONMENT)[keyof typeof ENVIRONMENT]
@@ -47,6 +48,15 @@ type Environment = Readonly<Record<string, string | undefined>>
 
 /** Set on the sweeper during a migration: the ARN of the bus that the outbox does not publish to. Only the CLI reads it. */
 export const MIGRATION_BUS_VARIABLE = 'OUTBOX_MIGRATION_BUS_ARN'
+
+/**
+ * Whether the code runs in Lambda or the local cloud, and not in a unit test. It doesn't check the function's name,
+ * because tests often set that variable.
+ * https://docs.aws.amazon.com/lambda/latest/dg/configuration-envvars.html#configuration-envvars-runtime
+ */
+export function isInLambda(environment: Environment): boolean {
+  return Boolean(environment['AWS_LAMBDA_INITIALIZATION_TYPE'])
+}
 
 /** Names of the key attributes of the table that holds the outbox rows. Both are strings (`S`). */
 export interface KeyNames {

@@ -4,6 +4,7 @@ import {
   DEFAULT_KEYS,
   DEFAULT_TTL_ATTRIBUTE,
   ENVIRONMENT,
+  isInLambda,
   type KeyNames,
 } from '../environment.js'
 import { OutboxError } from '../errors.js'
@@ -25,6 +26,7 @@ const KNOWN: Readonly<Record<Name, true>> = {
   concurrency: true,
   clock: true,
   random: true,
+  reportBatchItemFailures: true,
 }
 const MAX_CONCURRENCY = 100
 const NO_TRANSACTION = "take `event` only: the transaction `tx` needs `inbox: { effects: 'transaction' }`"
@@ -63,6 +65,9 @@ export function assertConsumerOptions(options: ConsumerOptions): void {
     throw invalid('contextSigner', 'be an object with the functions `sign` and `verify`')
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_CONCURRENCY)
     throw invalid('concurrency', `be a whole number from 1 to ${MAX_CONCURRENCY}`, concurrency)
+  const { reportBatchItemFailures = false } = options
+  if (typeof reportBatchItemFailures !== 'boolean')
+    throw invalid('reportBatchItemFailures', 'be true or false', reportBatchItemFailures)
   assertHold(options)
 }
 
@@ -185,6 +190,16 @@ export function holdSettings(
       { least: 0, most: MAX_RETRY_SECONDS },
     ),
   }
+}
+
+/** Whether it is safe to list a queue's failed messages in the response. Outside Lambda, the caller reads it. */
+export function reportsItemFailures(
+  { reportBatchItemFailures }: ConsumerOptions,
+  environment: Environment,
+  queueArn: string,
+): boolean {
+  const isConstructsQueue = queueArn === environment[ENVIRONMENT.partialResponsesQueueArn]
+  return (reportBatchItemFailures ?? isConstructsQueue) || !isInLambda(environment)
 }
 
 function keysOf(environment: Environment): KeyNames {

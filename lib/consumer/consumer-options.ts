@@ -98,6 +98,13 @@ interface CommonOptions {
   readonly onError?: (error: unknown, event: ConsumedEvent | undefined) => unknown
   /** How many aggregates are handled in parallel, from 1 to 100. Each FIFO message group runs in sequence. @default 10 */
   readonly concurrency?: number
+  /**
+   * Declares that your own event source mapping has `reportBatchItemFailures` turned on. Otherwise, in Lambda, a batch
+   * with a failed message makes the function throw, after it has deleted the messages that succeeded. If you set this
+   * here but not on the mapping, failed messages are lost.
+   * @default - true for the queue that `addConsumer` creates, and false for any other
+   */
+  readonly reportBatchItemFailures?: boolean
   /** Replaces the clock in tests. @default - the system clock */
   readonly clock?: Clock
   /** Returns the jitter for retries, from 0 (inclusive) to 1 (exclusive). @default - Math.random */

@@ -5,6 +5,7 @@ import type { InvocationContext } from '../util/clock.js'
 import { mapConcurrently } from '../util/collections.js'
 import type { ConsumedEvent } from './consumer-options.js'
 import { type ConsumerReport, isSafeToLog } from './consumer-report.js'
+import type { BatchFailer } from './fail-batch.js'
 import type { Hold } from './hold.js'
 import type { Interpreter, Task } from './interpreter.js'
 import {
@@ -31,6 +32,8 @@ export interface ConsumerParts {
   readonly outsideEffects?: Pick<OutsideEffects, 'handle'>
   /** @default - an early event is handled when it comes */
   readonly hold?: Pick<Hold, 'hold'>
+  /** @default - failed messages are only listed in the response */
+  readonly batchFailer?: BatchFailer
   /** Whether events of unknown types are part of the aggregate's history. The inbox then records them as seen. */
   readonly getsAllEvents: boolean
   /** Whether contexts are verified before a handler sees them. */
@@ -51,7 +54,11 @@ export class Consumer {
     this.#parts = parts
   }
 
-  /** @throws if a single event fails, so that Lambda retries it. Failures in a batch are listed in the response. */
+  /**
+   * Failures in a batch are listed in the response.
+   *
+   * @throws if a single event fails, or if a message fails and the mapping may ignore the response. Lambda then retries.
+   */
   async handle(event: unknown, context: Partial<InvocationContext> | undefined): Promise<BatchResponse> {
     const invocation = {
       // Tests often pass no context, or an empty one.
@@ -89,6 +96,7 @@ export class Consumer {
       },
       { concurrency: this.#parts.concurrency },
     )
+    await this.#parts.batchFailer?.failIfNeeded(records, failed, invocation)
     return {
       batchItemFailures: records
         .filter((record) => failed.has(record))

@@ -7,6 +7,7 @@ import {
   type Environment,
   holdSettings,
   inboxTable,
+  reportsItemFailures,
 } from './check-options.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import type {
@@ -18,6 +19,7 @@ import type {
 } from './consumer-options.js'
 import { ConsumerReport } from './consumer-report.js'
 import { EffectRecords } from './effect-records.js'
+import { BatchFailer } from './fail-batch.js'
 import { Hold } from './hold.js'
 import { InboxStore } from './inbox-store.js'
 import { Interpreter, type InterpreterOptions } from './interpreter.js'
@@ -25,7 +27,7 @@ import type { BatchResponse } from './message.js'
 import type { Start } from './order.js'
 import { effectTransactions, TransactionalInbox } from './transactional-inbox.js'
 
-/** A Lambda handler that an SQS queue (with partial batch responses) or EventBridge can invoke. */
+/** A Lambda handler that an SQS queue or EventBridge can invoke. */
 export type ConsumerHandler = (event: unknown, context?: InvocationContext) => Promise<BatchResponse>
 
 const DEFAULT_CONCURRENCY = 10
@@ -41,7 +43,7 @@ const DEFAULT_CONCURRENCY = 10
  *
  * A message fails if it is not a valid event (INVALID_EVENT), its type has no handler (UNKNOWN_EVENT), its version is
  * too new (UNSUPPORTED_VERSION), or its handler throws. SQS retries it up to the queue's `maxReceiveCount`, and then
- * moves it to the dead-letter queue.
+ * moves it to the dead-letter queue. If you connect the queue yourself, see the option `reportBatchItemFailures`.
  * https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-errorhandling.html
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the option or the variable, when the function starts
@@ -60,6 +62,7 @@ export function createConsumer(options: ConsumerOptions): ConsumerHandler {
         ? new EffectRecords(inbox.client ?? defaultClient(), name, inboxTable(inbox, process.env))
         : undefined,
     hold: hold === undefined ? undefined : new Hold({ ...holdSettings(hold, process.env), clock }),
+    batchFailer: new BatchFailer((queueArn) => reportsItemFailures(options, process.env, queueArn)),
   }
   const consumer = loadConsumer(name, parts, onError)
   // If loading fails, each invocation throws the error.

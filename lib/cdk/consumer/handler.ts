@@ -52,6 +52,7 @@ export function consumerEnvironment(
 ): Record<string, string> {
   return {
     [ENVIRONMENT.consumerName]: name,
+    [ENVIRONMENT.partialResponsesQueueArn]: queue.queueArn,
     ...(inbox === undefined || inboxTable === undefined
       ? {}
       : {

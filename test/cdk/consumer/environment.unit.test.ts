@@ -6,6 +6,7 @@ import {
   consumerName,
   holdSettings,
   inboxTable,
+  reportsItemFailures,
 } from '../../../lib/consumer/check-options.js'
 import { resource, variables, variablesRead } from '../fixture.js'
 import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
@@ -17,14 +18,17 @@ const sharedTable = (stack: Stack) => ({
   tableHas: { timeToLive: true },
 })
 
+const itsQueue = { OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: expect.stringContaining('OutboxShippingQueue') }
+
 describe('the handler is told', () => {
-  it('its name', () => {
-    expect(told()).toEqual({ OUTBOX_CONSUMER_NAME: 'Shipping' })
-    expect(told({ consumerName: 'ship' })).toEqual({ OUTBOX_CONSUMER_NAME: 'ship' })
+  it('its name, and which queue takes partial responses', () => {
+    expect(told()).toEqual({ ...itsQueue, OUTBOX_CONSUMER_NAME: 'Shipping' })
+    expect(told({ consumerName: 'ship' })).toEqual({ ...itsQueue, OUTBOX_CONSUMER_NAME: 'ship' })
   })
 
   it('its own inbox', () => {
     expect(told({ inbox: true })).toEqual({
+      ...itsQueue,
       OUTBOX_CONSUMER_NAME: 'Shipping',
       OUTBOX_INBOX_TABLE_NAME: expect.stringContaining('OutboxShippingInbox'),
       OUTBOX_INBOX_PARTITION_KEY: 'pk',
@@ -62,7 +66,7 @@ describe('the handler is told', () => {
 
   it('it all, when an alias of it is invoked', () => {
     const { template } = consumerFixture((stack) => ({ handler: handlerFunction(stack).addAlias('live') }))
-    expect(variables(template(), 'Handler')).toEqual({ OUTBOX_CONSUMER_NAME: 'Shipping' })
+    expect(variables(template(), 'Handler')).toEqual({ ...itsQueue, OUTBOX_CONSUMER_NAME: 'Shipping' })
     const { FunctionName } = resource(
       template(),
       'AWS::Lambda::EventSourceMapping',
@@ -106,6 +110,7 @@ describe('what the handler is told is what createConsumer reads', () => {
       consumerName({ events: [] }, variables)
       inboxTable({ effects: 'transaction' }, variables)
       holdSettings({ start: 'first' }, variables)
+      reportsItemFailures({ events: [], reportBatchItemFailures: true }, variables, 'arn')
       assertAsDeployed(
         { events: [], inbox: { effects: 'transaction' }, allEventsOf: 'Order', hold: { start: 'first' } },
         variables,

@@ -1,0 +1,143 @@
+import { ChangeMessageVisibilityCommand, DeleteMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { mockClient } from 'aws-sdk-client-mock'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { createConsumer, on, type PlainConsumerOptions } from '../../lib/index.js'
+import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
+import { rawClient } from '../outbox/mocked-outbox.js'
+import { capturedOutput } from '../support/captured-output.js'
+import { orderPaid, payment } from './order-events.js'
+
+const output = capturedOutput()
+const sqs = mockClient(SQSClient)
+const QUEUE_ARN = 'arn:aws:sqs:us-east-1:111122223333:queue'
+const failedInvocation = { code: 'INVALID_CONFIGURATION', details: { path: 'reportBatchItemFailures' } }
+const secondFailed = { batchItemFailures: [{ itemIdentifier: 'message-1' }] }
+
+beforeEach(() => {
+  sqs.reset().resolves({})
+  vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
+})
+afterEach(() => vi.unstubAllEnvs())
+
+const consumer = (options: Partial<PlainConsumerOptions> = {}) =>
+  createConsumer({
+    events: [
+      on(orderPaid, ({ aggregateId }) => {
+        if (aggregateId === 'bad') throw new Error('No')
+      }),
+    ],
+    ...options,
+  })
+
+function batchOf(ids: readonly string[], options?: Parameters<typeof sqsEvent>[1]) {
+  const { Records } = sqsEvent(
+    ids.map((id) => eventBridgeEvent(payment(id))),
+    options,
+  )
+  return { Records: Records.map((record, index) => ({ ...record, receiptHandle: ids[index] })) }
+}
+
+const deletions = () => sqs.commandCalls(DeleteMessageBatchCommand).map(({ args }) => args[0].input)
+const deleted = () => deletions().flatMap(({ Entries = [] }) => Entries.map((entry) => entry.ReceiptHandle))
+
+describe('in Lambda, if the mapping may ignore partial responses', () => {
+  it('the consumer deletes the messages that succeeded, and throws an error that names the option', async () => {
+    const error = await consumer()(batchOf(['a', 'bad', 'b'])).catch((thrown) => thrown)
+    expect(error).toMatchObject(failedInvocation)
+    expect(error.message).toMatch(/^1 of 3 messages .*`reportBatchItemFailures: true`/)
+    expect(deleted()).toEqual(['a', 'b'])
+    expect(deletions()[0]?.QueueUrl).toBe('https://sqs.us-east-1.amazonaws.com/111122223333/queue')
+  })
+
+  it('a batch without failures is left to Lambda', async () => {
+    expect(await consumer()(batchOf(['a', 'b']))).toEqual({ batchItemFailures: [] })
+    expect(sqs.calls()).toEqual([])
+  })
+
+  it('a large batch is deleted ten messages at a time', async () => {
+    const ids = Array.from({ length: 23 }, (_, index) => `o-${index}`)
+    await expect(consumer()(batchOf([...ids, 'bad']))).rejects.toMatchObject(failedInvocation)
+    expect(deletions().map(({ Entries }) => Entries?.length)).toEqual([10, 10, 3])
+    expect(deleted()).toEqual(ids)
+  })
+
+  it('a FIFO queue keeps the messages behind the failed one', async () => {
+    const options = { queueName: 'queue.fifo', messageGroupIds: ['1', '1', '1', '2'] }
+    const batch = batchOf(['before', 'bad', 'behind', 'other'], options)
+    await expect(consumer()(batch)).rejects.toMatchObject(failedInvocation)
+    expect(deleted()).toEqual(['before', 'other'])
+  })
+
+  it('an event that `hold` sends back stays in the queue', async () => {
+    const client = DynamoDBDocumentClient.from(rawClient())
+    mockClient(client).resolves({})
+    const urls = { queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
+    const handler = createConsumer({
+      name: 'c',
+      events: [on(orderPaid, () => undefined)],
+      allEventsOf: 'Order',
+      inbox: { effects: 'transaction', tableName: 'inbox', client },
+      hold: { start: 'first', ...urls, deadlineSeconds: 900, retrySeconds: 10 },
+    })
+    const batch = sqsEvent([payment('on-time', 1), payment('early', 2)].map((e) => eventBridgeEvent(e)))
+    await expect(handler(batch)).rejects.toMatchObject(failedInvocation)
+    expect(deleted()).toEqual([batch.Records[0]?.receiptHandle])
+    expect(sqs.commandCalls(ChangeMessageVisibilityCommand)).toHaveLength(1)
+  })
+
+  it.each([
+    ['call', () => sqs.rejects(Object.assign(new Error('No'), { name: 'AccessDenied' }))],
+    ['entry', () => sqs.resolves({ Failed: [{ Id: '0', Code: 'AccessDenied', SenderFault: true }] })],
+  ])(
+    'it still throws if SQS rejects the %s, and says that handled messages will come again',
+    async (_, deny) => {
+      deny()
+      await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject({
+        ...failedInvocation,
+        message: expect.stringContaining('could not be deleted (AccessDenied)'),
+      })
+    },
+  )
+
+  it('the metrics of the batch are written', async () => {
+    await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
+    expect(output()).toContain('CloudWatchMetrics')
+  })
+
+  it("the consumer's name proves nothing, because you can set that variable yourself", async () => {
+    vi.stubEnv('OUTBOX_CONSUMER_NAME', 'Shipping')
+    await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
+    expect(deleted()).toEqual(['a'])
+  })
+
+  it("the construct's mapping proves nothing about a second queue of the function", async () => {
+    vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
+    const batch = batchOf(['a', 'bad'], { queueName: 'second' })
+    await expect(consumer()(batch)).rejects.toMatchObject(failedInvocation)
+  })
+})
+
+describe('the consumer only returns `batchItemFailures`', () => {
+  afterEach(() => expect(sqs.calls()).toEqual([]))
+
+  it("for the construct's queue", async () => {
+    vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
+    expect(await consumer()(batchOf(['a', 'bad']))).toEqual(secondFailed)
+  })
+
+  it('with `reportBatchItemFailures: true`', async () => {
+    expect(await consumer({ reportBatchItemFailures: true })(batchOf(['a', 'bad']))).toEqual(secondFailed)
+  })
+
+  it('outside Lambda, as in a unit test', async () => {
+    vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', undefined)
+    expect(await consumer()(batchOf(['a', 'bad']))).toEqual(secondFailed)
+  })
+})
+
+it('`reportBatchItemFailures` must be a boolean', () => {
+  expect(() => consumer({ reportBatchItemFailures: 'false' as never })).toThrow(
+    'Expected `reportBatchItemFailures` to be true or false',
+  )
+})
