@@ -62,7 +62,8 @@ export interface SweeperProps extends FunctionProps {
   readonly grace?: Duration
   /**
    * How long an event may keep failing before it becomes a dead letter, counted from its first failure. At least 1
-   * hour. Outages, throttling and missing permissions don't count as failures of the event.
+   * hour. It must also have failed five times. Outages, throttling and missing permissions don't count as failures of
+   * the event.
    * @default Duration.hours(24)
    */
   readonly giveUpAfter?: Duration

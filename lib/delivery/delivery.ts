@@ -36,8 +36,12 @@ const CONCURRENT_CALLS = 12
 
 /** The wait before the first retry. Milliseconds. */
 const BASE_DELAY = 100
-/** How often to try an entry that fails while others succeed. The tries take about a second in total. */
-const TRIES_PER_ENTRY = 4
+/**
+ * How long an event's failure is retried before it counts, while the rest of its call waits. Milliseconds. The relay
+ * waits longer, because the event loses its place in the order. Both outlast an aggregate's rate limit, which is per
+ * second.
+ */
+const PATIENCE: Readonly<Record<Followers, number>> = { along: 3_000, sent: 1_000 }
 
 /** The result so far, which all lanes add to. */
 interface Progress {
@@ -88,7 +92,7 @@ export class Delivery {
       // that records reach their maximum age before they run out of retries.
       waiting = heldRows(waiting, outcomes, this.#followers)
       const delay = time.delay(tries)
-      if (waiting.length === 0 || !time.allowsRetry(delay, tries)) break
+      if (waiting.length === 0 || !time.allowsRetry(delay)) break
       run.retried += waiting.length
       await time.sleep(delay)
     }
@@ -109,7 +113,7 @@ export class Delivery {
         aggregateOf: aggregateOfRow,
         followers: this.#followers,
         time,
-        triesPerEntry: TRIES_PER_ENTRY,
+        patience: PATIENCE[this.#followers],
         split: (rows) => chunk(rows, Math.ceil(rows.length / 2)),
       })
       run.retried += sent.retried

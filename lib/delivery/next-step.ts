@@ -18,7 +18,8 @@ export interface SettlementOptions {
   /** How long a failed row waits between delivery attempts. */
   readonly backoff: BackoffTimes
   /**
-   * An event becomes a dead letter if it still fails this many milliseconds after its first failure.
+   * An event becomes a dead letter if it still fails this many milliseconds after its first failure, and has
+   * had `MIN_ATTEMPTS`.
    * @default - never
    */
   readonly giveUpAfter?: number
@@ -35,6 +36,9 @@ export interface BackoffTimes {
   readonly base: number
   readonly cap: number
 }
+
+/** Time alone is not enough to give up, because an outage may have taken up most of it. */
+const MIN_ATTEMPTS = 5
 
 /** Limits how far a fence that was edited into the future can delay later events. Milliseconds. */
 const LATEST_DUE = 24 * 60 * 60_000
@@ -122,9 +126,10 @@ export function settlements(
     }
   }
 
-  function isGivenUp({ failedAt }: PendingRow): boolean {
+  function isGivenUp({ attempts, failedAt }: PendingRow): boolean {
     const { now, giveUpAfter } = options
-    return giveUpAfter !== undefined && failedAt !== undefined && now - Date.parse(failedAt) >= giveUpAfter
+    if (giveUpAfter === undefined || failedAt === undefined) return false
+    return attempts + 1 >= MIN_ATTEMPTS && now - Date.parse(failedAt) >= giveUpAfter
   }
 
   function handOver(row: PendingRow): { newShard: string; newDue: string } {

@@ -1,4 +1,4 @@
-import type { EntryResult, SendError } from '../destination/event-destination.js'
+import type { SendError, SendResult } from '../destination/event-destination.js'
 
 /** How an event's delivery ended. The kinds appear in log lines as `outcome`. */
 export type Outcome =
@@ -7,34 +7,32 @@ export type Outcome =
   /** It can never be delivered, and becomes a dead letter immediately. */
   | { readonly kind: 'rejected'; readonly error: SendError }
   /** This event fails while others succeed. It counts as an attempt, and the event backs off. */
-  | { readonly kind: 'record'; readonly error: SendError }
+  | { readonly kind: 'record'; readonly error: SendError; readonly isUnknown?: true }
   /**
    * This event is denied while others succeed, and an operator must fix the cause. The event backs off, but no attempt
    * is counted, and it never becomes a dead letter.
    */
   | { readonly kind: 'denied'; readonly error: SendError }
-  /** The destination had an error on this entry only. The event backs off, but no attempt is counted. */
-  | { readonly kind: 'isolated'; readonly error: SendError; readonly isInternal?: true }
+  /** The destination has errors on this event only, or throttles its aggregate. It backs off, but no attempt is counted. */
+  | { readonly kind: 'isolated'; readonly error: SendError }
   /** Not sent. It follows an earlier event of its aggregate to the sweeper. */
   | { readonly kind: 'along' }
   /** An outage, throttling, or no time left. It is not the event's fault, and the row stays where it is. */
-  | { readonly kind: 'held'; readonly error: SendError; readonly onlyItsAggregate?: true }
+  | { readonly kind: 'held'; readonly error: SendError }
+
+type Failure = Extract<Outcome, { readonly kind: 'record' | 'isolated' | 'held' }>
 
 /** Why an event is held when there was no time to send it, or to find out why it failed. */
 export const OUT_OF_TIME: SendError = { code: 'OutOfTime', message: 'The invocation was about to end' }
 
-/**
- * An aggregate's rate limit is per second, and this many tries take three to six seconds. If the aggregate is still
- * throttled after that, the relay hands it to the sweeper, so that the other aggregates in its stream shard can
- * continue.
- */
-const THROTTLED_AGGREGATE_TRIES = 7
+const NO_ANSWER: Outcome = { kind: 'isolated', error: { code: 'NoAnswer', message: 'No response' } }
 
-/** What an entry's result means if no retry follows. `call.ts` retries throttled entries and internal errors. */
-export function outcomeOf(entry: EntryResult | undefined, tries: number): Outcome {
+/** What a response means for the event at this index, if the event turns out to be the cause of its failure. */
+export function outcomeOf(result: SendResult, index: number): Outcome {
+  const entry = result.kind === 'answered' ? result.entries[index] : result
   switch (entry?.kind) {
     case undefined:
-      return { kind: 'isolated', error: { code: 'NoAnswer', message: 'No response' } }
+      return NO_ANSWER
     case 'accepted':
       return { kind: 'published' }
     case 'malformed':
@@ -42,16 +40,22 @@ export function outcomeOf(entry: EntryResult | undefined, tries: number): Outcom
     case 'denied':
       return { kind: 'denied', error: entry.error }
     case 'refused':
-      return { kind: 'record', error: entry.error }
+    case 'too-large':
+      return { ...entry, kind: 'record' }
     case 'internal':
-      return { kind: 'isolated', error: entry.error, isInternal: true }
+    case 'unavailable':
     case 'aggregate-throttled':
-      return tries < THROTTLED_AGGREGATE_TRIES
-        ? { kind: 'held', error: entry.error, onlyItsAggregate: true }
-        : { kind: 'isolated', error: entry.error }
+      return { kind: 'isolated', error: entry.error }
     case 'throttled':
       return { kind: 'held', error: entry.error }
   }
+}
+
+/** Whether the failure may be gone in a moment, so that an immediate retry is worth it. */
+export function mayPassSoon(outcome: Outcome): outcome is Failure {
+  return outcome.kind === 'record'
+    ? outcome.isUnknown === true
+    : outcome.kind === 'isolated' || outcome.kind === 'held'
 }
 
 /**
@@ -83,14 +87,4 @@ export function behindFailures<Event>(
 /** The sweeper will try the event again, after a back-off. */
 export function isRetriedLater({ kind }: Outcome): boolean {
   return kind === 'record' || kind === 'denied' || kind === 'isolated' || kind === 'along'
-}
-
-/** The event is held because its own aggregate is throttled. That alone is not an outage. */
-export function isAggregateThrottled(outcome: Outcome): boolean {
-  return outcome.kind === 'held' && outcome.onlyItsAggregate === true
-}
-
-/** The destination responded with an internal error for this entry. An outage can look like that too. */
-export function isInternalError(outcome: Outcome): boolean {
-  return outcome.kind === 'isolated' && outcome.isInternal === true
 }

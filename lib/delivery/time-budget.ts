@@ -3,7 +3,7 @@ import type { Clock } from '../util/clock.js'
 
 /** The deadlines of a delivery. Milliseconds since the epoch. */
 export interface DeliveryTimes {
-  /** Retries must finish by this time. */
+  /** Retries during an outage must finish by this time. */
   readonly retryUntil: number
   /** All calls must finish by this time. */
   readonly sendUntil: number
@@ -20,8 +20,11 @@ export interface TimeBudgetOptions extends DeliveryTimes {
 
 /** Decides what still fits before the deadlines. It assumes that each call takes its full timeout. */
 export interface TimeBudget {
-  readonly allowsCalls: (calls: number) => boolean
-  readonly allowsRetry: (delay: number, tries: number) => boolean
+  readonly now: () => number
+  /** Whether this many calls can finish, after an optional wait in milliseconds. */
+  readonly allowsCalls: (calls: number, delay?: number) => boolean
+  /** Whether there is still time to wait for the end of an outage. */
+  readonly allowsRetry: (delay: number) => boolean
   /** The wait in milliseconds after this many failed tries. */
   readonly delay: (tries: number) => number
   readonly sleep: (delay: number) => Promise<void>
@@ -32,7 +35,8 @@ const MAX_DELAY = 5_000
 export function timeBudget(options: TimeBudgetOptions): TimeBudget {
   const { clock, random, callTimeout, baseDelay, retryUntil, sendUntil } = options
   return {
-    allowsCalls: (calls) => clock.now() + calls * callTimeout <= sendUntil,
+    now: () => clock.now(),
+    allowsCalls: (calls, delay = 0) => clock.now() + delay + calls * callTimeout <= sendUntil,
     allowsRetry: (delay) => clock.now() + delay + callTimeout <= Math.min(retryUntil, sendUntil),
     delay: (tries) => backoff({ tries, base: baseDelay, cap: MAX_DELAY, random }),
     sleep: (delay) => clock.sleep(delay),

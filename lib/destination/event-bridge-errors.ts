@@ -83,9 +83,21 @@ const NO_ANSWER: EntryResult = {
   error: { code: 'NoAnswer', message: 'The response has no entry for this event' },
 }
 
+/** The codes with which either bus refuses an entry for what it contains. */
+const REFUSALS: ReadonlySet<string> = new Set([
+  'InvalidArgument',
+  'RedactionFailure',
+  'ValidationError',
+  'VALIDATION_ERROR',
+])
+
+/** An unknown code may be temporary, so it is retried for a few seconds. If it lasts, it counts like any refusal. */
+function refusal(error: SendError): EntryResult {
+  return REFUSALS.has(error.code) ? { kind: 'refused', error } : { kind: 'refused', error, isUnknown: true }
+}
+
 /**
- * Classifies one entry of a PutEvents response. AWS documents only InternalFailure and ThrottlingException as
- * retryable. An unknown code counts as a refusal of this entry.
+ * Classifies one entry of a PutEvents response.
  * https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutEventsResultEntry.html
  */
 export function classifyEntry(entry: PutEventsResultEntry | undefined): EntryResult {
@@ -96,13 +108,10 @@ export function classifyEntry(entry: PutEventsResultEntry | undefined): EntryRes
   if (code === 'MalformedDetail') return { kind: 'malformed', error }
   if (code === 'ThrottlingException') return { kind: 'throttled', error }
   if (code === 'InternalFailure') return { kind: 'internal', error }
-  return { kind: isDenial(code) ? 'denied' : 'refused', error }
+  return isDenial(code) ? { kind: 'denied', error } : refusal(error)
 }
 
-/**
- * Like `classifyEntry`, for a custom bus. AWS does not list its error codes, so this matches keywords. An unknown code
- * counts as a failed attempt: it is logged, and the event is retried later.
- */
+/** Like `classifyEntry`, for a custom bus. AWS does not list all its error codes, so this matches keywords. */
 export function classifyCustomBusEntry(entry: CustomBusResultEntry | undefined): EntryResult {
   if (!entry?.ErrorCode) return entry?.SuccessCode || entry?.EventId ? { kind: 'accepted' } : NO_ANSWER
   const error = { code: entry.ErrorCode, message: withoutQuotedValue(entry.ErrorMessage ?? '') }
@@ -111,5 +120,5 @@ export function classifyCustomBusEntry(entry: CustomBusResultEntry | undefined):
   if (/throttl/i.test(error.code) || /rate.?exceeded/i.test(`${error.code} ${error.message}`))
     return { kind: 'aggregate-throttled', error }
   if (/internal|unavailable|timeout/i.test(error.code)) return { kind: 'internal', error }
-  return { kind: /denied|authori[sz]|kms/i.test(error.code) ? 'denied' : 'refused', error }
+  return /denied|authori[sz]|kms/i.test(error.code) ? { kind: 'denied', error } : refusal(error)
 }

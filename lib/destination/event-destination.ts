@@ -31,8 +31,8 @@ export type EntryResult =
   | { readonly kind: 'internal'; readonly error: SendError }
   /** A permission is missing or a setting is wrong. The event can be sent again once that is fixed. */
   | { readonly kind: 'denied'; readonly error: SendError }
-  /** Everything else: this entry was refused, and sending it again at once would not help. */
-  | { readonly kind: 'refused'; readonly error: SendError }
+  /** This entry was refused. Sending it again at once would not help, unless the error's code `isUnknown` to us. */
+  | { readonly kind: 'refused'; readonly error: SendError; readonly isUnknown?: true }
 
 /** The result of a call: either one result per entry, or the reason why the whole call failed. */
 export type SendResult =

@@ -1,5 +1,5 @@
 import { sendCall } from '../delivery/call.js'
-import { isRetriedLater, type Outcome } from '../delivery/outcome.js'
+import { mayPassSoon, type Outcome, outcomeOf } from '../delivery/outcome.js'
 import { timeBudget } from '../delivery/time-budget.js'
 import type { SendError, SendResult } from '../destination/event-destination.js'
 import type { Clock } from '../util/clock.js'
@@ -39,7 +39,7 @@ export interface ReplayCallOptions {
 
 /** After this many failed tries (about 6 seconds), we probe the target and tell the operator why the replay waits. */
 const TRIES_BEFORE_PROBE = 6
-/** How long a call is retried. Milliseconds. */
+/** How long a call is retried, and then each event of a call that had to be split. Milliseconds. */
 const RETRY_BUDGET: number = 3 * 60_000
 const BASE_DELAY = 200
 
@@ -62,21 +62,12 @@ export async function replayCall(
     time: {
       ...timeBudget({ ...deadlines, clock, random, callTimeout: 0, baseDelay: BASE_DELAY }),
       allowsCalls: () => watch.earlyEnd === undefined,
-      // No Lambda timeout applies here, so each part of a split call gets a few retries even after the deadline.
-      allowsRetry: (_, tries) =>
-        watch.earlyEnd === undefined && (tries <= TRIES_BEFORE_PROBE || clock.now() < deadlines.retryUntil),
     },
-    triesPerEntry: Number.POSITIVE_INFINITY,
+    patience: RETRY_BUDGET,
     // Send the events one at a time, to keep them in order.
     split: (part) => part.map((event) => [event]),
   })
-  // A skipped event is never retried. Before skipping one, probe the target, because an outage may have begun after the
-  // other events in the call were accepted.
-  const { earlyEnd } = watch
-  const needsProbe = earlyEnd === undefined && [...outcomes.values()].some(isRetriedLater)
-  const outage = needsProbe ? await target.probe() : undefined
-  const stop: SendOutcome | undefined = outage === undefined ? earlyEnd : { kind: 'stopped', error: outage }
-  return events.map((event) => replayOutcome(outcomes.get(event), stop, options))
+  return events.map((event) => replayOutcome(outcomes.get(event), watch.earlyEnd, options))
 }
 
 /** @param stop replaces every outcome that is not final */
@@ -103,9 +94,6 @@ function replayOutcome(
   }
 }
 
-/** The results that delivery retries after a wait. */
-const RETRIED: ReadonlySet<string> = new Set(['unavailable', 'throttled', 'aggregate-throttled', 'internal'])
-
 /** Tells the operator why a call waits, and knows when to stop waiting. It does not change any result. */
 class CallWatch {
   readonly #options: ReplayCallOptions
@@ -126,9 +114,7 @@ class CallWatch {
     const { target, onTry, onWait } = this.#options
     await onTry()
     const result = await target.send(events)
-    const failures =
-      result.kind === 'answered' ? result.entries.filter((entry) => entry.kind !== 'accepted') : [result]
-    const waitingFor = failures.find(({ kind }) => RETRIED.has(kind))
+    const waitingFor = events.map((_, index) => outcomeOf(result, index)).find(mayPassSoon)
     if (waitingFor === undefined || this.earlyEnd !== undefined) return result
     this.#failedTries += 1
     if (this.#failedTries !== TRIES_BEFORE_PROBE) return result

@@ -2,6 +2,7 @@ import { Delivery, type DeliveryResult } from '../../lib/delivery/delivery.js'
 import type { Followers } from '../../lib/delivery/outcome.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
 import { FakeClock } from '../support/fake-clock.js'
+import { idOf } from '../support/make-row.js'
 import { type Script, ScriptedDestination } from '../support/scripted-destination.js'
 
 export const CALL_TIMEOUT = 5_000
@@ -9,6 +10,8 @@ export const CALL_TIMEOUT = 5_000
 export interface Run extends DeliveryResult {
   readonly destination: ScriptedDestination
   readonly clock: FakeClock
+  /** Each request in turn: the IDs of a call's events, or `probe`. */
+  readonly requests: readonly string[]
   /** Each row's outcome by its event's id. */
   readonly kinds: Readonly<Record<string, string>>
 }
@@ -16,6 +19,7 @@ export interface Run extends DeliveryResult {
 export interface RunOptions {
   readonly strictOrder?: boolean
   readonly followers?: Followers
+  readonly clock?: FakeClock
   /** Milliseconds from the start. */
   readonly retryFor?: number
   /** Milliseconds from the start. */
@@ -26,10 +30,26 @@ export interface RunOptions {
 export async function deliver(
   rows: readonly PendingRow[],
   script: Script,
-  { strictOrder = false, followers, retryFor = 20_000, sendFor = 50_000 }: RunOptions = {},
+  {
+    strictOrder = false,
+    followers,
+    clock = new FakeClock(),
+    retryFor = 20_000,
+    sendFor = 50_000,
+  }: RunOptions = {},
 ): Promise<Run> {
-  const clock = new FakeClock()
-  const destination = new ScriptedDestination(clock, script)
+  const requests: string[] = []
+  const destination = new ScriptedDestination(clock, {
+    ...script,
+    answer: (events, tries) => {
+      requests.push(events.map(idOf).join(' '))
+      return script.answer(events, tries)
+    },
+    probe: () => {
+      requests.push('probe')
+      return script.probe?.()
+    },
+  })
   const delivery = new Delivery({
     destination,
     clock,
@@ -46,5 +66,5 @@ export async function deliver(
   const kinds = Object.fromEntries(
     [...result.outcomes].map(([row, { kind }]) => [row.identity.eventId, kind]),
   )
-  return { ...result, destination, clock, kinds }
+  return { ...result, destination, clock, requests, kinds }
 }

@@ -128,8 +128,8 @@ describe('the step that an outcome demands', () => {
 
 describe('an event that is given up', () => {
   const HOUR = 60 * MINUTE
-  const settle = (outcome: Outcome, obFailedAt: string | undefined): RowChange | undefined =>
-    settlements([makeRow({ id: 'a1', item: { obAttempts: 5, obFailedAt } })], () => outcome, {
+  const settle = (outcome: Outcome, obFailedAt: string | undefined, obAttempts = 5): RowChange | undefined =>
+    settlements([makeRow({ id: 'a1', item: { obAttempts, obFailedAt } })], () => outcome, {
       now: START,
       random: () => 0.5,
       retentionSeconds: 1,
@@ -152,6 +152,11 @@ describe('an event that is given up', () => {
       expect(settle(RECORD, obFailedAt)?.transition).toBe('handOverFailed')
     },
   )
+
+  it('has failed five times, because an outage may have taken up the day', () => {
+    expect(settle(RECORD, dayAgo, 3)?.transition).toBe('handOverFailed')
+    expect(settle(RECORD, dayAgo, 4)?.transition).toBe('die')
+  })
 
   it.each([ISOLATED, ALONG, DENIED])('does not end as $kind, however long it has failed', (outcome) => {
     expect(settle(outcome, dayAgo)?.transition).toBe('handOver')

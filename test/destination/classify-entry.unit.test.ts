@@ -28,6 +28,7 @@ describe('an entry of a PutEvents answer', () => {
       expect(classifyEntry({ ErrorCode })).toEqual({
         kind: 'refused',
         error: { code: ErrorCode, message: '' },
+        isUnknown: true,
       })
     },
   )

@@ -72,9 +72,7 @@ describe('the answer names the first record that must come again', () => {
     expect([world.state('a1'), world.state('b1')]).toEqual(['PENDING/P', 'PENDING/P'])
     expect(world.store.applied).toEqual([])
     expect(world.sink.counts).toMatchObject({ Outages: 1 })
-    expect(world.sink.lines).toEqual([
-      expect.objectContaining({ level: 'error', errorCode: 'InternalException' }),
-    ])
+    expect(world.sink.lines).toEqual([expect.objectContaining({ level: 'error', errorCode: DENIED.code })])
     world.answer = each(() => ACCEPTED)
     expect(await world.handle(records)).toEqual(NONE)
   })

@@ -1,10 +1,10 @@
+import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ReplayCallOptions, replayCall, type SendOutcome } from '../../lib/replay/replay-call.js'
 import { FakeClock, START } from '../support/fake-clock.js'
+import { outages, play } from '../support/outages.js'
 import {
   ACCEPTED,
-  answered,
-  BUSY,
   CALL_REFUSED,
   DENIED,
   INTERNAL,
@@ -247,39 +247,15 @@ describe('a call', () => {
   })
 })
 
-describe('--skip-failing skips nothing if an outage ends just after the last retry', () => {
-  async function sendInOutage(
-    ids: string[],
-    failing: NonNullable<TargetScript['answer']>,
-  ): Promise<string[]> {
-    const clock = new FakeClock()
-    let isOver = false
-    const script: TargetScript = {
-      answer: (events, tries) => (isOver ? answered(events.map(() => ACCEPTED)) : failing(events, tries)),
-      probe: () => {
-        isOver = clock.now() >= START + 3 * 60_000
-        return isOver ? undefined : OUTAGE
-      },
-    }
-    const events = ids.map((id) => archived(id))
-    return kinds(await send(script, { skipFailing: true }, clock, events))
-  }
+it('skips no healthy event, whenever outages of two or more requests start, end or relapse', async () => {
+  // Three minutes of retries take about fifty requests.
+  await fc.assert(
+    fc.asyncProperty(fc.integer({ min: 1, max: 3 }), outages(70), async (count, responses) => {
+      const flags = { skipFailing: true, skipDenied: true }
+      const sent = await send(play(responses), flags, new FakeClock(), EVENTS.slice(0, count))
 
-  it('when every entry had internal errors', async () => {
-    const failing = each(() => INTERNAL)
-    expect(await sendInOutage(['a', 'b', 'c'], failing)).toEqual(['sent', 'sent', 'sent'])
-  })
-
-  it('when it began after a neighbour was accepted', async () => {
-    const first = answered([INTERNAL, ACCEPTED])
-    expect(await sendInOutage(['a', 'b'], (_, tries) => (tries === 0 ? first : UNAVAILABLE))).toEqual([
-      'sent',
-      'sent',
-    ])
-  })
-
-  it('when it began after the aggregate was throttled', async () => {
-    const first = answered([BUSY])
-    expect(await sendInOutage(['a'], (_, tries) => (tries === 0 ? first : UNAVAILABLE))).toEqual(['sent'])
-  })
+      expect(kinds(sent).filter((kind) => kind !== 'sent' && kind !== 'stopped')).toEqual([])
+    }),
+    { numRuns: 2_000 },
+  )
 })

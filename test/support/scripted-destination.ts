@@ -24,6 +24,11 @@ export const REFUSED: FailedEntry = {
   kind: 'refused',
   error: { code: 'InvalidArgument', message: 'Not this one' },
 }
+export const UNKNOWN: FailedEntry = {
+  kind: 'refused',
+  error: { code: 'SomethingOfNextYear', message: 'Something went wrong' },
+  isUnknown: true,
+}
 export const MALFORMED: FailedEntry = {
   kind: 'malformed',
   error: { code: 'MalformedDetail', message: 'Detail is malformed.' },

@@ -13,11 +13,14 @@ const TEN = ['Ā', 'ė', 'ĵ', 'Ŗ', 'Ɓ', 'Ɗ', 'Ƴ', 'ǎ', 'ǒ', 'ǔ']
 
 const CALL = 5 * SECOND - 10
 
-/** How many there are, and how long the probe and the levels take that come before the due rows. Seconds. */
+/**
+ * How many there are, and how many seconds the probe and the levels take before the due rows. Finding a slow event
+ * needs 15 of the 23 seconds that the shortest sweep has for sending.
+ */
 const CASES = [
   [1, 0, 0],
   [1, 3, 4],
-  [1, 4.9, 5],
+  [1, 2.9, 5],
   [2, 0, 0],
   [4, 0, 0],
 ] as const

@@ -7,59 +7,11 @@ import {
   answered,
   CALL_REFUSED,
   DENIED,
-  each,
-  INTERNAL,
-  MALFORMED,
-  REFUSED,
   ScriptedDestination,
-  THROTTLED,
   TOO_LARGE,
+  UNAVAILABLE,
 } from '../support/scripted-destination.js'
-import { deliver } from './deliver.js'
-
-describe('the later events of an aggregate', () => {
-  it.each([
-    ['is refused', REFUSED],
-    ['fails inside the destination', INTERNAL],
-  ])('go along with one that %s; other aggregates do not', async (_, failure) => {
-    const { kinds, destination } = await deliver(makeRows(`${'a'.repeat(12)}${'b'.repeat(12)}`), {
-      answer: each((event) => (idOf(event) === 'a2' ? failure : ACCEPTED)),
-    })
-    expect(kinds).toMatchObject({ a1: 'published', a10: 'published', a11: 'along', a12: 'along' })
-    expect(kinds).toMatchObject({ b11: 'published', b12: 'published' })
-    expect(destination.calls.flat().map(idOf)).not.toContain('a11')
-  })
-
-  it('go along with the first one in strict order: nothing passes it', async () => {
-    const { kinds, destination } = await deliver(
-      makeRows('aaabb'),
-      { answer: each((event) => (idOf(event) === 'a1' ? REFUSED : ACCEPTED)) },
-      { strictOrder: true },
-    )
-    expect(kinds).toEqual({ a1: 'record', a2: 'along', a3: 'along', b1: 'published', b2: 'published' })
-    expect(destination.accepted.map(idOf)).toEqual(['b1', 'b2'])
-  })
-
-  it('do not wait for one that is rejected', async () => {
-    const { kinds } = await deliver(
-      makeRows('aaa'),
-      { answer: each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED)) },
-      { strictOrder: true },
-    )
-    expect(kinds).toEqual({ a1: 'rejected', a2: 'published', a3: 'published' })
-  })
-
-  it('are held behind one that is held, even if another one of the call left', async () => {
-    // Held rows come again, and find in the look-up what has left before them; the other way round they would be passed.
-    const { kinds } = await deliver(makeRows(`${'a'.repeat(12)}b`), {
-      answer: each((event) => {
-        if (idOf(event) === 'a1') return THROTTLED
-        return idOf(event) === 'a2' ? REFUSED : ACCEPTED
-      }),
-    })
-    expect(kinds).toMatchObject({ a1: 'held', a2: 'record', a3: 'published', a11: 'held', a12: 'held' })
-  })
-})
+import { CALL_TIMEOUT, deliver } from './deliver.js'
 
 describe('a call that is refused as a whole', () => {
   it('is halved until the one at fault is alone; all others pass', async () => {
@@ -110,7 +62,7 @@ describe('a call that is refused as a whole', () => {
 
   it('of one entry is judged by the probe', async () => {
     const passed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED })
-    expect([passed.kinds, passed.destination.probes]).toEqual([{ a1: 'record' }, 1])
+    expect([passed.kinds, passed.destination.probes]).toEqual([{ a1: 'record' }, 2])
     const failed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED, probe: () => DENIED })
     expect([failed.kinds, failed.outage]).toEqual([{ a1: 'held' }, DENIED])
   })
@@ -156,12 +108,35 @@ describe('a call that is refused as a whole', () => {
     const { kinds, outage, destination } = await deliver(
       makeRows('abcdefgh'),
       { answer: () => CALL_REFUSED, lasts: 2_000 },
-      { sendFor: 10_000 },
+      { sendFor: 14_000 },
     )
-    // abcdefgh and the probe by 4 s; abcd by 6 s; nothing that could last 5 s begins after 5 s.
-    expect([destination.calls.length, destination.probes]).toEqual([2, 1])
+    // The call and a probe end at 4 s, and the first half and its probe at 8 s. Another pair could last until 18 s.
+    expect([destination.calls.length, destination.probes]).toEqual([2, 2])
     expect(new Set(Object.values(kinds))).toEqual(new Set(['held']))
     expect([Object.keys(kinds).length, outage]).toEqual([8, undefined])
+  })
+
+  it('publishes the other events if a Deny in the bus policy fails every call with one source', async () => {
+    const { kinds, outage } = await deliver(makeRows('abbcd'), {
+      answer: (events) =>
+        events.some((event) => /b1|d1/.test(idOf(event)))
+          ? { kind: 'denied', error: DENIED }
+          : answered(events.map(() => ACCEPTED)),
+    })
+    expect(kinds).toEqual({ a1: 'published', b1: 'denied', b2: 'along', c1: 'published', d1: 'denied' })
+    expect(outage).toBeUndefined()
+  })
+})
+
+describe('a call that times out, when there is no time to send all its parts', () => {
+  it('backs off only the part that failed between two probes', async () => {
+    const { kinds, requests } = await deliver(
+      makeRows('abcd'),
+      { answer: () => UNAVAILABLE, lasts: CALL_TIMEOUT },
+      { retryFor: 0, sendFor: 4 * CALL_TIMEOUT },
+    )
+    expect(requests).toEqual(['a1 b1 c1 d1', 'probe', 'a1 b1', 'probe'])
+    expect(kinds).toEqual({ a1: 'isolated', b1: 'isolated', c1: 'held', d1: 'held' })
   })
 })
 
@@ -179,7 +154,7 @@ describe('a call that is refused for its size', () => {
     }
   }
 
-  it('is halved without a probe, and the smaller size is remembered', async () => {
+  it('is halved, and the smaller size is remembered', async () => {
     const script = limitedTo(262_144)
     const clock = new FakeClock()
     const destination = new ScriptedDestination(clock, script)
@@ -200,11 +175,11 @@ describe('a call that is refused for its size', () => {
     const second = await delivery.deliver(makeRows('abcdefghijklmnopqrstuvwxyz', big), times)
     expect([...second.outcomes.values()].map(({ kind }) => kind)).toEqual(Array(26).fill('published'))
     expect(refused()).toBe(learned)
-    expect([destination.probes, first.outage, second.outage]).toEqual([0, undefined, undefined])
+    expect([first.outage, second.outage]).toEqual([undefined, undefined])
   })
 
   it('is the record of the one that is too large alone, if the probe passes', async () => {
     const { kinds, destination } = await deliver(makeRows('a', big), limitedTo(50_000))
-    expect([kinds, destination.probes]).toEqual([{ a1: 'record' }, 1])
+    expect([kinds, destination.probes]).toEqual([{ a1: 'record' }, 2])
   })
 })

@@ -6,7 +6,6 @@ import {
   answered,
   DENIED,
   each,
-  INTERNAL,
   MALFORMED,
   REFUSED,
   THROTTLED,
@@ -56,105 +55,9 @@ describe('rejected', () => {
   })
 })
 
-describe('record', () => {
-  it('is an entry that is refused while others of the call pass, without a probe', async () => {
-    const { outcomes, kinds, destination } = await deliver(makeRows('abc'), {
-      answer: each((event) => (idOf(event) === 'b1' ? REFUSED : ACCEPTED)),
-    })
-    expect(kinds).toEqual({ a1: 'published', b1: 'record', c1: 'published' })
-    expect([...outcomes.values()]).toContainEqual({ kind: 'record', error: REFUSED.error })
-    expect([destination.calls.length, destination.probes]).toEqual([1, 0])
-  })
-
-  it('is the one entry of a call when the probe passes', async () => {
-    const { kinds, outage, destination } = await deliver(makeRows('a'), { answer: each(() => REFUSED) })
-    expect([kinds, outage, destination.probes]).toEqual([{ a1: 'record' }, undefined, 1])
-  })
-
-  it('is every entry of a call when all are refused and the probe passes', async () => {
-    const { kinds, destination } = await deliver(makeRows('abc'), { answer: each(() => REFUSED) })
-    expect([kinds, destination.probes]).toEqual([{ a1: 'record', b1: 'record', c1: 'record' }, 1])
-  })
-
-  it('is nobody when the probe fails as well: an outage', async () => {
-    const { kinds, outage } = await deliver(makeRows('abc'), {
-      answer: each(() => REFUSED),
-      probe: () => DENIED,
-    })
-    expect([kinds, outage]).toEqual([{ a1: 'held', b1: 'held', c1: 'held' }, DENIED])
-  })
-
-  it('is nobody when there is no time left to probe', async () => {
-    const { kinds, outage, destination } = await deliver(
-      makeRows('a'),
-      { answer: each(() => REFUSED), lasts: CALL_TIMEOUT },
-      { sendFor: CALL_TIMEOUT + 1 },
-    )
-    expect([kinds, outage, destination.probes]).toEqual([{ a1: 'held' }, undefined, 0])
-  })
-
-  it('stays one when a neighbour passes only at the second try', async () => {
-    const { kinds, destination } = await deliver(makeRows('ab'), {
-      answer: each((event, tries) => (idOf(event) === 'a1' ? REFUSED : tries === 0 ? THROTTLED : ACCEPTED)),
-    })
-    expect([kinds, destination.probes]).toEqual([{ a1: 'record', b1: 'published' }, 0])
-  })
-
-  it('is sent once only', async () => {
-    const { destination } = await deliver(makeRows('ab'), {
-      answer: each((event, tries) => (idOf(event) === 'a1' ? REFUSED : tries < 3 ? THROTTLED : ACCEPTED)),
-    })
-    expect(destination.calls.map((call) => call.map(idOf))).toEqual([['a1', 'b1'], ['b1'], ['b1'], ['b1']])
-  })
-})
-
-describe('isolated', () => {
-  it('is an entry that fails inside the destination four times while others pass', async () => {
-    const { kinds, outage, retried, destination, clock } = await deliver(makeRows('ab'), {
-      answer: each((event) => (idOf(event) === 'a1' ? INTERNAL : ACCEPTED)),
-    })
-    expect([kinds, outage, retried]).toEqual([{ a1: 'isolated', b1: 'published' }, undefined, 3])
-    expect(destination.calls.map((call) => call.map(idOf))).toEqual([['a1', 'b1'], ['a1'], ['a1'], ['a1']])
-    // Half of 100, 200, 400 ms is fixed, half is random: here 0.5 of it.
-    expect(clock.sleeps).toEqual([75, 150, 300])
-  })
-
-  it('is alone in its call and the probe passes: it must not hold up the shard for the whole budget', async () => {
-    const { kinds, outage, destination } = await deliver(makeRows('a'), { answer: each(() => INTERNAL) })
-    expect([kinds, outage]).toEqual([{ a1: 'isolated' }, undefined])
-    // Four tries before the probe, and one after it.
-    expect([destination.calls.length, destination.probes]).toEqual([5, 1])
-  })
-
-  it('is nobody while the probe fails: the budget is used up, then it is an outage', async () => {
-    const { kinds, outage, destination, clock } = await deliver(makeRows('ab'), {
-      answer: each(() => INTERNAL),
-      probe: () => DENIED,
-    })
-    expect([kinds, outage]).toEqual([{ a1: 'held', b1: 'held' }, DENIED])
-    expect(destination.calls.length).toBeGreaterThan(4)
-    // What remains after the last try is less than the next delay and a call.
-    expect(clock.now() - START).toBeGreaterThan(20_000 - 5_000 - CALL_TIMEOUT)
-  })
-
-  it('is over as soon as the entry passes', async () => {
-    const { kinds, retried } = await deliver(makeRows('a'), {
-      answer: each((_, tries) => (tries < 3 ? INTERNAL : ACCEPTED)),
-    })
-    expect([kinds, retried]).toEqual([{ a1: 'published' }, 3])
-  })
-
-  it('is what an answer without the entry means in the end', async () => {
-    const { outcomes, kinds } = await deliver(makeRows('ab'), { answer: () => answered([ACCEPTED]) })
-    // The second call has one entry only, so the answer is complete.
-    expect(kinds).toEqual({ a1: 'published', b1: 'published' })
-    expect(outcomes.size).toBe(2)
-  })
-})
-
 describe('held by an outage', () => {
   it.each([
-    ['the whole call is unavailable', () => UNAVAILABLE, 'InternalException'],
+    ['the whole call is unavailable', () => UNAVAILABLE, DENIED.code],
     ['every entry is throttled', each(() => THROTTLED), 'ThrottlingException'],
   ])('when %s until the budget ends', async (_, answer, code) => {
     const { kinds, outage, destination, clock } = await deliver(makeRows('ab'), {
@@ -197,7 +100,7 @@ describe('held by an outage', () => {
     })
     expect(new Set(Object.values(kinds))).toEqual(new Set(['held']))
     expect(Object.keys(kinds)).toHaveLength(400)
-    expect(outage).toMatchObject({ code: 'InternalException' })
+    expect(outage).toEqual(DENIED)
     const tried = new Set(destination.calls.flat().map(idOf))
     expect(tried.size).toBeLessThanOrEqual(120)
   })

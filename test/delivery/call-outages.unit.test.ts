@@ -1,0 +1,38 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { makeRows } from '../support/make-row.js'
+import { outages, play } from '../support/outages.js'
+import { CALL_TIMEOUT, deliver } from './deliver.js'
+
+// At most ten rows, so that they share one lane and its requests are the only ones.
+const deliveries = fc.record({
+  aggregates: fc.array(fc.constantFrom(...'abcd'), { minLength: 1, maxLength: 10 }),
+  strictOrder: fc.boolean(),
+  followers: fc.constantFrom('along' as const, 'sent' as const),
+  lasts: fc.oneof(fc.constant(10), fc.integer({ min: 0, max: CALL_TIMEOUT })),
+  retryFor: fc.constantFrom(0, 8_000, 20_000),
+  sendFor: fc.integer({ min: 0, max: 120_000 }),
+})
+
+it('blames no healthy event, whenever outages of two or more requests start, end or relapse', async () => {
+  await fc.assert(
+    fc.asyncProperty(deliveries, outages(14), async ({ aggregates, lasts, ...options }, responses) => {
+      const { kinds } = await deliver(makeRows(aggregates), { ...play(responses), lasts }, options)
+
+      expect(Object.entries(kinds).filter(([, kind]) => kind !== 'published' && kind !== 'held')).toEqual([])
+    }),
+    { numRuns: 5_000 },
+  )
+})
+
+it('publishes every event if the outages are over in time', async () => {
+  await fc.assert(
+    fc.asyncProperty(deliveries, outages(14), async ({ aggregates, strictOrder, followers }, responses) => {
+      const options = { strictOrder, followers, retryFor: 600_000, sendFor: 600_000 }
+      const { kinds } = await deliver(makeRows(aggregates), play(responses), options)
+
+      expect(new Set(Object.values(kinds))).toEqual(new Set(['published']))
+    }),
+    { numRuns: 1_000 },
+  )
+})

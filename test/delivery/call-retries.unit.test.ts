@@ -1,0 +1,71 @@
+import { describe, expect, it } from 'vitest'
+import { START } from '../support/fake-clock.js'
+import { idOf, makeRows } from '../support/make-row.js'
+import { ACCEPTED, answered, BUSY, each, INTERNAL, UNKNOWN } from '../support/scripted-destination.js'
+import { CALL_TIMEOUT, deliver } from './deliver.js'
+
+describe.each([
+  ['an internal error', INTERNAL, 'isolated'],
+  ['a throttled aggregate', BUSY, 'isolated'],
+  ['an unknown error', UNKNOWN, 'record'],
+])('an entry with %s', (_, failure, kind) => {
+  const failsA1 = (times = Number.POSITIVE_INFINITY) =>
+    each((event, tries) => (idOf(event) === 'a1' && tries < times ? failure : ACCEPTED))
+  const strictOrder = true
+
+  it.each([1, 4, 6])('keeps its place in the order after %i failures', async (times) => {
+    const { destination, retried } = await deliver(
+      makeRows('aab'),
+      { answer: failsA1(times) },
+      { strictOrder },
+    )
+    expect(destination.accepted.map(idOf)).toEqual(['b1', 'a1', 'a2'])
+    expect([retried, destination.probes]).toEqual([times, 0])
+  })
+
+  it('keeps its place late in an invocation, when an outage would no longer be retried', async () => {
+    const { destination } = await deliver(
+      makeRows('aab'),
+      { answer: failsA1(4) },
+      { strictOrder, retryFor: 0 },
+    )
+    expect(destination.accepted.map(idOf)).toEqual(['b1', 'a1', 'a2'])
+  })
+
+  it('keeps its place if the one response that failed was slow', async () => {
+    const script = { answer: failsA1(1), lasts: 4_000 }
+    const { destination } = await deliver(makeRows('aab'), script, { strictOrder })
+    expect(destination.accepted.map(idOf)).toEqual(['b1', 'a1', 'a2'])
+  })
+
+  it('goes to the sweeper after a few seconds, so that it does not block the shard', async () => {
+    const { kinds, outage, clock } = await deliver(makeRows('aabb'), { answer: failsA1() }, { strictOrder })
+    expect(kinds).toEqual({ a1: kind, a2: 'along', b1: 'published', b2: 'published' })
+    expect(outage).toBeUndefined()
+    expect(clock.sleeps).toEqual([75, 150, 300, 600, 1_200, 2_400])
+  })
+
+  it('is retried for only a second in the sweeper', async () => {
+    const { kinds, clock } = await deliver(makeRows('a'), { answer: failsA1() }, { followers: 'sent' })
+    expect([kinds, clock.sleeps]).toEqual([{ a1: kind }, [75, 150, 300, 600]])
+  })
+
+  it('is held, without an outage, if the invocation ends before its retries do', async () => {
+    const options = { strictOrder, sendFor: CALL_TIMEOUT + 1_000 }
+    const { kinds, outage, clock } = await deliver(makeRows('aabb'), { answer: failsA1() }, options)
+    expect(kinds).toEqual({ a1: 'held', a2: 'held', b1: 'published', b2: 'published' })
+    expect([outage, clock.sleeps]).toEqual([undefined, [75, 150, 300]])
+  })
+
+  it('is held, and retried for the whole budget, while the probe fails too', async () => {
+    const script = { answer: each(() => failure), probe: () => failure.error }
+    const { kinds, outage, clock } = await deliver(makeRows('ab'), script)
+    expect([kinds, outage]).toEqual([{ a1: 'held', b1: 'held' }, failure.error])
+    expect(clock.now() - START).toBeGreaterThan(10_000)
+  })
+})
+
+it('retries an entry that is missing from the response', async () => {
+  const { kinds, requests } = await deliver(makeRows('ab'), { answer: () => answered([ACCEPTED]) })
+  expect([kinds, requests]).toEqual([{ a1: 'published', b1: 'published' }, ['a1 b1', 'b1']])
+})

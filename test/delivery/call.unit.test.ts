@@ -1,0 +1,103 @@
+import { describe, expect, it } from 'vitest'
+import { FakeClock } from '../support/fake-clock.js'
+import { idOf, makeRows } from '../support/make-row.js'
+import {
+  ACCEPTED,
+  DENIED,
+  each,
+  REFUSED,
+  THROTTLED,
+  UNAVAILABLE,
+  untilProbe,
+} from '../support/scripted-destination.js'
+import { CALL_TIMEOUT, deliver } from './deliver.js'
+
+const ENTRY_DENIED = { kind: 'denied', error: DENIED } as const
+
+describe.each([
+  ['refused', REFUSED, 'record'],
+  ['denied', ENTRY_DENIED, 'denied'],
+])('an entry that is %s', (_, failure, kind) => {
+  const onlyA = each((event) => (idOf(event) === 'a1' ? failure : ACCEPTED))
+
+  it('is at fault if the same response accepts another one', async () => {
+    const { outcomes, requests } = await deliver(makeRows('ab'), { answer: onlyA })
+    expect([...outcomes.values()]).toEqual([{ kind, error: failure.error }, { kind: 'published' }])
+    expect(requests).toEqual(['a1 b1'])
+  })
+
+  it('is at fault if it fails between two probes that pass', async () => {
+    const { kinds, outage, requests } = await deliver(makeRows('ab'), { answer: each(() => failure) })
+    expect([kinds, outage]).toEqual([{ a1: kind, b1: kind }, undefined])
+    expect(requests).toEqual(['a1 b1', 'probe', 'a1 b1', 'probe'])
+  })
+
+  it('is at fault once a throttled neighbour gets through', async () => {
+    const { kinds, requests } = await deliver(makeRows('ab'), {
+      answer: each((event, tries) => (idOf(event) === 'a1' ? failure : tries === 0 ? THROTTLED : ACCEPTED)),
+    })
+    expect(kinds).toEqual({ a1: kind, b1: 'published' })
+    expect(requests).toEqual(['a1 b1', 'a1 b1'])
+  })
+
+  it('is published if an outage ended just before the probe', async () => {
+    const { kinds, retried, requests } = await deliver(makeRows('a'), untilProbe(onlyA))
+    expect([kinds, retried]).toEqual([{ a1: 'published' }, 1])
+    expect(requests).toEqual(['a1', 'probe', 'a1'])
+  })
+
+  it('is held if the probe fails', async () => {
+    const { kinds, outage } = await deliver(makeRows('a'), { answer: onlyA, probe: () => DENIED })
+    expect([kinds, outage]).toEqual([{ a1: 'held' }, DENIED])
+  })
+
+  it('is held if an outage begins again after the first probe', async () => {
+    const probes = [undefined, DENIED]
+    const script = { answer: onlyA, probe: () => probes.shift() }
+    const { kinds, outage } = await deliver(makeRows('a'), script, { retryFor: 0 })
+    expect([kinds, outage]).toEqual([{ a1: 'held' }, DENIED])
+  })
+
+  it.each([
+    [1, ['a1']],
+    [2, ['a1', 'probe']],
+    [3, ['a1', 'probe', 'a1']],
+  ])('is held, without an outage, if there is time for only %i requests', async (count, expected) => {
+    const { kinds, outage, requests } = await deliver(
+      makeRows('a'),
+      { answer: onlyA, lasts: CALL_TIMEOUT },
+      { sendFor: count * CALL_TIMEOUT },
+    )
+    expect([kinds, outage, requests]).toEqual([{ a1: 'held' }, undefined, expected])
+  })
+})
+
+describe('a lone event whose call gets no response', () => {
+  const silent = { answer: () => UNAVAILABLE, lasts: CALL_TIMEOUT }
+
+  it('goes to the sweeper after it fails between two probes that pass', async () => {
+    const { kinds, requests } = await deliver(makeRows('a'), silent, { retryFor: 0 })
+    expect([kinds, requests]).toEqual([{ a1: 'isolated' }, ['a1', 'probe', 'a1', 'probe']])
+  })
+
+  it('keeps its place in the order if the outage ended just before the probe', async () => {
+    const script = { ...silent, ...untilProbe(silent.answer) }
+    const { destination } = await deliver(makeRows('aa'), script, { strictOrder: true })
+    expect(destination.accepted.map(idOf)).toEqual(['a1', 'a2'])
+  })
+
+  it('leaves the shard even with the shortest timeout that a relay can have', async () => {
+    const clock = new FakeClock()
+    const answer = () => {
+      clock.advance(CALL_TIMEOUT)
+      return UNAVAILABLE
+    }
+    const { kinds } = await deliver(makeRows('a'), { answer }, { clock, sendFor: 21_000 })
+    expect(kinds).toEqual({ a1: 'isolated' })
+  })
+
+  it('is reported as an outage if there is no time for a probe', async () => {
+    const { kinds, outage } = await deliver(makeRows('a'), silent, { sendFor: CALL_TIMEOUT })
+    expect([kinds, outage?.code]).toEqual([{ a1: 'held' }, 'InternalException'])
+  })
+})
