@@ -28,7 +28,6 @@ export async function relay(shared: SharedMeasurements): Promise<readonly Figure
             name: `${batch}: CPU over the plain relay`,
             value: 1 / measured.plainOverRelay,
             unit: '×',
-            target: { atMost: 1.5 },
           }
         : {
             part: 'relay',

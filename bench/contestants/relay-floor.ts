@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-dynamodb'
 import { EventBridgeClient, PutEventsCommand, type PutEventsCommandInput } from '@aws-sdk/client-eventbridge'
 import pMap from 'p-map'
-import { busCalls, QUICK_CALLS } from '../../lib/aws/function-clients.js'
+import { BUS_CALLS, QUICK_CALLS } from '../../lib/aws/function-clients.js'
 
 /** The requests that the relay sent for one batch. */
 export interface RelayRequests {
@@ -17,7 +17,7 @@ export interface RelayRequests {
 }
 
 // The relay's own client settings, so that only the work around the calls differs.
-const eventBridge = new EventBridgeClient({ ...busCalls(5_000), cacheMiddleware: true })
+const eventBridge = new EventBridgeClient(BUS_CALLS)
 const dynamodb = new DynamoDBClient({ ...QUICK_CALLS, cacheMiddleware: true })
 
 /**
@@ -26,6 +26,10 @@ const dynamodb = new DynamoDBClient({ ...QUICK_CALLS, cacheMiddleware: true })
  */
 export const handler = async ({ lookUps, puts, marks }: RelayRequests): Promise<void> => {
   await pMap(lookUps, (input) => dynamodb.send(new BatchGetItemCommand(input)), { concurrency: 4 })
-  await pMap(puts, (input) => eventBridge.send(new PutEventsCommand(input)), { concurrency: 5 })
+  await pMap(
+    puts,
+    (input) => eventBridge.send(new PutEventsCommand(input), { abortSignal: AbortSignal.timeout(5_000) }),
+    { concurrency: 5 },
+  )
   await pMap(marks, (input) => dynamodb.send(new BatchExecuteStatementCommand(input)), { concurrency: 4 })
 }

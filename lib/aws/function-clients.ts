@@ -1,5 +1,4 @@
 import type { ClientTimeLimits } from './clients.js'
-import { BufferedHttpHandler } from './http-handler.js'
 
 // Settings for the AWS clients of the relay, the sweeper and the redrive function. All times are milliseconds.
 
@@ -7,12 +6,11 @@ const CONNECTION_TIMEOUT = 1_000
 
 interface FunctionClientSettings {
   readonly maxAttempts: number
-  readonly requestHandler: BufferedHttpHandler
+  readonly requestHandler: ClientTimeLimits
 }
 
 /**
- * The time limits for S3. `requestTimeout` only runs until the headers arrive, so `socketTimeout` is needed to stop a
- * response body that stalls.
+ * `requestTimeout` only runs until the headers arrive, so `socketTimeout` is needed to stop a response body that stalls.
  */
 export function timeLimits(timeout: number): ClientTimeLimits {
   return {
@@ -27,15 +25,13 @@ export function timeLimits(timeout: number): ClientTimeLimits {
  * The client settings for DynamoDB, SQS and Lambda. Both attempts must fit into the time that each function keeps in
  * reserve.
  */
-export const QUICK_CALLS: FunctionClientSettings = {
-  maxAttempts: 2,
-  requestHandler: new BufferedHttpHandler({ connectionTimeout: CONNECTION_TIMEOUT, idleTimeout: 2_000 }),
-}
+export const QUICK_CALLS: FunctionClientSettings = { maxAttempts: 2, requestHandler: timeLimits(2_000) }
 
-/** The client settings for EventBridge. One attempt is enough, because delivery retries individual entries. */
-export function busCalls(timeout: number): FunctionClientSettings {
-  return {
-    maxAttempts: 1,
-    requestHandler: new BufferedHttpHandler({ connectionTimeout: CONNECTION_TIMEOUT, abortAfter: timeout }),
-  }
+/**
+ * The client settings for EventBridge. One attempt is enough, because delivery retries individual entries. Each call
+ * has an abort signal, which also ends a response that stalls.
+ */
+export const BUS_CALLS: FunctionClientSettings = {
+  maxAttempts: 1,
+  requestHandler: { connectionTimeout: CONNECTION_TIMEOUT },
 }

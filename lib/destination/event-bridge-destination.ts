@@ -19,13 +19,6 @@ export interface EventBridgeDestinationOptions {
   readonly name: string
   /** The time limit for one call, including the check that the bus exists. Milliseconds. */
   readonly callTimeout: number
-  /**
-   * Whether the client itself ends each request after `callTimeout`. Most calls then need no abort signal, which costs
-   * CPU and bypasses the client's middleware cache. The client's timeout only starts after signing, so credentials must
-   * already be available, as they are in Lambda.
-   * @default false
-   */
-  readonly clientHasTimeout?: boolean
   readonly clock: Clock
 }
 
@@ -49,8 +42,8 @@ export class EventBridgeDestination implements EventDestination {
   }
 
   async send(events: readonly OutgoingEvent[]): Promise<SendResult> {
-    const limit = this.#options.clientHasTimeout && this.#isBusChecked() ? undefined : this.#limit()
-    const busError = limit && (await this.#checkBusExists(limit))
+    const limit = this.#limit()
+    const busError = await this.#checkBusExists(limit)
     if (busError !== undefined) return { kind: 'unavailable', error: busError }
     try {
       const entries = events.map((event) => this.#entry(event))
@@ -85,9 +78,9 @@ export class EventBridgeDestination implements EventDestination {
     return AbortSignal.timeout(this.#options.callTimeout)
   }
 
-  async #put(entries: PutEventsRequestEntry[], abortSignal: AbortSignal | undefined) {
+  async #put(entries: PutEventsRequestEntry[], abortSignal: AbortSignal) {
     const command = new PutEventsCommand({ Entries: entries })
-    const { Entries } = await this.#options.client.send(command, abortSignal && { abortSignal })
+    const { Entries } = await this.#options.client.send(command, { abortSignal })
     return Entries ?? []
   }
 

@@ -2,6 +2,7 @@ import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { afterEach, describe, expect, it } from 'vitest'
+import { BUS_CALLS } from '../../lib/aws/function-clients.js'
 import { EventBridgeDestination } from '../../lib/destination/event-bridge-destination.js'
 import { systemClock } from '../../lib/util/clock.js'
 import { EVENT } from './event-bridge.js'
@@ -21,6 +22,7 @@ afterEach(async () => {
 async function listen(
   putEvents: (response: ServerResponse) => void,
   describeEventBus = (response: ServerResponse): void => void response.end('{}'),
+  callTimeout = CALL_TIMEOUT,
 ): Promise<EventBridgeDestination> {
   server = createServer((request, response) => {
     request.resume()
@@ -35,13 +37,13 @@ async function listen(
     endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     region: 'eu-west-1',
     credentials: { accessKeyId: 'test', secretAccessKey: 'test' },
-    maxAttempts: 1,
+    ...BUS_CALLS,
   })
   return new EventBridgeDestination({
     client,
     eventBusArn: 'arn:aws:events:eu-west-1:111122223333:event-bus/shop',
     name: 'shop',
-    callTimeout: CALL_TIMEOUT,
+    callTimeout,
     clock: systemClock,
   })
 }
@@ -71,4 +73,13 @@ describe('a call ends at its limit', () => {
 it('an answer of success that is cut is lost: nothing says what was taken', async () => {
   const destination = await listen((response) => void response.end('{"Entries":[{"EventId"'))
   expect(await destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
+})
+
+it('a refusal for size is recognised even if its body breaks off', async () => {
+  const destination = await listen(
+    (response) => void response.writeHead(413).write('Too', () => response.destroy()),
+    undefined,
+    30_000,
+  )
+  expect(await destination.send([EVENT])).toMatchObject({ kind: 'too-large' })
 })
