@@ -198,7 +198,10 @@ export function createRelay(
   })
   grantRelay(relayFunction, resources)
   const relay = { ...settings.relay, retryAttempts: lazyNumber(() => final().relay.retryAttempts) }
-  return { relayFunction, relayMapping: streamMapping(scope, relayFunction, relay, resources) }
+  return {
+    relayFunction,
+    relayMapping: streamMapping(scope, relayFunction, relay, settings.strictOrder, resources),
+  }
 }
 
 /** Creates the queue that receives the stream positions of records that the mapping gave up on. */
@@ -217,6 +220,7 @@ function streamMapping(
   scope: Construct,
   target: IFunction,
   relay: RelaySettings,
+  strictOrder: boolean,
   { tableStreamArn, relayFailureQueue }: RelayResources,
 ): EventSourceMapping {
   return new EventSourceMapping(scope, 'RelayMapping', {
@@ -231,9 +235,10 @@ function streamMapping(
     maxBatchingWindow: relay.maxBatchingWindow,
     parallelizationFactor: relay.parallelizationFactor,
     reportBatchItemFailures: true,
-    // Bisecting isolates a record that crashes the process, and does not use up retries.
+    // Bisecting isolates a record that crashes the process, and does not use up retries. But it can cut a
+    // transaction in two before the relay has sorted its records, so it is off where order comes first.
     // https://docs.aws.amazon.com/lambda/latest/dg/services-dynamodb-errors.html
-    bisectBatchOnError: true,
+    bisectBatchOnError: !strictOrder,
     retryAttempts: relay.retryAttempts,
     maxRecordAge: relay.maxRecordAge,
     onFailure: {

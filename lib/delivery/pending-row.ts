@@ -133,7 +133,7 @@ function count(value: unknown): number {
 
 /**
  * Sorts the rows of each aggregate by version, because the stream promises no order among the items of one transaction.
- * Rows without a version stay where they are.
+ * Rows without a version stay where they are. Versions that restart look the same as a shuffled stream, and are sorted too.
  * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html
  */
 export function orderRows(rows: readonly PendingRow[]): PendingRow[] {

@@ -48,6 +48,15 @@ describe('by default', () => {
   })
 })
 
+it.each([
+  [{ strictOrder: true }, false],
+  [{ customEventBus: true }, false],
+  [{ customEventBus: true, strictOrder: false }, true],
+] as const)('bisects a batch after a crash only if order does not come first: %j', (props, bisects) => {
+  const { Properties } = resource(outboxFixture(props).template(), MAPPING, 'OutboxRelayMapping')
+  expect(Properties['BisectBatchOnFunctionError']).toBe(bisects)
+})
+
 it('only fresh rows of the own Region reach the relay', () => {
   const template = outboxFixture({}, { env: { region: 'eu-west-1' } }).template()
   const { FilterCriteria } = resource(template, MAPPING, 'OutboxRelayMapping').Properties

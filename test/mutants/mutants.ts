@@ -94,6 +94,13 @@ export const MUTANTS: readonly Mutant[] = [
     killedBy: 'test/model/passes.unit.test.ts',
   },
   {
+    without: 'whole batches where order comes first',
+    file: 'lib/cdk/relay.ts',
+    text: 'bisectBatchOnError: !strictOrder',
+    instead: 'bisectBatchOnError: strictOrder || !strictOrder',
+    killedBy: 'test/cdk/relay.unit.test.ts',
+  },
+  {
     without: 'the filter',
     file: 'lib/cdk/relay.ts',
     text: 'filters: [FilterCriteria.filter(freshRowsOfThisRegion())],',

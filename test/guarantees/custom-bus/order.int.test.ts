@@ -56,6 +56,22 @@ it('keeps commit order up to the handler through a backlog, retries, a kill and 
   for (const name of AGGREGATES) expect(handled(name)).toEqual(versions(name, 30))
 })
 
+it('keeps the order of a shuffled transaction through a crash, and through an error that it does not know', async () => {
+  const { cloud, commit, handled } = await startCustomBusCloud()
+  cloud.faults.crash(RELAY, { call: 1, when: 'before' })
+  await commit(...versions('a', 8))
+  await cloud.clock.advance('10s')
+
+  cloud.faults.inject({ ...THROTTLE, code: 'NEW', message: 'Try again', entries: isEvent('b1'), times: 5 })
+  await commit('b1', 'c1')
+  await cloud.clock.advance('1s')
+  await commit('b2')
+  await cloud.clock.advance('10s')
+
+  expect(cloud.faults.applied()).toHaveLength(6)
+  expect([handled('a'), handled('b')]).toEqual([versions('a', 8), ['b1', 'b2']])
+})
+
 it('lets a later event pass a throttled one without strictOrder', async () => {
   const { cloud, commit, handled } = await startCustomBusCloud({ strictOrder: false })
   cloud.faults.inject({ ...THROTTLE, entries: isEvent('a1'), times: 1 })
