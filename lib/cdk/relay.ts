@@ -38,7 +38,7 @@ export interface RelayProps extends FunctionProps {
   /**
    * The maximum number of stream records per invocation, from 1 to 10,000.
    * https://docs.aws.amazon.com/lambda/latest/dg/services-ddb-params.html
-   * @default 100
+   * @default - 1,000, or 100 with less than 512 MiB of memory
    */
   readonly batchSize?: number
   /**
@@ -88,15 +88,24 @@ export type RelaySettings = Required<RelayProps>
 
 export function relaySettings(props: RelayProps): RelaySettings {
   const maxRecordAge = props.maxRecordAge ?? Duration.hours(1)
+  const common = functionSettings(props)
   return {
-    ...functionSettings(props),
-    batchSize: props.batchSize ?? 100,
+    ...common,
+    batchSize: props.batchSize ?? defaultBatchSize(common.memorySize),
     maxBatchingWindow: props.maxBatchingWindow ?? Duration.seconds(0),
     parallelizationFactor: props.parallelizationFactor ?? 1,
     maxRecordAge,
     retryAttempts: props.retryAttempts ?? minRetryAttempts(seconds(maxRecordAge)),
     timeout: props.timeout ?? Duration.seconds(60),
   }
+}
+
+/**
+ * Large batches drain a backlog faster. Lambda limits a batch to 6 MB, which fits into the default memory. A smaller
+ * function may only be able to hold a hundred rows.
+ */
+function defaultBatchSize(memorySize: number | undefined): number {
+  return memorySize !== undefined && memorySize >= 512 ? 1_000 : 100
 }
 
 /**
@@ -197,7 +206,11 @@ export function createRelay(
     environment: deliveryEnvironment(settings, resources),
   })
   grantRelay(relayFunction, resources)
-  const relay = { ...settings.relay, retryAttempts: lazyNumber(() => final().relay.retryAttempts) }
+  const relay = {
+    ...settings.relay,
+    batchSize: lazyNumber(() => final().relay.batchSize),
+    retryAttempts: lazyNumber(() => final().relay.retryAttempts),
+  }
   return {
     relayFunction,
     relayMapping: streamMapping(scope, relayFunction, relay, settings.strictOrder, resources),
@@ -288,6 +301,7 @@ export function finalRelayProps(
 ): RelayProps {
   return {
     ...relay,
+    batchSize: relay?.batchSize ?? defaultBatchSize(finalNumber(relayFunction, 'memorySize')),
     timeout: finalDuration(relayFunction, 'timeout') ?? relay?.timeout,
     maxRecordAge: finalRecordAge(relayMapping) ?? relay?.maxRecordAge,
     maxBatchingWindow:

@@ -28,7 +28,7 @@ describe('the docs state the defaults that the code has', () => {
   })
 
   it.each([
-    ['batchSize', '100', relay.batchSize, 100],
+    ['batchSize', '- 1,000, or 100 with less than 512 MiB of memory', relay.batchSize, 1000],
     ['maxBatchingWindow', 'Duration.seconds(0)', relay.maxBatchingWindow, Duration.seconds(0)],
     ['parallelizationFactor', '1', relay.parallelizationFactor, 1],
     ['maxRecordAge', 'Duration.hours(1)', relay.maxRecordAge, Duration.hours(1)],

@@ -1,4 +1,4 @@
-import { Duration } from 'aws-cdk-lib'
+import { type CfnResource, Duration } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { RetentionDays } from 'aws-cdk-lib/aws-logs'
 import { describe, expect, it } from 'vitest'
@@ -30,7 +30,7 @@ describe('by default', () => {
       EventSourceArn: { 'Fn::GetAtt': [expect.stringMatching(/^OutboxTable/), 'StreamArn'] },
       Enabled: true,
       StartingPosition: 'TRIM_HORIZON',
-      BatchSize: 100,
+      BatchSize: 1000,
       MaximumBatchingWindowInSeconds: 0,
       ParallelizationFactor: 1,
       BisectBatchOnFunctionError: true,
@@ -55,6 +55,23 @@ it.each([
 ] as const)('bisects a batch after a crash only if order does not come first: %j', (props, bisects) => {
   const { Properties } = resource(outboxFixture(props).template(), MAPPING, 'OutboxRelayMapping')
   expect(Properties['BisectBatchOnFunctionError']).toBe(bisects)
+})
+
+describe('a relay with little memory', () => {
+  const batchSize = (fixture: ReturnType<typeof outboxFixture>) =>
+    resource(fixture.template(), MAPPING, 'OutboxRelayMapping').Properties['BatchSize']
+
+  it('gets batches of 100, unless a size is given', () => {
+    expect(batchSize(outboxFixture({ relay: { memorySize: 256 } }))).toBe(100)
+    expect(batchSize(outboxFixture({ relay: { memorySize: 256, batchSize: 500 } }))).toBe(500)
+  })
+
+  it('gets them after an override too', () => {
+    const fixture = outboxFixture()
+    const relay = fixture.outbox.relayFunction.node.defaultChild as CfnResource
+    relay.addPropertyOverride('MemorySize', 128)
+    expect(batchSize(fixture)).toBe(100)
+  })
 })
 
 it('only fresh rows of the own Region reach the relay', () => {
