@@ -20,7 +20,7 @@ import { thingHappened } from '../support/thing-happened.js'
 
 const HANDLER = `
   import { createConsumer, on } from '../../lib/index.js'
-  import { thingHappened } from '../guarantees/thing-happened.js'
+  import { thingHappened } from '../support/thing-happened.js'
   export const handler = createConsumer({
     events: [
       on(thingHappened, ({ data }) => {
