@@ -1,3 +1,4 @@
+import { EventBridgeClient, PutPermissionCommand, RemovePermissionCommand } from '@aws-sdk/client-eventbridge'
 import { Duration } from 'aws-cdk-lib'
 import { defineEvent } from 'serverless-outbox'
 import { expect, it, vi } from 'vitest'
@@ -64,4 +65,34 @@ it('a detail-type is not authorised for hours: its events wait, those of other t
   // The relay sends nothing of an aggregate past what it hands over; the next sweep sends what stands behind it.
   for (const eventId of behind)
     expect(arrivalDelay(fixture, eventId)).toBeLessThan(MINUTE + INTERVAL + AT_ONCE)
+})
+
+// Unlike a condition on the role, this fails the whole call, including the entries of other types.
+it("the bus's policy denies a detail-type: its events wait, those that shared their call do not", async () => {
+  const fixture = await startWatchedCloud({ local: { streams: { shards: 1, delayedTransactions: 0 } } })
+  const { cloud, writer, watch } = fixture
+  const bus = new EventBridgeClient(cloud.clientConfig)
+  const EventBusName = cloud.physicalId('Shop/Outbox/EventBus')
+  const Statement = {
+    Sid: 'NoForbiddenThings',
+    Effect: 'Deny',
+    Principal: '*',
+    Action: 'events:PutEvents',
+    Resource: cloud.attribute('Shop/Outbox/EventBus', 'Arn'),
+    Condition: { StringEquals: { 'events:detail-type': thingForbidden.type } },
+  }
+  await bus.send(
+    new PutPermissionCommand({ EventBusName, Policy: JSON.stringify({ Statement: [Statement] }) }),
+  )
+
+  const others = [writer.event(), writer.event(), writer.event()]
+  await writer.commit(thingForbidden.create({ aggregateId: 'alone', data: {} }), ...others)
+  await cloud.clock.advance(3 * MINUTE)
+  expect(cloud.calls({ operation: 'PutEvents' })[0]?.errorCode).toBe('AccessDeniedException')
+  expect([...watch.accepted].sort()).toEqual(others.map(({ eventId }) => eventId).sort())
+  for (const { eventId } of others) expect(arrivalDelay(fixture, eventId)).toBeLessThan(AT_ONCE)
+
+  await bus.send(new RemovePermissionCommand({ EventBusName, RemoveAllPermissions: true }))
+  await cloud.clock.advance(INTERVAL)
+  await expectSettled(fixture)
 })
