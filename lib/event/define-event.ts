@@ -195,7 +195,11 @@ interface CommonInput<Data> {
 export type EventInput<Data> = CommonInput<Data> &
   (
     | {
-        /** The aggregate's version after this change: a whole number, 0 or higher. @default - the event is unordered */
+        /**
+         * The aggregate's version after this change: a whole number, 0 or higher. It must never restart, even if the
+         * aggregate is deleted and created again.
+         * @default - the event is unordered
+         */
         readonly aggregateVersion?: number
         readonly availableAt?: never
       }

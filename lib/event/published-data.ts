@@ -51,8 +51,8 @@ export function readPublishedData(definition: Definition, event: PublishedEvent)
     return known(shared.length === 0 ? reading.once : withValues(reading.once, shared, 'before'))
   if (transforms === 'writer') return known(withoutRepeatedTransforms(reading))
 
-  // No writer's schema returns a Date, and this schema accepted the data. So if it returns a Date, or if the writer's
-  // rejected the data, it is probably the consumer's own. A hash can still show that it has a writer's transform.
+  // The rest is a guess. A schema is probably the consumer's own if it returns a Date, which no writer can publish, or
+  // if it accepts data that the writer's rejected. A hash can still show that it has one of the writer's transforms.
   const looksOwn = !isJson(reading.once) || (!isUpcast && secondRun === 'rejected')
   const isOwn = looksOwn && !sharesAnyChange(eventId, changes, hashes)
   const data = isOwn ? reading.once : withoutRepeatedTransforms(reading)
