@@ -120,6 +120,13 @@ describe('outbox contracts', () => {
     expect(await files()).toEqual(written)
   })
 
+  it('quotes a path with a space in the command that it suggests', async () => {
+    const { event, module, contracts } = await workspace()
+    await event('OrderPaid', 1, PAID)
+    const path = await module(`export * from './events-1.js'`, 'my events.ts')
+    expect((await contracts(path, '--check')).error).toContain(`outbox contracts '${path}' --out`)
+  })
+
   it('says how a contract changed, and writes what is compatible', async () => {
     const { event, contracts, files } = await workspace()
     await contracts(await event('OrderPaid', 1, PAID))

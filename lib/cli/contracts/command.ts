@@ -3,6 +3,7 @@ import { Command, Option } from 'commander'
 import type { Change } from '../../contracts/compare/rule.js'
 import type { Judgement, Plan } from '../../contracts/contracts-folder.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import { shellWord } from '../text.js'
 
 interface ContractsOptions {
   readonly out: string
@@ -62,7 +63,7 @@ function failureOf(plan: Plan, module: string, { out, check, force }: ContractsO
   if (broken.length > 0 && force !== true)
     return `Nothing was written, because the changes would break existing consumers: ${names}. ${raise}, or overwrite it with --force.`
   if (check !== true || plan.files.every(({ state }) => state === 'unchanged')) return undefined
-  return `Out of date. Run \`outbox contracts ${module} --out ${out}\` and commit what it writes.`
+  return `Out of date. Run \`outbox contracts ${shellWord(module)} --out ${shellWord(out)}\` and commit what it writes.`
 }
 
 /** The `--json` output. */
