@@ -6,6 +6,7 @@ import {
   makeIdempotent,
 } from '@aws-lambda-powertools/idempotency'
 import { BasePersistenceLayer, IdempotencyRecord } from '@aws-lambda-powertools/idempotency/persistence'
+import { ignoringPowertoolsVariables } from '../telemetry/powertools-variables.js'
 import type { InvocationContext } from '../util/clock.js'
 import type { EffectRecords } from './effect-records.js'
 import type { Metadata } from './message.js'
@@ -24,7 +25,9 @@ export class OutsideEffects {
 
   constructor(records: EffectRecords) {
     this.#records = records
-    this.#config = new IdempotencyConfig({ expiresAfterSeconds: records.ttlSeconds })
+    this.#config = ignoringPowertoolsVariables(
+      () => new IdempotencyConfig({ expiresAfterSeconds: records.ttlSeconds }),
+    )
   }
 
   /**

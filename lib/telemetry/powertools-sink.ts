@@ -1,6 +1,7 @@
 import { Logger } from '@aws-lambda-powertools/logger'
 import { Metrics, MetricUnit } from '@aws-lambda-powertools/metrics'
 import { EVENT_TYPE_DIMENSION, METRICS_NAMESPACE } from './names.js'
+import { ignoringPowertoolsVariables } from './powertools-variables.js'
 import type { LogFields, MetricName, TelemetrySink } from './sink.js'
 
 export interface PowertoolsSinkOptions {
@@ -20,15 +21,11 @@ export class PowertoolsSink implements TelemetrySink {
 
   constructor({ logger, serviceName, eventTypes = [] }: PowertoolsSinkOptions) {
     this.#logger = logger ?? new Logger({ serviceName })
-    this.#metrics = new Metrics({ namespace: METRICS_NAMESPACE, serviceName })
+    this.#metrics = createMetrics(serviceName)
     this.#ofTypes = new Map(
       eventTypes.map((eventType) => [
         eventType,
-        new Metrics({
-          namespace: METRICS_NAMESPACE,
-          serviceName,
-          defaultDimensions: { [EVENT_TYPE_DIMENSION]: eventType },
-        }),
+        createMetrics(serviceName, { [EVENT_TYPE_DIMENSION]: eventType }),
       ]),
     )
   }
@@ -74,6 +71,12 @@ export class PowertoolsSink implements TelemetrySink {
   error(message: string, fields: LogFields): void {
     this.#logger.error(message, fields)
   }
+}
+
+function createMetrics(serviceName: string, defaultDimensions?: Record<string, string>): Metrics {
+  return ignoringPowertoolsVariables(
+    () => new Metrics({ namespace: METRICS_NAMESPACE, serviceName, defaultDimensions }),
+  )
 }
 
 function count(metrics: Metrics, metric: MetricName, value: number): void {
