@@ -5,6 +5,7 @@ import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/inde
 import { orderPaid, payment } from '../consumer/order-events.js'
 import { thrownBy } from '../support/thrown-by.js'
 
+const keys = { partitionKey: 'pk', sortKey: 'sk' }
 const Key = { pk: 'a', sk: 'b' }
 
 describe('an action that DynamoDB would reject', () => {
@@ -19,7 +20,7 @@ describe('an action that DynamoDB would reject', () => {
     ['Key.sk', (tx) => tx.delete({ Key: { ...Key, sk: 7 } })],
     ['Key.total', (tx) => tx.delete({ Key: { ...Key, total: 7 } })],
   ])('names %s, and nothing is recorded', async (path, work) => {
-    const { outbox, writes } = recordOutbox()
+    const { outbox, writes } = recordOutbox({ keys })
     const done = outbox.transact((tx) => {
       tx.put({ Item: { pk: 'first', sk: 'first' } })
       work(tx)
@@ -32,7 +33,7 @@ describe('an action that DynamoDB would reject', () => {
   })
 
   it('is not assumed for another table, whose keys are unknown', async () => {
-    const { outbox, writes } = recordOutbox()
+    const { outbox, writes } = recordOutbox({ keys })
     await outbox.transact((tx) => tx.put({ TableName: 'other', Item: { id: 7 } }))
     expect(writes).toHaveLength(1)
   })
