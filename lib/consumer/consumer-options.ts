@@ -185,7 +185,10 @@ export interface ConsumedEvent<Type extends string = string, Data = unknown>
 export type ConsumedDefinition<
   Type extends string = string,
   Schema extends StandardSchemaV1 = StandardSchemaV1,
-> = Pick<EventDefinition<Type, Schema>, 'type' | 'version' | 'aggregateType' | 'schema' | 'upcast'>
+> = Pick<
+  EventDefinition<Type, Schema>,
+  'type' | 'version' | 'aggregateType' | 'schema' | 'upcast' | 'transforms'
+>
 
 /** The result of `on`. A `transactional` subscription takes `tx`, so its consumer needs a transactional inbox. */
 export interface Subscription<Kind extends 'plain' | 'transactional' = 'plain' | 'transactional'> {

@@ -40,15 +40,13 @@ export class ConsumerReport {
     if (handled.order === 'old') this.#telemetry.count(CONSUMER_METRIC.late, 1)
   }
 
-  /**
-   * Warns once per event type. Skipping the transform is correct if the writer has the same schema, but surprising if
-   * only the consumer has the transform.
-   */
-  skippedTransform({ eventType }: Metadata): void {
+  /** Warns once per event type, because the guess may be wrong for every event of that type. */
+  guessedTransform({ eventType }: Metadata): void {
     if (this.#warnedTypes.has(eventType)) return
     this.#warnedTypes.add(eventType)
     this.#telemetry.warn(
-      'A transform of the schema was not applied: the handler gets the published values. Move it to the writer or into the handler',
+      "The consumer had to guess whether the writer has already run a transform of its schema. Set `transforms` in the event's " +
+        "definition: 'writer' if it has, so that the handler gets the published values, or 'consumer' if the transform is the consumer's own",
       { eventType },
     )
   }

@@ -181,7 +181,7 @@ export class Consumer {
       report.ignored()
       return getsAllEvents && task.reason === 'unknown' ? inbox?.handle(metadata, () => undefined) : undefined
     }
-    if (task.skippedTransform) report.skippedTransform(metadata)
+    if (task.guessedTransform) report.guessedTransform(metadata)
     const effect: Effect = (tx, order) =>
       task.handler(order === undefined ? task.event : { ...task.event, order }, tx)
     const cause = { ...metadata, context: metadata.context ?? {}, isVerified: verifiesContext }

@@ -153,7 +153,10 @@ function writeOf(action: TransactWriteItem): RecordedWrite {
 }
 
 function eventOf(detail: string): RecordedEvent {
-  const { metadata, data } = JSON.parse(detail)
+  const { metadata, data, secondRun } = JSON.parse(detail)
   const { eventType, aggregateType, aggregateId } = metadata
-  return { eventType, aggregateType, aggregateId, data, metadata }
+  // Not enumerable, so that tests which compare an event don't see the hashes. `sqsEvent` sends them.
+  return Object.defineProperty({ eventType, aggregateType, aggregateId, data, metadata }, 'secondRun', {
+    value: secondRun,
+  })
 }

@@ -31,7 +31,7 @@ export function sqsEvent(
     Records: bodies.map((body, index) => ({
       messageId: `message-${index}`,
       receiptHandle: randomUUID(),
-      body: typeof body === 'string' ? body : JSON.stringify(body),
+      body: bodyText(body),
       attributes: {
         ApproximateReceiveCount: '1',
         SentTimestamp: sent,
@@ -46,4 +46,11 @@ export function sqsEvent(
       awsRegion: 'us-east-1',
     })),
   }
+}
+
+/** A recorded event's `secondRun` is not enumerable, so JSON would leave it out. */
+function bodyText(body: unknown): string {
+  if (typeof body === 'string') return body
+  const isRecorded = typeof body === 'object' && body !== null && 'secondRun' in body
+  return JSON.stringify(isRecorded ? { ...body, secondRun: body.secondRun } : body)
 }
