@@ -12,6 +12,7 @@ import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { Construct, type IConstruct } from 'constructs'
 import { isPlainObject } from '../util/json.js'
 import { allowDescribeKey } from './encryption-key.js'
+import { TaggedResource } from './synth/tagged-resource.js'
 import { DAY, type PropType, seconds, validationError, type Warning } from './synth/validation.js'
 import type { TransactionalOutboxProps } from './transactional-outbox-props.js'
 
@@ -113,7 +114,7 @@ export class CustomEventBus extends Construct implements CustomEventBusAttribute
     super(scope, id)
     this.encryptionKey = encryptionKey
     this.retention = retention ?? Duration.days(3)
-    this.eventBusArn = new CfnResource(this, 'Resource', {
+    this.eventBusArn = new TaggedResource(this, 'Resource', {
       type: 'AWS::EventsV2::EventBus',
       properties: {
         Name: name,

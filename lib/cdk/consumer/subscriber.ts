@@ -7,6 +7,7 @@ import { Construct, type IConstruct } from 'constructs'
 import type { CustomEventBusAttributes } from '../custom-bus.js'
 import { grantSendOnly } from '../queue.js'
 import { deployApart } from '../synth/deployment-order.js'
+import { TaggedResource } from '../synth/tagged-resource.js'
 import { DAY, validationError } from '../synth/validation.js'
 import type { ConsumerSettings } from './consumer-settings.js'
 import type { ConsumerQueues } from './queues.js'
@@ -78,7 +79,7 @@ class Subscriber extends Construct implements ConsumerSubscriber {
     this.undeliveredQueue = queues.undeliveredFifoQueue ?? queues.undeliveredQueue
     this.role = deliveryRole(this, name)
     for (const queue of [queues.queue, this.undeliveredQueue]) grantSendOnly(this.role, queue)
-    const resource = new CfnResource(this, 'Resource', {
+    const resource = new TaggedResource(this, 'Resource', {
       type: SUBSCRIBER_TYPE,
       properties: {
         Name: name,
