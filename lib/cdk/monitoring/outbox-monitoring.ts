@@ -31,6 +31,7 @@ import {
   validateMonitoring,
 } from './monitoring-props.js'
 import { alarmTopicArn, allowAlarmsKey, keepTopicExport } from './topic.js'
+import { allowAlarms } from './topic-policy.js'
 
 /** An alarm's name has at most 255 characters. This leaves room for the suffix that follows the owner's name. */
 const OWNER_MAX_CHARACTERS = 200
@@ -58,8 +59,11 @@ export class OutboxMonitoring extends Construct {
     const errors = validateMonitoring(this, outbox, settings)
     if (errors.length > 0) throw invalidConfiguration(this, errors)
 
-    allowAlarmsKey(this, settings.topic)
-    if (settings.topic !== undefined) keepTopicExport(settings.topic)
+    if (settings.topic !== undefined) {
+      allowAlarms(this, settings.topic)
+      allowAlarmsKey(this, settings.topic)
+      keepTopicExport(settings.topic)
+    }
     this.#settings = settings
     this.#consumerRow = new ConsumerRow(Stack.of(this))
     const periods = alarmPeriods(outbox.sweepInterval, settings.lasting)
@@ -94,6 +98,8 @@ export class OutboxMonitoring extends Construct {
     const owner = Names.uniqueResourceName(consumer, { maxLength: OWNER_MAX_CHARACTERS, separator: '-' })
     const { consumerName, subscriber } = consumer
     const scope = new Construct(consumer, 'Alarms')
+    const { topic } = this.#settings
+    if (topic !== undefined && Stack.of(scope).account !== Stack.of(this).account) allowAlarms(scope, topic)
     const alarms = {
       ...this.#make(scope, owner, consumerAlarms(consumer)),
       ...(subscriber === undefined

@@ -1,9 +1,10 @@
-import { CfnParameter, Stack } from 'aws-cdk-lib'
+import { type CfnParameter, Stack } from 'aws-cdk-lib'
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { CfnTopic, type ITopic } from 'aws-cdk-lib/aws-sns'
 import type { Construct, IConstruct } from 'constructs'
-import { referencedConstruct } from '../synth/final-values.js'
-import { addWarnings, validateEnvironment } from '../synth/validation.js'
+import { finalProperty, referencedConstruct } from '../synth/final-values.js'
+import { isResource } from '../synth/resource-type.js'
+import { validateEnvironment, type Warning, warnAtSynth } from '../synth/validation.js'
 
 /** https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/Notify_Users_Alarm_Changes.html */
 export function validateTopic(scope: IConstruct, topic: ITopic | undefined): string[] {
@@ -24,24 +25,29 @@ export function validateTopic(scope: IConstruct, topic: ITopic | undefined): str
  * Lets CloudWatch encrypt its messages to the topic. Otherwise SNS rejects them, and nobody notices.
  * https://docs.aws.amazon.com/sns/latest/dg/sns-key-management.html#compatibility-with-aws-services
  */
-export function allowAlarmsKey(scope: IConstruct, topic: ITopic | undefined): void {
-  const added = topic?.masterKey?.addToResourcePolicy(
+export function allowAlarmsKey(scope: IConstruct, topic: ITopic): void {
+  const added = topic.masterKey?.addToResourcePolicy(
     new PolicyStatement({
       principals: [new ServicePrincipal('cloudwatch.amazonaws.com')],
       actions: ['kms:Decrypt', 'kms:GenerateDataKey'],
       resources: ['*'],
     }),
   )
-  if (added === undefined || added.statementAdded) return
-  addWarnings(scope, [
-    {
-      id: 'topicKey',
-      text:
-        'The alarm topic is encrypted with a key that was created outside this app. Its policy ' +
-        'must let `cloudwatch.amazonaws.com` call `kms:Decrypt` and `kms:GenerateDataKey`, or ' +
-        'no alarm will arrive. `alias/aws/sns` never allows this, so use your own key.',
-    },
-  ])
+  if (added?.statementAdded === true) return
+  warnAtSynth(scope, () => {
+    // An aspect or a `CfnTopic` can name a key that the topic's construct does not know.
+    const source = arnSource(topic)
+    const key = added ?? (source && finalProperty(source, 'kmsMasterKeyId'))
+    return key === undefined ? [] : [TOPIC_KEY]
+  })
+}
+
+const TOPIC_KEY: Warning = {
+  id: 'topicKey',
+  text:
+    'The alarm topic is encrypted with a key whose policy the outbox cannot change. That policy ' +
+    'must let `cloudwatch.amazonaws.com` call `kms:Decrypt` and `kms:GenerateDataKey`, or ' +
+    'no alarm will arrive. `alias/aws/sns` never allows this, so use your own key.',
 }
 
 const REFERENCE_STRENGTH = '@aws-cdk/core:defaultCrossStackReferences'
@@ -63,7 +69,7 @@ export function alarmTopicArn(scope: Construct, topic: ITopic): string {
     here.node.tryGetContext(REFERENCE_STRENGTH) !== 'weak'
   if (!wouldImport) return topic.topicArn
   // `consumeReference` only accepts the resource's own reference, not the wrapper in `topic.topicArn`.
-  return Stack.consumeReference(source instanceof CfnTopic ? source.ref : source.valueAsString)
+  return Stack.consumeReference(isResource(source, CfnTopic) ? source.ref : source.valueAsString)
 }
 
 /**
@@ -72,7 +78,7 @@ export function alarmTopicArn(scope: Construct, topic: ITopic): string {
  */
 export function keepTopicExport(topic: ITopic): void {
   const source = arnSource(topic)
-  if (!hasWeakReferences() && source instanceof CfnTopic && !source.stack.nested)
+  if (!hasWeakReferences() && isResource(source, CfnTopic) && !source.stack.nested)
     source.stack.exportValue(topic.topicArn)
 }
 
@@ -83,5 +89,9 @@ function hasWeakReferences(): boolean {
 /** Returns the topic's resource, or the parameter that holds its ARN. Returns `undefined` for a literal ARN. */
 function arnSource({ topicArn }: ITopic): CfnTopic | CfnParameter | undefined {
   const target = referencedConstruct(topicArn)
-  return target instanceof CfnTopic || target instanceof CfnParameter ? target : undefined
+  return isResource(target, CfnTopic) || isParameter(target) ? target : undefined
+}
+
+function isParameter(construct: IConstruct | undefined): construct is CfnParameter {
+  return construct !== undefined && 'valueAsString' in construct
 }

@@ -1,0 +1,121 @@
+import { App, type CfnResource, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
+import { CfnTopic, CfnTopicInlinePolicy, CfnTopicPolicy, Topic, TopicPolicy } from 'aws-cdk-lib/aws-sns'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { describe, expect, it } from 'vitest'
+import { handlerFunction } from '../consumer/consumer-fixture.js'
+import { warningsOf } from '../fixture.js'
+
+const env = { account: '111122223333', region: 'eu-west-1' }
+const BUDGETS = {
+  Effect: 'Allow',
+  Principal: { Service: 'budgets.amazonaws.com' },
+  Action: 'sns:Publish',
+  Resource: '*',
+}
+
+function app(topicProps = {}, topicEnv = env) {
+  const root = new App()
+  const shared = new Stack(root, 'Shared', { env: topicEnv })
+  const topic = new Topic(shared, 'Alarms', { topicName: 'alarms', ...topicProps })
+  const stack = new Stack(root, 'Shop', { env })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', { monitoring: { topic } })
+  return { shared, topic, stack, outbox }
+}
+
+function statementsOf(stack: Stack) {
+  return Object.values<{ Type: string; Properties: { PolicyDocument: { Statement: object[] } } }>(
+    Template.fromStack(stack).toJSON()['Resources'],
+  )
+    .filter(({ Type }) => /^AWS::SNS::Topic(Inline)?Policy$/.test(Type))
+    .flatMap(({ Properties }) => Properties.PolicyDocument.Statement)
+}
+
+const ALARMS_MAY_PUBLISH = {
+  Sid: expect.stringMatching(/^\w+$/),
+  Effect: 'Allow',
+  Principal: { Service: 'cloudwatch.amazonaws.com' },
+  Action: 'sns:Publish',
+  Resource: { Ref: expect.stringMatching(/^Alarms/) },
+  Condition: { StringEquals: { 'aws:SourceAccount': env.account } },
+}
+
+describe("a policy replaces SNS's default one, so CloudWatch is added to it", () => {
+  it('with enforceSSL', () => {
+    expect(statementsOf(app({ enforceSSL: true }).shared)).toEqual([
+      expect.objectContaining({ Effect: 'Deny' }),
+      ALARMS_MAY_PUBLISH,
+    ])
+  })
+
+  it.each<[string, (topic: Topic) => unknown]>([
+    ['a grant', (topic) => topic.grantPublish(new ServicePrincipal('budgets.amazonaws.com'))],
+    [
+      'a TopicPolicy',
+      (topic) =>
+        new TopicPolicy(topic.stack, 'Policy', { topics: [topic] }).document.addStatements(
+          PolicyStatement.fromJson(BUDGETS),
+        ),
+    ],
+    [
+      'a CfnTopicPolicy',
+      ({ stack, node }) =>
+        new CfnTopicPolicy(stack, 'Policy', {
+          topics: [(node.defaultChild as CfnResource).ref],
+          policyDocument: { Statement: BUDGETS },
+        }),
+    ],
+    [
+      'a CfnTopicInlinePolicy',
+      ({ stack, topicArn }) =>
+        new CfnTopicInlinePolicy(stack, 'Policy', { topicArn, policyDocument: { Statement: [BUDGETS] } }),
+    ],
+  ])('when the app adds %s after the outbox', (_, addPolicy) => {
+    const { shared, topic } = app()
+    addPolicy(topic)
+    expect(statementsOf(shared)).toEqual([
+      expect.objectContaining({ Principal: BUDGETS.Principal }),
+      ALARMS_MAY_PUBLISH,
+    ])
+  })
+
+  it('only once for several outboxes and consumers', () => {
+    const { shared, topic, stack, outbox } = app({ enforceSSL: true })
+    outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler: handlerFunction(stack) })
+    new TransactionalOutbox(stack, 'Second', { monitoring: { topic } })
+    expect(statementsOf(shared)).toHaveLength(2)
+  })
+
+  it("for the alarms' account, if the topic is in another", () => {
+    const { shared, stack } = app({ enforceSSL: true }, { ...env, account: '444455556666' })
+    expect(statementsOf(shared)).toContainEqual(ALARMS_MAY_PUBLISH)
+    expect(warningsOf(stack)).toEqual([])
+  })
+})
+
+describe('a topic without a policy', () => {
+  it('keeps the default, which other services may depend on', () => {
+    const { shared, stack } = app()
+    expect(statementsOf(shared)).toEqual([])
+    expect(warningsOf(stack)).toEqual([])
+  })
+
+  it("does not touch another topic's policy", () => {
+    const { shared } = app()
+    new Topic(shared, 'Other', { enforceSSL: true })
+    expect(statementsOf(shared)).toHaveLength(1)
+  })
+
+  it('gets a warning if it is in another account, which the default shuts out', () => {
+    const { stack } = app({}, { ...env, account: '444455556666' })
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/444455556666.*topicPolicy/)])
+  })
+})
+
+it('warns about a key that only the resource names', () => {
+  const stack = new Stack(new App(), 'Shop')
+  const { ref } = new CfnTopic(stack, 'Alarms', { kmsMasterKeyId: 'alias/aws/sns' })
+  new TransactionalOutbox(stack, 'Outbox', { monitoring: { topic: Topic.fromTopicArn(stack, 'Topic', ref) } })
+  expect(warningsOf(stack)).toEqual([expect.stringContaining('topicKey')])
+})
