@@ -43,7 +43,7 @@ describe('a key of yours encrypts', () => {
     ],
   ])('every %s, but for queues of heartbeats and of what could not be encrypted', (type, properties) => {
     const all = Object.keys(template.findResources(type)).filter(
-      (id) => !/EventBusDeadLetterQueue|UndeliveredQueue|HeartbeatQueue/.test(id),
+      (id) => !/EventBusDeadLetterQueue|UndeliveredQueue|HeartbeatQueue|PlaceholderQueue/.test(id),
     )
     expect(all.length).toBeGreaterThan(0)
     const encrypted = Object.keys(template.findResources(type, { Properties: Match.objectLike(properties) }))

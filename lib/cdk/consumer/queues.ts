@@ -184,11 +184,8 @@ export function consumerQueues(
     ...encrypted,
     ...(fifo ? { fifo: true } : {}),
     retentionPeriod: QUEUE_RETENTION,
-    // SQS only redrives from a queue that another queue names as its dead-letter queue. This policy lets the console
-    // move undelivered events to the consumer's queue. It moves nothing itself, because no dead letter is read 1,000
-    // times. https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_StartMessageMoveTask.html
-    ...(fifo ? {} : { deadLetterQueue: { queue: undeliveredQueue, maxReceiveCount: MAX_RECEIVE_COUNT } }),
   })
+  if (!fifo) makeMovable(scope, undeliveredQueue)
   return {
     deadLetterQueue,
     undeliveredQueue,
@@ -203,6 +200,21 @@ export function consumerQueues(
       deadLetterQueue: { queue: deadLetterQueue, maxReceiveCount: lazyNumber(() => final().maxReceiveCount) },
     }),
   }
+}
+
+/**
+ * SQS only moves messages out of a queue that another queue names as its dead-letter queue. So an empty queue names the
+ * undelivered queue. The consumer's dead-letter queue cannot do that job: a dead letter keeps its receive count, so
+ * looking at it could move it on.
+ * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_StartMessageMoveTask.html
+ */
+function makeMovable(scope: Construct, undeliveredQueue: IQueue): void {
+  new Queue(scope, 'PlaceholderQueue', {
+    ...encryptedQueue(undefined),
+    ...NO_DEAD_LETTERS,
+    retentionPeriod: QUEUE_RETENTION,
+    deadLetterQueue: { queue: undeliveredQueue, maxReceiveCount: MAX_RECEIVE_COUNT },
+  })
 }
 
 /**

@@ -192,3 +192,22 @@ describe('metrics are those of the queues, of which the highest counts', () => {
     })
   })
 })
+
+describe('looking at a message never moves it', () => {
+  it.each([{ maxReceiveCount: 1000 }, { fifo: true }])('with %o', (props) => {
+    const queues = consumerFixture(props).template().findResources('AWS::SQS::Queue')
+    const lookedAt = Object.entries(queues).filter(([id]) =>
+      /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
+    )
+    expect(lookedAt).toHaveLength(4)
+    // The receive count carries over from the queue, so any limit here can be reached by the first look.
+    expect(lookedAt.filter(([, { Properties }]) => 'RedrivePolicy' in Properties)).toEqual([])
+  })
+})
+
+it('SQS can move undelivered events, because an empty queue names their queue as its dead-letter queue', () => {
+  expect(queue({}, 'OutboxShippingPlaceholderQueue')).toMatchObject({
+    RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingUndeliveredQueue') },
+    RedriveAllowPolicy: { redrivePermission: 'denyAll' },
+  })
+})
