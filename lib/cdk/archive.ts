@@ -8,6 +8,7 @@ import type { Construct, IConstruct } from 'constructs'
 import { archivePrefix } from '../store/layout.js'
 import { finalBusName, noOutboxReplay } from './bus.js'
 import { allowDescribeKey } from './encryption-key.js'
+import { resourceOf } from './synth/resource-type.js'
 import { DAY, NO_MAXIMUM, seconds, validateDuration, validateEnvironment } from './synth/validation.js'
 import { ONLY_OUTBOX_KEYS } from './table/access.js'
 import type { TransactionalOutboxProps } from './transactional-outbox-props.js'
@@ -156,8 +157,8 @@ export function eventArchive(
  * https://docs.aws.amazon.com/eventbridge/latest/userguide/encryption-archives.html
  */
 function encrypt(archive: Archive, eventBus: IEventBus, key: IKey): void {
-  const resource = archive.node.defaultChild
-  if (resource instanceof CfnArchive) resource.kmsKeyIdentifier = key.keyArn
+  const resource = resourceOf(archive, CfnArchive)
+  if (resource !== undefined) resource.kmsKeyIdentifier = key.keyArn
   key.addToResourcePolicy(
     new PolicyStatement({
       principals: [new ServicePrincipal('events.amazonaws.com')],
@@ -171,8 +172,8 @@ function encrypt(archive: Archive, eventBus: IEventBus, key: IKey): void {
 
 /** Builds the ARN from the name for a bus of this app. An imported bus keeps its given ARN. */
 function namedArn(eventBus: IEventBus): string {
-  const resource = eventBus.node.defaultChild
-  return resource instanceof CfnEventBus
+  const resource = resourceOf(eventBus, CfnEventBus)
+  return resource !== undefined
     ? Stack.of(eventBus).formatArn({
         service: 'events',
         resource: 'event-bus',

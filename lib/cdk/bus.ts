@@ -152,6 +152,7 @@ export function foreignBusWarnings(outbox: Publisher): readonly Warning[] {
 export function busWithoutExport(scope: Construct, eventBus: IEventBus): IEventBus {
   const home = Stack.of(eventBus)
   const resource = eventBus.node.defaultChild
+  // A bus from another copy of the CDK keeps its export. Deployed stacks import it, so it could not be removed.
   if (Stack.of(scope) === home || !(resource instanceof CfnEventBus)) return eventBus
   if (typeof finalProperty(resource, 'name') !== 'string') return eventBus
   scope.node.addDependency(resource)

@@ -1,7 +1,8 @@
 import { Aws, Stack, Token } from 'aws-cdk-lib'
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
-import { type IKey, Key } from 'aws-cdk-lib/aws-kms'
+import { CfnKey, type IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
+import { resourceOf } from './synth/resource-type.js'
 import { validateEnvironment, type Warning } from './synth/validation.js'
 
 /**
@@ -34,7 +35,7 @@ function isAlias(key: IKey): boolean {
 
 /** Warns about a key that was created outside this app, because we cannot change its policy. */
 export function importedKeyWarnings(key: IKey | undefined): readonly Warning[] {
-  if (key === undefined || key instanceof Key) return []
+  if (key === undefined || resourceOf(key, CfnKey) !== undefined) return []
   return [
     {
       id: 'importedKey',

@@ -7,12 +7,14 @@ import {
   Architecture,
   Code,
   type EventInvokeConfigOptions,
+  type IFunction,
   Function as LambdaFunction,
   Runtime,
 } from 'aws-cdk-lib/aws-lambda'
 import { type ILogGroup, LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs'
 import type { Construct } from 'constructs'
 import { OutboxError } from '../errors.js'
+import { member } from './synth/final-values.js'
 import { validateInteger, type Warning } from './synth/validation.js'
 import type { OutboxSettings } from './transactional-outbox-props.js'
 
@@ -61,10 +63,25 @@ export function validateFunction(path: string, { memorySize }: FunctionSettings)
   return validateInteger(`${path}.memorySize`, memorySize, 128, 10_240)
 }
 
-/** Returns the function behind an alias or version, or the function itself. `undefined` unless this app creates it. */
+/**
+ * Returns the function behind an alias, a version or a `SingletonFunction`, or the function itself. `undefined` unless
+ * this app creates it.
+ */
 export function functionOf(candidate: object): LambdaFunction | undefined {
-  const fn = 'lambda' in candidate ? candidate.lambda : candidate
-  return fn instanceof LambdaFunction ? fn : undefined
+  const fn: Partial<IFunction> = unqualified(candidate)
+  // This is the node of the function itself, also for a singleton, which only wraps it.
+  const owner = fn.permissionsNode?.scopes.at(-1)
+  return isOwnFunction(owner) ? owner : undefined
+}
+
+/** Returns what an alias or version belongs to. */
+export function unqualified(candidate: object): object {
+  return Object(member(candidate, 'lambda') ?? candidate)
+}
+
+/** Not `instanceof`: an app may have two copies of the CDK. */
+function isOwnFunction(construct: unknown): construct is LambdaFunction {
+  return typeof member(construct, 'addEnvironment') === 'function'
 }
 
 interface OutboxFunctionOptions {

@@ -4,6 +4,7 @@ import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { CfnEventSourceMapping, type EventSourceMapping, type IFunction } from 'aws-cdk-lib/aws-lambda'
 import { type IQueue, QueueEncryption, type QueueProps, RedrivePermission } from 'aws-cdk-lib/aws-sqs'
 import { finalNumber, finalProperty } from './synth/final-values.js'
+import { resourceOf } from './synth/resource-type.js'
 import { type Warning, warnAtSynth } from './synth/validation.js'
 
 /** The longest that SQS keeps a message. */
@@ -71,8 +72,8 @@ const LIMIT = 'scalingConfig.maximumConcurrency'
  * receives messages before it invokes the function, so every throttled invocation uses up one of their tries.
  */
 export function fitReservedConcurrency(mapping: EventSourceMapping, fn: IFunction): void {
-  const resource = mapping.node.defaultChild
-  if (resource instanceof CfnEventSourceMapping && resource.scalingConfig === undefined)
+  const resource = resourceOf(mapping, CfnEventSourceMapping)
+  if (resource !== undefined && resource.scalingConfig === undefined)
     resource.scalingConfig = Lazy.uncachedAny({ produce: () => defaultScaling(mapping, fn) })
   warnAtSynth(mapping, () => throttlingWarnings(mapping, fn))
 }

@@ -1,11 +1,12 @@
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { Effect, Grant, type IGrantable, PolicyStatement } from 'aws-cdk-lib/aws-iam'
-import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../environment.js'
 import { OutboxError } from '../errors.js'
-import { functionOf } from './function.js'
-import { validateEnvironment } from './synth/validation.js'
+import { functionOf, unqualified } from './function.js'
+import { member } from './synth/final-values.js'
+import { addWarnings, validateEnvironment, type Warning } from './synth/validation.js'
 import { grantTableKey, IN_TRANSACTION, outboxRowDenials } from './table/access.js'
 import type { OutboxSettings } from './transactional-outbox-props.js'
 
@@ -75,8 +76,10 @@ export function writerEnvironment(settings: OutboxSettings, tableName: string): 
 const outboxOfFunction = new WeakMap<LambdaFunction, string>()
 
 /**
- * @throws OutboxError INVALID_CONFIGURATION if the function already has another outbox's environment, or is in another
- * account or Region, where it would not find the table
+ * Gives a function the variables for `Outbox.fromEnvironment()`, or says why it cannot.
+ *
+ * @throws OutboxError INVALID_CONFIGURATION if a plain function already has another outbox's environment, or is in
+ * another account or Region, where it would not find the table
  */
 export function setWriterEnvironment(
   grantee: IGrantable,
@@ -84,27 +87,59 @@ export function setWriterEnvironment(
   environment: Readonly<Record<string, string>>,
 ): void {
   const fn = functionOf(grantee)
-  if (fn === undefined) return
-  const outboxPath = outbox.node.path
-  const [elsewhere] = validateEnvironment(outbox, {
-    path: 'grantee',
-    resource: fn,
-    whose: `the outbox at '${outboxPath}'`,
-    fix: (_, there) =>
-      `A function writes to the table in its own account and Region: give the function at '${fn.node.path}' an outbox in ${there}.`,
-  })
-  if (elsewhere !== undefined)
-    throw new OutboxError('INVALID_CONFIGURATION', elsewhere, { path: fn.node.path })
-  const earlier = outboxOfFunction.get(fn)
-  if (earlier !== undefined && earlier !== outboxPath) {
-    throw new OutboxError(
-      'INVALID_CONFIGURATION',
-      `The function at '${fn.node.path}' already has the environment of the outbox at '${earlier}', ` +
-        `so it cannot also get the one for '${outboxPath}'. Call grantWrite(fn.role) for the second, ` +
-        'and give its writerEnvironment to the function under names of your own.',
-      { path: fn.node.path },
-    )
+  if (fn === undefined) {
+    if ('functionArn' in grantee) addWarnings(outbox, [IMPORTED_WRITER])
+    return
   }
-  outboxOfFunction.set(fn, outboxPath)
-  for (const [name, value] of Object.entries(environment)) fn.addEnvironment(name, value)
+  // An app may manage the variables of a singleton itself, or those of a function from another copy of the CDK. So
+  // these are never refused, and keep what they have.
+  const isPlain = unqualified(grantee) instanceof LambdaFunction
+  const [error] = validateWriter(fn, outbox)
+  if (error !== undefined && isPlain)
+    throw new OutboxError('INVALID_CONFIGURATION', error, { path: fn.node.path })
+  if (error !== undefined) addWarnings(fn, [{ id: 'writerEnvironment', text: error }])
+  else if (isPlain || !hasVariable(fn, ENVIRONMENT.tableName)) {
+    outboxOfFunction.set(fn, outbox.node.path)
+    for (const [name, value] of Object.entries(environment)) fn.addEnvironment(name, value)
+  }
+}
+
+const IMPORTED_WRITER: Warning = {
+  id: 'writerEnvironment',
+  text:
+    '`grantWrite` got an imported function, and cannot set its variables. Without them, `Outbox.fromEnvironment()` ' +
+    "throws. Give the function the outbox's `writerEnvironment` where you deploy it, and pass only its role here.",
+}
+
+function validateWriter(fn: LambdaFunction, outbox: IConstruct): string[] {
+  const outboxPath = outbox.node.path
+  const earlier = outboxOfFunction.get(fn) ?? outboxPath
+  return [
+    ...validateEnvironment(outbox, {
+      path: 'grantee',
+      resource: fn,
+      whose: `the outbox at '${outboxPath}'`,
+      fix: (_, there) =>
+        `A function writes to the table in its own account and Region: give the function at '${fn.node.path}' an outbox in ${there}.`,
+    }),
+    ...(earlier === outboxPath
+      ? []
+      : [
+          `The function at '${fn.node.path}' already has the environment of the outbox at '${earlier}', ` +
+            `so it cannot also get the one for '${outboxPath}'. Call grantWrite(fn.role) for the second, ` +
+            'and give its writerEnvironment to the function under names of your own.',
+        ]),
+  ]
+}
+
+/**
+ * Reads a private member, because resolving the public one now would fix the app's lazy values too early. Newer CDKs keep
+ * the variables in a map, and older ones in an object.
+ */
+function hasVariable(fn: LambdaFunction, name: string): boolean {
+  const variables = member(fn, 'environment')
+  const keys = member(variables, 'keys')
+  return (typeof keys === 'function' ? [...keys.call(variables)] : Object.keys(variables ?? {})).includes(
+    name,
+  )
 }

@@ -210,7 +210,7 @@ export function inboxTable(scope: Construct, inbox: InboxSettings, encryptionKey
   ]
   if (errors.length > 0) throw invalidConfiguration(scope, errors)
   if (resource === undefined) return table
-  validateTableAtSynth(scope, resource, (described) => [
+  validateTableAtSynth(scope, resource, tableHas, (described) => [
     ...validateKeySchema(described, keys, 'inbox'),
     ...validateTtl(described, ttlAttribute, 'inbox'),
     ...(inbox.effects === 'outside' ? [] : validateTransactionSupport(described)),

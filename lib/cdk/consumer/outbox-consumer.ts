@@ -149,7 +149,7 @@ function consumerKey(
   { encryptionKey, outbox }: Pick<GivenConsumerProps, 'encryptionKey' | 'outbox'>,
 ): IKey | undefined {
   if (encryptionKey !== undefined) return encryptionKey
-  return outbox instanceof Construct && Stack.of(outbox) === Stack.of(scope)
+  return Construct.isConstruct(outbox) && Stack.of(outbox) === Stack.of(scope)
     ? outbox.encryptionKey
     : undefined
 }

@@ -7,6 +7,7 @@ import { classicBus, type Publisher } from '../bus.js'
 import { CustomEventBus, type CustomEventBusAttributes } from '../custom-bus.js'
 import { chain } from '../synth/deployment-order.js'
 import { finalProperty, referencedConstruct } from '../synth/final-values.js'
+import { isResource, resourcesIn } from '../synth/resource-type.js'
 import { isSameBus } from '../synth/same-resource.js'
 import { addWarnings, invalidConfiguration } from '../synth/validation.js'
 import type { Condition } from '../table/access.js'
@@ -176,9 +177,7 @@ function deployInTurn(guard: CfnEventBusPolicy): void {
  */
 function statementsOnSameBus(guard: CfnEventBusPolicy): CfnEventBusPolicy[] {
   const stack = Stack.of(guard)
-  return stack.node
-    .findAll()
-    .filter((node) => node instanceof CfnEventBusPolicy)
+  return resourcesIn(stack, CfnEventBusPolicy)
     .filter((policy) => Stack.of(policy) === stack && busName(policy) === busName(guard))
     .sort((one, other) => Number(guards.has(other)) - Number(guards.has(one)))
 }
@@ -186,6 +185,8 @@ function statementsOnSameBus(guard: CfnEventBusPolicy): CfnEventBusPolicy[] {
 /** Returns the same value whether the policy refers to the bus directly or the bus was imported by name. */
 function busName(policy: CfnEventBusPolicy): string {
   const bus = referencedConstruct(policy.eventBusName)
-  const name = bus instanceof CfnEventBus ? finalProperty(bus, 'name') : finalProperty(policy, 'eventBusName')
+  const name = isResource(bus, CfnEventBus)
+    ? finalProperty(bus, 'name')
+    : finalProperty(policy, 'eventBusName')
   return JSON.stringify(name ?? 'default')
 }

@@ -49,10 +49,10 @@ const OPERATOR_TAG = { key: 'serverless-outbox:operator', value: 'true' } as con
  * role is in another stack.
  */
 export function markOperator(outbox: Construct, { grantPrincipal }: IGrantable): void {
-  if (grantPrincipal instanceof Role) Tags.of(grantPrincipal).add(OPERATOR_TAG.key, OPERATOR_TAG.value)
+  if (Role.isRole(grantPrincipal)) Tags.of(grantPrincipal).add(OPERATOR_TAG.key, OPERATOR_TAG.value)
   // The guards do not block IAM users or groups.
   else if (!('userName' in grantPrincipal) && !('groupName' in grantPrincipal))
-    addWarnings(grantPrincipal instanceof Construct ? grantPrincipal : outbox, [
+    addWarnings(Construct.isConstruct(grantPrincipal) ? grantPrincipal : outbox, [
       {
         id: 'tagOperator',
         text:

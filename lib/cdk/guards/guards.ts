@@ -1,5 +1,5 @@
 import { Stack } from 'aws-cdk-lib'
-import { CfnGlobalTable, type ITable, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { CfnGlobalTable, type ITable, type TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { AnyPrincipal, Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
@@ -7,8 +7,10 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
 import { classicBus } from '../bus.js'
 import type { OperatedOutbox } from '../operators.js'
+import { resourceOf } from '../synth/resource-type.js'
 import { invalidConfiguration } from '../synth/validation.js'
 import { type Condition, outboxRowDenials } from '../table/access.js'
+import { tableResource } from '../table/app-table.js'
 import type { TransactionalOutboxProps } from '../transactional-outbox-props.js'
 import { denyOnBus, guardBus, guardCustomBus } from './bus-guard.js'
 import { fromOtherRoles, fromRoles } from './guarded-roles.js'
@@ -72,14 +74,13 @@ function guardBucket(bucket: IBucket, writer: IFunction): void {
  */
 export function guardTable(scope: Construct, table: ITable, workers: readonly IFunction[]): void {
   const stack = Stack.of(scope)
-  const isMadeHere = table instanceof Table || table instanceof TableV2
   // The policy is part of the table, and the functions refer to the table. Two stacks would depend on each other.
-  if (!isMadeHere || Stack.of(table) !== stack)
+  if (!hasOwnPolicy(table) || Stack.of(table) !== stack)
     throw invalidConfiguration(scope, [
       `Expected \`table\` to be created in the outbox's stack '${stack.node.path}' so that it can be guarded, got one ` +
         'from elsewhere. Leave the guard out: `grantWrite` puts the same restrictions on each writer.',
     ])
-  if (table instanceof TableV2) table.node.addValidation({ validate: () => validateReplicaPolicies(table) })
+  table.node.addValidation({ validate: () => validateReplicaPolicies(table) })
   for (const { actions, conditions } of outboxRowDenials()) {
     const denied = actions.includes('dynamodb:PutItem') ? fromRoles(table) : fromOtherRoles(table, workers)
     table.addToResourcePolicy(
@@ -93,6 +94,10 @@ export function guardTable(scope: Construct, table: ITable, workers: readonly IF
       }),
     )
   }
+}
+
+function hasOwnPolicy(table: ITable): table is ITable & Pick<TableV2, 'addToResourcePolicy'> {
+  return tableResource(table) !== undefined && 'addToResourcePolicy' in table
 }
 
 /** Merges two conditions, which may use the same operators. */
@@ -111,9 +116,9 @@ interface Replica {
  * copies the guard to every replica. There it would stop that Region's outbox from marking its events as published.
  * https://docs.aws.amazon.com/cdk/v2/guide/featureflags.html
  */
-function validateReplicaPolicies(table: TableV2): string[] {
-  const resource = table.node.defaultChild
-  if (!(resource instanceof CfnGlobalTable)) return []
+function validateReplicaPolicies(table: ITable): string[] {
+  const resource = resourceOf(table, CfnGlobalTable)
+  if (resource === undefined) return []
   const { region: here } = Stack.of(table)
   const replicas: readonly Replica[] = Stack.of(table).resolve(resource.replicas)
   return replicas

@@ -1,27 +1,36 @@
-import { Stack } from 'aws-cdk-lib'
+import { CfnResource, Stack } from 'aws-cdk-lib'
 import { CfnGlobalTable, CfnTable, type ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { IConstruct } from 'constructs'
 import type { KeyNames } from '../../environment.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
 import { proposedTtlAttribute, ttlCaution } from '../../table-advice.js'
 import { finalProperty } from '../synth/final-values.js'
+import { isResource, resourceOf } from '../synth/resource-type.js'
 import { addWarnings, overrideWarnings } from '../synth/validation.js'
 
 /**
  * Checks a table of this app at synth. An override can add what is missing. An override that breaks the table only
- * causes a warning.
+ * causes a warning. So does a table from another copy of the CDK if `tableHas` vouches for it, as for an imported one.
  */
 export function validateTableAtSynth(
   scope: IConstruct,
   resource: CfnTable | CfnGlobalTable,
+  tableHas: { readonly timeToLive?: boolean } | undefined,
   validate: (table: DescribedTable) => string[],
 ): void {
+  const isVouchedFor = tableHas?.timeToLive === true && !(resource instanceof CfnResource)
   scope.node.addValidation({
     validate: () => {
       const declared = validate(describeTable(resource))
       const final = validate(describeTable(resource, { withOverrides: true }))
       addWarnings(scope, overrideWarnings(final.filter((error) => !declared.includes(error))))
-      return final.filter((error) => declared.includes(error))
+      const errors = final.filter((error) => declared.includes(error))
+      if (!isVouchedFor) return errors
+      addWarnings(
+        scope,
+        errors.map((text) => ({ id: 'tableHas', text })),
+      )
+      return []
     },
   })
 }
@@ -163,9 +172,8 @@ interface DescribedTable {
  * account's table, because neither describes its keys.
  */
 export function tableResource(table: ITable): CfnTable | CfnGlobalTable | undefined {
-  const child = table.node.defaultChild
-  const isTable = child instanceof CfnTable || child instanceof CfnGlobalTable
-  return isTable && child.keySchema !== undefined ? child : undefined
+  const resource = resourceOf(table, CfnTable) ?? resourceOf(table, CfnGlobalTable)
+  return resource?.keySchema === undefined ? undefined : resource
 }
 
 /**
@@ -188,7 +196,7 @@ export function describeTable(
   const keys = list<KeyElement>('keySchema')
   const attributes = list<{ attributeName: string; attributeType: string }>('attributeDefinitions')
   return {
-    kind: resource instanceof CfnTable ? 'Table' : 'TableV2',
+    kind: isResource(resource, CfnTable) ? 'Table' : 'TableV2',
     partitionKey: keys.find(({ keyType }) => keyType === 'HASH')?.attributeName,
     sortKey: keys.find(({ keyType }) => keyType === 'RANGE')?.attributeName,
     types: new Map(attributes.map(({ attributeName, attributeType }) => [attributeName, attributeType])),
@@ -196,8 +204,7 @@ export function describeTable(
     localIndexes: list<Index>('localSecondaryIndexes'),
     streamViewType: read<{ streamViewType?: string } | undefined>('streamSpecification')?.streamViewType,
     ttlAttribute: enabledTtl(read('timeToLiveSpecification')),
-    strongMultiRegion:
-      resource instanceof CfnGlobalTable && read<string | undefined>('multiRegionConsistency') === 'STRONG',
+    strongMultiRegion: read<string | undefined>('multiRegionConsistency') === 'STRONG',
   }
 }
 

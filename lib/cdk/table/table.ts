@@ -70,7 +70,9 @@ export function outboxTable(
     throw invalidConfiguration(scope, resource === undefined ? [] : validateStream(describeTable(resource)))
   }
   if (resource !== undefined)
-    validateTableAtSynth(scope, resource, (described) => validateAppTable(described, keys, ttlAttribute))
+    validateTableAtSynth(scope, resource, props.tableHas, (described) =>
+      validateAppTable(described, keys, ttlAttribute),
+    )
   const { tableStreamArn } = table
   warnOfTableRisks(scope, table, (shape) =>
     outboxIndexRisks(shape, { keys, ttlAttribute: hasArchive ? undefined : ttlAttribute }),
