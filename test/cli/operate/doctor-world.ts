@@ -49,7 +49,6 @@ const MAPPING: EventSourceMappingConfiguration = {
   EventSourceArn: 'arn:stream',
   FilterCriteria: { Filters: [{ Pattern: PATTERN }] },
   StartingPosition: 'TRIM_HORIZON',
-  BisectBatchOnFunctionError: true,
   FunctionResponseTypes: ['ReportBatchItemFailures'],
   ParallelizationFactor: 1,
   MaximumRecordAgeInSeconds: 3_600,

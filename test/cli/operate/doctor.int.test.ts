@@ -56,7 +56,7 @@ it('finds nothing wrong with an outbox that works', async () => {
       'ok  relay mapping  Enabled',
       "ok  mapping source  the table's stream",
       'ok  mapping filter  new rows written in us-east-1',
-      'ok  mapping settings  starts at the oldest record, splits failed batches, reports partial failures',
+      'ok  mapping settings  starts at the oldest record, reports partial failures',
       'ok  functions  relay, sweeper and redrive have the same settings',
       'ok  sweeps  <count> in the last 30 minutes',
       'ok  event bus  arn:aws:events:us-east-1:<account>:event-bus/<bus>',
@@ -119,7 +119,7 @@ it('finds what was changed by hand, and says what mends it', async () => {
     new UpdateEventSourceMappingCommand({
       UUID: mappingId,
       Enabled: false,
-      BisectBatchOnFunctionError: false,
+      FunctionResponseTypes: [],
       FilterCriteria: { Filters: [] },
     }),
   )
@@ -161,7 +161,7 @@ it('finds what was changed by hand, and says what mends it', async () => {
     '→ aws lambda update-event-source-mapping --uuid <mapping> --enabled',
     'problem  mapping filter  There is no filter, so every change to the table invokes the relay',
     undo,
-    'problem  mapping settings  it does not bisect: one bad record holds up its shard',
+    'problem  mapping settings  it ignores partial responses: delivered events are sent again',
     undo,
     'problem  functions  Relay, sweeper and redrive have different values for OUTBOX_TTL_ATTRIBUTE',
     undo,

@@ -76,7 +76,6 @@ export const mappingSettings: Check = {
   run: async ({ mapping, outbox }) => {
     const {
       StartingPosition,
-      BisectBatchOnFunctionError,
       FunctionResponseTypes = [],
       ParallelizationFactor = 1,
       MaximumRecordAgeInSeconds = -1,
@@ -84,7 +83,6 @@ export const mappingSettings: Check = {
     } = await mapping()
     const problems = [
       StartingPosition !== 'TRIM_HORIZON' && `it starts at ${StartingPosition}, which skips events`,
-      BisectBatchOnFunctionError !== true && 'it does not bisect: one bad record holds up its shard',
       !FunctionResponseTypes.includes('ReportBatchItemFailures') &&
         'it ignores partial responses: delivered events are sent again',
       ParallelizationFactor !== 1 &&
@@ -95,7 +93,7 @@ export const mappingSettings: Check = {
         'it has no on-failure queue: discarded records are not reported',
     ].filter((found) => found !== false)
     return problems.length === 0
-      ? ok('starts at the oldest record, splits failed batches, reports partial failures')
+      ? ok('starts at the oldest record, reports partial failures')
       : problem(problems.join('; '), undoManualChange(outbox))
   },
 }
