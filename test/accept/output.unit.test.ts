@@ -1,8 +1,11 @@
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { marked } from 'marked'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { assertInstalled } from '../../lib/cli/accept/command.js'
 import { failureLines } from '../../lib/cli/accept/deployment.js'
-import { redact, terminalRow } from '../../lib/cli/accept/report.js'
+import { redact, terminalRow, writeReport } from '../../lib/cli/accept/report.js'
 import { run } from '../../lib/cli/run.js'
 
 const account = '210987654321'
@@ -63,4 +66,37 @@ it('refuses to run if npm kept a flag for itself', async () => {
   const error = vi.fn()
   expect(await run(['accept'], { out: vi.fn(), error })).toBe(1)
   expect(error).toHaveBeenCalledWith(expect.stringContaining('npm run accept -- --local'))
+})
+
+it('writes what a service said as plain text, in both reports', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-report-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const said = '\u001b[2J\u009b\u202e ![x](y) &lt;'
+  const check = {
+    id: 'a',
+    kind: 'observation',
+    assumption: '',
+    dependents: [],
+    expected: '',
+    actual: said,
+    verdict: 'differs',
+    seconds: 1,
+  } as const
+  const report = {
+    version: '1',
+    ranOn: 'AWS',
+    region: 'r',
+    startedAt: '',
+    seconds: 1,
+    checks: [check],
+    problems: [said],
+    leftovers: [],
+  } as const
+  await writeReport(join(folder, 'report'), report, { account, caller })
+  const [json = '', markdown = ''] = await Promise.all(
+    ['json', 'md'].map((ending) => readFile(join(folder, `report.${ending}`), 'utf8')),
+  )
+  expect((json + markdown).replaceAll('\n', '')).not.toMatch(/[\p{Cc}\p{Cf}]/u)
+  expect(JSON.parse(json)).toMatchObject({ checks: [{ actual: said }], problems: [said] })
+  expect(await marked(markdown)).toContain('<td>\\u001b[2J\\u009b\\u202e ![x](y) &amp;lt;</td>')
 })

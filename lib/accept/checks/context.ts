@@ -10,17 +10,15 @@ interface MovableClock {
 }
 
 interface CheckRunOptions {
+  /** They also carry the clients' time limits and the proxy. */
   readonly settings: ClientSettings
   readonly signal: AbortSignal
   /** The run moves this clock forward whenever all checks are waiting. @default - real time */
   readonly localClock?: MovableClock
 }
 
-/** A call may take as long as the function that it invokes. */
-const TIME_LIMITS = { connectionTimeout: 10_000, requestTimeout: 45_000, throwOnRequestTimeout: true }
-
 /** A new account runs only ten functions at once, so throttling is normal. */
-const MAX_ATTEMPTS = 8
+export const MAX_ATTEMPTS = 8
 
 /** Local sleeps end on a multiple of this, so that checks that poll wake up together. */
 const STEP = 1000
@@ -63,8 +61,7 @@ export class CheckRun {
   #client<Client extends SdkClient>(type: new (settings: ClientSettings) => Client): Client {
     const known = this.#clients.get(type)
     if (known !== undefined) return known as Client
-    const settings = { maxAttempts: MAX_ATTEMPTS, ...this.#options.settings, requestHandler: TIME_LIMITS }
-    const client = new type(settings)
+    const client = new type({ maxAttempts: MAX_ATTEMPTS, ...this.#options.settings })
     // The clients' middleware stacks differ only in their input and output types, which do not matter here.
     const stack = client.middlewareStack as STSClient['middlewareStack']
     stack.add((next) => (args) => this.#track(() => next(args)), { step: 'initialize', priority: 'high' })

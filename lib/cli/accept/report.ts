@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { homedir, tmpdir } from 'node:os'
 import type { CheckResult, Verdict } from '../../accept/check.js'
-import { plural, printable } from '../text.js'
+import { plural, printable, printableLines } from '../text.js'
 import type { Target } from './target.js'
 
 export interface Report {
@@ -27,7 +27,7 @@ export async function writeReport(path: string, report: Report, identity: Identi
     (_, value: unknown) => (typeof value === 'string' ? redact(value, identity) : value),
     2,
   )
-  await writeFile(`${path}.json`, `${json}\n`)
+  await writeFile(`${path}.json`, `${printableLines(json)}\n`)
   await writeFile(`${path}.md`, markdown(JSON.parse(json)))
 }
 
@@ -87,7 +87,7 @@ function markdown(report: Report): string {
     `**${summary(checks)}.** ${cleanUpStatus(leftovers)}`,
   ]
   const errors = [...problems, ...(leftovers ?? [])]
-  if (errors.length > 0) blocks.push('## Problems', errors.join('\n').replace(/^/gm, '    '))
+  if (errors.length > 0) blocks.push('## Problems', printableLines(errors.join('\n')).replace(/^/gm, '    '))
   if (ranOn !== 'local cloud')
     blocks.push(
       `## Where ${ranOn === 'AWS' ? ranOn : 'this endpoint'} and the local cloud disagree`,
@@ -116,7 +116,8 @@ export function cleanUpStatus(leftovers: Report['leftovers']): string {
 }
 
 function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const cell = (text: string): string => text.replace(/\s+/g, ' ').replace(/[\\|<*]/g, '\\$&')
+  const cell = (text: string): string =>
+    printable(text.replace(/\s+/g, ' ')).replace(/[\\|<*[&~]|\b_|_\b/g, '\\$&')
   return [header, header.map(() => '---'), ...rows]
     .map((cells) => `| ${cells.map(cell).join(' | ')} |`)
     .join('\n')

@@ -3,6 +3,7 @@ import { EventBridgeV2Client, ListEventBusesCommand } from '@aws-sdk/client-even
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { ClientSettings } from '../../accept/check.js'
+import { MAX_ATTEMPTS } from '../../accept/checks/context.js'
 import { systemClock } from '../../util/clock.js'
 import { assertEndpointVariable, withCallNames } from '../aws/clients.js'
 import { CliError, errorLine } from '../errors.js'
@@ -28,18 +29,28 @@ export interface Target {
   readonly close: () => Promise<void>
 }
 
-const PATIENCE = {
-  maxAttempts: 8,
-  requestHandler: { connectionTimeout: 10_000, requestTimeout: 30_000, throwOnRequestTimeout: true },
+/** A check's call may take as long as the function that it invokes. Milliseconds. */
+const TIMEOUT = 45_000
+
+/** The retries and time limits of every client in a run, including those of the checks and the clean-up. */
+function patience(timeout: number): object {
+  const limits = { connectionTimeout: 10_000, requestTimeout: timeout, socketTimeout: timeout }
+  return { maxAttempts: MAX_ATTEMPTS, requestHandler: { ...limits, throwOnRequestTimeout: true } }
 }
 
-/** @throws CliError if there is no Region, or the credentials do not work */
-export async function awsTarget(options: Pick<AcceptOptions, 'profile' | 'region'>): Promise<Target> {
+/**
+ * @param timeout how long a response may take to begin, or pause halfway. Milliseconds.
+ * @throws CliError if there is no Region, or the credentials do not work
+ */
+export async function awsTarget(
+  options: Pick<AcceptOptions, 'profile' | 'region'>,
+  timeout: number = TIMEOUT,
+): Promise<Target> {
   assertEndpointVariable()
   // When both AWS_PROFILE and access keys are set, the SDK uses the profile and the CDK uses the keys. We pass the
   // profile to both explicitly, so that they agree.
   const profile = options.profile ?? (process.env['AWS_PROFILE'] || undefined)
-  const given = { ...PATIENCE, profile, region: options.region }
+  const given = { ...patience(timeout), profile, region: options.region }
   const sts = withCallNames(new STSClient({ ...given, maxAttempts: 3 }))
   let endpoint: string | undefined
   const resolve = sts.config.endpointProvider
@@ -81,7 +92,7 @@ export async function localTarget(): Promise<Target> {
     account: cloud.accountId,
     region,
     caller: 'its administrator',
-    settings: { ...PATIENCE, ...overrides, ...cloud.clientConfig },
+    settings: { ...patience(TIMEOUT), ...overrides, ...cloud.clientConfig },
     environment: {
       ...Object.fromEntries(inherited),
       AWS_ENDPOINT_URL: endpoint,
