@@ -63,7 +63,7 @@ function unreachable(error: Error, { local, endpointUrl, region }: Where): strin
   if (local !== undefined) return noCloud(localFolder(local))
   const address =
     FAILED_CALLS.get(error)?.endpoint ?? endpointUrl ?? `AWS${region === undefined ? '' : ` in ${region}`}`
-  return `${callPrefix(error)}No response from ${address} (${codeOf(error) || errorName(error)}): check --endpoint-url or AWS_ENDPOINT_URL, --region and your network`
+  return `${callPrefix(error)}No response from ${address} (${codeOf(error) || errorName(error)}): check --endpoint-url or AWS_ENDPOINT_URL, --region, your network and HTTPS_PROXY`
 }
 
 function callPrefix(error: Error): string {

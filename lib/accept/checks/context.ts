@@ -61,7 +61,8 @@ export class CheckRun {
   #client<Client extends SdkClient>(type: new (settings: ClientSettings) => Client): Client {
     const known = this.#clients.get(type)
     if (known !== undefined) return known as Client
-    const client = new type({ maxAttempts: MAX_ATTEMPTS, ...this.#options.settings })
+    const settings = { maxAttempts: MAX_ATTEMPTS, ...this.#options.settings }
+    const client = new type(settings)
     // The clients' middleware stacks differ only in their input and output types, which do not matter here.
     const stack = client.middlewareStack as STSClient['middlewareStack']
     stack.add((next) => (args) => this.#track(() => next(args)), { step: 'initialize', priority: 'high' })

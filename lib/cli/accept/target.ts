@@ -6,6 +6,7 @@ import type { ClientSettings } from '../../accept/check.js'
 import { MAX_ATTEMPTS } from '../../accept/checks/context.js'
 import { systemClock } from '../../util/clock.js'
 import { assertEndpointVariable, withCallNames } from '../aws/clients.js'
+import { type ConnectionSettings, connectionSettings } from '../aws/connection.js'
 import { CliError, errorLine } from '../errors.js'
 import type { AcceptOptions } from './command.js'
 
@@ -32,10 +33,10 @@ export interface Target {
 /** A check's call may take as long as the function that it invokes. Milliseconds. */
 const TIMEOUT = 45_000
 
-/** The retries and time limits of every client in a run, including those of the checks and the clean-up. */
-function patience(timeout: number): object {
+/** The retries, time limits and proxy of every client in a run, including those of the checks and the clean-up. */
+function patience(timeout: number): ConnectionSettings & { readonly maxAttempts: number } {
   const limits = { connectionTimeout: 10_000, requestTimeout: timeout, socketTimeout: timeout }
-  return { maxAttempts: MAX_ATTEMPTS, requestHandler: { ...limits, throwOnRequestTimeout: true } }
+  return { maxAttempts: MAX_ATTEMPTS, ...connectionSettings(limits) }
 }
 
 /**

@@ -12,17 +12,10 @@ import { CliError, FAILED_CALLS } from '../errors.js'
 import { localFolder, noCloud, readRunningCloud } from '../local/running-cloud.js'
 import type { OperateOptions } from '../options.js'
 import { shellWord } from '../text.js'
+import { type ConnectionSettings, connectionSettings, type TimeLimits } from './connection.js'
 import type { CustomBusApi } from './custom-bus.js'
 
-/** Time-outs for connecting and for the response, in milliseconds. The SDK makes three attempts. */
-interface TimeLimits {
-  readonly connectionTimeout: number
-  /** The longest wait for the response to begin. */
-  readonly requestTimeout: number
-  /** The longest pause between bytes of the response. */
-  readonly socketTimeout: number
-}
-
+/** The SDK makes three attempts. */
 const TIME_LIMITS: TimeLimits = { connectionTimeout: 5_000, requestTimeout: 10_000, socketTimeout: 10_000 }
 
 /**
@@ -38,10 +31,10 @@ const LOCAL_SETTINGS = {
 
 /** Settings for clients of other services. Missing values come from the environment. */
 interface ClientSettings {
+  readonly requestHandler: Partial<ConnectionSettings['requestHandler']>
   readonly region?: string
   readonly endpoint?: string
   readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
-  readonly requestHandler: Partial<TimeLimits> & { readonly throwOnRequestTimeout?: true }
 }
 
 export interface AwsClients {
@@ -70,7 +63,7 @@ export function awsClients(
     ...(region === undefined ? {} : { region }),
     ...(endpointUrl === undefined ? {} : { endpoint: endpointUrl }),
     ...(credentials === undefined ? {} : { credentials, ...LOCAL_SETTINGS }),
-    requestHandler: { ...limits, throwOnRequestTimeout: true },
+    ...connectionSettings(limits),
   }
   const dynamodb = withCallNames(new DynamoDBClient(settings))
   const cloudFormation = withCallNames(new CloudFormationClient(settings))

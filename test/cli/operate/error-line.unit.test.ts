@@ -42,12 +42,12 @@ describe('errorLine', () => {
     [
       'an address where nobody answers',
       failure('AggregateError', '', 'ECONNREFUSED'),
-      'No response from AWS in eu-west-1 (ECONNREFUSED): check --endpoint-url or AWS_ENDPOINT_URL, --region and your network',
+      'No response from AWS in eu-west-1 (ECONNREFUSED): check --endpoint-url or AWS_ENDPOINT_URL, --region, your network and HTTPS_PROXY',
     ],
     [
       'a host that takes too long',
       failure('TimeoutError', 'Socket timed out without establishing a connection within 5000 ms'),
-      'No response from AWS in eu-west-1 (TimeoutError): check --endpoint-url or AWS_ENDPOINT_URL, --region and your network',
+      'No response from AWS in eu-west-1 (TimeoutError): check --endpoint-url or AWS_ENDPOINT_URL, --region, your network and HTTPS_PROXY',
     ],
     [
       'a part that is not there',
@@ -66,7 +66,7 @@ describe('errorLine', () => {
       'No local cloud runs `cdk.out`: start it with `npx serverless-outbox local`',
     )
     expect(errorLine(refused, { endpointUrl: 'http://127.0.0.1:1' })).toBe(
-      'No response from http://127.0.0.1:1 (ECONNREFUSED): check --endpoint-url or AWS_ENDPOINT_URL, --region and your network',
+      'No response from http://127.0.0.1:1 (ECONNREFUSED): check --endpoint-url or AWS_ENDPOINT_URL, --region, your network and HTTPS_PROXY',
     )
   })
 })
