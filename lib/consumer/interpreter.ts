@@ -20,7 +20,6 @@ export type Task =
       readonly event: ConsumedEvent
       readonly handler: Subscription['handler']
       readonly guessedTransform?: boolean
-      readonly skippedTransform?: boolean
     }
   /** There is nothing to do, now or later. */
   | { readonly kind: 'ignore'; readonly metadata: Metadata; readonly reason: 'unknown' | 'replay' }
@@ -68,7 +67,6 @@ export class Interpreter {
       event: eventOf(message, data),
       handler,
       guessedTransform,
-      skippedTransform: guessedTransform,
     }
   }
 

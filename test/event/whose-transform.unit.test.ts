@@ -68,6 +68,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
     it("is skipped with one warning if it changes the same field as the writer's", async () => {
       expect(await handlerGets(inCents, five, define(inEuros))).toEqual({ total: 500, at: NOON })
       expect(warnings()).toBe(1)
+      expect(output()).toContain('Set `transforms`')
     })
 
     it("runs on the writer's field if the definition says that it is its own", async () => {
@@ -246,4 +247,15 @@ describe('the option `transforms`', () => {
       "Expected `transforms` of event `Paid` to be `'writer'` or `'consumer'`, got `true` (boolean)",
     )
   })
+})
+
+it('a recorded event keeps what its writer said about its schema, also if a handler published it', async () => {
+  const [cause, paid] = [define(z.any()), define(z.unknown().transform((answer) => answer === 'yes'))]
+  const { outbox, events } = recordOutbox()
+  const publish = () => outbox.transact((tx) => tx.publish(paid.create({ aggregateId: '1', data: 'yes' })))
+  await recordConsumer({ events: [on(cause, publish)] }).deliver(cause.create({ aggregateId: '1', data: 1 }))
+  expect(events).toMatchObject([{ metadata: { causationId: expect.any(String) }, data: true }])
+  const got: unknown[] = []
+  await recordConsumer({ events: [on(paid, ({ data }) => void got.push(data))] }).deliver(...events)
+  expect(got).toEqual([true])
 })
