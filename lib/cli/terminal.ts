@@ -86,7 +86,10 @@ const COLOUR = /(\u001b\[[\d;]*m)/
  * Escapes whatever a terminal would obey, in everything that a command prints. Line breaks pass, so text that must stay
  * on one line still needs `printable`.
  */
-export function escapingTerminal(terminal: Terminal, { keepColours = false } = {}): Terminal {
+export function escapingTerminal(
+  terminal: Terminal,
+  { keepColours }: { readonly keepColours?: true } = {},
+): Terminal {
   const escaped = (text: string): string =>
     text
       .split(COLOUR)
