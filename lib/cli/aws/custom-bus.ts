@@ -45,11 +45,11 @@ export class CustomBusApi {
     return policy?.PolicyDocument
   }
 
-  /** This account's subscribers, on all buses. */
-  async subscribers(): Promise<Subscriber[]> {
+  /** This account's subscribers, on all buses. With a bus's ARN, its owner gets those of every account on that bus. */
+  async subscribers(EventBusArn?: string): Promise<Subscriber[]> {
     const subscribers: Subscriber[] = []
     const pages = paginate('NextToken', (NextToken?: string) =>
-      this.client.send(new ListSubscribersCommand({ NextToken })),
+      this.client.send(new ListSubscribersCommand({ EventBusArn, NextToken })),
     )
     for await (const { Subscribers = [] } of pages)
       for (const summary of Subscribers)
