@@ -58,6 +58,11 @@ class ProxyAgent extends HttpsProxyAgent<string> {
     this.#timeout = timeout
   }
 
+  /** The base class guesses this from the call stack, and a wrong guess keeps it from reusing connections. */
+  override isSecureEndpoint(): boolean {
+    return true
+  }
+
   override async connect(request: ClientRequest, destination: Destination): Promise<Socket> {
     const { host = '', port } = destination
     if (bypassesProxy(host, port)) return connectTls(destination)
