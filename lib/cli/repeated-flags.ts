@@ -23,8 +23,10 @@ export function refuseRepeatedFlags(command: Command): void {
   for (const option of command.options) {
     if (option instanceof RepeatableOption || option.variadic) continue
     let first: string | undefined
-    command.on(`option:${option.name()}`, (value?: string | null) => {
-      if (typeof value !== 'string') return
+    command.on(`option:${option.name()}`, (given?: string | null) => {
+      // Commander passes nothing for a switch, and null for a flag whose optional value is left out.
+      if (given === undefined) return
+      const value = given ?? ''
       first ??= value
       if (value !== first)
         command.error(

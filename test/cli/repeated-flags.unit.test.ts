@@ -46,6 +46,7 @@ it.each([
   [['replay', '--type', 'A', '--type', 'B', '--context', 'a=1', '--context', 'b=2'], 0],
   [['local', '--stack', 'A', '--stack', 'B', '-c', 'a=1', '-c', 'b=2', '-c', 'a=1'], 0],
   [['local', '--fault', 'events:* throttle', '--fault', 'sqs:* throttle'], 0],
+  [['list', '--local', 'other.out', '--local'], 2],
   [['local', '-c', 'a=1', '-c', 'a=2'], 2],
   [['replay', '--context', 'a=1', '--context', 'a=2'], 2],
 ])('%j exits with %i', async (args, code) => {

@@ -296,4 +296,11 @@ export const MUTANTS: readonly Mutant[] = [
     instead: 'false',
     killedBy: 'test/cdk/consumer/subscriber.unit.test.ts',
   },
+  {
+    without: "the consumer's check of an orphan before its notice is deleted",
+    file: 'lib/cli/orphans/orphan-event.ts',
+    text: "readMessage({ 'detail-type': type, detail })",
+    instead: 'Object(detail)',
+    killedBy: 'test/cli/operate/orphans.unit.test.ts',
+  },
 ]
