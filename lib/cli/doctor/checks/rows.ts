@@ -3,7 +3,7 @@ import { findStrays } from '../../../store/backlog.js'
 import { regionIn, rowIdentity } from '../../../store/row.js'
 import { groupBy } from '../../../util/collections.js'
 import { queueAttributes } from '../../aws/queues.js'
-import { ageText, plural } from '../../text.js'
+import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
@@ -34,7 +34,7 @@ export const foreignRegions: Check = {
           `Rows wait for Regions where this table has no replica: ${stranded.map(([named, rows]) => `${rows.length} for ${named}`).join(', ')}`,
           `if a writer's client uses another Region's endpoint, set its Region to ${region}. After that, ` +
             'or if the replica is lost, ' +
-            `run ${stranded.map(([named]) => `\`outbox takeover --from ${named}\``).join(', ')}`,
+            `run ${stranded.map(([named]) => `\`outbox takeover --from ${shellWord(named)}\``).join(', ')}`,
         )
   },
 }
