@@ -78,6 +78,12 @@ export interface TransactionalOutboxProps extends NetworkProps {
    */
   readonly tableHas?: TableFeatures
   /**
+   * The stream that the relay reads. You only need this after someone has switched the table's stream off and on. The
+   * stream then has a new ARN that CloudFormation does not know, and `outbox doctor` prints it.
+   * @default - the stream of `table`
+   */
+  readonly tableStreamArn?: string
+  /**
    * Names of the table's key attributes, both strings. Leave `sortKey` out for a table without one.
    * @default { partitionKey: 'pk', sortKey: 'sk' }
    */
@@ -154,7 +160,7 @@ export interface TransactionalOutboxProps extends NetworkProps {
   /**
    * Sends at most one event per aggregate in each call, so that a partial failure cannot reorder them. A busy aggregate
    * then needs one call per event. It is on by default when events go to a custom bus, unless
-   * `relay.parallelizationFactor` is above 1.
+   * `relay.parallelizationFactor` is above 1. It also stops Lambda from bisecting a batch after a crash.
    * @default false
    */
   readonly strictOrder?: boolean
@@ -186,6 +192,7 @@ export interface TransactionalOutboxProps extends NetworkProps {
 
 export const OUTBOX_PROP_TYPES: PropTypes = {
   table: CONSTRUCT,
+  tableStreamArn: { expected: 'a string', accepts: (value) => typeof value === 'string' },
   eventBus: CONSTRUCT,
   customEventBus: CUSTOM_BUS,
   'customEventBus.retention': DURATION,

@@ -92,3 +92,23 @@ describe('what it lacks fails synth with the commands that add it', () => {
     )
   })
 })
+
+describe('`tableStreamArn` on the outbox', () => {
+  const withStream = (tableStreamArn: string) =>
+    outboxFixture((stack) => ({ table: imported(stack), tableHas: ALL, tableStreamArn }))
+
+  it("replaces the table's stream in the mapping and in the relay's permissions", () => {
+    const newer = `${ARN}/stream/2026-02-02T00:00:00.000`
+    const template = JSON.stringify(withStream(newer).template().toJSON())
+    expect(template.split(newer)).toHaveLength(3)
+    expect(template).not.toContain(STREAM)
+  })
+
+  it.each([
+    [ARN, 'be an ARN that ends in `:table/NAME/stream/TIME`'],
+    [`${STREAM} `, 'be an ARN that ends in'],
+    [STREAM.replace('orders', 'payments'), 'belong to the table `orders`, got `payments`'],
+  ])('refuses %s', (arn, rule) => {
+    expect(messageOf(() => withStream(arn))).toContain(`Expected \`tableStreamArn\` to ${rule}`)
+  })
+})

@@ -39,6 +39,7 @@ export const PROCEDURES = [
   'Replay delivered events to one consumer',
   'Restore from a backup',
   'Take over the rows of a lost Region',
+  'Reconnect the stream',
   'Upgrade and roll back',
   'Remove an outbox',
 ] as const

@@ -1,4 +1,4 @@
-import { CreateTableCommand, DescribeTableCommand } from '@aws-sdk/client-dynamodb'
+import { CreateTableCommand, DescribeTableCommand, UpdateTableCommand } from '@aws-sdk/client-dynamodb'
 import {
   DeleteFunctionConcurrencyCommand,
   GetFunctionConfigurationCommand,
@@ -218,6 +218,35 @@ walk(fixture, PROCEDURES, {
     expect(await statusOf(event)).toBe('PUBLISHED')
     expect(await step('outbox status --stack <stack>')).toMatch(/\npending +0\n/)
     expect(sentTimes(event)).toBe(1)
+  },
+
+  'Reconnect the stream': async (step) => {
+    await documents.send(
+      new UpdateTableCommand({ TableName: tableName, StreamSpecification: { StreamEnabled: false } }),
+    )
+    const missed = await writeOne('without a stream')
+    expect(await step('outbox doctor --stack <stack>', { code: 1 })).toContain('#reconnect-the-stream')
+    await step(
+      'aws dynamodb update-table --table-name <table> --stream-specification StreamEnabled=true,StreamViewType=NEW_IMAGE',
+    )
+    const waiting = await writeOne('on the new stream')
+    await fixture.deploy({})
+    await cloud.clock.advance('10s')
+    expect(await statusOf(waiting)).toBe('PENDING')
+
+    const advice = await step('outbox doctor --stack <stack>', { code: 1 })
+    const [, tableStreamArn] = /tableStreamArn: '(.+?)'/.exec(advice) ?? []
+    await fixture.deploy({ tableStreamArn })
+    const fresh = await writeOne('after the deployment')
+    await cloud.clock.advance('10s')
+    expect(await Promise.all([waiting, fresh, missed].map(statusOf))).toEqual([
+      'PUBLISHED',
+      'PUBLISHED',
+      'PENDING',
+    ])
+    await cloud.clock.advance('20m')
+    expect([missed, waiting, fresh].map(sentTimes)).toEqual([1, 1, 1])
+    expect(await step('outbox doctor --stack <stack>')).toContain(' 0 problems, ')
   },
 
   'Upgrade and roll back': async (step) => {

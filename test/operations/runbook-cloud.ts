@@ -10,7 +10,7 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, vi } from 'vitest'
 import { systemClock } from '../../lib/util/clock.js'
@@ -40,6 +40,8 @@ export interface RunbookCloud {
   readonly ringing: () => Promise<readonly string[]>
   /** Whether the consumer's handler throws. */
   readonly breakConsumer: (isBroken: boolean) => Promise<void>
+  /** Deploys the stack again, with these props added to the outbox's. */
+  readonly deploy: (props: TransactionalOutboxProps) => Promise<void>
   /** Refuses the entries with one of these texts, while the others of their calls pass. */
   readonly refuse: (code: string, ...texts: string[]) => () => void
 }
@@ -54,34 +56,12 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
     "export const handler = () => { if (process.env.IS_BROKEN === 'yes') throw new Error('no') }",
   )
   const outdir = join(folder, 'assembly')
-  const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
-  const stack = new Stack(app, 'Shop', { env: { region: 'us-east-1' } })
-  const construct = new TransactionalOutbox(stack, 'Outbox', {
-    source: 'shop',
-    archive: true,
-    ...(keyed ? { encryptionKey: new Key(stack, 'Key') } : {}),
-    retention: Duration.hours(25),
-    relay: { maxRecordAge: Duration.minutes(2) },
-    sweeper: { interval: Duration.minutes(2) },
-    retry: { backoffCap: Duration.minutes(2) },
-    monitoring: {
-      dashboard: true,
-      oldestPendingAge: Duration.minutes(2),
-      iteratorAge: Duration.minutes(1),
-      handedOver: 0,
-      lasting: Duration.minutes(5),
-    },
-  })
-  construct.addConsumer('Idle', {
-    allEventsOf: 'Thing',
-    maxReceiveCount: 1,
-    handler: new LambdaFunction(stack, 'IdleHandler', {
-      runtime: Runtime.NODEJS_24_X,
-      handler: 'index.handler',
-      code: Code.fromAsset(code),
-    }),
-  })
-  app.synth()
+  const synth = (props: TransactionalOutboxProps): TransactionalOutbox =>
+    synthShop(outdir, code, (stack) => ({
+      ...(keyed ? { encryptionKey: new Key(stack, 'Key') } : {}),
+      ...props,
+    }))
+  const construct = synth({})
 
   const cloud = await startEnforcedCloud({
     assembly: outdir,
@@ -141,6 +121,10 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
         }),
       )
     },
+    deploy: async (props) => {
+      synth(props)
+      await cloud.deploy(outdir)
+    },
     refuse: (errorCode, ...texts) =>
       cloud.faults.inject({
         service: 'events',
@@ -150,4 +134,40 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
         code: errorCode,
       }),
   }
+}
+
+function synthShop(
+  outdir: string,
+  code: string,
+  props: (stack: Stack) => TransactionalOutboxProps,
+): TransactionalOutbox {
+  const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
+  const stack = new Stack(app, 'Shop', { env: { region: 'us-east-1' } })
+  const construct = new TransactionalOutbox(stack, 'Outbox', {
+    source: 'shop',
+    archive: true,
+    ...props(stack),
+    retention: Duration.hours(25),
+    relay: { maxRecordAge: Duration.minutes(2) },
+    sweeper: { interval: Duration.minutes(2) },
+    retry: { backoffCap: Duration.minutes(2) },
+    monitoring: {
+      dashboard: true,
+      oldestPendingAge: Duration.minutes(2),
+      iteratorAge: Duration.minutes(1),
+      handedOver: 0,
+      lasting: Duration.minutes(5),
+    },
+  })
+  construct.addConsumer('Idle', {
+    allEventsOf: 'Thing',
+    maxReceiveCount: 1,
+    handler: new LambdaFunction(stack, 'IdleHandler', {
+      runtime: Runtime.NODEJS_24_X,
+      handler: 'index.handler',
+      code: Code.fromAsset(code),
+    }),
+  })
+  app.synth()
+  return construct
 }

@@ -49,7 +49,10 @@ export function validateImportedTable(table: ITable, has: TableFeatures, ttlAttr
   return errors
 }
 
-function validateStreamArn({ tableName, tableStreamArn = '' }: ITable): string[] {
+export function validateStreamArn({
+  tableName,
+  tableStreamArn = '',
+}: Pick<ITable, 'tableName' | 'tableStreamArn'>): string[] {
   const named = Token.isUnresolved(tableStreamArn)
     ? undefined
     : /:table\/([^/]+)\/stream\//.exec(tableStreamArn)?.[1]

@@ -30,7 +30,7 @@ import {
   validateStream,
   validateTableAtSynth,
 } from './app-table.js'
-import { validateImportedTable } from './imported-table.js'
+import { validateImportedTable, validateStreamArn } from './imported-table.js'
 import { streamReaderWarnings } from './stream-readers.js'
 import { warnOfTableRisks } from './table-warnings.js'
 
@@ -63,6 +63,7 @@ export function outboxTable(
       fix: (here, there) =>
         `Create the outbox in a stack in ${there}, or import the table's replica in ${here}.`,
     }),
+    ...validateGivenStream(table, props.tableStreamArn),
     ...(resource === undefined ? validateImportedTable(table, props.tableHas ?? {}, ttlAttribute) : []),
   ]
   if (errors.length > 0) throw invalidConfiguration(scope, errors)
@@ -73,12 +74,21 @@ export function outboxTable(
     validateTableAtSynth(scope, resource, props.tableHas, (described) =>
       validateAppTable(described, keys, ttlAttribute),
     )
-  const { tableStreamArn } = table
+  const tableStreamArn = props.tableStreamArn ?? table.tableStreamArn
   warnOfTableRisks(scope, table, (shape) =>
     outboxIndexRisks(shape, { keys, ttlAttribute: hasArchive ? undefined : ttlAttribute }),
   )
   warnAtSynth(scope, () => streamReaderWarnings(scope, table, tableStreamArn))
   return { table, tableStreamArn }
+}
+
+const STREAM_ARN = /^arn:[^:]+:dynamodb:[^:]+:[^:]+:table\/[^/]+\/stream\/[^/*\s]+$/
+
+function validateGivenStream({ tableName }: ITable, tableStreamArn: string | undefined): string[] {
+  if (tableStreamArn === undefined || Token.isUnresolved(tableStreamArn)) return []
+  return STREAM_ARN.test(tableStreamArn)
+    ? validateStreamArn({ tableName, tableStreamArn })
+    : [validationError('tableStreamArn', 'be an ARN that ends in `:table/NAME/stream/TIME`', tableStreamArn)]
 }
 
 function ownTable(scope: Construct, settings: OutboxSettings): TableV2 {

@@ -61,3 +61,24 @@ describe("the stream's readers", () => {
     expect(await finding('stream readers', world)).toEqual([])
   })
 })
+
+it.each<[string, World, string]>([
+  [
+    'an old stream',
+    { mapping: { EventSourceArn: 'arn:table/table/stream/old' } },
+    "set tableStreamArn: 'arn:stream'",
+  ],
+  [
+    'a stream that is off',
+    {
+      mapping: { EventSourceArn: 'arn:table/table/stream/old' },
+      table: { LatestStreamArn: 'arn:table/table/stream/old', StreamSpecification: undefined },
+    },
+    'switch the stream on first',
+  ],
+  ["another table's stream", { mapping: { EventSourceArn: 'arn:table/tables/stream/1' } }, 'pass this table'],
+])('names a step that works for a relay that reads %s', async (_, world, step) => {
+  expect(await finding('mapping source', world)).toMatchObject([
+    { result: 'problem', mend: expect.stringContaining(step) },
+  ])
+})

@@ -32,13 +32,17 @@ export const mappingSource: Check = {
   name: 'mapping source',
   run: async ({ mapping, table, outbox }) => {
     const { EventSourceArn } = await mapping()
-    const { LatestStreamArn } = await table()
-    return EventSourceArn === LatestStreamArn
-      ? ok("the table's stream")
-      : problem(
-          `The relay's mapping reads ${EventSourceArn}, but the table's stream is ${LatestStreamArn ?? 'off'}`,
-          undoManualChange(outbox),
-        )
+    const { LatestStreamArn, StreamSpecification } = await table()
+    const current = StreamSpecification?.StreamEnabled === true ? LatestStreamArn : undefined
+    if (current !== undefined && EventSourceArn === current) return ok("the table's stream")
+    const what = `The relay's mapping reads ${EventSourceArn}, but the table's stream is ${current ?? 'off'}`
+    if (EventSourceArn?.includes(`:table/${outbox.tableName}/`) !== true)
+      return problem(what, 'pass this table to the outbox as `table`, and deploy')
+    const step =
+      current === undefined
+        ? 'switch the stream on first'
+        : `set tableStreamArn: '${current}' on the outbox, and deploy`
+    return problem(what, `${step}; see docs/operations.md#reconnect-the-stream`)
   },
 }
 

@@ -88,7 +88,7 @@ export const tableStream: Check = {
     if (stream?.StreamEnabled !== true)
       return problem(
         'The table has no stream: the relay gets nothing',
-        'dynamoStream: StreamViewType.NEW_IMAGE',
+        'dynamoStream: StreamViewType.NEW_IMAGE on the table; if someone switched it off, see docs/operations.md#reconnect-the-stream',
       )
     return NEW_IMAGES.has(stream.StreamViewType)
       ? ok(`with ${stream.StreamViewType}`)
