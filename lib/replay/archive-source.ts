@@ -4,6 +4,7 @@ import {
   type ArchiveObject,
   type ArchivePlace,
   archiveObjects,
+  isBlankLine,
   isInvalidLine,
   readArchivedEvent,
   readObject,
@@ -88,6 +89,7 @@ export class ArchiveSource implements ReplaySource {
     try {
       for await (const text of unpackedLines(bytes)) {
         line += 1
+        if (isBlankLine(text)) continue
         const item = readLine(text, { key, line }, seen)
         if (!isBehind(line)) yield item
       }
