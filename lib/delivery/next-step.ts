@@ -19,10 +19,12 @@ export interface SettlementOptions {
   readonly backoff: BackoffTimes
   /**
    * An event becomes a dead letter if it still fails this many milliseconds after its first failure, and has
-   * had `MIN_ATTEMPTS`.
+   * had `minAttempts`.
    * @default - never
    */
   readonly giveUpAfter?: number
+  /** Time alone is not enough to give up, because an outage may have taken up most of it. @default 5 */
+  readonly minAttempts?: number
   /**
    * Makes a row without counted attempts wait about as long as its age, up to the cap. That way, its wait also doubles
    * each time.
@@ -37,7 +39,6 @@ export interface BackoffTimes {
   readonly cap: number
 }
 
-/** Time alone is not enough to give up, because an outage may have taken up most of it. */
 const MIN_ATTEMPTS = 5
 
 /** Limits how far a fence that was edited into the future can delay later events. Milliseconds. */
@@ -127,9 +128,9 @@ export function settlements(
   }
 
   function isGivenUp({ attempts, failedAt }: PendingRow): boolean {
-    const { now, giveUpAfter } = options
+    const { now, giveUpAfter, minAttempts = MIN_ATTEMPTS } = options
     if (giveUpAfter === undefined || failedAt === undefined) return false
-    return attempts + 1 >= MIN_ATTEMPTS && now - Date.parse(failedAt) >= giveUpAfter
+    return attempts + 1 >= minAttempts && now - Date.parse(failedAt) >= giveUpAfter
   }
 
   function handOver(row: PendingRow): { newShard: string; newDue: string } {

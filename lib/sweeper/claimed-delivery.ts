@@ -81,7 +81,7 @@ export class ClaimedDelivery {
     outcomes: ReadonlyMap<PendingRow, Outcome>,
     { settleUntil: until }: DeliveryDeadlines,
   ): Promise<void> {
-    const { clock, random, retentionSeconds, archive, backoff, giveUpAfter } = this.#options
+    const { clock, random, retentionSeconds, archive, backoff, giveUpAfter, minAttempts } = this.#options
     const now = clock.now()
     const settled = settlements(rows, (row) => outcomes.get(row) ?? NOT_SENT, {
       now,
@@ -90,6 +90,7 @@ export class ClaimedDelivery {
       isArchived: archive !== undefined,
       backoff,
       giveUpAfter,
+      minAttempts,
       waitsByAge: true,
     }).map((settlement, index) => orRelease(settlement, now + index))
     await settle(settled, {

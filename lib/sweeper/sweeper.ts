@@ -201,6 +201,8 @@ export interface SweeperOptions {
   readonly lease: number
   /** How long an event may keep failing before it becomes a dead letter. Milliseconds. */
   readonly giveUpAfter: number
+  /** How many attempts must have failed by then. @default 5 */
+  readonly minAttempts?: number
   readonly backoff: BackoffTimes
   /** Events per second. @default - no limit */
   readonly maxPublishRate?: number

@@ -41,7 +41,7 @@ export function sweeperProcess(
   table: Table,
   { strictOrder, maxPublishRate }: WorldSettings,
 ): Process<undefined, void> {
-  const { grace, relayTimeout, lease, giveUpAfter } = TIMES
+  const { grace, relayTimeout, lease, giveUpAfter, minAttempts } = TIMES
   const sweeper = new Sweeper({
     ...common(environment, table),
     index: table.index(environment.line),
@@ -54,6 +54,7 @@ export function sweeperProcess(
     relayTimeout,
     lease,
     giveUpAfter,
+    minAttempts,
     maxPublishRate,
   })
   return { environment, handle: (_, context) => sweeper.sweep(context) }

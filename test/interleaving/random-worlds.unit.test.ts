@@ -48,7 +48,7 @@ describe('whatever happens, in whatever order', () => {
 
 describe('the worlds', () => {
   // Fixed, so that what is reached does not depend on the day.
-  const sample = fc.sample(fc.tuple(worldSettings, steps(400)), { numRuns: 60, seed: 20 })
+  const sample = fc.sample(fc.tuple(worldSettings, steps(400)), { numRuns: 60, seed: 26 })
 
   it('go the same way again when they are drawn again', async () => {
     for (const [settings, list] of sample.slice(0, 3)) {

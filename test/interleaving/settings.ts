@@ -6,7 +6,7 @@ export const MINUTE: number = 60 * SECOND
 /** In the far future: an engine that deletes expired rows by its own clock must find none. */
 export const START: number = Date.parse('2040-03-01T12:00:00.000Z')
 
-/** As the constructs set them by default, but for `giveUpAfter` and the retention, which end within hours here. */
+/** As the constructs set them by default, but for giving up and the retention, which end within hours here. */
 export const TIMES = {
   relayTimeout: MINUTE,
   sweeperTimeout: 55 * SECOND,
@@ -17,6 +17,7 @@ export const TIMES = {
   shortGrace: 2 * MINUTE,
   lease: 2 * MINUTE,
   giveUpAfter: 15 * MINUTE,
+  minAttempts: 2,
   retentionSeconds: 900,
   /** How long few rows wait for others before they are archived. */
   archiveWait: 61 * MINUTE,
