@@ -14,13 +14,14 @@ const INVALID_REQUEST: ReadonlySet<string> = new Set(['ValidationException', 'In
 
 /**
  * Classifies the error of a call that failed as a whole. A client error may concern one entry or all of them, such as a
- * missing permission. Server errors, throttling, timeouts and unreadable responses are never an entry's fault.
+ * missing permission. Server errors, timeouts and unreadable responses say nothing about the entries.
  * https://docs.aws.amazon.com/eventbridge/latest/APIReference/CommonErrors.html
  */
 export function classifyCallError(thrown: unknown): Exclude<SendResult, { kind: 'answered' }> {
   const error = sendError(thrown)
   const status = (thrown as { $metadata?: { httpStatusCode?: number } } | null)?.$metadata?.httpStatusCode
   if (status === 413) return { kind: 'too-large', error }
+  if (isSdkError(thrown) && isThrottlingError(thrown)) return { kind: 'throttled', error }
   if (!isClientError(thrown, status)) return { kind: 'unavailable', error }
   if (INVALID_REQUEST.has(error.code) && SIZE_REFUSAL.test(error.message)) return { kind: 'too-large', error }
   return { kind: isDenial(error.code) ? 'denied' : 'refused', error }
@@ -38,7 +39,7 @@ export function sendError(thrown: unknown): SendError {
  */
 function isClientError(thrown: unknown, status: number | undefined): boolean {
   if (!isSdkError(thrown) || status === undefined || status < 400 || status >= 500) return false
-  return status !== 408 && !isThrottlingError(thrown) && !isTransientError(thrown)
+  return status !== 408 && !isTransientError(thrown)
 }
 
 function isSdkError(thrown: unknown): thrown is Parameters<typeof isThrottlingError>[0] {
@@ -46,8 +47,8 @@ function isSdkError(thrown: unknown): thrown is Parameters<typeof isThrottlingEr
 }
 
 /**
- * Codes for a missing permission or a misconfigured bus. PutEvents checks permissions per entry, because a policy may
- * allow only some sources and detail types.
+ * Codes for a missing permission or a misconfigured bus. A policy may allow only some sources and detail types. The
+ * caller's policy then fails single entries, and a Deny in the bus's policy fails the whole call.
  * https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutEventsResultEntry.html
  */
 const DENIALS: ReadonlySet<string> = new Set([

@@ -43,10 +43,9 @@ export type SendResult =
   | { readonly kind: 'refused'; readonly error: SendError }
   /** Refused as a whole for a missing permission, which may affect one entry or all of them. */
   | { readonly kind: 'denied'; readonly error: SendError }
-  /**
-   * The call was throttled or failed, the destination was unreachable, or the response was lost. The entries may still
-   * have been accepted.
-   */
+  /** The request rate is too high. */
+  | { readonly kind: 'throttled'; readonly error: SendError }
+  /** The call failed, the destination was unreachable, or the response was lost. The entries may still have been accepted. */
   | { readonly kind: 'unavailable'; readonly error: SendError }
 
 /** Where events go. The methods never throw: they return failures for delivery to handle. */

@@ -4,6 +4,7 @@ import { timeBudget } from '../delivery/time-budget.js'
 import type { SendError, SendResult } from '../destination/event-destination.js'
 import type { Clock } from '../util/clock.js'
 import type { ReplayedEvent } from './source.js'
+import { isThrottling } from './target-errors.js'
 import type { ReplayTarget } from './targets.js'
 
 /** What happened to an event. */
@@ -87,6 +88,7 @@ function replayOutcome(
     case 'record':
       return { kind: 'failed', error }
     case 'isolated':
+      if (isThrottling(error)) return { kind: 'stopped', error }
       return skipFailing ? { kind: 'failed', error } : { kind: 'stopped', error, skipFlag: '--skip-failing' }
     case 'denied':
       if (!target.mayDenyOne(error)) return { kind: 'stopped', error }

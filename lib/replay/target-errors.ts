@@ -3,9 +3,10 @@
 import { isDenial } from '../destination/event-bridge-errors.js'
 import type { EntryResult, SendError, SendResult } from '../destination/event-destination.js'
 
-/** Overload or an internal error. `RequestThrottled` comes from SQS, and `KmsThrottled` from the queue's KMS key. */
-const TEMPORARY =
-  /throttl|rate.?exceeded|internal|Unavailable|Timeout|TooManyRequests|RequestLimitExceeded|NoAnswer/i
+/** `RequestThrottled` comes from SQS, and `KmsThrottled` from the queue's KMS key. */
+const THROTTLING = /throttl|rate.?exceeded|TooManyRequests|RequestLimitExceeded/i
+
+const SERVER_ERROR = /internal|Unavailable|Timeout|NoAnswer/i
 
 /**
  * The target or its key is gone or disabled, or the caller is unknown. Key errors begin with `Kms`, or with `KMS.` in
@@ -16,7 +17,11 @@ const BROKEN_TARGET =
 
 /** Whether waiting may fix the error. */
 export function isTemporary({ code }: SendError): boolean {
-  return TEMPORARY.test(code)
+  return THROTTLING.test(code) || SERVER_ERROR.test(code)
+}
+
+export function isThrottling({ code }: SendError): boolean {
+  return THROTTLING.test(code)
 }
 
 /** A policy refused the request, and the target itself works. */
@@ -35,14 +40,15 @@ function needsRepair(error: SendError): boolean {
 export function classifyResult(result: SendResult): SendResult {
   if (result.kind === 'answered') return { kind: 'answered', entries: result.entries.map(classifyEntry) }
   const { kind, error } = result
-  if (kind === 'unavailable' || isTemporary(error)) return { kind: 'unavailable', error }
+  if (kind === 'unavailable' || kind === 'throttled' || isTemporary(error))
+    return { kind: 'unavailable', error }
   return needsRepair(error) ? { kind: 'denied', error } : result
 }
 
 function classifyEntry(entry: EntryResult): EntryResult {
   if (entry.kind === 'accepted' || entry.kind === 'aggregate-throttled') return entry
   const { error } = entry
-  // `internal` is retried like `throttled`, and `--skip-failing` can skip it.
+  // An internal error gets its own three minutes, even if other events of its call have used up theirs.
   if (isTemporary(error)) return { kind: 'internal', error }
   return needsRepair(error) ? { kind: 'denied', error } : entry
 }

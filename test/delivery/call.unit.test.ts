@@ -101,3 +101,10 @@ describe('a lone event whose call gets no response', () => {
     expect([kinds, outage?.code]).toEqual([{ a1: 'held' }, 'InternalException'])
   })
 })
+
+it('never counts throttling of the whole call against an event, even if a probe would get through', async () => {
+  const { kinds, outage } = await deliver(makeRows('a'), {
+    answer: () => ({ kind: 'throttled', error: THROTTLED.error }),
+  })
+  expect([kinds, outage]).toEqual([{ a1: 'held' }, THROTTLED.error])
+})

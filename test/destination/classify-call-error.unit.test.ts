@@ -15,13 +15,6 @@ describe('the error of a whole call', () => {
   it.each([
     ['InternalException', 500],
     ['ServiceUnavailable', 503],
-    ['ThrottlingException', 400],
-    ['Throttling', 400],
-    ['RequestThrottled', 400],
-    ['TooManyRequestsException', 429],
-    ['RequestLimitExceeded', 400],
-    ['LimitExceededException', 400],
-    ['UnknownError', 429],
     ['RequestTimeoutException', 408],
     ['RequestTimeout', 400],
     ['RequestTimeout', 408],
@@ -29,6 +22,21 @@ describe('the error of a whole call', () => {
     expect(classifyCallError(awsError(name, status))).toEqual({
       kind: 'unavailable',
       error: { code: name, message: 'Because' },
+    })
+  })
+
+  it.each([
+    ['ThrottlingException', 400],
+    ['Throttling', 400],
+    ['RequestThrottled', 400],
+    ['TooManyRequestsException', 429],
+    ['RequestLimitExceeded', 400],
+    ['LimitExceededException', 400],
+    ['UnknownError', 429],
+  ])('%s with status %i is throttled', (name, status) => {
+    expect(classifyCallError(awsError(name, status))).toMatchObject({
+      kind: 'throttled',
+      error: { code: name },
     })
   })
 

@@ -112,7 +112,7 @@ it.each([
   ['ResourceNotFoundException', 404, 'refused'],
   ['InvalidStateException', 409, 'refused'],
   ['AccessDeniedException', 403, 'denied'],
-  ['ThrottlingException', 429, 'unavailable'],
+  ['ThrottlingException', 429, 'throttled'],
   ['InternalException', 500, 'unavailable'],
 ])('fails the call and the probe with %s', async (code, status, kind) => {
   const { bus } = busThatResponds({ __type: code, message: 'No' }, status)

@@ -117,6 +117,17 @@ describe('a call', () => {
     expect(ill.outcomes[1]).toEqual({ kind: 'stopped', error: OUTAGE })
   })
 
+  it.each([
+    ['its call', () => ({ kind: 'throttled', error: THROTTLED.error }) as const],
+    ['its entry', each(() => THROTTLED)],
+    ['its key', each(() => refused('KmsThrottled'))],
+  ])('never skips an event because %s is throttled, even if the probe passes', async (_, answer) => {
+    const { outcomes } = await send({ answer }, { skipFailing: true }, new FakeClock(), EVENTS.slice(0, 1))
+    expect(outcomes).toEqual([
+      { kind: 'stopped', error: expect.objectContaining({ code: expect.stringMatching(/Throttl/) }) },
+    ])
+  })
+
   it('does not wait for what only a person can mend', async () => {
     const GONE = { code: 'ResourceNotFoundException', message: 'Event bus shop does not exist.' }
     const sent = await send({ answer: () => ({ kind: 'unavailable', error: GONE }), probe: () => GONE })
