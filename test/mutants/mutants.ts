@@ -54,7 +54,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     without: 'a number of attempts before giving up',
     file: 'lib/delivery/next-step.ts',
-    text: 'attempts + 1 >= MIN_ATTEMPTS',
+    text: 'attempts + 1 >= minAttempts',
     instead: 'attempts >= 0',
     killedBy: 'test/delivery/next-step.unit.test.ts',
   },
