@@ -9,19 +9,20 @@ const PLACE = { bucket: 'bucket', outboxName: 'Shop' }
 const HOUR = 'Shop/date=2026-11-30/hour=09/'
 const [A, B] = ['a', 'b'].map((id) => JSON.stringify(archived(id, { aggregateId: '\ufeffkept' })))
 
-it.each([['a BOM', `\ufeff${A}\n${B}\n`, 2]])(
-  'reads an object that was saved with %s',
-  async (_, text, lineOfB) => {
-    const key = `${HOUR}1.ndjson.gz`
-    const { client } = storedArchive({ [key]: gzipSync(text) })
-    const items = []
-    for await (const item of new ArchiveSource({ client, ...PLACE }).read()) items.push(item)
-    expect(items).toEqual([
-      { kind: 'event', event: JSON.parse(`${A}`), position: `${key}:1` },
-      { kind: 'event', event: JSON.parse(`${B}`), position: `${key}:${lineOfB}` },
-    ])
-  },
-)
+it.each([
+  ['a BOM', `\ufeff${A}\n${B}\n`, 2],
+  ['Windows line endings and a blank last line', `${A}\r\n${B}\r\n\r\n`, 2],
+  ['two files joined, each with a BOM', `\ufeff${A}\n \n\ufeff${B}`, 3],
+])('reads an object that was saved with %s', async (_, text, lineOfB) => {
+  const key = `${HOUR}1.ndjson.gz`
+  const { client } = storedArchive({ [key]: gzipSync(text) })
+  const items = []
+  for await (const item of new ArchiveSource({ client, ...PLACE }).read()) items.push(item)
+  expect(items).toEqual([
+    { kind: 'event', event: JSON.parse(`${A}`), position: `${key}:1` },
+    { kind: 'event', event: JSON.parse(`${B}`), position: `${key}:${lineOfB}` },
+  ])
+})
 
 it('names the objects in the range that it does not read, except empty ones', async () => {
   const { client } = storedArchive({

@@ -17,6 +17,7 @@ import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { CfnResource } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import type { OutboxEvent } from 'serverless-outbox'
+import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { archivedLine } from '../../../lib/archive/archived-event.js'
 import { S3Archive } from '../../../lib/archive/s3-archive.js'
@@ -168,7 +169,7 @@ it('delivers redriven, orphaned and taken-over events, and does not repeat one t
   await editRow({ documents, tableName }, far, { obShard: 'P#eu-west-1#00', obDue })
   await deleteRow(orphan)
   const file = join(folder, 'detail.json')
-  await writeFile(file, JSON.stringify({ metadata: { eventId: orphan.eventId }, data: {} }))
+  await writeFile(file, JSON.stringify(eventBridgeEvent(orphan).detail))
 
   expect(await run(`redrive ${dead.eventId} ${known.eventId} --yes`)).toContain('2 redriven')
   await run(`orphans send ${orphan.eventId} --detail ${file} --yes`)
