@@ -7,6 +7,7 @@ import {
 } from '@aws-sdk/client-lambda'
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../aws/paginate.js'
+import { isNotFound } from '../../errors.js'
 import { type Backlog, countBacklog, UNPUBLISHED_OWNERS } from '../../store/backlog.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
 import { type IndexCursor, type IndexEntry, OwnerIndex } from '../../store/owner-index.js'
@@ -15,7 +16,8 @@ import { type Clock, systemClock } from '../../util/clock.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { Subscriber } from '../aws/custom-bus.js'
 import { type OutboxResources, physicalIds, requireResource } from '../aws/find-outbox.js'
-import { CliError } from '../errors.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
+import { CliError, isDenied } from '../errors.js'
 
 /** The checks' input. Data that several checks need is read only once. */
 export interface DoctorContext {
@@ -35,11 +37,16 @@ export interface DoctorContext {
   readonly functions: () => Promise<OutboxFunctions>
   readonly backlog: () => Promise<Pick<Backlog, 'pending' | 'oldestPending' | 'dead' | 'noticesWaiting'>>
   readonly sample: () => Promise<IndexSample>
-  /** This account's subscribers, and the ARNs of those that the outbox's stack created. */
-  readonly subscribers: () => Promise<{
-    readonly all: readonly Subscriber[]
-    readonly inStack: readonly string[]
-  }>
+  readonly subscribers: () => Promise<Subscribers>
+}
+
+interface Subscribers {
+  /** This account's subscribers, on all buses. */
+  readonly all: readonly Subscriber[]
+  /** The ARNs of those that the outbox's stack created. */
+  readonly inStack: readonly string[]
+  /** Other accounts' subscribers on the outbox's bus, without the revoked ones. Only the bus's owner sees them. */
+  readonly foreign: readonly Subscriber[]
 }
 
 export interface OutboxFunctions {
@@ -68,13 +75,7 @@ export async function doctorContextOf(clients: AwsClients, outbox: OutboxResourc
     ),
     functions: once(() => functionsOf(clients, outbox)),
     backlog: once(() => countBacklog(index, region, { owners: UNPUBLISHED_OWNERS })),
-    subscribers: once(async () => ({
-      all: await (await clients.customBus()).subscribers(),
-      inStack:
-        outbox.stack === undefined
-          ? []
-          : await physicalIds(clients, outbox.stack, 'AWS::EventsV2::Subscriber'),
-    })),
+    subscribers: once(() => subscribersOf(clients, outbox)),
     sample: once(() => indexSample(clients, outbox, region)),
   }
 }
@@ -90,6 +91,21 @@ async function functionsOf({ lambda }: AwsClients, outbox: OutboxResources): Pro
     relay: await read(relayFunctionName),
     sweeper: await read(sweeperFunctionName),
     redrive: await read(redriveFunctionName),
+  }
+}
+
+async function subscribersOf(clients: AwsClients, outbox: OutboxResources): Promise<Subscribers> {
+  const api = await clients.customBus()
+  const all = await api.subscribers()
+  const onBus = await api.subscribers(outboxBuses(outbox).custom).catch((error: unknown) => {
+    if (isDenied(error) || isNotFound(error)) return []
+    throw error
+  })
+  return {
+    all,
+    inStack:
+      outbox.stack === undefined ? [] : await physicalIds(clients, outbox.stack, 'AWS::EventsV2::Subscriber'),
+    foreign: onBus.filter(({ arn, state }) => state !== 'REVOKED' && !all.some((own) => own.arn === arn)),
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Rule } from '@aws-sdk/client-eventbridge'
 import { mockClient } from 'aws-sdk-client-mock'
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
 import { doctorContextOf } from '../../../lib/cli/doctor/context.js'
 import { CHECKS, examine } from '../../../lib/cli/doctor/doctor.js'
@@ -25,16 +25,17 @@ const StackResourceSummaries = [
 const OURS = { SubscriberArn: 'ours', Name: 'ours', EventBusArn: CUSTOM, State: 'RUNNING' }
 const NOT_FOUND = awsError('ResourceNotFoundException', 404)
 
-/** @param response what the custom bus responds to every call */
-async function check(name: string, response: object, rule?: Rule): Promise<string> {
+/** @param response what the custom bus responds to every call, or a function of the call's input */
+async function check(name: string, response: object, rule?: Rule, target = 'audit'): Promise<string> {
   const clients = awsClients({ region: 'eu-west-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   onTestFinished(clients.close)
   const api = await clients.customBus()
-  mockClient(api.client).callsFake(async () =>
-    response instanceof Error ? Promise.reject(response) : response,
-  )
+  mockClient(api.client).callsFake(async (input) => {
+    const answer = typeof response === 'function' ? response(input) : response
+    return answer instanceof Error ? Promise.reject(answer) : answer
+  })
   mockClient(clients.cloudFormation).callsFake(() => ({ StackResourceSummaries }))
-  mockClient(clients.events).callsFake(() => ({ Rules: [rule], Targets: [{ Arn: 'audit' }] }))
+  mockClient(clients.events).callsFake(() => ({ Rules: [rule], Targets: [{ Arn: target }] }))
   mockClient(clients.sqs).rejects(awsError('AccessDenied', 403))
   const context = await doctorContextOf({ ...clients, customBus: async () => api }, LISTENING)
   const findings = await examine(
@@ -74,4 +75,36 @@ it.each<[string, Rule, string, RegExp]>([
   ['is missing for a subscriber', {}, 'other', /^unknown other has a subscriber but no rule/],
 ])('judges a classic rule that %s', async (_, rule, TargetArn, expected) => {
   expect(await check('migration', { Subscribers: [{ ...OURS, TargetArn }] }, rule)).toMatch(expected)
+})
+
+describe("another account's subscriber, which only a list by bus shows", () => {
+  const theirs = {
+    ...OURS,
+    SubscriberArn: 'arn:aws:events:eu-west-1:444455556666:subscriber/theirs/1',
+    Name: 'theirs',
+  }
+  const listing =
+    (byBus: object | Error) =>
+    ({ EventBusArn }: { EventBusArn?: string }) => {
+      if (EventBusArn === undefined) return { Subscribers: [OURS] }
+      return byBus instanceof Error ? byBus : { Subscribers: [OURS, byBus] }
+    }
+
+  it.each<[string, RegExp, object | Error]>([
+    ['subscribers', /^ok 2 running, 1 in other accounts$/, theirs],
+    ['subscribers', /^unknown theirs is paused/, { ...theirs, State: 'STOPPED' }],
+    ['subscribers', /^ok 1 running$/, { ...theirs, Revoked: true }],
+    ['subscribers', /^ok 1 running$/, awsError('AccessDeniedException', 403)],
+    ['undelivered events', /^ok none$/, theirs],
+  ])('%s reports %s', async (name, expected, byBus) => {
+    expect(await check(name, listing(byBus))).toMatch(expected)
+  })
+
+  it.each([
+    ['444455556666', /^unknown Rule .* has the subscriber theirs/],
+    ['777788889999', /^problem Rule .* gets no events/],
+  ])('may replace a rule that forwards to the account %s', async (account, expected) => {
+    const target = `arn:aws:events:eu-west-1:${account}:event-bus/default`
+    expect(await check('migration', listing(theirs), SHOP, target)).toMatch(expected)
+  })
 })

@@ -171,7 +171,7 @@ export async function finding(
       strays: [],
       isComplete: true,
     }),
-    subscribers: async () => ({ all: [], inStack: [] }),
+    subscribers: async () => ({ all: [], inStack: [], foreign: [] }),
     sample: async () => ({
       entries: [{ key: { partition: 'OUTBOX#Order#1', sort: 'e' }, shard: 'P#eu-west-1#00', due: '' }],
       lookedAt: 1,

@@ -5,6 +5,7 @@ import { ENVIRONMENT } from '../../../environment.js'
 import { HEARTBEAT } from '../../../telemetry/names.js'
 import { isPlainObject, parseJson } from '../../../util/json.js'
 import type { AwsClients } from '../../aws/clients.js'
+import type { Subscriber } from '../../aws/custom-bus.js'
 import { outboxBuses } from '../../aws/outbox-buses.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 import { checkUndelivered } from './subscribers.js'
@@ -23,7 +24,7 @@ export const classicRules: Check = {
   run: async (context) => {
     const { classic, custom, migration } = outboxBuses(context.outbox)
     if (migration === undefined || classic === undefined) return []
-    const { all } = await context.subscribers()
+    const { all, foreign } = await context.subscribers()
     const subscribed = all
       .filter(({ eventBusArn }) => eventBusArn === custom)
       .map(({ targetArn }) => targetArn)
@@ -40,7 +41,10 @@ export const classicRules: Check = {
       "before you remove `migration`, run `outbox recover <consumer>`, then move what is left to the consumer's queue",
     )
     const findings = [
-      ...left.map((route) => leftBehind(route, migration, subscribed.includes(classic))),
+      ...left.map(
+        (route) =>
+          movedToOtherAccount(route, foreign) ?? leftBehind(route, migration, subscribed.includes(classic)),
+      ),
       ...subscribed
         .filter((arn) => arn !== classic && !routes.some(({ targetArn }) => targetArn === arn))
         .map(withoutRule),
@@ -58,6 +62,23 @@ function withoutRule(targetArn: string | undefined): Answer {
     `${targetArn} has a subscriber but no rule, so it gets no events from this outbox with \`migration: 'listen'\``,
     'if it needs them, give its consumer `eventBus` too',
   )
+}
+
+/** A rule reaches another account through a bus there, but that account's subscriber has a target of its own. */
+function movedToOtherAccount({ rule, targetArn }: Route, foreign: readonly Subscriber[]): Answer | undefined {
+  const account = accountOf(targetArn)
+  const subscriber = foreign.find(({ arn }) => accountOf(arn) === account)
+  return (
+    subscriber &&
+    unknown(
+      `Rule ${rule} sends to the account ${account}, which has the subscriber ${subscriber.name} on the custom bus`,
+      'ask that account whether its subscribers cover everything that the rule sends',
+    )
+  )
+}
+
+function accountOf(arn: string): string | undefined {
+  return arn.split(':')[4]
 }
 
 function leftBehind({ rule, targetArn, sources }: Route, migration: string, isForwarded: boolean): Answer {

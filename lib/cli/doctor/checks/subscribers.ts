@@ -13,8 +13,8 @@ export const subscriberStates: Check = {
   run: async (context) => {
     const { custom } = outboxBuses(context.outbox)
     if (custom === undefined) return []
-    const { all, inStack } = await context.subscribers()
-    const onBus = all.filter(({ eventBusArn }) => eventBusArn === custom)
+    const { all, inStack, foreign } = await context.subscribers()
+    const onBus = [...all, ...foreign].filter(({ eventBusArn }) => eventBusArn === custom)
     const findings = [
       ...inStack
         .filter((wanted) => !all.some(({ arn }) => arn === wanted))
@@ -26,7 +26,8 @@ export const subscriberStates: Check = {
         ),
       ...onBus.filter(({ state }) => state !== 'RUNNING').map((one) => notRunning(one, inStack)),
     ]
-    return findings.length > 0 ? findings : ok(`${onBus.length} running`)
+    const elsewhere = foreign.length > 0 ? `, ${foreign.length} in other accounts` : ''
+    return findings.length > 0 ? findings : ok(`${onBus.length} running${elsewhere}`)
   },
 }
 
