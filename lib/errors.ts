@@ -8,8 +8,8 @@
  * - `DUPLICATE_KEY`: two actions in a transaction target the same item
  * - `DUPLICATE_EVENT`: an event is published twice, or was already committed
  * - `CONDITION_FAILED`: one of your conditions failed; `action` says which, and `item` shows why
- * - `CONFLICT`: another transaction was writing the same item, and all retries failed; nothing was written, so you can
- *   try again
+ * - `CONFLICT`: another transaction was writing the same item, and all retries failed; you can try again, unless
+ *   `mayHaveCommitted(error)` is true
  * - `NO_TRANSACTION`: you added an event or a write, but no transaction would commit it
  * - `UNSUPPORTED_VERSION`: a consumer received an event version that its definition cannot read
  * - `UNKNOWN_EVENT`: a consumer received an event type that it has no handler for

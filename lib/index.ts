@@ -49,6 +49,7 @@ export type { EventOrder } from './consumer/order.js'
 // Errors
 
 export { isOutboxError, OutboxError, type OutboxErrorCode, type OutboxErrorDetails } from './errors.js'
+export { mayHaveCommitted } from './outbox/commit-attempts.js'
 
 // Settings of writers and consumers
 

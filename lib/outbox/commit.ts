@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import type { CancellationReason, TransactionCanceledException } from '@aws-sdk/client-dynamodb'
-import { type DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { unmarshall, type unmarshallOptions } from '@aws-sdk/util-dynamodb'
 import type { KeyNames } from '../environment.js'
 import { OutboxError, type OutboxErrorDetails } from '../errors.js'
 import { backoff } from '../util/backoff.js'
 import type { Clock } from '../util/clock.js'
+import { CommitAttempts } from './commit-attempts.js'
 import { assertTransactionFits } from './preflight.js'
 import type { EventPut, TransactItem, Transaction } from './transaction.js'
 
@@ -78,14 +79,18 @@ async function transactWrite(
   events: readonly EventAction[],
   options: TransactWriteOptions,
 ): Promise<void> {
-  const command = { TransactItems: [...items], ClientRequestToken: randomUUID() }
+  const { client } = options
+  const attempts = new CommitAttempts(client, { TransactItems: [...items], ClientRequestToken: randomUUID() })
   for (let tries = 1; ; tries += 1) {
     try {
-      await options.client.send(new TransactWriteCommand(command))
+      await attempts.send()
       return
     } catch (error) {
-      if (tries >= MAX_TRIES || !isRetryable(error))
-        throw transactionError(error, items, events, options.client.config.translateConfig?.unmarshallOptions)
+      if (tries >= MAX_TRIES || !isRetryable(error)) {
+        const { mayHaveCommitted } = attempts
+        const { unmarshallOptions } = client.config.translateConfig ?? {}
+        throw attempts.marked(transactionError(error, { items, events, mayHaveCommitted, unmarshallOptions }))
+      }
       await options.clock.sleep(backoff({ tries, base: BASE_DELAY, cap: MAX_DELAY, random: options.random }))
     }
   }
@@ -112,16 +117,19 @@ interface EventAction {
   readonly eventType: string
 }
 
+interface FailedTransaction {
+  readonly items: readonly TransactItem[]
+  readonly events: readonly EventAction[]
+  readonly mayHaveCommitted: boolean
+  readonly unmarshallOptions?: unmarshallOptions
+}
+
 /**
  * Explains which action cancelled a transaction, and why. If no OutboxError code fits, it returns the SDK's error with
  * the full reasons added, because DynamoDB's message only lists their names.
  */
-function transactionError(
-  error: unknown,
-  items: readonly TransactItem[],
-  events: readonly EventAction[],
-  options?: unmarshallOptions,
-): unknown {
+function transactionError(error: unknown, transaction: FailedTransaction): unknown {
+  const { items, events } = transaction
   if (!(error instanceof Error) || error.name !== 'TransactionCanceledException') return error
   const reasons = (error as TransactionCanceledException).CancellationReasons ?? []
 
@@ -129,8 +137,8 @@ function transactionError(
   if (failed >= 0) {
     const event = events.find(({ index }) => index === failed)
     return event === undefined
-      ? conditionFailed(error, items, { index: failed, old: reasons[failed]?.Item }, options)
-      : duplicateEvent(error, event)
+      ? conditionFailed(error, transaction, { index: failed, old: reasons[failed]?.Item })
+      : duplicateEvent(error, event, transaction)
   }
 
   const contended = reasons.findIndex(({ Code }) => Code === 'TransactionConflict')
@@ -138,7 +146,7 @@ function transactionError(
     return new OutboxError(
       'CONFLICT',
       `Another transaction was writing the item of ${describe(items, contended)}, ` +
-        'and all retries failed; nothing was written. Run the operation again',
+        `and all retries failed; ${outcome(transaction, '. Run the operation again')}`,
       { path: `actions[${contended}]`, action: contended },
       { cause: error },
     )
@@ -150,19 +158,26 @@ function transactionError(
   return error
 }
 
+/** The end of an error's message. The advice is only safe if nothing was written. */
+function outcome({ mayHaveCommitted }: FailedTransaction, advice = ''): string {
+  return mayHaveCommitted
+    ? 'an earlier attempt got no clear response, so it may have committed. Read the data before you try again'
+    : `nothing was written${advice}`
+}
+
 function conditionFailed(
   cause: Error,
-  items: readonly TransactItem[],
+  transaction: FailedTransaction,
   { index, old }: { readonly index: number; readonly old: CancellationReason['Item'] },
-  options?: unmarshallOptions,
 ): OutboxError {
-  const item = old === undefined ? undefined : readItem(old, options)
+  const { items, unmarshallOptions } = transaction
+  const item = old === undefined ? undefined : readItem(old, unmarshallOptions)
   let known = ' and there is no such item'
   if (item !== undefined) known = ' (see `details.item` for the current item)'
   else if (!isOldItemAsked(items[index])) known = ''
   return new OutboxError(
     'CONDITION_FAILED',
-    `The condition of ${describe(items, index)} failed${known}; nothing was written`,
+    `The condition of ${describe(items, index)} failed${known}; ${outcome(transaction)}`,
     hidden({ path: `actions[${index}]`, action: index }, item),
     { cause: withoutItems(cause) },
   )
@@ -196,10 +211,15 @@ function readItem(
   }
 }
 
-function duplicateEvent(cause: Error, { index, eventId, eventType }: EventAction): OutboxError {
+function duplicateEvent(
+  cause: Error,
+  { index, eventId, eventType }: EventAction,
+  transaction: FailedTransaction,
+): OutboxError {
   return new OutboxError(
     'DUPLICATE_EVENT',
-    `The event \`${eventId}\` (\`${eventType}\`) was already committed; nothing was written. Create a new event for a new fact`,
+    `The event \`${eventId}\` (\`${eventType}\`) was already committed; ` +
+      outcome(transaction, '. Create a new event for a new fact'),
     { path: `actions[${index}]`, action: index, eventId, eventType },
     { cause },
   )
