@@ -1,6 +1,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { OutboxError } from '../errors.js'
+import { sharedState } from '../util/shared-state.js'
+import { warnOnce } from '../util/warn-once.js'
 
 /** The event that is being handled. It is the cause of any events that its handler writes. */
 export interface Cause {
@@ -12,11 +14,38 @@ export interface Cause {
   readonly isVerified: boolean
 }
 
+/** Timers and workers that a handler starts keep its asynchronous context, so the cause is removed when it ends. */
+function causes(): AsyncLocalStorage<{ cause: Cause | undefined }> {
+  return sharedState('causes', () => new AsyncLocalStorage())
+}
+
 /**
  * A consumer sets this around each handler, and any outbox that the handler uses reads it. That way, you don't have to
  * pass the cause by hand.
  */
-export const ambientCause: AsyncLocalStorage<Cause> = new AsyncLocalStorage()
+export const ambientCause = {
+  /** Sets the cause until the handler's promise settles. */
+  async run<Result>(cause: Cause, handler: () => Promise<Result>): Promise<Result> {
+    const scope: { cause: Cause | undefined } = { cause }
+    try {
+      return await causes().run(scope, handler)
+    } finally {
+      scope.cause = undefined
+    }
+  },
+
+  /** Returns the running handler's cause. It warns if the caller was started by a handler that has ended. */
+  getStore(): Cause | undefined {
+    const scope = causes().getStore()
+    if (scope !== undefined && scope.cause === undefined)
+      warnOnce(
+        'OUTBOX_HANDLER_ENDED',
+        'An event was published by code that an earlier handler had started, so it inherits no context, causation ID ' +
+          'or correlation ID. Await your work in the handler. If handlers share a queue or a worker, wrap each task in `AsyncResource.bind`',
+      )
+    return scope?.cause
+  },
+}
 
 /** Signs the `context` of events, so that consumers can trust the tenant or actor in it. */
 export interface ContextSigner {

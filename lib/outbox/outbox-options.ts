@@ -42,6 +42,9 @@ export interface OutboxOptions {
    * The `context` keys that events may carry, such as `['tenant', 'actor']`. Events published in a consumer's handler
    * inherit these keys from the consumed event. With a `contextSigner`, they are only inherited if the consumer
    * verified them.
+   *
+   * The handler is found through `AsyncLocalStorage`. A queue or rate limiter that handlers share can run your task in
+   * another handler's context. Wrap such a task in `AsyncResource.bind`, or it may inherit another tenant's values.
    * @default - any key is allowed, and none is inherited
    */
   readonly contextKeys?: readonly string[]

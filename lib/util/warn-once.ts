@@ -1,0 +1,24 @@
+import { sharedState } from './shared-state.js'
+
+/** Users pass these to Node's `--disable-warning`, so they must not change. */
+type WarningCode =
+  | 'OUTBOX_CHANGED_ACTION'
+  | 'OUTBOX_NESTED_TRANSACTION'
+  | 'OUTBOX_HANDLER_ENDED'
+  | 'OUTBOX_EVENT_IN_TWO_OUTBOXES'
+
+/** The messages that this process has warned of. */
+export function givenWarnings(): Set<string> {
+  return sharedState('warnings', () => new Set<string>())
+}
+
+/**
+ * Warns of code that works, but probably not as intended. It uses Node's own warnings, because a writer has no logger.
+ * Each message appears once per process, so it must not contain IDs or data.
+ * https://nodejs.org/api/process.html#processemitwarningwarning-options
+ */
+export function warnOnce(code: WarningCode, message: string): void {
+  if (givenWarnings().has(message)) return
+  givenWarnings().add(message)
+  process.emitWarning(message, { type: 'OutboxWarning', code })
+}

@@ -1,0 +1,74 @@
+import { AsyncResource } from 'node:async_hooks'
+import { expect, it } from 'vitest'
+import { on } from '../../lib/index.js'
+import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
+import { orderPaid, payment } from '../consumer/order-events.js'
+import { emittedWarnings } from '../support/emitted-warnings.js'
+
+const warnings = emittedWarnings()
+type Job = () => unknown
+
+/** Runs every job in the asynchronous context of its first caller, like a worker that starts on first use. */
+function sharedWorker(): (job: Job) => Promise<unknown> {
+  let worker: AsyncResource | undefined
+  return async (job) => {
+    worker ??= new AsyncResource('worker')
+    return worker.runInAsyncScope(job)
+  }
+}
+
+/** Two tenants' events arrive one after the other. Each handler publishes through the same worker. */
+async function publishedThroughWorker(prepare: (job: Job) => Job, { firstThrows = false } = {}) {
+  const run = sharedWorker()
+  const { outbox, events } = recordOutbox({ contextKeys: ['tenant'] })
+  const { deliver } = recordConsumer({
+    events: [
+      on(orderPaid, async ({ aggregateId }) => {
+        await run(prepare(() => outbox.transact((tx) => tx.publish(payment(aggregateId)))))
+        if (firstThrows && aggregateId === 'acme') throw new Error('No')
+      }),
+    ],
+  })
+  const causes = ['acme', 'globex'].map((tenant) =>
+    orderPaid.create({ aggregateId: tenant, context: { tenant }, data: { cents: 1, currency: 'EUR' } }),
+  )
+  for (const cause of causes) await deliver(cause).catch(() => undefined)
+  return {
+    inherited: events.map(({ metadata }) => [metadata['context'], metadata['causationId']]),
+    ofCauses: causes.map(({ context, eventId }) => [context, eventId]),
+  }
+}
+
+it.each([false, true])(
+  'an event inherits nothing from a handler that has ended, and a warning says so (it threw: %s)',
+  async (firstThrows) => {
+    const { inherited, ofCauses } = await publishedThroughWorker((job) => job, { firstThrows })
+    expect(inherited).toEqual([ofCauses[0], [undefined, undefined]])
+    expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_HANDLER_ENDED: .*`AsyncResource\.bind`/)])
+  },
+)
+
+it('a bound job inherits from its own handler', async () => {
+  const { inherited, ofCauses } = await publishedThroughWorker((job) => AsyncResource.bind(job))
+  expect(inherited).toEqual(ofCauses)
+  expect(warnings()).toEqual([])
+})
+
+it("a bound job's `enqueue` stays in its own transaction", async () => {
+  const run = sharedWorker()
+  const { outbox, events } = recordOutbox()
+  const enqueue = (id: string) => run(AsyncResource.bind(() => outbox.enqueue(payment(id))))
+  let declined: Promise<unknown> | undefined
+  const paid = outbox.transact(async () => {
+    await enqueue('paid')
+    await declined
+  })
+  declined = outbox
+    .transact(async () => {
+      await enqueue('declined')
+      throw new Error('No')
+    })
+    .catch(() => undefined)
+  await paid
+  expect(events).toMatchObject([{ aggregateId: 'paid' }])
+})
