@@ -1,6 +1,7 @@
 import { isOutboxError, OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { type CommitOptions, commit } from '../outbox/commit.js'
+import { fillTransaction } from '../outbox/running-transactions.js'
 import { Transaction } from '../outbox/transaction.js'
 import { backoff } from '../util/backoff.js'
 import type { Clock } from '../util/clock.js'
@@ -101,11 +102,7 @@ type Transact = (work: (tx: Transaction) => Promise<void>) => Promise<void>
 export function effectTransactions(options: CommitOptions): Transact {
   return async (work) => {
     const tx = new EffectTransaction(options.tableName)
-    try {
-      await work(tx)
-    } finally {
-      tx.close()
-    }
+    await fillTransaction(options, tx, work)
     await commit(tx, [], options)
   }
 }

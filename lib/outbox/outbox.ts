@@ -1,24 +1,18 @@
-import { AsyncLocalStorage } from 'node:async_hooks'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { clientRegion, documentClient } from '../aws/clients.js'
 import { DEFAULT_KEYS, type KeyNames, parseWriterEnvironment } from '../environment.js'
-import { OutboxError } from '../errors.js'
 import type { ContextSigner } from '../event/context.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { wellFormedTraceHeader } from '../event/trace.js'
 import { DEFAULT_MAX_EVENT_BYTES } from '../limits.js'
 import { type Clock, systemClock } from '../util/clock.js'
 import { commit } from './commit.js'
+import { noteCommitted } from './committed-events.js'
 import { outboxRows } from './event-rows.js'
 import { assertOptions, type OutboxOptions } from './outbox-options.js'
 import { assertEventFits } from './preflight.js'
+import { fillTransaction, transactionForEnqueue } from './running-transactions.js'
 import { EventBatch, type EventPut, Transaction } from './transaction.js'
-
-/**
- * The transaction that each outbox is running around the caller. All outboxes share one storage: before Node 24, a
- * storage is never freed, and each one slows down every promise of the process.
- */
-const ambientTransactions = new AsyncLocalStorage<ReadonlyMap<Outbox, Transaction>>()
 
 /** Writes your data and its events in one DynamoDB transaction. */
 export class Outbox {
@@ -64,49 +58,49 @@ export class Outbox {
    * `work` throws, or if anything is too large, duplicated or malformed.
    *
    * `work` runs only once. After a conflict with another transaction, the same request is sent again. A `transact`
-   * inside `work` is a separate transaction, which commits even if the outer one fails.
+   * inside `work` is a separate transaction, which commits even if the outer one fails. It logs a warning.
+   *
+   * If this throws, `mayHaveCommitted(error)` tells you whether it is certain that nothing was written.
    * https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_TransactWriteItems.html
    *
    * @throws OutboxError INVALID_EVENT, EVENT_TOO_LARGE, TRANSACTION_TOO_LARGE, TOO_MANY_ITEMS, DUPLICATE_KEY,
    * DUPLICATE_EVENT before anything is sent, if AWS would reject the transaction
+   * @throws OutboxError INVALID_CONFIGURATION if an action lacks a part, or one object is added twice with different
+   * content
    * @throws OutboxError CONDITION_FAILED if one of your conditions fails. `details.action` says which, and
    * `details.item` is the current item.
    * @throws OutboxError DUPLICATE_EVENT if an event was already committed
-   * @throws OutboxError CONFLICT if another transaction was writing the same item, and all retries failed. Nothing was
-   * written.
-   * @throws the AWS SDK's error otherwise. After a timeout, the transaction may or may not have committed.
+   * @throws OutboxError CONFLICT if another transaction was writing the same item, and all retries failed
+   * @throws the AWS SDK's error otherwise
    */
   async transact<Result>(work: (tx: Transaction) => Promise<Result> | Result): Promise<Result> {
     const transaction = new Transaction(this.#tableName)
-    const running = new Map(ambientTransactions.getStore()).set(this, transaction)
-    let result: Result
-    try {
-      result = await ambientTransactions.run(running, async () => work(transaction))
-    } finally {
-      transaction.close()
-    }
+    const result = await fillTransaction(this, transaction, work)
     await this.#commit(transaction)
+    noteCommitted(transaction.events, this.#tableName)
     return result
   }
 
   /**
    * Adds events to the current transaction. You can call it anywhere inside `transact`, without passing `tx` around.
    *
-   * @throws OutboxError NO_TRANSACTION outside a transaction
+   * It finds the transaction through `AsyncLocalStorage`. A queue or rate limiter that several requests share can run
+   * your task in another request's context, and the event then joins that request's transaction. In such a task, use
+   * `tx.publish`, or wrap the task in `AsyncResource.bind`.
+   *
+   * @throws OutboxError NO_TRANSACTION outside a transaction of this `Outbox` object
    */
   enqueue(...events: readonly OutboxEvent[]): void {
-    const transaction = ambientTransactions.getStore()?.get(this)
-    if (transaction === undefined)
-      throw new OutboxError(
-        'NO_TRANSACTION',
-        '`enqueue` was called outside a transaction, where nothing would commit the event: call it inside `outbox.transact(…)`',
-      )
-    transaction.publish(...events)
+    transactionForEnqueue(this).publish(...events)
   }
 
   /** Turns events into items for a transaction that you build yourself, with any library. */
   batch(): EventBatch {
-    return new EventBatch((events) => this.#puts(events))
+    return new EventBatch(async (events) => {
+      const puts = await this.#puts(events)
+      noteCommitted(events, this.#tableName)
+      return puts
+    })
   }
 
   async #commit(transaction: Transaction): Promise<void> {

@@ -1,14 +1,16 @@
 import type { TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import { OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
+import { AddedAction } from './added-action.js'
 
 /**
  * Collects the writes and events that commit together. They are sent in one request, after the function you passed to
- * `transact` returns.
+ * `transact` returns. Don't change an object after you have added it.
  */
 export class Transaction {
   readonly #tableName: string
   readonly #actions: TransactItem[] = []
+  readonly #added: { readonly kind: keyof TransactItem; readonly action: AddedAction<Action> }[] = []
   readonly #events: OutboxEvent[] = []
   #open = true
 
@@ -18,17 +20,17 @@ export class Transaction {
 
   /** Writes a whole item. @throws OutboxError NO_TRANSACTION when the transaction has ended */
   put(action: PutAction): void {
-    this.#add({ Put: this.#complete(action, 'put', ['Item']) })
+    this.#add('Put', action, 'put', ['Item'])
   }
 
   /** Changes an item. @throws OutboxError NO_TRANSACTION when the transaction has ended */
   update(action: UpdateAction): void {
-    this.#add({ Update: this.#complete(action, 'update', ['Key', 'UpdateExpression']) })
+    this.#add('Update', action, 'update', ['Key', 'UpdateExpression'])
   }
 
   /** Deletes an item. @throws OutboxError NO_TRANSACTION when the transaction has ended */
   delete(action: DeleteAction): void {
-    this.#add({ Delete: this.#complete(action, 'delete', ['Key']) })
+    this.#add('Delete', action, 'delete', ['Key'])
   }
 
   /**
@@ -36,7 +38,7 @@ export class Transaction {
    * @throws OutboxError NO_TRANSACTION when the transaction has ended
    */
   check(action: CheckAction): void {
-    this.#add({ ConditionCheck: this.#complete(action, 'check', ['Key', 'ConditionExpression']) })
+    this.#add('ConditionCheck', action, 'check', ['Key', 'ConditionExpression'])
   }
 
   /** Adds events, in the order in which they happened. @throws OutboxError NO_TRANSACTION when the transaction has ended */
@@ -55,23 +57,33 @@ export class Transaction {
     return this.#events
   }
 
+  /** Whether it still takes writes and events. @internal */
+  get isOpen(): boolean {
+    return this.#open
+  }
+
+  /**
+   * Replaces the actions with copies, so that the caller can no longer change them.
+   * @throws OutboxError INVALID_CONFIGURATION if an object was added twice with different content
+   * @internal
+   */
+  seal(): void {
+    for (const [index, { kind, action }] of this.#added.entries())
+      this.#actions[index] = { [kind]: action.seal(index) }
+  }
+
   /** Rejects any further writes and events, which would otherwise be lost silently. @internal */
   close(): void {
     this.#open = false
   }
 
-  #add(item: TransactItem): void {
-    this.#assertOpen()
-    this.#actions.push(item)
-  }
-
-  /** Asks for the old item, so that the error for a failed condition can include it. This is free. */
-  #complete<Action extends { readonly TableName?: string }>(
-    action: Action,
+  #add<Given extends Action>(
+    kind: keyof TransactItem,
+    given: Given,
     method: string,
-    required: readonly (keyof Action & string)[],
-  ): Action & { TableName: string } {
-    const missing = required.find((name) => !action?.[name])
+    required: readonly (keyof Given & string)[],
+  ): void {
+    const missing = required.find((name) => !given?.[name])
     if (missing !== undefined) {
       const index = this.#actions.length
       throw new OutboxError(
@@ -80,11 +92,15 @@ export class Transaction {
         { path: `actions[${index}].${missing}`, action: index },
       )
     }
-    return {
+    this.#assertOpen()
+    const action = {
+      // Asks for the old item, so that the error for a failed condition can include it. This is free.
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
-      ...action,
-      TableName: action.TableName ?? this.#tableName,
+      ...given,
+      TableName: given.TableName ?? this.#tableName,
     }
+    this.#actions.push({ [kind]: action })
+    this.#added.push({ kind, action: new AddedAction<Action>(action, method) })
   }
 
   #assertOpen(): void {
@@ -97,6 +113,8 @@ export class Transaction {
 }
 
 export type TransactItem = NonNullable<TransactWriteCommandInput['TransactItems']>[number]
+
+type Action = { readonly TableName?: string }
 
 type TableOptional<T> = T extends { TableName: unknown }
   ? Omit<T, 'TableName'> & { readonly TableName?: string }

@@ -1,0 +1,22 @@
+import type { OutboxEvent } from '../event/define-event.js'
+import { sharedState } from '../util/shared-state.js'
+import { warnOnce } from '../util/warn-once.js'
+
+/**
+ * Remembers which table got these events, and warns if another table already has one of them. It cannot be an error,
+ * because it works on a classic bus, and a writer does not know its bus.
+ */
+export function noteCommitted(events: readonly OutboxEvent[], tableName: string): void {
+  const tables = sharedState('tables-of-events', () => new WeakMap<OutboxEvent, string>())
+  for (const event of events) {
+    const first = tables.get(event) ?? tableName
+    tables.set(event, first)
+    if (first !== tableName)
+      warnOnce(
+        'OUTBOX_EVENT_IN_TWO_OUTBOXES',
+        `The same \`${event.eventType}\` event was given to the outboxes in tables \`${first}\` and \`${tableName}\`. ` +
+          'Both copies have one ID, so a custom event bus or an inbox that gets both drops the second as a duplicate. ' +
+          'Call `create` once for each outbox',
+      )
+  }
+}

@@ -1,0 +1,57 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { OutboxError } from '../errors.js'
+import { sharedState } from '../util/shared-state.js'
+import { warnOnce } from '../util/warn-once.js'
+import type { Transaction } from './transaction.js'
+
+/**
+ * The transactions around the caller, each under the outbox or inbox that started it. They all share one storage:
+ * before Node 24, a storage is never freed, and each one slows down every promise of the process.
+ */
+function storage(): AsyncLocalStorage<ReadonlyMap<object, Transaction>> {
+  return sharedState('transactions', () => new AsyncLocalStorage())
+}
+
+function isInsideTransaction(): boolean {
+  return [...(storage().getStore()?.values() ?? [])].some(({ isOpen }) => isOpen)
+}
+
+/**
+ * Lets `work` fill the transaction, which is then ready to commit.
+ *
+ * @throws whatever `work` throws, and OutboxError INVALID_CONFIGURATION if it reused an object for different values
+ */
+export async function fillTransaction<Result>(
+  owner: object,
+  transaction: Transaction,
+  work: (tx: Transaction) => Promise<Result> | Result,
+): Promise<Result> {
+  if (isInsideTransaction())
+    warnOnce(
+      'OUTBOX_NESTED_TRANSACTION',
+      '`transact` was called inside another transaction, or in a handler that has a transactional inbox. It commits ' +
+        'even if the outer one fails, so a retry repeats its writes and publishes its events with new IDs. Use the ' +
+        "outer `tx` instead, and `tx.publish` for events. In a consumer, that needs `inbox: { effects: 'transaction', outbox }`",
+    )
+  const running = new Map(storage().getStore()).set(owner, transaction)
+  try {
+    const result = await storage().run(running, async () => work(transaction))
+    transaction.seal()
+    return result
+  } finally {
+    transaction.close()
+  }
+}
+
+/** The transaction that this outbox has started around the caller. @throws OutboxError NO_TRANSACTION */
+export function transactionForEnqueue(outbox: object): Transaction {
+  const transaction = storage().getStore()?.get(outbox)
+  if (transaction !== undefined) return transaction
+  throw new OutboxError(
+    'NO_TRANSACTION',
+    isInsideTransaction()
+      ? '`enqueue` was called outside a transaction of its own outbox: the running one belongs to another `Outbox` ' +
+          'object, or to an inbox. Share one `Outbox` object, and give it to a consumer as `inbox.outbox`'
+      : '`enqueue` was called outside a transaction, where nothing would commit the event: call it inside `outbox.transact(…)`',
+  )
+}

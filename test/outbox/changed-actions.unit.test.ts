@@ -1,0 +1,156 @@
+import { DynamoDBDocumentClient, NumberValue, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
+import { describe, expect, it } from 'vitest'
+import { on, type Transaction } from '../../lib/index.js'
+import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
+import { orderPaid, payment } from '../consumer/order-events.js'
+import { emittedWarnings } from '../support/emitted-warnings.js'
+import { canceled, mockedOutbox, rawClient } from './mocked-outbox.js'
+
+const warnings = emittedWarnings()
+const keyOf = (pk: string) => ({ pk, sk: 'A' })
+const book = (tx: Transaction, pk: string, values: Record<string, unknown>) =>
+  tx.update({ Key: keyOf(pk), UpdateExpression: 'ADD cents :cents', ExpressionAttributeValues: values })
+const refused = (path: string) => ({ code: 'INVALID_CONFIGURATION', details: { path } })
+
+function transfer(tx: Transaction): void {
+  const values = { ':cents': -30 }
+  book(tx, 'payer', values)
+  values[':cents'] = 30
+  book(tx, 'payee', values)
+}
+
+describe('an object that is added twice with different content', () => {
+  it('is refused, and nothing is written', async () => {
+    const { outbox, writes } = recordOutbox()
+    await expect(outbox.transact(transfer)).rejects.toMatchObject({
+      ...refused('actions[0].ExpressionAttributeValues'),
+      message: expect.stringContaining('Create a new object for each action'),
+    })
+    expect(writes).toEqual([])
+  })
+
+  it('is refused in a consumer without an outbox', async () => {
+    const events = [on(orderPaid, (_, tx) => transfer(tx))]
+    const { deliver, writes } = recordConsumer({ inbox: { effects: 'transaction' }, events })
+    await expect(deliver(payment('o-1'))).rejects.toMatchObject({ code: 'INVALID_CONFIGURATION' })
+    expect(writes).toEqual([])
+  })
+
+  it.each<[string, object, (shared: never) => unknown]>([
+    ['an object', { n: 1 }, (shared: { n: number }) => Object.assign(shared, { n: 2 })],
+    ['a list', [1], (shared: number[]) => shared.push(2)],
+    ['a Set', new Set([1]), (shared: Set<number>) => shared.add(2)],
+    ['a Map', new Map([['n', 1]]), (shared: Map<string, number>) => shared.set('n', 2)],
+    ['a Buffer', Buffer.from([1]), (shared: Buffer) => shared.fill(2)],
+  ])('is refused if it is %s deep inside two items', async (_, shared, change) => {
+    const done = recordOutbox().outbox.transact((tx) => {
+      tx.put({ Item: { ...keyOf('a'), deep: [{ shared }] } })
+      change(shared as never)
+      tx.put({ Item: { ...keyOf('b'), shared } })
+    })
+    await expect(done).rejects.toMatchObject(refused('actions[0].Item'))
+  })
+
+  it('is refused in the transaction whose values a concurrent one has overwritten', async () => {
+    const { outbox, writes } = recordOutbox()
+    const values = { ':cents': 0 }
+    const results = await Promise.allSettled(
+      [-30, 30].map((cents) =>
+        outbox.transact((tx) => book(tx, `account ${cents}`, Object.assign(values, { ':cents': cents }))),
+      ),
+    )
+    expect(results).toMatchObject([
+      { reason: refused('actions[0].ExpressionAttributeValues') },
+      { status: 'fulfilled' },
+    ])
+    expect(writes).toMatchObject([{ Update: { ExpressionAttributeValues: { ':cents': 30 } } }])
+  })
+})
+
+it('an item that is finished after `tx.put` commits in its final form, with one warning', async () => {
+  const { outbox, writes } = recordOutbox()
+  for (const pk of ['a', 'b'])
+    await outbox.transact((tx) => {
+      const Item = { ...keyOf(pk), lines: [] as string[] }
+      tx.put({ Item })
+      Item.lines.push('SECRET')
+    })
+  expect(writes).toMatchObject(['a', 'b'].map((pk) => ({ Put: { Item: { pk, lines: ['SECRET'] } } })))
+  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_CHANGED_ACTION: .*`Item`.*`tx\.put`/)])
+  expect(warnings().join()).not.toContain('SECRET')
+})
+
+it('a change after the callback has returned is not sent, even in a retry', async () => {
+  const { outbox, dynamodb, requests } = mockedOutbox()
+  const values = { ':cents': -30 }
+  dynamodb
+    .on(TransactWriteCommand)
+    .callsFakeOnce(() => {
+      values[':cents'] = 30
+      throw canceled('TransactionConflict')
+    })
+    .resolves({})
+  await outbox.transact((tx) => book(tx, 'payer', values))
+  expect(requests()[1]?.items[0]?.Update?.ExpressionAttributeValues).toEqual({ ':cents': -30 })
+})
+
+describe('there is no error and no warning if', () => {
+  it('an object is shared but not changed, or is changed between transactions', async () => {
+    const { outbox, writes } = recordOutbox()
+    const values = { ':cents': 0 }
+    for (const cents of [1, 2]) {
+      values[':cents'] = cents
+      await outbox.transact((tx) => {
+        for (const pk of ['a', 'b']) book(tx, pk, values)
+      })
+    }
+    expect(writes).toMatchObject(
+      [1, 1, 2, 2].map((cents) => ({ Update: { ExpressionAttributeValues: { ':cents': cents } } })),
+    )
+    expect(warnings()).toEqual([])
+  })
+
+  it('the action object is reused with a new item', async () => {
+    const { outbox, writes } = recordOutbox()
+    await outbox.transact((tx) => {
+      const action = { Item: keyOf('a') }
+      tx.put(action)
+      action.Item = keyOf('b')
+      tx.put(action)
+    })
+    expect(writes).toMatchObject([{ Put: { Item: keyOf('a') } }, { Put: { Item: keyOf('b') } }])
+    expect(warnings()).toEqual([])
+  })
+
+  it('an item has unusual values, which reach the client as they were', async () => {
+    class Money {
+      readonly cents = 5
+    }
+    const marshallOptions = { convertClassInstanceToMap: true }
+    const client = DynamoDBDocumentClient.from(rawClient(), { marshallOptions })
+    const sent: unknown[] = []
+    Object.assign(client, { send: async ({ input }: TransactWriteCommand) => sent.push(input.TransactItems) })
+    const Item = {
+      ...keyOf('a'),
+      price: new Money(),
+      exact: NumberValue.from('1.000000000000000000001'),
+      bytes: [Buffer.from('a'), new Uint8Array([1])],
+      bare: Object.assign(Object.create(null), { n: 1n }),
+      parsed: JSON.parse('{"__proto__":{"n":1}}'),
+      nested: new Map([['tags', new Set(['x'])]]),
+    }
+    await mockedOutbox({ client }).outbox.transact((tx) => tx.put({ Item }))
+    expect(sent).toStrictEqual([
+      [{ Put: { Item, TableName: 'orders', ReturnValuesOnConditionCheckFailure: 'ALL_OLD' } }],
+    ])
+    expect(warnings()).toEqual([])
+  })
+})
+
+it('an item that contains itself still gets an error that names the attribute', async () => {
+  const loop: Record<string, unknown> = {}
+  loop['self'] = loop
+  await expect(
+    recordOutbox().outbox.transact((tx) => tx.put({ Item: { ...keyOf('a'), loop } })),
+  ).rejects.toThrow('Expected `loop` of action 0')
+})
