@@ -11,6 +11,11 @@ export const orderCancelled = defineEvent('OrderCancelled', {
   aggregateType: 'Order',
   schema: z.object({}),
 })
+export const invoiceIssued = defineEvent('InvoiceIssued', {
+  version: 1,
+  aggregateType: 'Invoice',
+  schema: z.object({}),
+})
 export const deposited = defineEvent('Deposited', {
   version: 1,
   aggregateType: 'Account',

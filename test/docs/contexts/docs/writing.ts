@@ -1,4 +1,4 @@
-import { defineEvent } from 'serverless-outbox'
+import { defineEvent, type OutboxEvent } from 'serverless-outbox'
 import { z } from 'zod'
 
 interface Order {
@@ -12,3 +12,5 @@ export const orderPlaced = defineEvent('OrderPlaced', {
   aggregateType: 'Order',
   schema: z.object({ total: z.number() }),
 })
+export declare const event: OutboxEvent
+export declare const limiter: { readonly add: (task: () => unknown) => Promise<void> }
