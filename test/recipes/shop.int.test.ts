@@ -109,9 +109,7 @@ describe('two services and a process manager on one bus', () => {
     const events = new EventBridgeClient(await cloud.clientConfigAs('Stock/Outbox/Relay'))
     onTestFinished(() => events.destroy())
     const Entries = [{ EventBusName: 'company', Source: 'shop', DetailType: 'PaymentReceived', Detail: '{}' }]
-    expect(await events.send(new PutEventsCommand({ Entries }))).toMatchObject({
-      Entries: [{ ErrorMessage: expect.stringContaining('explicit deny') }],
-    })
+    await expect(events.send(new PutEventsCommand({ Entries }))).rejects.toThrow('explicit deny')
   })
 
   it('does not confirm an order that is cancelled while the payment is handled', async () => {
