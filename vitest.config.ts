@@ -1,10 +1,11 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from 'vitest/config'
 import { goOffline, LOOPBACK_ONLY } from './scripts/offline/environment.js'
 import { LongestFirst } from './test/longest-first.js'
+import { needsOwnProcess, testFiles } from './test/support/test-files.js'
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
@@ -35,11 +36,9 @@ const CONSTRUCTS = [
   'test/upgrade/**/*.unit.test.ts',
 ]
 
-/** Unit tests share a process, which halves their time. Those that replace modules or mock a whole class cannot. */
-const ISOLATED = readdirSync(source('./test'), { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('.unit.test.ts'))
-  .map((path) => `test/${path.replaceAll('\\', '/')}`)
-  .filter((path) => /vi\.(mock|resetModules)\(|mockClient\([A-Z]/.test(readFileSync(source(path), 'utf8')))
+const ISOLATED = testFiles(source('.')).filter(
+  (path) => path.endsWith('.unit.test.ts') && needsOwnProcess(source(path)),
+)
 
 /** The one run in the local cloud that is part of `npm test`. */
 const END_TO_END = 'test/examples/minimal.int.test.ts'

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { recordRows } from './record-rows.js'
 import { recordTemplate } from './record-template.js'
 import type { Recorder } from './recorder.js'
@@ -6,4 +7,9 @@ import type { Recorder } from './recorder.js'
 export const RECORDERS: readonly Recorder[] = [
   { file: 'rows.json', record: recordRows },
   { file: 'template.json', record: recordTemplate },
+  // Later releases run this commit's examples and tests.
+  {
+    file: 'commit.txt',
+    record: async () => execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }),
+  },
 ]

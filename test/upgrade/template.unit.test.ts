@@ -2,7 +2,7 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { describe, expect, it } from 'vitest'
 import { recordTemplate } from '../../scripts/record-release/record-template.js'
 import { recordedStack } from '../../scripts/record-release/recorded-stack.js'
-import { recordedTemplates } from './template/recorded-templates.js'
+import { RELEASES, recorded } from './earlier-releases.js'
 import { upgradeHarm } from './template/upgrade-harm.js'
 
 type Resources = Record<
@@ -11,7 +11,10 @@ type Resources = Record<
 >
 
 const present = Template.fromStack(recordedStack()).toJSON()
-const releases = recordedTemplates()
+const releases = RELEASES.map((version) => ({
+  version,
+  template: JSON.parse(recorded(version, 'template.json')),
+}))
 /** Roles and alarms take most of the time of a comparison, and nothing is changed in them here. */
 const few: typeof present = {
   ...present,

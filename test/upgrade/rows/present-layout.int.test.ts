@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { recordRows } from '../../../scripts/record-release/record-rows.js'
 import type { RecordedRows } from '../../../scripts/record-release/recorded-rows.js'
@@ -38,12 +37,8 @@ function membersOf(text: string | undefined): readonly string[] {
   return paths
 }
 
-it('the present code writes what is recorded of its version', async () => {
-  const { version } = JSON.parse(await readFile(new URL('../../../package.json', import.meta.url), 'utf8'))
-  const recorded = (await recordedReleases()).find((release) => release.version === version)
-  // A version that is not recorded yet: `npx tsx scripts/record-release.ts`. A released one whose layout changed: raise it.
-  expect(recorded).toBeDefined()
-  if (recorded === undefined) return
+// A different layout is a new format: see docs/data-model.md.
+it("today's rows, notices and archive lines have the layout of the newest release", async () => {
   const present: RecordedRows = JSON.parse(await recordRows())
-  expect(layoutOf(present)).toEqual(layoutOf(recorded))
+  expect(layoutOf(present)).toEqual(recordedReleases().map(layoutOf).at(-1))
 })

@@ -26,7 +26,7 @@ interface Placed extends RecordedRow {
   readonly isOfLaterRelease: boolean
 }
 
-const releases = await recordedReleases()
+const releases = recordedReleases()
 const { cloud, folder, client, queues, s3, outboxOf } = await upgradeCloud()
 const unregister = await registerRunningCloud(folder, cloud)
 
@@ -99,7 +99,7 @@ async function expectDelivered(rows: readonly Placed[]): Promise<void> {
 }
 
 it('every release has rows of all states and both forms', () => {
-  expect(releases.map(({ version }) => version)).toContain('0.1.0')
+  expect(releases.map(({ version }) => version)).toEqual(expect.arrayContaining(['0.1.0', '0.2.0']))
   for (const { tables, region } of releases) {
     expect(region).toBe(cloud.region)
     for (const { rows } of tables)

@@ -1,0 +1,99 @@
+/**
+ * Where today's package may differ from what an earlier release's tests expect. Only two things belong here: a message
+ * that was reworded, and a result that was wrong. Anything else that fails is a break, so fix the package.
+ *
+ * An exception edits the expected value. The test still runs, with all its other assertions.
+ */
+interface Exception {
+  readonly why: string
+  readonly releases: readonly string[]
+  /** Each names a file in the release's `test` folder, the text to replace, and its replacement. */
+  readonly edits: readonly (readonly [test: string, before: string | RegExp, after: string])[]
+}
+
+// biome-ignore format: one edit per line is easier to scan
+export const EXCEPTIONS: readonly Exception[] = [
+  {
+    why: 'Messages were reworded. Their codes and details are the same.',
+    releases: ['0.1.0'],
+    edits: [
+      ['event/definition-options.unit', 'a string that is not empty and holds no', 'a non-empty string without'],
+      ['event/denied-fields.unit', 'must not hold', 'must not contain'],
+      ['event/event-input.unit', 'be a string that is not empty', 'be a non-empty string'],
+      ['event/event-input.unit', 'absent where `aggregateVersion` is given, for', 'left out when `aggregateVersion` is set, because'],
+      ['event/json-values.unit', 'Date; turn it into a plain value', 'Date; turn it into a plain value with `toISOString()`'],
+      ['event/schema-issues.unit', '; it is at fault. `details.issues` holds the words of the schema', ': Invalid input: expected number, received string'],
+      ['event/schema-issues.unit', '; it is at fault, and so are `data.lines[0].sku`, `data.lines[0].price`.', ': Too small: expected string to have >=1 characters; `data.lines[0].sku`: Invalid input: expected string, received number; `data.lines[0].price`'],
+      ['event/schema-issues.unit', 'check what needs I/O before you create the event', 'run checks that need I/O before you create the event. zod also returns a promise when a transform throws'],
+      ['inbox/consumer.unit', "'`onError` of the consumer has thrown'", "'`onError` threw an error'"],
+      ['outbox/cancelled-transaction.unit', 'for the item as it is)', 'for the current item)'],
+      ['outbox/conflict-retry.unit', 'Other transactions kept hold of the item of action 1 (Put in table `orders`)', 'Another transaction was writing the item of action 1 (Put in table `orders`), and all retries failed'],
+      ['outbox/duplicates.unit', 'The actions 0 and 1 of the transaction concern', 'Actions 0 and 1 of the transaction target'],
+      ['outbox/duplicates.unit', 'was committed before;', 'was already committed;'],
+      ['outbox/duplicates.unit', 'as \\`create\\` of a definition returned it (a changed copy is none)', "returned by a definition's \\`create\\`, not a copy"],
+      ['outbox/no-transaction.unit', 'await all that', 'await everything that'],
+      ['outbox/no-transaction.unit', 'The items of this batch were taken already', '`items()` was already called on this batch'],
+      ['outbox/options.unit', 'keeps for AWS', 'reserves for AWS'],
+      ['outbox/size-limits.unit', 'an item with room for its marks', 'a DynamoDB item, including room for its delivery status'],
+      ['outbox/size-limits.unit', 'a shorter id', 'a shorter ID'],
+      ['outbox/size-limits.unit', 'actions, its events included', 'actions, including its events'],
+    ],
+  },
+  {
+    why: 'The message for an unknown option lists the options that were added.',
+    releases: ['0.1.0', '0.2.0'],
+    edits: [['event/definition-options.unit', 'upcast, denyFields, got', 'upcast, denyFields, transforms, got']],
+  },
+  {
+    why: '`create` refused a schema that cannot read its own result, which broke writers that worked in 0.1.0.',
+    releases: ['0.2.0'],
+    edits: [
+      ['event/published-data.unit', /const error = thrownBy\(\(\) => create\(schema, \{ x \}\)\)\n.+\n.+/, "expect(create(schema, { x }).data).toHaveProperty('x')"],
+      ['event/published-data.unit', /const error = thrownBy\(\(\) => (create\(zod\(z\.any.+)\)\n.+/, 'expect($1.data).toEqual({ x: NOON })'],
+    ],
+  },
+  {
+    why: "A consumer's own transform was skipped. It still is if the event does not say what the writer did, so these tests get such an event.",
+    releases: ['0.2.0'],
+    edits: [['event/published-data.unit', '=> create(z.any(), data)', "=> ({ ...create(z.any(), data), eventId: '01900000-0000-7000-8000-000000000000' })"]],
+  },
+  {
+    why: '`recordOutbox()` refused keys other than pk and sk, which broke tests that worked in 0.1.0. It checks the keys that it is given.',
+    releases: ['0.2.0'],
+    edits: [['outbox/mistakes.unit', 'recordOutbox()', "recordOutbox({ keys: { partitionKey: 'pk', sortKey: 'sk' } })"]],
+  },
+  {
+    why: "A Deny in the local bus's policy failed one entry. On AWS it fails the whole call.",
+    releases: ['0.2.0'],
+    edits: [['recipes/shop.int', /expect\(await (events\.send.+)\)\.toMatchObject\(\{\n.+'explicit deny'.+\n.+/, "await expect($1).rejects.toThrow('explicit deny')"]],
+  },
+  {
+    why: 'Events with and without a version were counted together, so `hold` waited for events that never came.',
+    releases: ['0.1.0'],
+    edits: [
+      ['outbox/commit.int', '"eventIndex":0,"eventCount":2', '"eventIndex":0,"eventCount":1'],
+      ['outbox/commit.int', '"eventIndex":1,"eventCount":2', '"eventIndex":0,"eventCount":1'],
+    ],
+  },
+  {
+    why: "`hold` gave up after 15 minutes, which made dead letters of events that only waited for the outbox's retry.",
+    releases: ['0.1.0'],
+    edits: [['consumer/effects.int', "advance('14m')", "advance('90m')"]],
+  },
+  {
+    why: "A trace header kept the fields that belong to one hop. One of them makes Lambda stop a chain of events.",
+    releases: ['0.1.0'],
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: it quotes source code
+    edits: [['outbox/event-rows.unit', '.toBe(`${header};Self=1-0`)', '.toBe(header)']],
+  },
+  {
+    why: 'The local bus kept white space that EventBridge removes.',
+    releases: ['0.1.0'],
+    edits: [['consumer/deliveries.int', '{"cents": $', '{"cents":$']],
+  },
+  {
+    why: 'A consumer without an inbox was refused if it had no name, although only an inbox needs one.',
+    releases: ['0.1.0'],
+    edits: [['inbox/consumer-options.unit', "['no name', { ...valid,", "['no name', { ...holding,"]],
+  },
+]

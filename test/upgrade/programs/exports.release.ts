@@ -1,0 +1,28 @@
+import { spawnSync } from 'node:child_process'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { expect, inject, it } from 'vitest'
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    /** Where the release is checked out. */
+    readonly releaseFolder: string
+  }
+}
+
+const folder = inject('releaseFolder')
+
+it("the release's tests get today's code for every public name", async () => {
+  for (const entry of ['index', 'cdk/index', 'testing/index']) {
+    const released = Object.entries(await import(join(folder, `lib/${entry}.ts`)))
+    const today = await import(join(folder, `../../dist/lib/${entry}.js`))
+    expect(released).not.toEqual([])
+    for (const [name, value] of released) expect(value, name).toBe(today[name])
+  }
+})
+
+it("the release's examples, and every value and type that it exported, compile against today's types", () => {
+  const tsc = join(createRequire(import.meta.url).resolve('typescript/package.json'), '../bin/tsc')
+  const { status, stdout } = spawnSync(process.execPath, [tsc, '-p', folder], { encoding: 'utf8' })
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' })
+})

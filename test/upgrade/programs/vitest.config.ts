@@ -1,0 +1,44 @@
+// Runs the examples and the public API's tests of every recorded release against today's build: `npm run test:releases`.
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from 'vitest/config'
+import main from '../../../vitest.config.js'
+import { needsOwnProcess, testFiles } from '../../support/test-files.js'
+import { RELEASES } from '../earlier-releases.js'
+import { checkOutPrograms } from './check-out-programs.js'
+
+/** The tests of the public API and of the examples. Early releases have the consumer's tests in `inbox`. */
+const PUBLIC_TEST =
+  /^test\/(event|outbox|other-libraries|consumer|inbox|testing|examples|orders|recipes)\/.+\.test\.ts$/
+
+const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
+
+function projects(version: string): TestProjectInlineConfiguration[] {
+  const root = checkOutPrograms(version)
+  process.once('exit', () => rmSync(root, { recursive: true, force: true }))
+  const tests = testFiles(root).filter((path) => PUBLIC_TEST.test(path))
+  const mocking = tests.filter((path) => needsOwnProcess(join(root, path)))
+  const settings = {
+    root,
+    provide: { releaseFolder: root },
+    env: main.test?.env,
+    setupFiles: [here('../../leave-nothing-behind.ts')],
+    // Node loads the build itself, as it does from a user's node_modules.
+    server: { deps: { external: [here('../../../dist/')] } },
+    maxWorkers: 2,
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
+  }
+  const include = [...tests, here('exports.release.ts')]
+  return [
+    { test: { ...settings, name: version, include, exclude: mocking, isolate: false } },
+    { test: { ...settings, name: `${version}-isolated`, include: mocking } },
+  ]
+}
+
+const config: ViteUserConfig = defineConfig({
+  test: { reporters: main.test?.reporters, projects: RELEASES.flatMap(projects) },
+})
+
+export default config
