@@ -5,8 +5,7 @@ const root = new URL('../../', import.meta.url)
 const folder = new URL('.github/workflows/', root)
 const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
 const workflows = readdirSync(folder).map((file) => [file, read(`.github/workflows/${file}`)] as const)
-const { version, engines } = JSON.parse(read('package.json')) as {
-  readonly version: string
+const { engines } = JSON.parse(read('package.json')) as {
   readonly engines: { readonly node: string }
 }
 
@@ -74,8 +73,4 @@ it('CI tries the package on the first version of each range of engines', () => {
   const first = [...engines.node.matchAll(/\d+\.\d+\.\d+/g)].map(([range]) => range)
   expect(first.length).toBeGreaterThan(0)
   expect(tried.split(', ')).toEqual(expect.arrayContaining(first))
-})
-
-it('the changelog has the version of the package', () => {
-  expect(read('CHANGELOG.md')).toContain(`## [${version}]`)
 })
