@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Session } from 'node:inspector/promises'
 import type { SubjectOrder, SubjectReport } from './subject/subject.js'
@@ -31,8 +32,13 @@ async function run(invocations: number): Promise<SubjectReport> {
 }
 
 function report(milliseconds: number, cpuMilliseconds: number, result?: unknown): SubjectReport {
-  const peakMegabytes = process.resourceUsage().maxRSS / 1_024
-  return { milliseconds, cpuMilliseconds, peakMegabytes, result }
+  return { milliseconds, cpuMilliseconds, peakMegabytes: peakKilobytes() / 1_024, result }
+}
+
+/** On Linux, `maxRSS` starts at the parent's value, so it would report the benchmark's own memory. */
+function peakKilobytes(): number {
+  if (process.platform !== 'linux') return process.resourceUsage().maxRSS
+  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1])
 }
 
 async function profiled(invocations: number, path: string): Promise<SubjectReport> {
