@@ -395,7 +395,7 @@ describe('a terminal', () => {
     await archive(hour, '1', { ...evil, eventType: '\u009b31m' })
     const range = { since: `${hour}:00:00.000Z`, until: '2026-11-10T10:00:00.000Z' }
     const dry = await inProcess({ ...range, dryRun: true, json: undefined })
-    expect(dry.out).toContain('?]0;pwned?')
+    expect(dry.out).toContain('\\u001b]0;pwned\\u0007')
     const json = await inProcess({ ...range, dryRun: true })
     expect(JSON.parse(json.out)).toMatchObject({ first: { eventId: evil.eventId } })
     const stop = cloud.intercept((call, next) => {
@@ -405,7 +405,7 @@ describe('a terminal', () => {
     onTestFinished(stop)
     const stopped = await inProcess({ ...range, json: undefined })
     stop()
-    expect(stopped.error).toContain('Stopped before event ?]0;pwned?')
+    expect(stopped.error).toContain('Stopped before event \\u001b]0;pwned\\u0007')
     const [, id = ''] = /outbox replay --resume (\S+) --local/.exec(stopped.error) ?? []
     const resumed = await inProcess({ resume: id, json: undefined })
     for (const { out, error } of [dry, json, stopped, resumed])
