@@ -234,6 +234,13 @@ export const MUTANTS: readonly Mutant[] = [
     killedBy: 'test/replay/undelivered.unit.test.ts',
   },
   {
+    without: "CloudWatch in the alarm topic's policy",
+    file: 'lib/cdk/monitoring/outbox-monitoring.ts',
+    text: 'allowAlarms(this, settings.topic)',
+    instead: '',
+    killedBy: 'test/cdk/monitoring/topic-policy.unit.test.ts',
+  },
+  {
     without: 'a day of retries for a subscriber',
     file: 'lib/cdk/consumer/subscriber.ts',
     text: 'MaxEventAgeInSeconds: DAY',
