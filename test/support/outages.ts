@@ -19,7 +19,12 @@ type Response = SendResult | readonly EntryResult[]
 const TEMPORARY = [INTERNAL, THROTTLED, BUSY, UNKNOWN]
 
 const failures = fc.oneof(
-  fc.constantFrom<Response>(UNAVAILABLE, CALL_REFUSED, { kind: 'denied', error: DENIED }),
+  fc.constantFrom<Response>(
+    UNAVAILABLE,
+    CALL_REFUSED,
+    { kind: 'denied', error: DENIED },
+    { kind: 'throttled', error: THROTTLED.error },
+  ),
   fc.array(fc.constantFrom<EntryResult>(...TEMPORARY, REFUSED, { kind: 'denied', error: DENIED }), {
     minLength: 1,
     maxLength: 3,
