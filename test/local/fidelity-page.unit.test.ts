@@ -65,7 +65,8 @@ describe('what docs/local-cloud.md says is not like AWS', () => {
 describe('the tests that docs/iam-conditions.md names as run without IAM', () => {
   const TESTS = fileURLToPath(new URL('..', import.meta.url))
   /** A local cloud, or the program, that is started without an authoriser. */
-  const UNENFORCED = /\b(?:LocalCloud\.start|localCloudTest)\((?![^)]*authoriser)|\boutbox\(\s*'local'/
+  const UNENFORCED =
+    /\b(?:LocalCloud\.start|localCloudTest)\((?!(?:\([^()]*\)|[^()])*authoriser)|\boutbox\(\s*'local'/
 
   it('are all there are', async () => {
     const files = (await readdir(TESTS, { recursive: true })).filter((name) => name.endsWith('.ts'))
