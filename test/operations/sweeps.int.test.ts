@@ -28,7 +28,7 @@ async function writeOne(text: string): Promise<OutboxEvent> {
 async function writeHandedOver(text: string): Promise<OutboxEvent> {
   const pass = refuse('InternalFailure', text)
   const [, event] = await write(`beside ${text}`, text)
-  await cloud.clock.advance('5s')
+  await cloud.clock.advance('20s')
   pass()
   if (event === undefined) throw new Error('Expected an event, got none')
   expect(await rowOf(event)).toMatchObject({ obShard: expect.stringMatching(/^R#/) })
