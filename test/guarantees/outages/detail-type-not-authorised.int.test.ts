@@ -3,6 +3,7 @@ import { Duration } from 'aws-cdk-lib'
 import { defineEvent } from 'serverless-outbox'
 import { expect, it, vi } from 'vitest'
 import { z } from 'zod'
+import { RELAY } from '../faults/functions.js'
 import { advanceTo } from './advance-to.js'
 import { arrivalDelay } from './arrival-delay.js'
 import { expectSettled } from './expect-settled.js'
@@ -88,7 +89,7 @@ it("the bus's policy denies a detail-type: its events wait, those that shared th
   const others = [writer.event(), writer.event(), writer.event()]
   await writer.commit(thingForbidden.create({ aggregateId: 'alone', data: {} }), ...others)
   await cloud.clock.advance(3 * MINUTE)
-  expect(cloud.calls({ operation: 'PutEvents' })[0]?.errorCode).toBe('AccessDeniedException')
+  expect(cloud.calls({ operation: 'PutEvents', caller: RELAY })[0]?.errorCode).toBe('AccessDeniedException')
   expect([...watch.accepted].sort()).toEqual(others.map(({ eventId }) => eventId).sort())
   for (const { eventId } of others) expect(arrivalDelay(fixture, eventId)).toBeLessThan(AT_ONCE)
 
