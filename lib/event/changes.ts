@@ -38,7 +38,7 @@ function membersOfBoth(one: unknown, other: unknown): Iterable<Key> | undefined 
   return [...new Set([...Object.keys(one), ...Object.keys(other)])].sort()
 }
 
-function fieldOf(keys: readonly Key[]): string {
+export function fieldOf(keys: readonly Key[]): string {
   return `data${keys.map((key) => (typeof key === 'number' ? '[]' : `.${key}`)).join('')}`
 }
 

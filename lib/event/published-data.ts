@@ -46,9 +46,11 @@ export function readPublishedData(definition: Definition, event: PublishedEvent)
   const hashes = typeof secondRun === 'object' ? secondRun : {}
   const isRecorded = !isUpcast && secondRun !== undefined && secondRun !== 'rejected'
   const shared = isRecorded ? sharedChanges(eventId, changes, hashes) : undefined
-  const allowsOwn = transforms !== 'writer' || shared?.length === changes.length
-  if (shared !== undefined && allowsOwn && areIndependent(reading, changes, shared))
-    return known(shared.length === 0 ? reading.once : withValues(reading.once, shared, 'before'))
+  if (shared !== undefined && areIndependent(reading, changes, shared)) {
+    const once = shared.length === 0 ? reading.once : withValues(reading.once, shared, 'before')
+    const mayRepeat = transforms === 'writer' && shared.length < changes.length
+    return known(mayRepeat ? withoutRepeatedTransforms({ ...reading, once }) : once)
+  }
   if (transforms === 'writer') return known(withoutRepeatedTransforms(reading))
 
   // The rest is a guess. A schema is probably the consumer's own if it returns a Date, which no writer can publish, or

@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { uuidv7 } from 'uuidv7'
 import { isPlainObject } from '../util/json.js'
-import { type Change, changesBetween, changesOf, isJson, kindOf } from './changes.js'
+import { type Change, changesBetween, changesOf, fieldOf, isJson, kindOf } from './changes.js'
 
 /** For each field that the second run changed, a hash of the change. It is published as `detail.secondRun`. */
 export type FieldHashes = Readonly<Record<string, string>>
@@ -30,14 +30,20 @@ export function recordSecondRun(
   const changes = secondRunChanges(schema, dataText)
   if (changes === undefined) return { eventId: markedId(eventId, aggregate, 'rejected') }
   if (changes.length === 0) return { eventId: markedId(eventId, aggregate, 'unchanged') }
-  const changed = [...new Set(changes.map(({ field }) => field))]
-  const fields = changed.join().length <= FIELDS_MAX_CHARACTERS ? changed : ['data']
-  const hashes = fields.map((field) => [field, hashOf(eventId, changesOf(field, changes))])
+  const hashes = changedFields(changes).map((field) => [field, hashOf(eventId, changesOf(field, changes))])
   return { eventId, hashes: Object.fromEntries(hashes) }
 }
 
-/** A record with many keys has as many fields. One hash then stands for all of the data. */
 const FIELDS_MAX_CHARACTERS = 500
+
+/** A record with many keys has as many fields. If their names get too long, this lists the values that contain them. */
+function changedFields(changes: readonly Change[]): string[] {
+  const deepest = changes.reduce((depth, { keys }) => Math.max(depth, keys.length), 0)
+  for (let depth = deepest; ; depth -= 1) {
+    const fields = [...new Set(changes.map(({ keys }) => fieldOf(keys.slice(0, depth))))]
+    if (fields.join().length <= FIELDS_MAX_CHARACTERS) return fields
+  }
+}
 
 /** Undefined if the schema rejects the data, or throws. */
 function secondRunChanges(schema: StandardSchemaV1, dataText: string): Change[] | undefined {

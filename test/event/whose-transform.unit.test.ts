@@ -229,11 +229,24 @@ describe("a consumer that builds on the writer's schema", () => {
     const priced = (price: number) =>
       Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`sku${i}`, price]))
     expect(await handlerGets(prices, priced(1), define(prices))).toEqual(priced(100))
+    const writer = z.object({ prices, fee: z.number(), at: z.string() })
+    const consumer = define(writer.extend({ fee: z.number().transform(toEuros), at: z.coerce.date() }))
+    expect(await handlerGets(writer, { prices: priced(1), fee: 1999, at: NOON }, consumer)).toEqual({
+      prices: priced(100),
+      fee: 19.99,
+      at: new Date(NOON),
+    })
     expect(warnings()).toBe(0)
   })
 })
 
 describe('the option `transforms`', () => {
+  it("'writer' takes back a recorded transform that settles after two runs, beside a new default", async () => {
+    const shared = z.object({ status: z.string().transform((code) => (code === 'P' ? 'paid' : 'unknown')) })
+    const consumer = define(shared.extend({ note: z.string().default('') }), { transforms: 'writer' })
+    expect(await handlerGets(shared, { status: 'P' }, consumer)).toEqual({ status: 'paid', note: '' })
+  })
+
   it("does not let a consumer's definition publish what it has converted", () => {
     const definition = define(z.number().transform(toEuros), { transforms: 'consumer' })
     expect(thrownBy(() => definition.create({ aggregateId: '1', data: 500 }))).toMatchObject({
