@@ -71,10 +71,24 @@ function deepCopy<Value>(value: Value, copies: Copies): Value {
   } else if (types.isMap(value)) {
     const map = remembered(new Map())
     for (const [key, member] of value) map.set(key, deepCopy(member, copies))
-  } else if (Array.isArray(value) || Object.prototype.toString.call(value) === '[object Object]') {
-    const shallow = Array.isArray(value) ? value.slice() : { ...value }
-    const members = remembered(Object.setPrototypeOf(shallow, Object.getPrototypeOf(value)))
-    for (const name of Object.keys(members)) members[name] = deepCopy(members[name], copies)
+  } else if (Array.isArray(value)) {
+    const list = remembered(value.slice())
+    for (const [index, member] of value.entries()) if (index in value) list[index] = deepCopy(member, copies)
+  } else if (isMarshalledAsMap(value)) {
+    const members = remembered(Object.create(Object.getPrototypeOf(value)))
+    // As in the SDK, this includes inherited getters. Their values are copied, because they may read private state.
+    for (const name in value)
+      Object.defineProperty(members, name, { ...DATA_PROPERTY, value: deepCopy(value[name], copies) })
   } else remembered(value)
   return copies.get(value) as Value
+}
+
+const DATA_PROPERTY = { enumerable: true, writable: true, configurable: true }
+
+/** A `NumberValue` marshals itself, and a built-in such as a `Date` has no properties to copy. */
+function isMarshalledAsMap(value: object): boolean {
+  return (
+    Object.prototype.toString.call(value) === '[object Object]' &&
+    typeof Reflect.get(value, 'toAttributeValue') !== 'function'
+  )
 }

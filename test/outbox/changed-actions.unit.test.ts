@@ -154,3 +154,44 @@ it('an item that contains itself still gets an error that names the attribute', 
     recordOutbox().outbox.transact((tx) => tx.put({ Item: { ...keyOf('a'), loop } })),
   ).rejects.toThrow('Expected `loop` of action 0')
 })
+
+describe('a class instance with private state', () => {
+  class Price {
+    #cents = 500
+    static {
+      Object.defineProperty(Price.prototype, 'cents', { enumerable: true })
+    }
+    get cents() {
+      return this.#cents
+    }
+    set cents(cents) {
+      this.#cents = cents
+    }
+  }
+  const recorder = () => recordOutbox({ marshallOptions: { convertClassInstanceToMap: true } })
+
+  it('is written with the values of its getters', async () => {
+    class Exact extends NumberValue {
+      readonly #digits = '7'
+      override toAttributeValue() {
+        return { N: this.#digits }
+      }
+    }
+    const { outbox, writes } = recorder()
+    await outbox.transact((tx) =>
+      tx.put({ Item: { ...keyOf('a'), price: new Price(), count: new Exact(0) } }),
+    )
+    expect(writes).toMatchObject([{ Put: { Item: { price: { cents: 500 }, count: 7 } } }])
+    expect(warnings()).toEqual([])
+  })
+
+  it('is refused if it is added twice with different values', async () => {
+    const price = new Price()
+    const done = recorder().outbox.transact((tx) => {
+      tx.put({ Item: { ...keyOf('a'), price } })
+      price.cents = 1
+      tx.put({ Item: { ...keyOf('b'), price } })
+    })
+    await expect(done).rejects.toMatchObject(refused('actions[0].Item'))
+  })
+})
