@@ -5,7 +5,7 @@ import {
   type TransactWriteItem,
   type TransactWriteItemsInput,
 } from '@aws-sdk/client-dynamodb'
-import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { DynamoDBDocumentClient, NumberValue } from '@aws-sdk/lib-dynamodb'
 import { type marshallOptions, unmarshall } from '@aws-sdk/util-dynamodb'
 import type { KeyNames } from '../environment.js'
 import { OutboxError } from '../errors.js'
@@ -141,12 +141,18 @@ function isInboxPartition(partition: string): boolean {
 
 const MARSHALLED: ReadonlySet<string> = new Set(['Item', 'Key', 'ExpressionAttributeValues'])
 
+/** As the DocumentClient reads a number, except that it throws for a very large one with a fraction. */
+function numberOf(text: string): number | bigint | NumberValue {
+  if (Math.abs(Number(text)) <= Number.MAX_SAFE_INTEGER) return Number(text)
+  return /^-?\d+$/.test(text) ? BigInt(text) : NumberValue.from(text)
+}
+
 function writeOf(action: TransactWriteItem): RecordedWrite {
   const plain = (members: object): object =>
     Object.fromEntries(
       Object.entries(members).map(([name, value]) => [
         name,
-        MARSHALLED.has(name) ? unmarshall(value) : value,
+        MARSHALLED.has(name) ? unmarshall(value, { wrapNumbers: numberOf }) : value,
       ]),
     )
   return Object.fromEntries(Object.entries(action).map(([kind, members]) => [kind, plain(members)]))

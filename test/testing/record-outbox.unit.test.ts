@@ -1,3 +1,4 @@
+import { NumberValue } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { OutboxError } from '../../lib/errors.js'
 import { recordOutbox } from '../../lib/testing/index.js'
@@ -99,4 +100,11 @@ it('takes the `marshallOptions` that an error suggests', async () => {
   const { outbox, writes } = recordOutbox({ marshallOptions: { removeUndefinedValues: true } })
   await outbox.transact((tx) => tx.put({ Item }))
   expect(writes).toMatchObject([{ Put: { Item: { address: { city: 'Oslo' } } } }])
+})
+
+it('records a number that neither `number` nor `bigint` can hold', async () => {
+  const { outbox, writes } = recordOutbox()
+  const Item = { pk: 'a', exact: NumberValue.from('12345678901234567890.5'), big: 10n ** 30n, small: 0.1 }
+  await outbox.transact((tx) => tx.put({ Item }))
+  expect(writes).toMatchObject([{ Put: { Item } }])
 })
