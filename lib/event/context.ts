@@ -41,7 +41,7 @@ export const ambientCause = {
       warnOnce(
         'OUTBOX_HANDLER_ENDED',
         'An event was published by code that an earlier handler had started, so it inherits no context, causation ID ' +
-          'or correlation ID. Await your work in the handler. If handlers share a queue or a worker, wrap each task in `AsyncResource.bind`',
+          'or correlation ID. The handler itself must await the work. If it runs in a queue or a worker that handlers share, also wrap it in `AsyncResource.bind`',
       )
     return scope?.cause
   },
