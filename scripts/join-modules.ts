@@ -8,6 +8,7 @@ const ENTRIES = [
   // The other entry points import this file, so they all throw the same `OutboxError` class.
   'errors',
   // These stay apart from the SDK, so that users' bundlers can still trim it or leave it out.
+  'environment',
   'event/context',
   'event/define-event',
   'telemetry/names',
