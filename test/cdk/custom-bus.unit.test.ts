@@ -47,11 +47,21 @@ describe('a migration', () => {
     expect(Object.keys(custom.resources).filter((id) => !(id in publish.resources))).toEqual([])
   })
 
-  it('changes only the two functions at the switch, so that the order of updates cannot matter', () => {
+  it('changes only the two functions and bisecting at the switch, so that the order of updates cannot matter', () => {
     const changed = Object.keys({ ...listen.resources, ...publish.resources }).filter(
       (id) => JSON.stringify(listen.resources[id]) !== JSON.stringify(publish.resources[id]),
     )
-    expect(changed.map((id) => id.slice(0, -8))).toEqual(['OutboxRelay', 'OutboxSweeper'])
+    expect(changed.map((id) => id.slice(0, -8))).toEqual([
+      'OutboxRelay',
+      'OutboxRelayMapping',
+      'OutboxSweeper',
+    ])
+    const [before, after] = [listen, publish].map(({ resources }) =>
+      JSON.stringify(resources[changed[1] ?? '']),
+    )
+    expect(after).toBe(
+      before?.replace('"BisectBatchOnFunctionError":true', '"BisectBatchOnFunctionError":false'),
+    )
   })
 
   it.each(['AWS::SQS::Queue', 'AWS::Events::Rule', 'AWS::EventsV2::Subscriber'])('changes no %s', (type) => {
