@@ -53,10 +53,22 @@ export function errorLine(error: unknown, where: Where): string {
   if (/Region is missing/.test(message)) return 'No Region is set: use --region, or set AWS_REGION'
   if (codeOf(error) === 'ERR_INVALID_URL')
     return 'An endpoint is not a URL: check that those in your AWS_ENDPOINT_URL variables and profile start with http:// or https://'
+  const fix = certificateFix(codeOf(error))
+  if (fix !== undefined)
+    return `${callPrefix(error)}The certificate is not trusted (${codeOf(error)}): ${fix}`
   if (UNREACHABLE.test(`${name} ${message} ${codeOf(error)}`)) return unreachable(error, where)
   if (name === 'ResourceNotFoundException' || name === 'QueueDoesNotExist')
     return `${callPrefix(error)}${name}: ${collapseSpaces(message)}. Check --stack, --region and the flags that name a part of the outbox`
   return `${callPrefix(error)}${name}: ${collapseSpaces(message)}`
+}
+
+const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_GET_ISSUER_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_UNTRUSTED/
+
+/** What to do if the error code means that a certificate's issuer is unknown. Undefined for any other code. */
+export function certificateFix(code: string): string | undefined {
+  return UNTRUSTED.test(code)
+    ? 'if a proxy or a private CA issued it, set NODE_EXTRA_CA_CERTS to the file with its root certificate'
+    : undefined
 }
 
 function unreachable(error: Error, { local, endpointUrl, region }: Where): string {

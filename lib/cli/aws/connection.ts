@@ -4,7 +4,7 @@ import { connect as connectTls } from 'node:tls'
 import { HttpsProxyAgent } from 'https-proxy-agent'
 import { getProxyForUrl } from 'proxy-from-env'
 import { isHttpUrl } from '../arguments.js'
-import { CliError } from '../errors.js'
+import { CliError, certificateFix } from '../errors.js'
 
 /** Time-outs for connecting and for the response, in milliseconds. */
 export interface TimeLimits {
@@ -44,17 +44,40 @@ export function bypassesProxy(host: string, port: number): boolean {
   return LOOPBACK.test(host) || getProxyForUrl(`https://${isIPv6(host) ? `[${host}]` : host}:${port}`) === ''
 }
 
+/** Parses the value of `HTTPS_PROXY`. @throws CliError, which never quotes the value because of its password */
+export function proxyUrl(proxy: string): URL {
+  const url = proxy.includes('://') ? proxy : `http://${proxy}`
+  const [, login = ''] = /:\/\/(.*)@/s.exec(url) ?? []
+  if (!isEncoded(login))
+    throw new CliError(
+      'Percent-encode the user name and password in HTTPS_PROXY: write % as %25, \\ as %5C, / as %2F, ? as %3F and # as %23',
+    )
+  if (!isHttpUrl(url))
+    throw new CliError('Expected HTTPS_PROXY to be an HTTP proxy, such as http://proxy.example.com:3128')
+  return new URL(url)
+}
+
+/** Any of `\ / ? #` would end the host, so the user name would be taken for it. */
+function isEncoded(login: string): boolean {
+  try {
+    decodeURIComponent(login)
+    return !/[\\/?#]/.test(login)
+  } catch {
+    return false
+  }
+}
+
 type Destination = Parameters<HttpsProxyAgent<string>['connect']>[1]
 
 /** Decides for each connection whether it goes through the proxy, and names the proxy if that fails. */
 class ProxyAgent extends HttpsProxyAgent<string> {
-  readonly #url: string
+  readonly #proxy: string
   readonly #timeout: number
 
   constructor(proxy: string, timeout: number) {
     // A malformed proxy is reported in `connect`, because a command may not need it at all.
     super('http://proxy.invalid', { keepAlive: true })
-    this.#url = proxy.includes('://') ? proxy : `http://${proxy}`
+    this.#proxy = proxy
     this.#timeout = timeout
   }
 
@@ -66,17 +89,16 @@ class ProxyAgent extends HttpsProxyAgent<string> {
   override async connect(request: ClientRequest, destination: Destination): Promise<Socket> {
     const { host = '', port } = destination
     if (bypassesProxy(host, port)) return connectTls(destination)
-    if (!isHttpUrl(this.#url))
-      throw new CliError('Expected HTTPS_PROXY to be an HTTP proxy, such as http://proxy.example.com:3128')
+    const url = proxyUrl(this.#proxy)
     // The SDK's time-out fails the request, but cannot close a connection that it was never given.
     const timeUp = new AbortController()
     const timer = setTimeout(() => timeUp.abort(), this.#timeout)
-    const tunnel = new HttpsProxyAgent(this.#url, { keepAlive: true, signal: timeUp.signal })
+    const tunnel = new HttpsProxyAgent(url, { keepAlive: true, signal: timeUp.signal })
     // The SDK retries by `code`. The message leaves out the proxy's password.
     const failure = (code: string): CliError =>
       Object.assign(
         new CliError(
-          `Cannot reach ${host} through the proxy ${tunnel.proxy.host} (${code}): check HTTPS_PROXY and NO_PROXY`,
+          `Cannot reach ${host} through the proxy ${tunnel.proxy.host} (${code}): ${certificateFix(code) ?? 'check HTTPS_PROXY and NO_PROXY'}`,
         ),
         { code },
       )

@@ -54,6 +54,11 @@ describe('errorLine', () => {
       failure('ResourceNotFoundException', 'Requested resource not found'),
       'ResourceNotFoundException: Requested resource not found. Check --stack, --region and the flags that name a part of the outbox',
     ],
+    [
+      'a certificate that is not trusted',
+      failure('Error', 'self-signed certificate', 'DEPTH_ZERO_SELF_SIGNED_CERT'),
+      'The certificate is not trusted (DEPTH_ZERO_SELF_SIGNED_CERT): if a proxy or a private CA issued it, set NODE_EXTRA_CA_CERTS to the file with its root certificate',
+    ],
     ['anything else', failure('Odd', 'first\n  second'), 'Odd: first second'],
     ['what is no error', 'thrown\ntext', 'thrown text'],
   ])('%s', (_, error, line) => {
