@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util'
 import { type Command, Option } from 'commander'
+import { localFolder } from './local/running-cloud.js'
 import { EXIT_CODE } from './terminal.js'
 import { shellWord } from './text.js'
 
@@ -22,15 +24,17 @@ export function collectAll(text: string, before: readonly string[] = []): readon
 export function refuseRepeatedFlags(command: Command): void {
   for (const option of command.options) {
     if (option instanceof RepeatableOption || option.variadic) continue
-    let first: string | undefined
+    let first: { readonly text: string; readonly value: unknown } | undefined
+    // Commander's own listener runs first, so the value is already parsed.
     command.on(`option:${option.name()}`, (given?: string | null) => {
-      // Commander passes nothing for a switch, and null for a flag whose optional value is left out.
+      // Commander passes nothing for a switch, and null for `--local` without a folder.
       if (given === undefined) return
-      const value = given ?? ''
-      first ??= value
-      if (value !== first)
+      const text = given ?? localFolder(true)
+      const value: unknown = given === null ? text : command.getOptionValue(option.attributeName())
+      first ??= { text, value }
+      if (!isDeepStrictEqual(value, first.value))
         command.error(
-          `error: ${option.long} takes one value, got ${shellWord(first)} and ${shellWord(value)}`,
+          `error: ${option.long} takes one value, got ${shellWord(first.text)} and ${shellWord(text)}`,
           {
             exitCode: EXIT_CODE.usage,
           },

@@ -11,9 +11,12 @@ const FORMS =
  * @param now returns milliseconds since the epoch
  */
 export function timeArgument(now: () => number): (text: string) => string {
+  // All ages count from the same moment, so that `1h` and `60m` are equal.
+  let start: number | undefined
   return (typed) => {
+    start ??= now()
     const text = tidy(typed).replace(/\s+/g, ' ')
-    const date = new Date(timeOf(text) ?? now() - ageOf(text))
+    const date = new Date(timeOf(text) ?? start - ageOf(text))
     if (!(date.getTime() >= 0)) throw new InvalidArgumentError(FORMS)
     return date.toISOString()
   }

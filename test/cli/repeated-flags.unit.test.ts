@@ -46,6 +46,8 @@ it.each([
   [['replay', '--type', 'A', '--type', 'B', '--context', 'a=1', '--context', 'b=2'], 0],
   [['local', '--stack', 'A', '--stack', 'B', '-c', 'a=1', '-c', 'b=2', '-c', 'a=1'], 0],
   [['local', '--fault', 'events:* throttle', '--fault', 'sqs:* throttle'], 0],
+  [['list', '--limit', '1', '--limit', '01', '--local', '--local', 'cdk.out'], 0],
+  [['replay', '--since', '1h', '--since', '60m', '--aggregate', 'A/1', '--aggregate', 'A/1'], 0],
   [['list', '--local', 'other.out', '--local'], 2],
   [['local', '-c', 'a=1', '-c', 'a=2'], 2],
   [['replay', '--context', 'a=1', '--context', 'a=2'], 2],
