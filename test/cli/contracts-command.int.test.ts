@@ -1,9 +1,11 @@
 import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { type ContractsWorkspace, contractsWorkspace } from './contracts-workspace.js'
+import { runHere } from './operate/run-here.js'
 
 const execute = promisify(execFile)
 
@@ -26,6 +28,20 @@ function compilerErrors(file: string): Promise<string> {
 const PAID = 'z.object({ total: z.object({ cents: z.int() }) })'
 
 describe('outbox contracts', () => {
+  it('refuses to create a folder that only looks like the published one', async () => {
+    const { event, contracts, folder } = await workspace()
+    await contracts(await event('OrderPaid', 1, PAID))
+    const lookAlike = join(folder, 'contracts ')
+    const args = ['contracts', await event('OrderPaid', 1, 'z.object({})'), '--out', lookAlike]
+    expect(await runHere(args)).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('Did you mean --out'),
+    })
+    expect(existsSync(lookAlike)).toBe(false)
+    await mkdir(lookAlike)
+    expect(await runHere(args)).toMatchObject({ code: 0 })
+  })
+
   it('writes a schema and types per version, an index, and nothing when nothing changed', async () => {
     const { event, contracts, files } = await workspace()
     const module = await event('OrderPaid', 1, PAID)

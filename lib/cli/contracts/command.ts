@@ -1,7 +1,10 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import type { Change } from '../../contracts/compare/rule.js'
 import type { Judgement, Plan } from '../../contracts/contracts-folder.js'
+import { tidy } from '../arguments.js'
+import { CliError } from '../errors.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { shellWord } from '../text.js'
 
@@ -35,6 +38,7 @@ async function runContracts(
   options: ContractsOptions,
   terminal: Terminal,
 ): Promise<ExitCode> {
+  refuseLookAlike(options.out)
   // Imported lazily, because loading the compilers would slow down every other command.
   const { loadDefinitions, contractsOf } = await import('../../contracts/definitions.js')
   const { planContracts, writeContracts } = await import('../../contracts/contracts-folder.js')
@@ -49,6 +53,15 @@ async function runContracts(
   if (failure === undefined) return EXIT_CODE.done
   terminal.error(failure)
   return EXIT_CODE.failed
+}
+
+/** A new folder has no published contracts, so a stray space in its name would skip the compatibility check. */
+function refuseLookAlike(out: string): void {
+  const meant = tidy(out)
+  if (existsSync(out) || !existsSync(meant)) return
+  throw new CliError(
+    `There is no folder ${shellWord(out)}. Did you mean --out ${shellWord(meant)}? If not, create the folder first.`,
+  )
 }
 
 /** Returns why the command fails and how to fix it, or undefined if it succeeds. */
