@@ -33,7 +33,7 @@ export function withOperateOptions(command: Command): Command {
   command
     .optionsGroup(FIND)
     .addOption(new Option('--stack <name>', 'the stack with the outbox').env('OUTBOX_STACK').argParser(tidy))
-    .option('--outbox <name>', "the outbox's name, or part of it, if the stack has several", tidy)
+    .option('--outbox <name>', "the outbox's name, or part of it if the stack has several", tidy)
     .option('--region <region>', 'the AWS Region (default: from your AWS configuration)', regionArgument)
     .option('--endpoint-url <url>', 'a custom endpoint for all AWS services', endpointArgument)
     .addOption(

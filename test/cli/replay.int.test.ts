@@ -353,6 +353,8 @@ describe('a replay of the archive', () => {
     const range = { since: '2026-10-20T09:00:00.000Z', until: '2026-10-20T10:00:00.000Z' }
     for (const command of [undefined, listArchive, printArchive])
       expect((await inProcess(range, command)).error).toContain(`not read  ${Key}`)
+    for (const options of [range, { ...range, dryRun: true as const }])
+      expect(JSON.parse((await inProcess(options)).out)).toMatchObject({ unreadObjects: 1 })
   })
 
   it('may be piped into what has enough of it', async () => {

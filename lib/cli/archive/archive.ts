@@ -16,7 +16,7 @@ import { withOutbox } from '../aws/with-outbox.js'
 import { CliError, isDenied } from '../errors.js'
 import { type FilterOptions, filtersOf } from '../filter-options.js'
 import { malformedLine } from '../replay/report.js'
-import { filterHints, isFiltered, noMatchLine } from '../rows/no-match.js'
+import { filterHints, isFiltered, noMatchLine, unmatchedTypeHints } from '../rows/no-match.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { bytesText, jsonText, plural, printable, textTable } from '../text.js'
 import type { ArchiveOptions } from './command.js'
@@ -53,7 +53,8 @@ export function printArchive(options: PrintOptions, terminal: Terminal): Promise
   return withArchive(options, terminal, async (client, place, resolved) => {
     const filters = filtersOf(resolved)
     const source = new ArchiveSource({ client, ...place, since: filters.since, until: filters.until })
-    let [printed, others] = [0, 0]
+    const printedTypes = new Set<string>()
+    let others = 0
     for await (const item of source.read()) {
       if (terminal.isClosed?.() === true) break
       if (item.kind === 'malformed') {
@@ -63,11 +64,13 @@ export function printArchive(options: PrintOptions, terminal: Terminal): Promise
           )
         terminal.error(printable(malformedLine(item)))
       } else if (item.kind === 'event' && matchesFilters(item.event, filters)) {
-        printed += 1
+        printedTypes.add(item.event.eventType)
         terminal.out(jsonText(item.event))
       } else if (item.kind === 'event') others += 1
     }
-    if (printed === 0 && isFiltered(resolved) && options.json !== true) {
+    if (options.json !== true && terminal.isClosed?.() !== true)
+      for (const hint of unmatchedTypeHints(filters.eventTypes, printedTypes)) terminal.error(hint)
+    if (printedTypes.size === 0 && isFiltered(resolved) && options.json !== true) {
       terminal.error(
         `${noMatchLine('archived', resolved)} The objects that were read have ${plural(others, 'other event')}.`,
       )
@@ -83,21 +86,26 @@ function withArchive<Options extends ArchiveOptions>(
   terminal: Terminal,
   work: (client: S3Client, place: ArchivePlace, resolved: Options) => Promise<ExitCode>,
 ): Promise<ExitCode> {
-  return withOutbox(options, terminal, async (clients, outbox, resolved) => {
-    const bucket = archiveBucket(outbox, options.bucket)
-    const client = archiveClient(clients)
-    try {
-      return await work(
-        client,
-        { bucket, outboxName: outbox.name, onUnread: warnOfUnread(terminal) },
-        resolved,
-      )
-    } catch (error) {
-      throw explainArchiveError(error, bucket)
-    } finally {
-      client.destroy()
-    }
-  })
+  return withOutbox(
+    options,
+    terminal,
+    async (clients, outbox, resolved) => {
+      const bucket = archiveBucket(outbox, options.bucket)
+      const client = archiveClient(clients)
+      try {
+        return await work(
+          client,
+          { bucket, outboxName: outbox.name, onUnread: warnOfUnread(terminal) },
+          resolved,
+        )
+      } catch (error) {
+        throw explainArchiveError(error, bucket)
+      } finally {
+        client.destroy()
+      }
+    },
+    { usesKeys: false },
+  )
 }
 
 /**

@@ -14,6 +14,7 @@ import type { OperateOptions } from '../options.js'
 import { shellWord } from '../text.js'
 import { type ConnectionSettings, connectionSettings, type TimeLimits } from './connection.js'
 import type { CustomBusApi } from './custom-bus.js'
+import { withQueueLookup } from './queue-lookup.js'
 
 /** The SDK makes three attempts. */
 const TIME_LIMITS: TimeLimits = { connectionTimeout: 5_000, requestTimeout: 10_000, socketTimeout: 10_000 }
@@ -70,7 +71,8 @@ export function awsClients(
   const cloudWatch = withCallNames(new CloudWatchClient(settings))
   const events = withCallNames(new EventBridgeClient(settings))
   const lambda = withCallNames(new LambdaClient(settings))
-  const sqs = withCallNames(new SQSClient(settings))
+  const usedRegion = async (): Promise<string> => checkedRegion(await clientRegion(dynamodb.config))
+  const sqs = withQueueLookup(withCallNames(new SQSClient(settings)), usedRegion)
   const sts = withCallNames(new STSClient(settings))
   const open: { destroy: () => void }[] = [cloudFormation, cloudWatch, dynamodb, events, lambda, sqs, sts]
   return {
@@ -88,7 +90,7 @@ export function awsClients(
     },
     lambda,
     sqs,
-    region: async () => checkedRegion(await clientRegion(dynamodb.config)),
+    region: usedRegion,
     caller: async () => (await sts.send(new GetCallerIdentityCommand({}))).Arn ?? 'unknown',
     close: () => {
       for (const client of open) client.destroy()
@@ -145,7 +147,7 @@ interface AwsPlace {
 /** @throws CliError when no local cloud is running for the `--local` folder, or the endpoint is malformed */
 export async function awsPlace({ local, region, endpointUrl }: OperateOptions): Promise<AwsPlace> {
   if (local === undefined && !endpointUrl) assertEndpointVariable()
-  if (local === undefined) return { region, endpointUrl }
+  if (local === undefined) return { region, endpointUrl: endpointUrl || undefined }
   const folder = localFolder(local)
   const running = await readRunningCloud(folder)
   if (running === undefined) throw new CliError(noCloud(folder))

@@ -4,7 +4,6 @@ import {
   type StackResourceSummary,
 } from '@aws-sdk/client-cloudformation'
 import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
-import { GetQueueUrlCommand } from '@aws-sdk/client-sqs'
 import { paginate } from '../../aws/paginate.js'
 import {
   DEFAULT_KEYS,
@@ -15,11 +14,10 @@ import {
 } from '../../environment.js'
 import { isNotFound } from '../../errors.js'
 import { mapConcurrently } from '../../util/collections.js'
-import { isHttpUrl, tidy } from '../arguments.js'
+import { tidy } from '../arguments.js'
 import { CliError, isDenied } from '../errors.js'
 import { localFolder } from '../local/running-cloud.js'
 import type { OperateOptions } from '../options.js'
-import { shellWord } from '../text.js'
 import type { AwsClients } from './clients.js'
 
 /**
@@ -27,7 +25,7 @@ import type { AwsClients } from './clients.js'
  * supplies them.
  */
 export interface OutboxResources {
-  /** The name in metrics and logs. Without a stack, it is the table's name. */
+  /** The name in metrics and logs. Without a stack, `--outbox` or `OUTBOX_NAME`, it is the table's name. */
   readonly name: string
   readonly tableName: string
   readonly keys: KeyNames
@@ -36,6 +34,7 @@ export interface OutboxResources {
   readonly eventBusArn?: string
   /** UUID of the relay's event source mapping. */
   readonly relayMappingId?: string
+  /** As for the other two queues, a flag may give an ARN or a name instead. `AwsClients.sqs` accepts those too. */
   readonly deadLetterQueueUrl?: string
   /** Set only by flags. Without the flags, `redriveQueueUrl()` and `relayFailureQueueUrl()` find these queues. */
   readonly redriveQueueUrl?: string
@@ -64,32 +63,7 @@ export async function findOutbox(clients: AwsClients, options: OperateOptions): 
       : local !== undefined
         ? await onlyOutbox(clients, options, local)
         : outboxOfEnvironment(process.env, options)
-  const outbox = overridden(found, options)
-  return {
-    ...outbox,
-    deadLetterQueueUrl: await asQueueUrl(clients, outbox.deadLetterQueueUrl),
-    redriveQueueUrl: await asQueueUrl(clients, outbox.redriveQueueUrl),
-    relayFailureQueueUrl: await asQueueUrl(clients, outbox.relayFailureQueueUrl),
-  }
-}
-
-const QUEUE_ARN_OR_NAME = /^(?:arn:[\w-]+:sqs:([\w-]+):(\d+):)?([\w-]+(?:\.fifo)?)$/
-
-/** Looks up a queue that was given by its ARN or its name. @throws CliError, the SDK's error */
-async function asQueueUrl(
-  { sqs, region }: AwsClients,
-  queue: string | undefined,
-): Promise<string | undefined> {
-  if (!queue || isHttpUrl(queue)) return queue
-  const [, arnRegion, QueueOwnerAWSAccountId, QueueName] = QUEUE_ARN_OR_NAME.exec(queue) ?? []
-  if (QueueName === undefined)
-    throw new CliError(
-      `Expected a queue's URL with its https://, its ARN or its name, got ${shellWord(queue)}`,
-    )
-  // Otherwise SQS would return the queue of the same name in this Region.
-  if (arnRegion !== undefined && arnRegion !== (await region()))
-    throw new CliError(`The queue ${queue} is in another Region: use --region ${arnRegion}`)
-  return (await sqs.send(new GetQueueUrlCommand({ QueueName, QueueOwnerAWSAccountId }))).QueueUrl
+  return overridden(found, options)
 }
 
 async function onlyOutbox(
@@ -259,7 +233,7 @@ async function configuration(
  */
 function outboxOfEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
-  { table }: OperateOptions,
+  { table, outbox = '' }: OperateOptions,
 ): OutboxResources {
   const fromEnvironment = (name: string): string | undefined => environment[name] || undefined
   const resource = (name: string): string | undefined => tidy(environment[name] ?? '') || undefined
@@ -268,10 +242,12 @@ function outboxOfEnvironment(
     throw new CliError(
       `No outbox was specified. Use --stack <name>, --table <name> or --local, or set OUTBOX_STACK or ${ENVIRONMENT.tableName}`,
     )
+  const knownName = resource(ENVIRONMENT.name)
   const partitionKey = fromEnvironment(ENVIRONMENT.partitionKey) ?? DEFAULT_KEYS.partitionKey
   const sortKey = environment[ENVIRONMENT.sortKey] ?? DEFAULT_KEYS.sortKey
   return {
-    name: resource(ENVIRONMENT.name) ?? tableName,
+    // As with a stack, a part of a known name is enough.
+    name: knownName?.includes(outbox) ? knownName : outbox || tableName,
     tableName,
     keys: sortKey ? { partitionKey, sortKey } : { partitionKey },
     ttlAttribute: fromEnvironment(ENVIRONMENT.ttlAttribute) ?? DEFAULT_TTL_ATTRIBUTE,

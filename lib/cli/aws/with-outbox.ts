@@ -12,16 +12,19 @@ import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { printable } from '../text.js'
 import { type AwsClients, awsClients, awsPlace } from './clients.js'
 import { findOutbox, type OutboxResources } from './find-outbox.js'
+import { assertTableKeys } from './table-keys.js'
 
 /**
  * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1.
  *
  * @param work receives the options with `--aggregate` resolved
+ * @param usesKeys false if the work's result does not depend on the key names, or if it checks them itself
  */
 export async function withOutbox<Options extends OperateOptions & { readonly aggregate?: AggregateName }>(
   options: Options,
   terminal: Terminal,
   work: (clients: AwsClients, outbox: OutboxResources, resolved: Options) => Promise<ExitCode>,
+  { usesKeys = true }: { readonly usesKeys?: boolean } = {},
 ): Promise<ExitCode> {
   let clients: AwsClients | undefined
   try {
@@ -29,6 +32,7 @@ export async function withOutbox<Options extends OperateOptions & { readonly agg
     // Checks the Region's spelling first, because CloudFormation would blame the credentials.
     if (options.stack !== undefined) await clients.region()
     const outbox = await findOutbox(clients, options)
+    if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
     if (options.aggregate === undefined) return await work(clients, outbox, options)
     const aggregate = await resolveAggregate(clients, outbox, options.aggregate, terminal)
     return await work(clients, outbox, { ...options, aggregate })
@@ -38,6 +42,14 @@ export async function withOutbox<Options extends OperateOptions & { readonly agg
   } finally {
     clients?.close()
   }
+}
+
+/** The outbox's own functions work with the stack's table and key names, so those need no check. */
+function areKeysOfStack(
+  { stack }: OutboxResources,
+  { table, partitionKey, sortKey }: OperateOptions,
+): boolean {
+  return stack !== undefined && (table ?? partitionKey ?? sortKey) === undefined
 }
 
 /** Index entries to read for each candidate, in a table without a sort key. */

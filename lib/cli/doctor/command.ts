@@ -13,7 +13,12 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
     const { withOutbox } = await import('../aws/with-outbox.js')
     const { runDoctor } = await import('./doctor.js')
     ended(
-      await withOutbox(options, terminal, (clients, outbox) => runDoctor(clients, outbox, options, terminal)),
+      await withOutbox(
+        options,
+        terminal,
+        (clients, outbox) => runDoctor(clients, outbox, options, terminal),
+        { usesKeys: false },
+      ),
     )
   })
 }

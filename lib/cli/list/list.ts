@@ -9,7 +9,7 @@ import type { AggregateName } from '../arguments.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { CliError } from '../errors.js'
-import { filterHints, isFiltered, MAX_OTHERS, noMatchLine } from '../rows/no-match.js'
+import { filterHints, isFiltered, MAX_OTHERS, noMatchLine, unmatchedHints } from '../rows/no-match.js'
 import { rowLines, type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { isOfAggregate, isOneOf, selectRows } from '../rows/select-rows.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
@@ -34,6 +34,8 @@ export async function runList(
   }
   if (listing.rows.length === 0) await printNoMatch(clients, outbox, options, terminal)
   print(options, listing, terminal)
+  if (!listing.more && listing.cut === undefined)
+    for (const hint of unmatchedHints(options, listing.rows)) terminal.error(hint)
   return EXIT_CODE.done
 }
 

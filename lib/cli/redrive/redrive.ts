@@ -15,7 +15,7 @@ import { errorLine } from '../errors.js'
 import { interruptible } from '../interrupt.js'
 import { printNoMatch } from '../list/list.js'
 import { meantIds, possibleIds } from '../rows/event-ids.js'
-import { filterHints, isFiltered } from '../rows/no-match.js'
+import { filterHints, isFiltered, unmatchedHints } from '../rows/no-match.js'
 import { findEntries, readRows } from '../rows/read-rows.js'
 import { rowLines, type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { selectRows } from '../rows/select-rows.js'
@@ -48,6 +48,7 @@ export async function runRedrive(
     if (eventIds.length === 0) await printNoMatch(clients, outbox, { ...options, status: 'dead' }, notes)
     else for (const hint of filterHints(options)) terminal.error(hint)
   }
+  if (options.json !== true) for (const hint of unmatchedHints(options, rows)) terminal.error(hint)
   const warning = oldEventsLine(rows, clock.now())
   if (options.dryRun === true) {
     printDryRun(outbox, chosen, options, terminal)

@@ -10,6 +10,7 @@ import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { filterText } from '../filter-options.js'
 import { interruptible } from '../interrupt.js'
+import { unmatchedTypeHints } from '../rows/no-match.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { bytesText, fieldLines, jsonText, printable, textTable } from '../text.js'
 import { malformedLine, nothingFound } from './report.js'
@@ -171,11 +172,11 @@ export async function previewSource({
 export async function dryRun(
   plan: ReplayPlan,
   source: ReplaySource | undefined,
-  { json }: { readonly json?: true },
+  { json, unreadObjects }: { readonly json?: true; readonly unreadObjects: number },
   terminal: Terminal,
 ): Promise<ExitCode> {
   if (source === undefined) {
-    if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, events: null }))
+    if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, events: null, unreadObjects }))
     terminal.error('Nothing was sent. EventBridge counts the events of a range only by replaying them.')
     return EXIT_CODE.done
   }
@@ -191,7 +192,7 @@ export async function dryRun(
     terminal.error('Interrupted.')
     return EXIT_CODE.failed
   }
-  if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, ...counted }))
+  if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, ...counted, unreadObjects }))
   else {
     const { events, byType, first, last, malformed, duplicates, unpublished } = counted
     for (const line of textTable(
@@ -204,6 +205,7 @@ export async function dryRun(
     if (duplicates > 0) terminal.out(`${duplicates} lines are archived twice, and would be sent once`)
     if (unpublished > 0) terminal.out(`${unpublished} rows are not delivered yet, and would be left out`)
     if (malformed > 0) terminal.out(`${malformed} are not valid events`)
+    for (const hint of unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType))) terminal.error(hint)
   }
   const nothing = counted.events === 0 ? nothingFound(plan, counted) : undefined
   if (nothing !== undefined) terminal.error(nothing)

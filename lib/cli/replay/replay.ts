@@ -2,8 +2,10 @@ import type { S3Client } from '@aws-sdk/client-s3'
 import { uuidv7 } from 'uuidv7'
 import { isCustomBusArn } from '../../destination/custom-bus-ids.js'
 import { ENVIRONMENT } from '../../environment.js'
+import { matchesFilters } from '../../replay/filters.js'
 import { NO_PROGRESS, ReplayError, type ReplayPlan, type ReplayRecord } from '../../replay/replay-plan.js'
 import { assertResumable, ReplayRecords } from '../../replay/replay-records.js'
+import type { ReplaySource } from '../../replay/source.js'
 import type { Clock } from '../../util/clock.js'
 import { archiveClient, explainArchiveError, warnOfUnread } from '../archive/archive.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -11,6 +13,7 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { withOutbox } from '../aws/with-outbox.js'
 import { CliError } from '../errors.js'
 import { interruptible } from '../interrupt.js'
+import { unmatchedTypeHints } from '../rows/no-match.js'
 import { confirmed, EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { printable } from '../text.js'
 import { findConsumer } from './find-consumer.js'
@@ -22,16 +25,23 @@ import { runEventBridge, sendReplay } from './send.js'
 
 /** @param options already checked by `usageError` */
 export function replay(options: ReplayOptions, terminal: Terminal, clock: Clock): Promise<ExitCode> {
-  return withOutbox(options, terminal, async (clients, outbox, resolved) => {
-    const s3 = archiveClient(clients)
-    try {
-      return await replayOutbox({ clients, s3, outbox, options: resolved, terminal, clock })
-    } catch (error) {
-      throw explainArchiveError(error, options.bucket ?? outbox.environment[ENVIRONMENT.archiveBucket])
-    } finally {
-      s3.destroy()
-    }
-  })
+  // Only a dry run of an archive leaves the table alone. Every real replay keeps its record there.
+  const usesKeys = options.dryRun !== true || (options.from !== 'archive' && options.from !== 'event-bridge')
+  return withOutbox(
+    options,
+    terminal,
+    async (clients, outbox, resolved) => {
+      const s3 = archiveClient(clients)
+      try {
+        return await replayOutbox({ clients, s3, outbox, options: resolved, terminal, clock })
+      } catch (error) {
+        throw explainArchiveError(error, options.bucket ?? outbox.environment[ENVIRONMENT.archiveBucket])
+      } finally {
+        s3.destroy()
+      }
+    },
+    { usesKeys },
+  )
 }
 
 interface ReplayContext {
@@ -71,19 +81,24 @@ async function replayOutbox(work: ReplayContext): Promise<ExitCode> {
   const source = sourceOf({ clients, s3, outbox, plan: planned, clock })
   // Find the consumer before asking for confirmation, so that a missing one is reported immediately.
   const consumer = planned.consumer === undefined ? undefined : await findConsumer(clients, planned.consumer)
+  const warn = warnOfUnread(terminal)
+  let unreadObjects = 0
   const found = await previewSource({
     clients,
     s3,
     outboxName: outbox.name,
     plan: planned,
     source,
-    onUnread: warnOfUnread(terminal),
+    onUnread: (key) => {
+      unreadObjects += 1
+      warn(key)
+    },
   })
   const { counted = before === undefined ? found.counted : undefined } = planned
   const plan: ReplayPlan = counted === undefined ? planned : { ...planned, counted }
   for (const line of planLines(plan, outbox, found, clock.now())) terminal.error(line)
   if (consumer?.isFifo === true && !isCustomBusArn(plan.eventBusArn)) terminal.error(FIFO_NOTE)
-  if (options.dryRun === true) return dryRun(plan, source, options, terminal)
+  if (options.dryRun === true) return dryRun(plan, source, { ...options, unreadObjects }, terminal)
   if (before !== undefined) terminal.error(printable(`So far: ${resultLine(before)}`))
   if (!(await confirmed(terminal, before === undefined ? 'Send them' : 'Resume it', options))) {
     terminal.error('Nothing was sent.')
@@ -94,18 +109,34 @@ async function replayOutbox(work: ReplayContext): Promise<ExitCode> {
   const record = newRecord({ outboxName: outbox.name, by, plan, now: clock.now(), before })
   if (before === undefined) await records.create(record)
   else await records.take(record, before.run)
+  const types = new Set<string>()
   try {
     const last = await interruptible((isInterrupted) => {
       const run = { clients, records, record, terminal, clock, isInterrupted }
       return source === undefined
         ? runEventBridge(run)
-        : sendReplay({ ...run, source, consumer, outboxName: outbox.name })
+        : sendReplay({ ...run, source: notingTypes(source, plan, types), consumer, outboxName: outbox.name })
     })
-    return report(last, options, terminal)
+    // Only a run from start to end has seen every selected event.
+    if (before === undefined && last.state === 'done' && options.json !== true)
+      for (const hint of unmatchedTypeHints(plan.filters.eventTypes, types)) terminal.error(hint)
+    return report(last, { ...options, unreadObjects }, terminal)
   } catch (error) {
     // A ReplayError here means that another run took over.
     if (!(error instanceof ReplayError)) terminal.error(`Resume with: ${resumeCommand(record.id, options)}`)
     throw error
+  }
+}
+
+/** Adds the type of each selected event to `types` while the source is read. */
+function notingTypes(source: ReplaySource, { filters }: ReplayPlan, types: Set<string>): ReplaySource {
+  return {
+    async *read(position) {
+      for await (const item of source.read(position)) {
+        if (item.kind === 'event' && matchesFilters(item.event, filters)) types.add(item.event.eventType)
+        yield item
+      }
+    },
   }
 }
 

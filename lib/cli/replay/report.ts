@@ -9,9 +9,15 @@ import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { jsonText, printable, shellWord, textTable } from '../text.js'
 import type { ReplayOptions } from './options.js'
 
-export function report(record: ReplayRecord, options: ReplayOptions, terminal: Terminal): ExitCode {
+/** Prints the result. `unreadObjects` counts the archive objects that were left out because of their names. */
+export function report(
+  record: ReplayRecord,
+  options: ReplayOptions & { readonly unreadObjects: number },
+  terminal: Terminal,
+): ExitCode {
   const { state, plan, progress, reason } = record
-  if (options.json === true) terminal.out(jsonText(replayResult(record)))
+  if (options.json === true)
+    terminal.out(jsonText({ ...replayResult(record), unreadObjects: options.unreadObjects }))
   else terminal.out(printable(resultLine(record)))
   if (reason !== undefined) terminal.error(printable(reason))
   const { sent, failed, denied = 0 } = progress

@@ -15,14 +15,18 @@ export function meantIds(typed: readonly string[], exists: (eventId: string) => 
 
 /** For a command that takes one ID: the argument as typed, then its tidy form. */
 export function spellingsOf(typed: string): string[] {
-  const id = uuidArgument(typed)
-  return id !== typed && isUuid(id) ? [typed, id] : [typed]
+  return isIdList(typed) ? [typed] : possibleIds([typed])
+}
+
+/** Whether the argument holds several different IDs. */
+export function isIdList(typed: string): boolean {
+  return new Set(tidyIds(typed)).size > 1
 }
 
 /** Only UUIDs are tidied. Any other text is an ID of its own. */
 function tidyIds(text: string): string[] {
   const ids = text
-    .split(/[\s,;]+/)
+    .split(/[\s,;[\]]+/)
     .map(uuidArgument)
     .filter((id) => id !== '')
   return ids.length > 0 && ids.every(isUuid) ? ids : [text]

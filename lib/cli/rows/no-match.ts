@@ -68,6 +68,38 @@ export function filterHints(filters: ExactFilters, others: readonly SelectedRow[
   })
 }
 
+/**
+ * Names each value of `--type` and `--error` that no selected event has, because the other values' events would hide
+ * the typo. Returns nothing if no event was selected.
+ *
+ * @param selected the types and error codes of all selected events
+ */
+export function unmatchedHints(
+  { type = [], error = [] }: ExactFilters,
+  selected: readonly Partial<Pick<SelectedRow, 'type' | 'errorCode'>>[],
+): string[] {
+  if (selected.length === 0) return []
+  const unmatched = (values: readonly string[], field: 'type' | 'errorCode'): string[] =>
+    [...new Set(values)].filter((value) => !selected.some((event) => event[field] === value))
+  const line = (flag: string, value: string, filters: ExactFilters): string =>
+    [`No selected event matches ${flag} ${shellWord(value)}.`, ...filterHints(filters)].join(' ')
+  return [
+    ...unmatched(type, 'type').map((value) => line('--type', value, { type: [value] })),
+    ...unmatched(error, 'errorCode').map((value) => line('--error', value, { error: [value] })),
+  ]
+}
+
+/** Like `unmatchedHints`, for commands that only keep the types of the selected events. */
+export function unmatchedTypeHints(
+  type: readonly string[] | undefined,
+  selected: Iterable<string>,
+): string[] {
+  return unmatchedHints(
+    { type },
+    Array.from(selected, (name) => ({ type: name })),
+  )
+}
+
 /** Also tidies both sides of `Type/id` and of `key=value`. */
 function tidyParts(value: string): string {
   return value.replace(/[^/=]+/g, tidy)

@@ -8,7 +8,7 @@ import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { findNotice, type NoticePlace } from '../aws/notices.js'
 import { CliError } from '../errors.js'
-import { spellingsOf } from '../rows/event-ids.js'
+import { isIdList, spellingsOf } from '../rows/event-ids.js'
 import { filterHints } from '../rows/no-match.js'
 import { findEntries, readItem } from '../rows/read-rows.js'
 import { type SelectedRow, type ShownRow, selectedRow, shownRow } from '../rows/row-summary.js'
@@ -61,7 +61,8 @@ async function readEvent(
   const [key, item] = [keys[place], items[place]]
   const event = key && item && shownEvent(key, item, outbox, await clients.region())
   if (key === undefined || item === undefined || event === undefined)
-    throw new CliError(
+    throw notFound(
+      ids,
       [
         `There is no event ${eventId} in ${key?.partition}. Check --aggregate.`,
         'The event may also have been published and then expired.',
@@ -84,9 +85,14 @@ async function keyInIndex(
   const [key] = ids.flatMap((id) => keys.get(id) ?? [])
   if (key !== undefined) return key
   const much = isComplete ? '' : ' that were searched'
-  throw new CliError(
+  throw notFound(
+    ids,
     `Event ${ids[0]} is not among the waiting or dead events${much}. If it is published, find it with --aggregate <Type/id>`,
   )
+}
+
+function notFound(ids: readonly string[], message: string): CliError {
+  return new CliError(ids.some(isIdList) ? '`outbox show` prints one event: give only one ID' : message)
 }
 
 const NOTICE: Readonly<Record<NoticePlace, string>> = {

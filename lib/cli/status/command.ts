@@ -13,7 +13,12 @@ export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => voi
     const { withOutbox } = await import('../aws/with-outbox.js')
     const { runStatus } = await import('./status.js')
     ended(
-      await withOutbox(options, terminal, (clients, outbox) => runStatus(clients, outbox, options, terminal)),
+      await withOutbox(
+        options,
+        terminal,
+        (clients, outbox) => runStatus(clients, outbox, options, terminal),
+        { usesKeys: false },
+      ),
     )
   })
 }

@@ -114,6 +114,13 @@ describe('findOutbox', () => {
     })
   })
 
+  it("takes the outbox's name from --outbox when there is no stack", async () => {
+    expect((await find({}, { table: 'table', outbox: 'Shop-Orders' })).name).toBe('Shop-Orders')
+    vi.stubEnv('OUTBOX_NAME', 'Shop-Stock')
+    expect((await find({}, { table: 'table', outbox: 'Shop-Orders' })).name).toBe('Shop-Orders')
+    expect((await find({}, { table: 'table', outbox: 'Stock' })).name).toBe('Shop-Stock')
+  })
+
   it('overrides what the stack says by flags', async () => {
     const found = await find(
       { Shop: functionsOf('Shop-Outbox-1') },

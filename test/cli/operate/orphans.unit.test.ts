@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { BatchGetItemCommand } from '@aws-sdk/client-dynamodb'
+import { BatchGetItemCommand, DescribeTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DescribeEventBusCommand, EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import {
   ChangeMessageVisibilityBatchCommand,
@@ -63,13 +63,14 @@ function noticeOf(eventId: string, event: object = {}, diedAt: string = TIME): o
 
 /** A dead-letter queue with these messages. Only the event `has-row` is still in the table. */
 function world(...messages: readonly object[]) {
-  const [sqs, bus, table] = [
+  const [sqs, bus, table, dynamodb] = [
     mockClient(SQSClient),
     mockClient(EventBridgeClient),
     mockClient(DynamoDBDocumentClient),
+    mockClient(DynamoDBClient),
   ]
   onTestFinished(() => {
-    for (const mock of [sqs, bus, table]) mock.restore()
+    for (const mock of [sqs, bus, table, dynamodb]) mock.restore()
   })
   const queue = new Map(messages.map((message, id) => [String(id), JSON.stringify(message)]))
   const hidden = new Set<string>()
@@ -82,6 +83,14 @@ function world(...messages: readonly object[]) {
   sqs.on(DeleteMessageBatchCommand).callsFake(({ Entries }: { Entries: { ReceiptHandle: string }[] }) => ({
     Successful: Entries.filter(({ ReceiptHandle }) => queue.delete(ReceiptHandle)),
   }))
+  dynamodb.on(DescribeTableCommand).resolves({
+    Table: {
+      KeySchema: [
+        { AttributeName: 'pk', KeyType: 'HASH' },
+        { AttributeName: 'sk', KeyType: 'RANGE' },
+      ],
+    },
+  })
   table.on(BatchGetItemCommand).resolves(found('table', [{ pk: 'OUTBOX#Order#1', sk: 'has-row' }]))
   bus.on(PutEventsCommand).resolves({ Entries: [{ EventId: 'accepted' }] })
   const sent = () => bus.commandCalls(PutEventsCommand).flatMap(({ args }) => args[0].input.Entries)

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Outbox } from 'serverless-outbox'
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { AwsError } from 'serverless-outbox/local'
+import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../lib/dead-letter/notice.js'
 import { untilSettled } from '../../guarantees/until-settled.js'
@@ -68,6 +69,12 @@ describe.each(SELECTING)('a filter of %j', (command) => {
     expect(await selected(...command, '--aggregate', `Thing/${ODD_AGGREGATE}`)).toEqual([upperCase])
   })
 
+  it('names each value that matches nothing while another one does', async () => {
+    const { error } = await outbox(...command, '--type', 'Placed', '--type', 'Paid ', '--type', 'Lost')
+    expect(error).toMatch(/matches --type 'Paid '\. .*Did you mean --type Paid\?\n.*matches --type Lost\.\n/)
+    expect(error).not.toContain('--type Placed')
+  })
+
   it.each([
     ['--type', 'Cancelled', /No dead events match --type Cancelled\. 4 events are dead\.\n/],
     ['--type', 'placed', /4 events are dead\..*Did you mean --type Placed\?/s],
@@ -112,6 +119,17 @@ describe('an event ID', () => {
       placed,
       paid,
     ])
+  })
+
+  it('can be one of a JSON array', async () => {
+    expect(await selected('redrive', `["${placed}", "${paid}"]`, '--dry-run')).toEqual([placed, paid])
+  })
+
+  it.each([[[]], [['--aggregate', 'Thing/1']]])('must be alone for `show` with %j', async (flags) => {
+    expect(await outbox('show', `${placed},${paid}`, ...flags)).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('give only one ID'),
+    })
   })
 
   it.each([upperCase, withShellSyntax])('is taken exactly if the row is stored as %s', async (id) => {
@@ -197,6 +215,16 @@ describe('a name', () => {
     expect(await outbox('status')).toMatchObject({ code: 1, error: expect.stringContaining('AWS_REGION') })
   })
 
+  it('of a queue does not matter to a command that uses no queue', async () => {
+    expect(await selected('list', '--status', 'dead', '--dead-letter-queue', 'nosuch')).toHaveLength(4)
+    vi.stubEnv('OUTBOX_DEAD_LETTER_QUEUE_URL', queueArn.replace(cloud.region, 'eu-west-3'))
+    expect(await selected('redrive', '--all', '--dry-run')).toHaveLength(4)
+  })
+
+  it('of an endpoint can be empty, which leaves the choice to the environment', async () => {
+    expect(await selected('list', '--status', 'dead', '--endpoint-url', '')).toHaveLength(4)
+  })
+
   it.each(['--partition-key', '--sort-key'])(
     'in %s that the table does not have is refused',
     async (flag) => {
@@ -204,6 +232,47 @@ describe('a name', () => {
       expect(ran).toMatchObject({ code: 1, error: expect.stringContaining(flag) })
     },
   )
+})
+
+describe('wrong key names', () => {
+  it.each([
+    [['list', '--status', 'dead', '--sort-key', '']],
+    [['list', '--status', 'dead', '--partition-key', 'sk', '--sort-key', 'pk']],
+    [['list', '--status', 'dead', '--stack', 'Shop', '--sort-key', '']],
+    [['redrive', '--all', '--yes', '--sort-key', '']],
+    [['redrive', placed, '--dry-run', '--partition-key', 'PK']],
+    [['orphans', 'list', '--sort-key', '', '--dead-letter-queue', deadLetterQueueUrl]],
+    [['show', placed, '--sort-key', 'sk ']],
+  ])('are named by %j', async (args) => {
+    expect(await outbox(...args)).toMatchObject({
+      code: 1,
+      out: '',
+      error: expect.stringContaining('Use --partition-key pk --sort-key sk'),
+    })
+  })
+
+  it('do not stop `status` and `doctor`', async () => {
+    vi.stubEnv('OUTBOX_SORT_KEY', '')
+    expect((await outbox('status')).out).toMatch(/^dead +4$/m)
+    expect((await outbox('doctor')).out).toMatch(/^problem +keys /m)
+  })
+
+  it('are not looked for if the role may not describe the table', async () => {
+    onTestFinished(
+      cloud.intercept((call, next) => {
+        if (call.operation === 'DescribeTable') throw new AwsError('AccessDeniedException', 'No')
+        return next()
+      }),
+    )
+    expect(await selected('list', '--status', 'dead')).toHaveLength(4)
+  })
+})
+
+it.each(['--dry-run', '--yes'])('replay %s names a type that matches nothing', async (flag) => {
+  const types = ['--type', 'ThingHappened', '--type', 'Paid ']
+  const { error } = await outbox('replay', '--stack', 'Shop', '--aggregate', 'Thing/done', ...types, flag)
+  expect(error).toMatch(/matches --type 'Paid '\. .*Did you mean --type Paid\?/)
+  expect(error).not.toContain('matches --type ThingHappened')
 })
 
 it('prints a hand-written row safely, also in the command that it suggests', async () => {

@@ -11,6 +11,7 @@ import {
   type TableShape,
   ttlCaution,
 } from '../../../table-advice.js'
+import { tableKeyNames } from '../../aws/table-keys.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 
 export const tableExists: Check = {
@@ -37,10 +38,7 @@ export const tableKeys: Check = {
   run: async ({ table, outbox: { keys } }) => {
     const { KeySchema = [], AttributeDefinitions = [] } = await table()
     const configured = [keys.partitionKey, ...(keys.sortKey === undefined ? [] : [keys.sortKey])]
-    const there = ['HASH', 'RANGE'].flatMap((type) => {
-      const name = KeySchema.find(({ KeyType }) => KeyType === type)?.AttributeName
-      return name === undefined ? [] : [name]
-    })
+    const there = tableKeyNames({ KeySchema })
     if (configured.join() !== there.join())
       return problem(
         `The table's keys are ${there.join(' and ')}, but the outbox is configured with ${configured.join(' and ')}`,
