@@ -23,7 +23,8 @@ const isEvent = (name: string) => (entry: Readonly<Record<string, unknown>>) =>
 it('keeps commit order up to the handler through a backlog, retries, a kill and a throttled aggregate', async () => {
   const { cloud, commit, handled } = await startCustomBusCloud()
   const endOutage = cloud.faults.outage('eventsv2')
-  for (let version = 1; version <= 30; version += 1) await commit(...AGGREGATES.map((name) => name + version))
+  // More than 100 rows would be sent in concurrent parts, whose calls would use up each other's faults.
+  for (let version = 1; version <= 25; version += 1) await commit(...AGGREGATES.map((name) => name + version))
   await cloud.clock.advance('30s')
 
   // Only one fault strikes a call, so each gets its own stretch of the backlog.
@@ -53,7 +54,7 @@ it('keeps commit order up to the handler through a backlog, retries, a kill and 
 
   expect(cloud.faults.applied().filter(({ kind }) => kind === 'partial')).toHaveLength(6)
   expect(cloud.deduplicatedEvents().length).toBeGreaterThan(AGGREGATES.length)
-  for (const name of AGGREGATES) expect(handled(name)).toEqual(versions(name, 30))
+  for (const name of AGGREGATES) expect(handled(name)).toEqual(versions(name, 25))
 })
 
 it('keeps the order of a shuffled transaction through a crash, and through an error that it does not know', async () => {
