@@ -93,6 +93,8 @@ const SETTINGS = {
   project: MODULES,
   // This file imports esbuild only when it runs from source. The package already contains the compiled workers.
   ignoreIssues: { 'dist/local/cloud/core/worker-entry.js': ['unlisted'] },
+  // Where nothing is installed, knip takes an import that starts with `http` for a URL.
+  ignoreDependencies: ['https-proxy-agent'],
 }
 
 /**
