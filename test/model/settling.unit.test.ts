@@ -18,7 +18,10 @@ const OUTCOMES: { readonly [Kind in Outcome['kind']]: Extract<Outcome, { kind: K
 }
 
 function changeAfter(outcome: Outcome, giveUpAfter?: number, failedAt?: string) {
-  const row = makeRow({ id: 'e1', item: failedAt === undefined ? {} : { obFailedAt: failedAt, obAttempts: 4 } })
+  const row = makeRow({
+    id: 'e1',
+    item: failedAt === undefined ? {} : { obFailedAt: failedAt, obAttempts: 4 },
+  })
   const now = Date.parse('2026-03-01T12:00:00.000Z')
   const backoff = { base: 60_000, cap: 900_000 }
   const options = { now, random: () => 0.5, retentionSeconds: 60, backoff, giveUpAfter }
