@@ -86,7 +86,7 @@ export const METRICS_BY_EVENT_TYPE: readonly MetricByEventType[] = [
   METRIC.givenUp,
 ]
 
-/** The metrics of a consumer. They are all counts, and their dimension is the consumer's name. */
+/** The metrics of a consumer. Their dimension is the consumer's name. All but one are counts. */
 export const CONSUMER_METRIC = {
   /** Events that were handled, each once. */
   handled: 'EventsHandled',
@@ -102,8 +102,12 @@ export const CONSUMER_METRIC = {
   gapNotFilled: 'GapsNotFilled',
   /** Events of types that the consumer does not know, and replays that it does not want. */
   ignored: 'EventsIgnored',
-  /** Messages that failed and will be retried. */
+  /** Failed tries. The message is retried, unless it becomes a dead letter. */
   failed: 'MessagesFailed',
+  /** With `retry`: seconds since the first receive of a message that has just failed and will be retried. */
+  retryAge: 'ConsumerRetryAge',
+  /** Messages that the consumer sent to its dead-letter queue. Those that SQS moved are not counted. */
+  deadLetters: 'ConsumerDeadLetters',
 } as const
 
 /**
@@ -118,6 +122,10 @@ export const LOG_KEYS = [
   'eventType',
   'aggregateType',
   'aggregateId',
+  /** The ID that a chain of events shares. Only consumers log it. */
+  'correlationId',
+  /** How often SQS has delivered the message to the consumer. */
+  'attempt',
   /** How an event's delivery ended. */
   'outcome',
   'errorCode',

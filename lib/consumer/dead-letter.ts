@@ -1,0 +1,23 @@
+/**
+ * The String attributes of a dead letter that a consumer sends. A message that SQS moved has none of them, or old ones
+ * from before a redrive. SQS allows ten attributes.
+ */
+export const DEAD_LETTER_ATTRIBUTES = [
+  /** A code or an error's name, never its message. */
+  'reason',
+  /** How often SQS delivered the message, in decimal digits. */
+  'attempts',
+  /** ISO 8601, UTC. */
+  'firstReceivedAt',
+  /** ISO 8601, UTC. */
+  'diedAt',
+  // These four are absent if the message is not a readable event.
+  'eventId',
+  'eventType',
+  'aggregateType',
+  'aggregateId',
+  /** For the reason `GapNotFilled`: the events that did not arrive. */
+  'missing',
+] as const
+
+export type DeadLetterAttributes = { readonly [Name in (typeof DEAD_LETTER_ATTRIBUTES)[number]]?: string }
