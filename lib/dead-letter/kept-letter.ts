@@ -1,0 +1,125 @@
+// A consumer's dead letter as an object in S3. docs/data-model.md describes the format.
+import type { Message } from '@aws-sdk/client-sqs'
+import { isPlainObject, parseJson } from '../util/json.js'
+
+/** A message attribute, as SQS names its parts. */
+interface KeptAttribute {
+  readonly DataType: string
+  readonly StringValue?: string
+  /** Base64. */
+  readonly BinaryValue?: string
+}
+
+/** Everything about a message that is needed to list it and to send it again. */
+export interface KeptLetter {
+  /** The ID that it had in the dead-letter queue. After an interrupted move, it is in both places under this ID. */
+  readonly messageId: string
+  /**
+   * SQS's `SentTimestamp` in ISO 8601, UTC: when the consumer made the dead letter. If SQS made it, this is when the
+   * message entered the consumer's queue.
+   */
+  readonly sentAt: string
+  /** The message's body, unchanged. */
+  readonly body: string
+  /** The message attributes, such as `reason`. */
+  readonly attributes: Readonly<Record<string, KeptAttribute>>
+  /** The message group, if it has one. */
+  readonly groupId?: string
+  /** Only from a FIFO queue. It is a large decimal number that gives the order within the group. */
+  readonly sequenceNumber?: string
+  /** The X-Ray header. */
+  readonly traceHeader?: string
+  /** The queue that SQS moved it from. A dead letter that the consumer made has none. */
+  readonly sourceQueueArn?: string
+}
+
+/**
+ * Converts a message that was received with all its attributes and system attributes.
+ *
+ * @throws if SQS left out the ID, the body or the time
+ */
+export function keptLetter({
+  MessageId,
+  Body,
+  Attributes = {},
+  MessageAttributes = {},
+}: Message): KeptLetter {
+  if (MessageId === undefined || Body === undefined || Attributes.SentTimestamp === undefined)
+    throw new Error('SQS returned a message without its ID, body or SentTimestamp')
+  return {
+    messageId: MessageId,
+    sentAt: new Date(Number(Attributes.SentTimestamp)).toISOString(),
+    body: Body,
+    attributes: Object.fromEntries(
+      Object.entries(MessageAttributes).map(([name, { DataType = 'String', StringValue, BinaryValue }]) => [
+        name,
+        { DataType, StringValue, BinaryValue: BinaryValue && Buffer.from(BinaryValue).toString('base64') },
+      ]),
+    ),
+    groupId: Attributes.MessageGroupId,
+    sequenceNumber: Attributes.SequenceNumber,
+    traceHeader: Attributes.AWSTraceHeader,
+    sourceQueueArn: Attributes.DeadLetterQueueSourceArn,
+  }
+}
+
+/** Each consumer has its own bucket, so the keys don't contain its name. */
+export const KEPT_PREFIX = 'dead-letters/'
+
+type KeptIdentity = Pick<KeptLetter, 'sentAt' | 'messageId'>
+
+/**
+ * Returns a key such as `dead-letters/2026-11-30T09-15-00.000Z_<message ID>.json`. Keys sort by age. A message always
+ * gets the same key, so moving it twice leaves one object.
+ */
+export function keptKey({ sentAt, messageId }: KeptIdentity): string {
+  return `${KEPT_PREFIX}${sentAt.replaceAll(':', '-')}_${messageId}.json`
+}
+
+const KEY = new RegExp(
+  `^${KEPT_PREFIX}(\\d{4}-\\d\\d-\\d\\dT\\d\\d)-(\\d\\d)-(\\d\\d\\.\\d{3}Z)_([^/]+)\\.json$`,
+)
+
+/** Returns `undefined` for a key that `keptKey` did not make. */
+export function parseKeptKey(key: string): KeptIdentity | undefined {
+  const [, hour, minute, second, messageId] = KEY.exec(key) ?? []
+  return messageId === undefined ? undefined : { sentAt: `${hour}:${minute}:${second}`, messageId }
+}
+
+const FORMAT = 1
+
+/** Returns the object's content, which is JSON. */
+export function keptText(letter: KeptLetter): string {
+  return JSON.stringify({ format: FORMAT, ...letter })
+}
+
+/** Returns `undefined` if the text is not a dead letter in a format that this release knows. */
+export function parseKeptText(text: string): KeptLetter | undefined {
+  const stored = parseJson(text)
+  if (!isPlainObject(stored)) return undefined
+  const { format, ...letter } = stored
+  return format === FORMAT && isKeptLetter(letter) ? letter : undefined
+}
+
+function isKeptLetter(value: object): value is KeptLetter {
+  const letter: { readonly [Name in keyof KeptLetter]?: unknown } = value
+  const { messageId, sentAt, body, attributes, groupId, sequenceNumber, traceHeader, sourceQueueArn } = letter
+  return (
+    [messageId, sentAt, body].every((text) => typeof text === 'string') &&
+    [groupId, sequenceNumber, traceHeader, sourceQueueArn].every(isOptionalText) &&
+    isPlainObject(attributes) &&
+    Object.values(attributes).every(isAttribute)
+  )
+}
+
+function isAttribute(value: unknown): boolean {
+  return (
+    isPlainObject(value) &&
+    typeof value['DataType'] === 'string' &&
+    [value['StringValue'], value['BinaryValue']].every(isOptionalText)
+  )
+}
+
+function isOptionalText(value: unknown): boolean {
+  return value === undefined || typeof value === 'string'
+}
