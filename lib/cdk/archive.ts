@@ -1,11 +1,12 @@
-import { Duration, RemovalPolicy, Stack } from 'aws-cdk-lib'
+import { Duration, Stack } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { Archive, CfnArchive, CfnEventBus, type IEventBus } from 'aws-cdk-lib/aws-events'
 import { Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
-import { BlockPublicAccess, Bucket, BucketEncryption, type IBucket, StorageClass } from 'aws-cdk-lib/aws-s3'
+import { Bucket, type IBucket, StorageClass } from 'aws-cdk-lib/aws-s3'
 import type { Construct, IConstruct } from 'constructs'
 import { archivePrefix } from '../store/layout.js'
+import { privateBucket } from './bucket.js'
 import { finalBusName, noOutboxReplay } from './bus.js'
 import { allowDescribeKey } from './encryption-key.js'
 import { resourceOf } from './synth/resource-type.js'
@@ -27,12 +28,7 @@ export function archiveBucket(
   if (archive === undefined || archive === false) return undefined
   if (archive !== true) return archive
   return new Bucket(scope, 'Archive', {
-    blockPublicAccess: BlockPublicAccess.BLOCK_ALL,
-    ...(encryptionKey === undefined
-      ? { encryption: BucketEncryption.S3_MANAGED }
-      : { encryption: BucketEncryption.KMS, encryptionKey, bucketKeyEnabled: true }),
-    enforceSSL: true,
-    removalPolicy: RemovalPolicy.RETAIN,
+    ...privateBucket(encryptionKey),
     lifecycleRules: [
       {
         id: 'cheaper-when-hardly-read',

@@ -30,6 +30,7 @@ export type {
 export type { HoldProps } from './consumer/hold.js'
 export type { InboxProps, InboxTableFeatures, OwnInboxProps, SharedInboxProps } from './consumer/inbox.js'
 export { OutboxConsumer } from './consumer/outbox-consumer.js'
+export type { ConsumerRetryProps } from './consumer/retry.js'
 export type { ContentFilter, FilterProps } from './consumer/rule.js'
 export type { ConsumerSubscriber } from './consumer/subscriber.js'
 

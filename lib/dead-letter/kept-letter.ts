@@ -1,5 +1,6 @@
 // A consumer's dead letter as an object in S3. docs/data-model.md describes the format.
 import type { Message } from '@aws-sdk/client-sqs'
+import { KEPT_PREFIX } from '../store/layout.js'
 import { isPlainObject, parseJson } from '../util/json.js'
 
 /** A message attribute, as SQS names its parts. */
@@ -62,9 +63,6 @@ export function keptLetter({
     sourceQueueArn: Attributes.DeadLetterQueueSourceArn,
   }
 }
-
-/** Each consumer has its own bucket, so the keys don't contain its name. */
-export const KEPT_PREFIX = 'dead-letters/'
 
 type KeptIdentity = Pick<KeptLetter, 'sentAt' | 'messageId'>
 

@@ -73,3 +73,6 @@ export const REPLAY_MARK = 'serverless-outbox:replay'
 export function archivePrefix(outboxName: string): string {
   return `${outboxName}/`
 }
+
+/** Where a consumer's dead letters are in its bucket. Each consumer has its own, so the keys don't contain its name. */
+export const KEPT_PREFIX = 'dead-letters/'

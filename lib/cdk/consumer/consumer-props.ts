@@ -6,6 +6,7 @@ import type { Construct } from 'constructs'
 import type { BusMigration, CustomEventBusAttributes } from '../custom-bus.js'
 import type { HoldProps } from './hold.js'
 import type { InboxProps } from './inbox.js'
+import type { ConsumerRetryProps } from './retry.js'
 import type { FilterProps } from './rule.js'
 
 /** An event definition, or any object with a `type`. */
@@ -34,6 +35,13 @@ interface ConsumerCommonProps {
    * @default false
    */
   readonly replays?: boolean
+  /**
+   * Retries a failing event with growing waits, for a day by default. After that it becomes a dead letter that has its
+   * reason and does not expire: a scheduled function moves it to a bucket before SQS would delete it. Leave
+   * `maxReceiveCount` out, because it is calculated from the waits.
+   * @default - `maxReceiveCount` tries, `visibilityTimeout` apart; dead letters expire after 14 days
+   */
+  readonly retry?: boolean | ConsumerRetryProps
   /**
    * Where a new consumer starts on a custom event bus. With `'earliest'` it first gets every event that the bus still
    * has. Keep the value once it is deployed: changing it replaces the subscriber, which repeats or misses events.
@@ -71,8 +79,8 @@ interface ConsumerCommonProps {
    */
   readonly maxConcurrency?: number
   /**
-   * Your KMS key for the consumer's queues and the inbox's own table. EventBridge and the handler are granted access to
-   * it. For an imported key, add EventBridge's statement from docs/security.md yourself.
+   * Your KMS key for the consumer's queues, its dead-letter bucket and the inbox's own table. EventBridge and the
+   * functions are granted access to it. For an imported key, add EventBridge's statement from docs/security.md yourself.
    * @default - the outbox's `encryptionKey` if the consumer is in the same stack; otherwise keys that AWS owns
    */
   readonly encryptionKey?: IKey
@@ -88,7 +96,7 @@ export interface SelectedEventsProps {
   /** Where the consumer records the events it has handled. `true` creates a table for that. @default - no inbox */
   readonly inbox?: true | InboxProps
   /**
-   * How often a message is tried before it becomes a dead letter, 1 to 1,000.
+   * How often a message is tried before it becomes a dead letter, 1 to 1,000. Not allowed with `retry`.
    * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-dead-letter-queues.html
    * @default 5
    */
@@ -106,7 +114,7 @@ export interface AllEventsProps {
   /** Where the consumer records the events it has handled. `true` creates a table for that. @default - no inbox */
   readonly inbox?: true | InboxProps
   /**
-   * How often a message is tried before it becomes a dead letter, 1 to 1,000.
+   * How often a message is tried before it becomes a dead letter, 1 to 1,000. Not allowed with `retry`.
    * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-dead-letter-queues.html
    * @default 5
    */
@@ -119,8 +127,8 @@ export interface AllEventsProps {
  * needs a transactional inbox and a standard queue. Filters are not allowed, because a filtered event would look like a
  * gap.
  *
- * `maxReceiveCount` is set to `deadline` / `retryAfter` + 5. A message that fails for another reason is tried just as
- * often.
+ * `maxReceiveCount` is set so that a held message reaches its deadline. Without `retry`, a message that fails for
+ * another reason is tried just as often.
  */
 export interface HeldEventsProps {
   readonly events?: never

@@ -37,6 +37,12 @@ import {
   validateOwnInbox,
 } from './inbox.js'
 import { type QueueSettings, queueSettings, validateQueue } from './queues.js'
+import {
+  type ConsumerRetryProps,
+  type ConsumerRetrySettings,
+  consumerRetrySettings,
+  retryTries,
+} from './retry.js'
 import { type FilterProps, validateEvents, validateFilter, validateOrigin } from './rule.js'
 import { validateStartFrom } from './subscriber.js'
 
@@ -55,6 +61,7 @@ export interface GivenConsumerProps {
   readonly replays?: boolean
   readonly inbox?: boolean | GivenInboxProps
   readonly hold?: HoldProps
+  readonly retry?: boolean | ConsumerRetryProps
   readonly fifo?: boolean
   readonly retention?: Duration
   readonly visibilityTimeout?: Duration
@@ -79,6 +86,14 @@ export const CONSUMER_PROP_TYPES: PropTypes = {
   'inbox.ttl': DURATION,
   'hold.deadline': DURATION,
   'hold.retryAfter': DURATION,
+  retry: {
+    expected: '`true` or an object such as `{ giveUpAfter: Duration.hours(6) }`',
+    accepts: (value) => typeof value === 'boolean' || (typeof value === 'object' && !DURATION.accepts(value)),
+  },
+  'retry.giveUpAfter': DURATION,
+  'retry.backoffBase': DURATION,
+  'retry.backoffCap': DURATION,
+  'retry.keepDeadLettersFor': DURATION,
 }
 
 /** What the user asked for, with every default filled in. */
@@ -96,6 +111,7 @@ export interface ConsumerSettings extends QueueSettings {
   readonly replays: boolean
   readonly inbox?: InboxSettings
   readonly hold?: HoldSettings
+  readonly retry?: ConsumerRetrySettings
   readonly maxReceiveCount: number
   /** If not set, keys that AWS owns are used. */
   readonly encryptionKey?: IKey
@@ -112,7 +128,9 @@ export function consumerSettings(
 ): ConsumerSettings {
   const handlerFunction = props.handler === undefined ? undefined : functionOf(props.handler)
   const queue = queueSettings(props, timeout ?? handlerFunction?.timeout)
-  const hold = props.hold === undefined ? undefined : holdSettings(props.hold, queue, props.outbox)
+  const retry = consumerRetrySettings(props)
+  const hold =
+    props.hold === undefined ? undefined : holdSettings(props.hold, { ...queue, retry }, props.outbox)
   return {
     name: props.consumerName ?? id,
     handlerFunction,
@@ -126,8 +144,9 @@ export function consumerSettings(
     replays: props.replays ?? false,
     inbox: inboxSettings(props),
     hold,
+    retry,
     ...queue,
-    maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold),
+    maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold) + retryTries(retry),
     encryptionKey: props.encryptionKey,
   }
 }

@@ -1,10 +1,11 @@
-import { Stack } from 'aws-cdk-lib'
+import { Lazy, Stack } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
-import { lazySecondsText } from '../synth/final-values.js'
+import { finalNumber, lazySecondsText } from '../synth/final-values.js'
 import type { ConsumerSettings } from './consumer-settings.js'
 
 export function validateHandler(consumer: IConstruct, { handlerFunction }: ConsumerSettings): string[] {
@@ -42,12 +43,13 @@ interface ConsumerResources {
   readonly inboxTable?: ITable
   readonly queue: IQueue
   readonly deadLetterQueue: IQueue
+  readonly deadLetterBucket?: IBucket
 }
 
 /** The handler's environment variables. */
 export function consumerEnvironment(
-  { name, inbox, hold }: ConsumerSettings,
-  { inboxTable, queue, deadLetterQueue }: ConsumerResources,
+  { name, inbox, hold, retry }: ConsumerSettings,
+  { inboxTable, queue, deadLetterQueue, deadLetterBucket }: ConsumerResources,
   final: () => ConsumerSettings,
 ): Record<string, string> {
   return {
@@ -68,6 +70,23 @@ export function consumerEnvironment(
       : {
           [ENVIRONMENT.holdDeadlineSeconds]: lazySecondsText(() => (final().hold ?? hold).deadline),
           [ENVIRONMENT.holdRetrySeconds]: lazySecondsText(() => (final().hold ?? hold).retryAfter),
+        }),
+    ...(retry === undefined || deadLetterBucket === undefined
+      ? {}
+      : {
+          [ENVIRONMENT.retryGiveUpSeconds]: String(retry.giveUpAfter.toSeconds()),
+          [ENVIRONMENT.retryBaseSeconds]: String(retry.backoffBase.toSeconds()),
+          [ENVIRONMENT.retryCapSeconds]: String(retry.backoffCap.toSeconds()),
+          [ENVIRONMENT.consumerRetentionSeconds]: lazySecondsText(() => final().retention),
+          [ENVIRONMENT.consumerMaxReceiveCount]: Lazy.uncachedString({
+            produce: () =>
+              String(finalNumber(queue, 'redrivePolicy.maxReceiveCount') ?? final().maxReceiveCount),
+          }),
+          [ENVIRONMENT.consumerDeadLetterBucket]: deadLetterBucket.bucketName,
+        }),
+    ...((hold ?? retry) === undefined
+      ? {}
+      : {
           [ENVIRONMENT.consumerQueueUrl]: queue.queueUrl,
           [ENVIRONMENT.consumerDeadLetterQueueUrl]: deadLetterQueue.queueUrl,
         }),

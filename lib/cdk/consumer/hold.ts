@@ -6,13 +6,15 @@ import { seconds, validateDuration, type Warning } from '../synth/validation.js'
 import type { EventOrigin } from './consumer-props.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 import { DEFAULT_CONSUMER_RECEIVE_COUNT, type QueueSettings } from './queues.js'
+import { type ConsumerRetrySettings, retrySeconds, retryTries } from './retry.js'
 
 /** How long an early event waits for the missing events of its aggregate. */
 export interface HoldProps {
   /**
    * How long an event waits before it becomes a dead letter for you to inspect, from 1 second to `retention`. Synth
    * warns if it ends before the sweeper picks up an event that the relay gave up on. A short `retention` or
-   * `retryAfter` shortens the default, but not below 15 minutes.
+   * `retryAfter` shortens the default, but not below 15 minutes. With `retry`, the default is longer by
+   * `retry.giveUpAfter` plus `retry.backoffCap`, so that an event outwaits an earlier one that keeps failing.
    * @default - the outbox's `rescueDelay` plus 15 minutes: 91 minutes for a default outbox
    */
   readonly deadline?: Duration
@@ -30,6 +32,10 @@ export interface HoldSettings {
   readonly retryAfter: Duration
 }
 
+interface RetriedQueue extends QueueSettings {
+  readonly retry?: ConsumerRetrySettings
+}
+
 /** How long the sweeper gets to clear a backlog before held events become dead letters. */
 const HOLD_MARGIN: Duration = Duration.minutes(15)
 const DEFAULT_HOLD_RETRY: Duration = Duration.seconds(10)
@@ -43,7 +49,7 @@ const LONGEST_RETRY_SECONDS = 60 * 60
  */
 export function holdSettings(
   props: HoldProps,
-  queue: QueueSettings,
+  queue: RetriedQueue,
   outbox: EventOrigin | undefined,
 ): HoldSettings {
   const deadline = props.deadline ?? defaultDeadline(props, queue, outbox)
@@ -52,11 +58,13 @@ export function holdSettings(
 
 function defaultDeadline(
   { retryAfter }: HoldProps,
-  queue: QueueSettings,
+  queue: RetriedQueue,
   outbox: EventOrigin | undefined,
 ): Duration {
+  const wanted = rescueSeconds(outbox) + seconds(HOLD_MARGIN)
+  if (queue.retry !== undefined) return Duration.seconds(Math.ceil(wanted + retrySeconds(queue.retry)))
   const fitting = Math.min(
-    rescueSeconds(outbox) + seconds(HOLD_MARGIN),
+    wanted,
     // Use only half of the available time, to leave room for the last retry.
     waitingSeconds(queue) / 2,
     maxRetries(queue) * (retryAfter === undefined ? LONGEST_RETRY_SECONDS : seconds(retryAfter)),
@@ -64,9 +72,9 @@ function defaultDeadline(
   return Duration.seconds(Math.max(seconds(HOLD_MARGIN), Math.floor(fitting)))
 }
 
-function defaultRetry(deadline: number, queue: QueueSettings): Duration {
+function defaultRetry(deadline: number, queue: RetriedQueue): Duration {
   const fitting = Math.min(
-    deadline / maxRetries(queue),
+    deadline / maxRetries(queue, deadline),
     waitingSeconds(queue) - deadline,
     LONGEST_RETRY_SECONDS,
   )
@@ -79,9 +87,10 @@ function waitingSeconds({ retention, visibilityTimeout }: QueueSettings): number
 }
 
 /** A failing message is tried as often as a held one, and must become a dead letter before SQS deletes it. */
-function maxRetries({ retention, visibilityTimeout }: QueueSettings): number {
-  const tries = Math.floor((seconds(retention) - 1) / Math.max(1, seconds(visibilityTimeout)))
-  return Math.max(1, Math.min(MAX_RECEIVE_COUNT, tries) - DEFAULT_CONSUMER_RECEIVE_COUNT)
+function maxRetries({ retention, visibilityTimeout, retry }: RetriedQueue, deadline = 0): number {
+  const waits = retry === undefined ? 0 : Math.max(deadline, retrySeconds(retry))
+  const tries = Math.floor((seconds(retention) - waits - 1) / Math.max(1, seconds(visibilityTimeout)))
+  return Math.max(1, Math.min(MAX_RECEIVE_COUNT, tries) - DEFAULT_CONSUMER_RECEIVE_COUNT - retryTries(retry))
 }
 
 /** A consumer that only knows the bus assumes an outbox with default settings. */
@@ -145,7 +154,7 @@ export function validateHoldCombination(props: GivenConsumerProps, settings: Con
 }
 
 export function holdWarnings(
-  { hold, maxReceiveCount, retention, visibilityTimeout }: ConsumerSettings,
+  { hold, retry, maxReceiveCount, retention, visibilityTimeout }: ConsumerSettings,
   outbox: EventOrigin | undefined,
 ): readonly Warning[] {
   if (hold === undefined) return []
@@ -155,6 +164,11 @@ export function holdWarnings(
     warnings.push({
       id: 'holdDeadline',
       text: `\`hold.deadline\` is ${seconds(hold.deadline)} seconds, but after a long outage an earlier event can wait ${rescue} seconds for the sweeper. The events behind it would become dead letters. Set a longer \`hold.deadline\`, or shorten the outbox's \`relay.maxRecordAge\`.`,
+    })
+  if (retry !== undefined && seconds(hold.deadline) <= retrySeconds(retry))
+    warnings.push({
+      id: 'holdShorterThanRetry',
+      text: `\`hold.deadline\` is ${seconds(hold.deadline)} seconds, but an earlier event can be retried for ${retrySeconds(retry)} seconds. The events behind it would become dead letters meanwhile. Leave \`hold.deadline\` out, or set a shorter \`retry.giveUpAfter\`.`,
     })
   if (maxReceiveCount * seconds(visibilityTimeout) >= seconds(retention))
     warnings.push({

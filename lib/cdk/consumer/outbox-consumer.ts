@@ -4,6 +4,7 @@ import type { Rule } from 'aws-cdk-lib/aws-events'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { EventSourceMapping, IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import { Construct } from 'constructs'
 import { busWithoutExport } from '../bus.js'
@@ -30,6 +31,7 @@ import {
   validateConsumer,
 } from './consumer-settings.js'
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
+import { deadLetterBucket } from './dead-letter-keeper.js'
 import { claimHandler, consumerEnvironment } from './handler.js'
 import { holdWarnings } from './hold.js'
 import { grantInbox, inboxTable, validateUniqueInboxName } from './inbox.js'
@@ -51,8 +53,10 @@ export class OutboxConsumer extends ConsumerMetrics {
   readonly consumerName: string
   /** The queue that the handler reads. */
   readonly queue: Queue
-  /** Keeps messages that failed `maxReceiveCount` times, for 14 days. */
+  /** Keeps messages that failed on every try, for 14 days. With `retry`, they move to `deadLetterBucket` after a week. */
   readonly deadLetterQueue: Queue
+  /** With `retry`, keeps the dead letters that are older than a week. It is kept when the stack is deleted. */
+  readonly deadLetterBucket?: IBucket
   /**
    * Events that EventBridge could not put into the queue, for 14 days. The reason is in the message attributes.
    * A custom event bus sends records here that have the events' IDs, but no payload.
@@ -74,7 +78,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     super(scope, id)
     assertPropTypes(this, props, CONSUMER_PROP_TYPES)
     const settings = consumerSettings(id, { ...props, encryptionKey: consumerKey(this, props) })
-    const { name, eventBus, customEventBus, handlerFunction, inbox, source } = settings
+    const { name, eventBus, customEventBus, handlerFunction, inbox, retry, source } = settings
     const errors = validateConsumer(this, props, settings)
     if (errors.length > 0 || handlerFunction === undefined) throw invalidConfiguration(this, errors)
     const eventPattern = consumerPattern(settings)
@@ -86,7 +90,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (lateErrors.length > 0) throw invalidConfiguration(this, lateErrors)
 
     // Copied, because the props are read again at synth, and the app may have changed its objects by then.
-    const given = { ...props, hold: props.hold && { ...props.hold } }
+    const given = { ...props, hold: props.hold && { ...props.hold }, retry }
     const final = (): ConsumerSettings => finalConsumerSettings(this, given, handlerFunction)
     const queues = consumerQueues(this, settings, final)
     this.consumerName = name
@@ -94,6 +98,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     this.queue = queues.queue
     this.deadLetterQueue = queues.deadLetterQueue
     this.undeliveredQueue = queues.undeliveredQueue
+    this.deadLetterBucket = retry && deadLetterBucket(this, retry, settings.encryptionKey)
     this.subscriber =
       customEventBus && consumerSubscriber(this, settings, { bus: customEventBus, eventPattern, queues })
     if (eventBus === undefined)
@@ -110,7 +115,7 @@ export class OutboxConsumer extends ConsumerMetrics {
       grantInbox(handlerFunction, { table: this.inboxTable, consumerName: name, effects: inbox.effects })
     }
     grantConsume(handlerFunction, this.queue)
-    if (settings.hold !== undefined) grantSendOnly(handlerFunction, this.deadLetterQueue)
+    if ((settings.hold ?? retry) !== undefined) grantSendOnly(handlerFunction, this.deadLetterQueue)
     for (const [variable, value] of Object.entries(consumerEnvironment(settings, this, final)))
       handlerFunction.addEnvironment(variable, value)
     this.mapping = consumerMapping(this, settings, this)

@@ -14,6 +14,7 @@ import {
 import { finalDuration, finalProperty, lazyNumber } from '../synth/final-values.js'
 import { HOUR, MINUTE, seconds, validateDuration, validateInteger } from '../synth/validation.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
+import { validateConsumerRetry } from './retry.js'
 
 export const DEFAULT_CONSUMER_RECEIVE_COUNT = 5
 /**
@@ -68,13 +69,15 @@ export function validateQueue(props: GivenConsumerProps, settings: ConsumerSetti
   const { batchSize, fifo, handlerTimeout, maxBatchingWindow, maxConcurrency, visibilityTimeout } = settings
   const unknownTimeout = handlerTimeout.isUnresolved()
   return [
-    ...validateInteger(
-      'maxReceiveCount',
-      settings.maxReceiveCount,
-      1,
-      MAX_RECEIVE_COUNT,
-      holdReason(settings),
-    ),
+    ...(settings.retry === undefined
+      ? validateInteger(
+          'maxReceiveCount',
+          settings.maxReceiveCount,
+          1,
+          MAX_RECEIVE_COUNT,
+          holdReason(settings),
+        )
+      : []),
     ...validateInteger(
       'batchSize',
       batchSize,
@@ -103,7 +106,9 @@ export function validateQueue(props: GivenConsumerProps, settings: ConsumerSetti
           12 * HOUR,
           "at least six times the handler's timeout plus `maxBatchingWindow`",
         )),
-    ...validateQueueRetention(settings),
+    ...(settings.retry === undefined
+      ? validateQueueRetention(settings)
+      : validateConsumerRetry(props, settings)),
   ]
 }
 
@@ -173,7 +178,7 @@ export function consumerQueues(
   settings: ConsumerSettings,
   final: () => ConsumerSettings,
 ): ConsumerQueues {
-  const { fifo, retention, encryptionKey } = settings
+  const { fifo, retention, retry, encryptionKey } = settings
   const common = { removalPolicy: RemovalPolicy.RETAIN }
   const encrypted = encryptedQueue(encryptionKey)
   const { undeliveredQueue, undeliveredFifoQueue } = undeliveredQueues(scope, settings)
@@ -183,7 +188,9 @@ export function consumerQueues(
     ...common,
     ...encrypted,
     ...(fifo ? { fifo: true } : {}),
-    retentionPeriod: QUEUE_RETENTION,
+    retentionPeriod: Duration.seconds(
+      Math.min(seconds(QUEUE_RETENTION), seconds(retry?.keepDeadLettersFor ?? QUEUE_RETENTION)),
+    ),
   })
   if (!fifo) makeMovable(scope, undeliveredQueue)
   return {

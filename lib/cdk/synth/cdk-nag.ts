@@ -64,6 +64,10 @@ const FINDINGS: Readonly<Record<string, Findings>> = {
   },
   HeartbeatRule: { 'Serverless-EventBusDLQ': HEARTBEATS },
   HeartbeatQueue: { 'AwsSolutions-SQS3': HEARTBEATS, 'Serverless-SQSRedrivePolicy': HEARTBEATS },
+  DeadLetterBucket: {
+    'AwsSolutions-S1':
+      'Access logs need a separate bucket, and only the keeper writes to this one. To log reads, turn on CloudTrail data events for it.',
+  },
   Archive: {
     'AwsSolutions-S1':
       'Access logs need a separate bucket, and only the sweeper writes to this one. To log reads, pass your own bucket as `archive`.',

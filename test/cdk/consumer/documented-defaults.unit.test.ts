@@ -17,6 +17,7 @@ const settings = consumerSettings('TheId', {
 const { inbox } = settings
 const { consumer: added, outbox } = consumerFixture()
 const { hold, maxReceiveCount: heldReceiveCount } = consumerSettings('TheId', { hold: {} })
+const { retry } = consumerSettings('TheId', { retry: true })
 
 it.each<[string, string, string, unknown, unknown]>([
   ['ConsumerCommonProps', 'consumerName', "- the construct's id", settings.name, 'TheId'],
@@ -65,6 +66,10 @@ it.each<[string, string, string, unknown, unknown]>([
     hold?.retryAfter.toSeconds(),
     10,
   ],
+  ['ConsumerRetryProps', 'giveUpAfter', 'Duration.days(1)', retry?.giveUpAfter.toDays(), 1],
+  ['ConsumerRetryProps', 'backoffBase', 'Duration.seconds(10)', retry?.backoffBase.toSeconds(), 10],
+  ['ConsumerRetryProps', 'backoffCap', 'Duration.minutes(15)', retry?.backoffCap.toMinutes(), 15],
+  ['ConsumerRetryProps', 'keepDeadLettersFor', '- forever', retry?.keepDeadLettersFor, undefined],
   ['InboxCommonProps', 'ttl', 'Duration.days(35)', inbox?.ttl.toDays(), 35],
   [
     'InboxCommonProps',
@@ -98,6 +103,7 @@ it('every optional property states its default', () => {
     'AllEventsProps',
     'BusOriginProps',
     'ConsumerCommonProps',
+    'ConsumerRetryProps',
     'CustomBusOriginProps',
     'FifoQueueProps',
     'FilterProps',

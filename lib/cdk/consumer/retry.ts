@@ -1,0 +1,134 @@
+import { Duration } from 'aws-cdk-lib'
+import { MAX_RECEIVE_COUNT } from '../queue.js'
+import { DAY, HOUR, NO_MAXIMUM, seconds, validateDuration } from '../synth/validation.js'
+import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
+
+/** How a consumer retries an event whose handler fails, and how long it keeps dead letters. */
+export interface ConsumerRetryProps {
+  /**
+   * How long after its first try a failing event becomes a dead letter, from 1 second to half of `retention`.
+   * @default Duration.days(1)
+   */
+  readonly giveUpAfter?: Duration
+  /**
+   * The wait after the first failure, from 1 second to `backoffCap`. It doubles with each try, and jitter takes off up
+   * to half.
+   * @default Duration.seconds(10)
+   */
+  readonly backoffBase?: Duration
+  /**
+   * The longest wait, at most 6 hours. It must be long enough that SQS's limit of 1,000 tries lasts until `giveUpAfter`.
+   * @default Duration.minutes(15)
+   */
+  readonly backoffCap?: Duration
+  /**
+   * Deletes dead letters after this many whole days, from the queue and from the bucket. Set it if events contain
+   * personal data. If SQS made the dead letter, for example after crashes, the days count from when the event reached
+   * the consumer's queue. So the limit must be longer than all tries can take.
+   * @default - forever
+   */
+  readonly keepDeadLettersFor?: Duration
+}
+
+export interface ConsumerRetrySettings {
+  readonly giveUpAfter: Duration
+  readonly backoffBase: Duration
+  readonly backoffCap: Duration
+  /** If not set, dead letters never expire. */
+  readonly keepDeadLettersFor?: Duration
+}
+
+export function consumerRetrySettings({ retry }: GivenConsumerProps): ConsumerRetrySettings | undefined {
+  if (!retry) return undefined
+  const given = retry === true ? {} : retry
+  return {
+    giveUpAfter: given.giveUpAfter ?? Duration.days(1),
+    backoffBase: given.backoffBase ?? Duration.seconds(10),
+    backoffCap: given.backoffCap ?? Duration.minutes(15),
+    keepDeadLettersFor: given.keepDeadLettersFor,
+  }
+}
+
+/** How long after its first try a failing message can get its last one. */
+export function retrySeconds({ giveUpAfter, backoffCap }: ConsumerRetrySettings): number {
+  return seconds(giveUpAfter) + seconds(backoffCap)
+}
+
+/** The most tries that a failing message gets before the consumer gives up: when jitter halves every wait. */
+export function retryTries(retry: ConsumerRetrySettings | undefined): number {
+  if (retry === undefined) return 0
+  const cap = Math.max(1, seconds(retry.backoffCap))
+  let left = seconds(retry.giveUpAfter)
+  let tries = 1
+  for (let wait = Math.max(1, seconds(retry.backoffBase)); wait < cap && left > 0; wait *= 2) {
+    left -= wait / 2
+    tries += 1
+  }
+  return tries + Math.ceil(Math.max(0, left) / (cap / 2))
+}
+
+/** SQS hides a message for at most 12 hours from its receive, and the handler's time counts towards that. */
+const LONGEST_WAIT: number = 6 * HOUR
+
+export function validateConsumerRetry(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
+  const { retry, retention } = settings
+  if (retry === undefined) return []
+  const errors = [
+    ...(props.maxReceiveCount === undefined
+      ? []
+      : [
+          'Expected no `maxReceiveCount` with `retry`: it is calculated from the waits. Leave it out, and set `retry.giveUpAfter`.',
+        ]),
+    ...validateDuration(
+      'retry.giveUpAfter',
+      retry.giveUpAfter,
+      1,
+      Math.max(1, Math.floor(seconds(retention) / 2)),
+      'at most half of `retention`, so that the message is still in the queue',
+    ),
+    ...validateDuration('retry.backoffCap', retry.backoffCap, 1, LONGEST_WAIT),
+    ...validateDuration(
+      'retry.backoffBase',
+      retry.backoffBase,
+      1,
+      Math.max(1, seconds(retry.backoffCap)),
+      'at most `retry.backoffCap`',
+    ),
+  ]
+  return errors.length > 0 ? errors : validateSchedule(retry, settings)
+}
+
+/** Returns only the first error, because the later ones would follow from it. */
+function validateSchedule(retry: ConsumerRetrySettings, settings: ConsumerSettings): string[] {
+  const { maxReceiveCount, visibilityTimeout, retention, hold } = settings
+  if (maxReceiveCount > MAX_RECEIVE_COUNT)
+    return [
+      `Expected \`retry\`${hold === undefined ? '' : ' and `hold`'} to need at most ${MAX_RECEIVE_COUNT} tries, which is SQS's limit, got ${maxReceiveCount}. ` +
+        `Set a longer \`retry.backoffCap\`${hold === undefined ? '' : ' or `hold.retryAfter`'}, or a shorter \`retry.giveUpAfter\`.`,
+    ]
+  // A crash changes no visibility and makes no dead letter, so a message can use up every try after its waits.
+  const waits = Math.max(retrySeconds(retry), hold === undefined ? 0 : seconds(hold.deadline))
+  const longest = waits + maxReceiveCount * seconds(visibilityTimeout)
+  const reason = `${waits} s of waits, and ${maxReceiveCount} tries of ${seconds(visibilityTimeout)} s each if the handler crashes`
+  if (longest >= seconds(retention))
+    return [
+      `Expected \`retention\` to be more than ${longest} seconds (${reason}), got \`${seconds(retention)}\` seconds. ` +
+        `SQS would delete unhandled messages. Set a longer \`retry.backoffCap\`${hold === undefined ? '' : ' or `hold.retryAfter`'}, ` +
+        'a shorter `retry.giveUpAfter`, or a shorter timeout on the handler.',
+    ]
+  return validateLimit(retry.keepDeadLettersFor, longest, reason)
+}
+
+/** S3's lifecycle rules count whole days. */
+function validateLimit(limit: Duration | undefined, longest: number, reason: string): string[] {
+  if (limit === undefined) return []
+  const errors = validateDuration(
+    'retry.keepDeadLettersFor',
+    limit,
+    (Math.floor(longest / DAY) + 1) * DAY,
+    NO_MAXIMUM,
+    `whole days, and more than ${reason}; otherwise a dead letter could expire as soon as it is made`,
+  )
+  if (errors.length > 0 || seconds(limit) % DAY === 0) return errors
+  return [`Expected \`retry.keepDeadLettersFor\` to be whole days, got \`${seconds(limit)}\` seconds`]
+}

@@ -1,0 +1,155 @@
+import { Duration, Token } from 'aws-cdk-lib'
+import { describe, expect, it } from 'vitest'
+import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
+import { messageOf, override, resource, variables, warningsOf } from '../fixture.js'
+import { simulator } from '../simulated-iam.js'
+import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
+
+const DAY = 24 * 60 * 60
+const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
+
+describe('a consumer with retry', () => {
+  const template = consumerFixture({ retry: true }).template()
+
+  it("tells its handler the schedule, and its queue's limits", () => {
+    expect(variables(template, 'Handler')).toMatchObject({
+      OUTBOX_RETRY_GIVE_UP_SECONDS: String(DAY),
+      OUTBOX_RETRY_BASE_SECONDS: '10',
+      OUTBOX_RETRY_CAP_SECONDS: '900',
+      OUTBOX_CONSUMER_RETENTION_SECONDS: String(14 * DAY),
+      OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: '204',
+      OUTBOX_CONSUMER_QUEUE_URL: expect.stringContaining('OutboxShippingQueue'),
+      OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: expect.stringContaining('OutboxShippingDeadLetterQueue'),
+      OUTBOX_CONSUMER_DEAD_LETTER_BUCKET: expect.stringContaining('OutboxShippingDeadLetterBucket'),
+    })
+    expect(resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties).toMatchObject({
+      RedrivePolicy: { maxReceiveCount: 204 },
+    })
+  })
+
+  it('tells it the limits that an override set', () => {
+    const { consumer, template } = consumerFixture({ retry: true })
+    override(consumer.queue, 'RedrivePolicy.maxReceiveCount', 50)
+    override(consumer.queue, 'MessageRetentionPeriod', 4 * DAY)
+    expect(variables(template(), 'Handler')).toMatchObject({
+      OUTBOX_CONSUMER_RETENTION_SECONDS: String(4 * DAY),
+      OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: '50',
+    })
+  })
+
+  it('lets its handler send dead letters, but not read them', async () => {
+    const attempt = simulator(template, 'HandlerServiceRoleDefaultPolicy')
+    const resource = 'arn:aws:sqs:eu-west-1:111122223333:shipping-dead-letters'
+    expect(await attempt({ action: 'sqs:SendMessage', resource })).toBe('Allowed')
+    expect(await attempt({ action: 'sqs:ReceiveMessage', resource })).toBe('ImplicitlyDenied')
+  })
+})
+
+it('retry: false changes nothing', () => {
+  expect(consumerFixture({ retry: false }).template().toJSON()).toEqual(consumerFixture().template().toJSON())
+})
+
+it.each([
+  [DAY, 10, 900],
+  [1, 1, 1],
+  [60, 10, 900],
+  [3600, 7, 11],
+  [7 * DAY, 1, 6 * 3600],
+])('the receive count lasts %i s with waits from %i to %i s that jitter halves', (giveUp, base, cap) => {
+  const { maxReceiveCount } = consumerSettings('Mail', {
+    retry: {
+      giveUpAfter: Duration.seconds(giveUp),
+      backoffBase: Duration.seconds(base),
+      backoffCap: Duration.seconds(cap),
+    },
+  })
+  let tries = 1
+  for (let waited = 0; waited < giveUp; tries++) waited += Math.min(cap, base * 2 ** (tries - 1)) / 2
+  expect(maxReceiveCount).toBe(tries + 5)
+})
+
+it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', (timeout) => {
+  const { stack } = consumerFixture((stack) => ({
+    retry: true,
+    handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
+  }))
+  expect(warningsOf(stack)).toEqual([])
+})
+
+describe('with hold', () => {
+  it.each([3, 30, 300])('the default deadline outlasts the retries, with a timeout of %i s', (timeout) => {
+    const { stack, template } = consumerFixture((stack) => ({
+      ...HELD,
+      retry: true,
+      handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
+    }))
+    expect(variables(template(), 'Handler')['OUTBOX_HOLD_DEADLINE_SECONDS']).toBe(
+      String(DAY + (15 + 91) * 60),
+    )
+    expect(warningsOf(stack)).toEqual([])
+  })
+
+  it('synth warns of a deadline that ends first', () => {
+    const { stack } = consumerFixture({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
+    expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
+  })
+})
+
+it.each<[string, FewProps, string]>([
+  ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be `true` or an object'],
+  ['a number as a duration', { retry: { giveUpAfter: 60 } }, 'Expected `retry.giveUpAfter` to be a Duration'],
+  ['a receive count', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
+  [
+    'more than half the retention',
+    { retry: true, retention: Duration.days(1) },
+    'Expected `retry.giveUpAfter` to be 1 to 43200 seconds',
+  ],
+  [
+    'a base above the cap',
+    { retry: { backoffBase: Duration.hours(1) } },
+    'Expected `retry.backoffBase` to be 1 to 900 seconds',
+  ],
+  [
+    'a wait that SQS may refuse',
+    { retry: { backoffCap: Duration.hours(12) } },
+    'Expected `retry.backoffCap` to be 1 to 21600 seconds',
+  ],
+  [
+    'a value that only the deployment knows',
+    { retry: { giveUpAfter: Duration.seconds(Token.asNumber({ Ref: 'Seconds' })) } },
+    'Expected `retry.giveUpAfter` to be known at synth',
+  ],
+  [
+    'more tries than SQS counts',
+    { retry: { backoffCap: Duration.minutes(1) } },
+    "Expected `retry` to need at most 1000 tries, which is SQS's limit",
+  ],
+  [
+    'too many tries together with hold',
+    { ...HELD, retry: true, hold: { retryAfter: Duration.seconds(1) } },
+    'Set a longer `retry.backoffCap` or `hold.retryAfter`',
+  ],
+  [
+    'crashes that would outlast the queue',
+    { retry: true, visibilityTimeout: Duration.hours(2) },
+    '204 tries of 7200 s each if the handler crashes',
+  ],
+  [
+    'a limit that can end before the last try',
+    { retry: { keepDeadLettersFor: Duration.days(1) } },
+    'Expected `retry.keepDeadLettersFor` to be at least 172800 seconds',
+  ],
+  [
+    'a limit with a part of a day',
+    { retry: { keepDeadLettersFor: Duration.hours(60) } },
+    'Expected `retry.keepDeadLettersFor` to be whole days',
+  ],
+  [
+    'an inbox that forgets while an event is retried',
+    { retry: true, inbox: { ttl: Duration.days(1) } },
+    'Expected `inbox.ttl` to be at least',
+  ],
+])('synth refuses %s, with one error', (_, props, expected) => {
+  const [, ...errors] = messageOf(() => consumerFixture(props)).split('\n- ')
+  expect(errors).toEqual([expect.stringContaining(expected)])
+})
