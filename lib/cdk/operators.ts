@@ -1,19 +1,27 @@
 import { Stack } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
-import type { Archive } from 'aws-cdk-lib/aws-events'
+import { type Archive, Rule } from 'aws-cdk-lib/aws-events'
 import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { EventSourceMapping, IEventSourceMapping, IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
 import type { KeyNames } from '../environment.js'
-import { ATTRIBUTE, archivePrefix, OWNER_INDEX, PARTITION_PREFIX, REPLAY_PREFIX } from '../store/layout.js'
+import {
+  ATTRIBUTE,
+  archivePrefix,
+  DROP_PREFIX,
+  KEPT_PREFIX,
+  OWNER_INDEX,
+  PARTITION_PREFIX,
+  REPLAY_PREFIX,
+} from '../store/layout.js'
 import { HEARTBEAT } from '../telemetry/names.js'
 import { type Buses, classicBus } from './bus.js'
 import type { ConsumerSubscriber } from './consumer/subscriber.js'
 import { CustomEventBus } from './custom-bus.js'
 import { markOperator } from './guards/guarded-roles.js'
-import { type Condition, grantTableKey, ONLY_OUTBOX_KEYS, onlyKeys } from './table/access.js'
+import { type Condition, grantTableKey, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from './table/access.js'
 
 export interface OperatedOutbox extends Construct, Buses {
   readonly outboxName: string
@@ -36,6 +44,8 @@ interface Statement {
   readonly resourceArns: string[]
   readonly conditions?: Condition
 }
+
+const TAKE_MESSAGES: string[] = ['sqs:ChangeMessageVisibility', 'sqs:DeleteMessage', 'sqs:ReceiveMessage']
 
 /**
  * The attributes that a redrive or takeover checks and writes. Allowing others would let an update create a row or
@@ -61,20 +71,15 @@ const REDRIVEN: readonly string[] = [
  * @throws when the grantee has no policy to add to
  */
 export function grantOperate(grantee: IGrantable, outbox: OperatedOutbox): Grant {
-  const statements = [
+  const grant = grantAll(grantee, [
     ...onTable(outbox),
     ...onQueues(outbox),
     ...onFunctions(outbox),
     ...onBus(outbox),
     ...onCustomBus(outbox),
     ...onArchives(outbox),
-  ]
-  const grant = statements
-    .map((statement) => Grant.addToPrincipal({ grantee, ...statement }))
-    .concat(grantStackResources(grantee, Stack.of(outbox)))
-    .reduce((all, one) => all.combine(one))
-  // Check this first: a grant on a key succeeds through the key's policy, even if the grantee has no policy.
-  grant.assertSuccess()
+    onStack(Stack.of(outbox)),
+  ])
   markOperator(outbox, grantee)
   return onKeys(grantee, outbox).reduce((all, one) => all.combine(one), grant)
 }
@@ -100,6 +105,11 @@ function onTable({ table, keys }: OperatedOutbox): Statement[] {
       conditions: onlyKeys([`${REPLAY_PREFIX}*`]),
     },
     {
+      actions: ['dynamodb:PutItem', 'dynamodb:Query'],
+      resourceArns,
+      conditions: onlyKeys([`${DROP_PREFIX}*`]),
+    },
+    {
       actions: ['dynamodb:Query', 'dynamodb:Scan'],
       resourceArns: [`${table.tableArn}/index/${OWNER_INDEX}`],
     },
@@ -122,7 +132,7 @@ function onQueues({ deadLetterQueue, redriveQueue, relayFailureQueue }: Operated
       resourceArns: [deadLetterQueue, redriveQueue, relayFailureQueue].map(({ queueArn }) => queueArn),
     },
     {
-      actions: ['sqs:ChangeMessageVisibility', 'sqs:DeleteMessage', 'sqs:ReceiveMessage'],
+      actions: TAKE_MESSAGES,
       resourceArns: [deadLetterQueue.queueArn],
     },
   ]
@@ -146,6 +156,8 @@ function onBus(outbox: OperatedOutbox): Statement[] {
   const resourceArns = [classicBus(outbox), customEventBus].flatMap((bus) => bus?.eventBusArn ?? [])
   return [
     { actions: ['events:DescribeEventBus'], resourceArns },
+    // The rules name the consumers. ListRules does not support resource-level permissions.
+    ...(classicBus(outbox) === undefined ? [] : [{ actions: ['events:ListRules'], resourceArns: ['*'] }]),
     // A replay sends events, and also a probe to tell an outage from a bad event.
     {
       actions: ['events:PutEvents'],
@@ -162,7 +174,7 @@ function onBus(outbox: OperatedOutbox): Statement[] {
 function onCustomBus(outbox: OperatedOutbox): Statement[] {
   const { customEventBus, migration } = outbox
   if (customEventBus === undefined) return []
-  // ListSubscribers and ListRules do not support resource-level permissions.
+  // ListSubscribers does not support resource-level permissions.
   const statements: Statement[] = [{ actions: ['events:ListSubscribers'], resourceArns: ['*'] }]
   if (customEventBus instanceof CustomEventBus)
     statements.push({ actions: ['events:GetResourcePolicy'], resourceArns: [customEventBus.eventBusArn] })
@@ -170,11 +182,7 @@ function onCustomBus(outbox: OperatedOutbox): Statement[] {
   const { eventBusName } = outbox.eventBus
   const resourceName = eventBusName === 'default' ? '*' : `${eventBusName}/*`
   const rules = Stack.of(outbox).formatArn({ service: 'events', resource: 'rule', resourceName })
-  return [
-    ...statements,
-    { actions: ['events:ListRules'], resourceArns: ['*'] },
-    { actions: ['events:ListTargetsByRule'], resourceArns: [rules] },
-  ]
+  return [...statements, { actions: ['events:ListTargetsByRule'], resourceArns: [rules] }]
 }
 
 function onArchives(outbox: OperatedOutbox): Statement[] {
@@ -220,22 +228,39 @@ function onKeys(
 }
 
 /** Allows listing the resources of a stack. */
-function grantStackResources(grantee: IGrantable, stack: Stack): Grant {
-  return Grant.addToPrincipal({
-    grantee,
+function onStack(stack: Stack): Statement {
+  return {
     actions: ['cloudformation:ListStackResources'],
     resourceArns: [
       stack.formatArn({ service: 'cloudformation', resource: 'stack', resourceName: `${stack.stackName}/*` }),
     ],
-  })
+  }
 }
 
-interface ReplayedConsumer {
+/**
+ * Allows deleting outbox rows, but only in a transaction, which is how `outbox drop` writes its record.
+ *
+ * @throws when the grantee has no policy to add to
+ */
+export function grantDrop(grantee: IGrantable, { table }: OperatedOutbox): Grant {
+  return grantAll(grantee, [
+    {
+      actions: ['dynamodb:DeleteItem'],
+      resourceArns: [table.tableArn],
+      conditions: { ...ONLY_OUTBOX_KEYS, ...IN_TRANSACTION },
+    },
+  ])
+}
+
+interface OperatedConsumer {
   readonly handler: IFunction
   readonly queue: IQueue
   readonly mapping: EventSourceMapping
+  readonly deadLetterQueue: IQueue
+  readonly deadLetterBucket?: IBucket
   readonly undeliveredQueue: IQueue
   readonly subscriber?: ConsumerSubscriber
+  readonly node: Construct['node']
 }
 
 /**
@@ -244,32 +269,69 @@ interface ReplayedConsumer {
  *
  * @throws when the grantee has no policy to add to
  */
-export function grantReplay(
-  grantee: IGrantable,
-  { handler, queue, mapping, subscriber, undeliveredQueue }: ReplayedConsumer,
-): Grant {
-  const on = (actions: string[], resourceArn: string): Grant =>
-    Grant.addToPrincipal({ grantee, actions, resourceArns: [resourceArn] })
-  const grant = [
-    grantStackResources(grantee, Stack.of(mapping)),
-    on(['lambda:GetFunctionConfiguration'], handler.functionArn),
-    on(['lambda:GetEventSourceMapping'], mapping.eventSourceMappingArn),
-    on(['sqs:GetQueueAttributes', 'sqs:GetQueueUrl', 'sqs:SendMessage'], queue.queueArn),
-    ...(subscriber === undefined
-      ? []
-      : [
-          on(['events:DescribeSubscriber'], subscriber.subscriberArn),
-          ...[...new Set([undeliveredQueue, subscriber.undeliveredQueue])].map(({ queueArn }) =>
-            on(['sqs:GetQueueAttributes', 'sqs:GetQueueUrl'], queueArn),
-          ),
-          on(
-            ['sqs:ChangeMessageVisibility', 'sqs:DeleteMessage', 'sqs:ReceiveMessage'],
-            subscriber.undeliveredQueue.queueArn,
-          ),
-        ]),
-  ].reduce((all, one) => all.combine(one))
-  // Check this first: a grant on a key succeeds through the key's policy, even if the grantee has no policy.
-  grant.assertSuccess()
+export function grantReplay(grantee: IGrantable, consumer: OperatedConsumer): Grant {
+  const { subscriber } = consumer
+  const records = subscriber && {
+    actions: TAKE_MESSAGES,
+    resourceArns: [subscriber.undeliveredQueue.queueArn],
+  }
+  return grantOnConsumer(grantee, consumer, records === undefined ? [] : [records])
+}
+
+/**
+ * Allows reading and deleting the consumer's dead letters, and sending them to its queue. Redriving needs all of that,
+ * so a separate grant for dropping would protect nothing.
+ *
+ * @throws when the grantee has no policy to add to
+ */
+export function grantOperateConsumer(grantee: IGrantable, consumer: OperatedConsumer): Grant {
+  const { deadLetterQueue, deadLetterBucket } = consumer
+  const statements: Statement[] = [{ actions: TAKE_MESSAGES, resourceArns: [deadLetterQueue.queueArn] }]
+  if (deadLetterBucket !== undefined)
+    statements.push({
+      actions: ['s3:DeleteObject', 's3:GetObject'],
+      resourceArns: [deadLetterBucket.arnForObjects(`${KEPT_PREFIX}*`)],
+    })
+  return grantOnConsumer(grantee, consumer, statements)
+}
+
+/** Adds what both grants share: finding the consumer, counting its messages, and sending to its queue. */
+function grantOnConsumer(grantee: IGrantable, consumer: OperatedConsumer, more: readonly Statement[]): Grant {
+  const { handler, queue, mapping, subscriber, deadLetterQueue, deadLetterBucket, undeliveredQueue } =
+    consumer
+  const queues = new Set([queue, deadLetterQueue, undeliveredQueue, subscriber?.undeliveredQueue ?? queue])
+  // Reading `consumer.rule` throws if there is none.
+  const rule = consumer.node.children.find((child) => child instanceof Rule)
+  const on = (action: string, arn: string | undefined): Statement[] =>
+    arn === undefined ? [] : [{ actions: [action], resourceArns: [arn] }]
+  const grant = grantAll(grantee, [
+    onStack(Stack.of(mapping)),
+    ...on('lambda:GetFunctionConfiguration', handler.functionArn),
+    ...on('lambda:GetEventSourceMapping', mapping.eventSourceMappingArn),
+    ...on('events:ListTargetsByRule', rule?.ruleArn),
+    ...on('events:DescribeSubscriber', subscriber?.subscriberArn),
+    {
+      actions: ['sqs:GetQueueAttributes', 'sqs:GetQueueUrl'],
+      resourceArns: [...queues].map(({ queueArn }) => queueArn),
+    },
+    ...on('sqs:SendMessage', queue.queueArn),
+    ...on('s3:ListBucket', deadLetterBucket?.bucketArn),
+    ...more,
+  ])
+  // The queues and the bucket have the same key.
   const onKey = queue.encryptionMasterKey?.grant(grantee, 'kms:Decrypt', 'kms:GenerateDataKey')
   return onKey === undefined ? grant : grant.combine(onKey)
+}
+
+/**
+ * Call this before granting a key: that succeeds through the key's policy, even if the grantee has no policy.
+ *
+ * @throws when the grantee has no policy to add to
+ */
+function grantAll(grantee: IGrantable, statements: readonly Statement[]): Grant {
+  const grant = statements
+    .map((statement) => Grant.addToPrincipal({ grantee, ...statement }))
+    .reduce((all, one) => all.combine(one))
+  grant.assertSuccess()
+  return grant
 }

@@ -38,6 +38,9 @@ export const PARTITION_PREFIX = 'OUTBOX#'
  */
 export const REPLAY_PREFIX = 'OUTBOX-REPLAY#'
 
+/** The record of a dropped dead letter has the key `OUTBOX-DROP#<outbox>`. */
+export const DROP_PREFIX = 'OUTBOX-DROP#'
+
 /** In a consumer's inbox, `INBOX#<consumer>#<eventId>` records that an event was handled. */
 export const INBOX_PREFIX = 'INBOX#'
 /** In a consumer's inbox, `INBOX-ORDER#<consumer>#…` records the highest position handled for an aggregate. */

@@ -180,3 +180,13 @@ export const TAKE_OVER: Transition = {
     { attribute: 'due', equals: { parameter: 'seenDue' } },
   ],
 }
+
+/**
+ * An operator discards a dead letter. It is not in `TRANSITIONS`, because no worker may delete an undelivered event. The
+ * row must still have the owner `D`: before that, a worker could send its notice after the row is gone.
+ */
+export const DROP: Transition = {
+  deletes: true,
+  set: {},
+  when: [isDead, isThisDeath, { attribute: 'shard', equals: { parameter: 'seenShard' } }],
+}
