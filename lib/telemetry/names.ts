@@ -86,7 +86,7 @@ export const METRICS_BY_EVENT_TYPE: readonly MetricByEventType[] = [
   METRIC.givenUp,
 ]
 
-/** The metrics of a consumer. Their dimension is the consumer's name. All but one are counts. */
+/** The metrics of a consumer. Unless a comment says otherwise, each is a count, and its dimension is the consumer's name. */
 export const CONSUMER_METRIC = {
   /** Events that were handled, each once. */
   handled: 'EventsHandled',
@@ -104,10 +104,15 @@ export const CONSUMER_METRIC = {
   ignored: 'EventsIgnored',
   /** Failed tries. The message is retried, unless it becomes a dead letter. */
   failed: 'MessagesFailed',
-  /** With `retry`: seconds since the first receive of a message that has just failed and will be retried. */
+  /**
+   * With `retry`: seconds since the first receive of a message that has just failed and will be retried. An alarm
+   * watches it, so its dimension is the queue's name. Consumers in two stacks can have the same name.
+   */
   retryAge: 'ConsumerRetryAge',
   /** Messages that the consumer sent to its dead-letter queue. Those that SQS moved are not counted. */
   deadLetters: 'ConsumerDeadLetters',
+  /** Gauge, from the keeper: dead letters in the bucket, counted up to 1,000. Its dimension is the queue's name. */
+  kept: 'DeadLettersKept',
 } as const
 
 /**
