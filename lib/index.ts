@@ -44,6 +44,8 @@ export type {
 } from './consumer/consumer-options.js'
 export { on } from './consumer/consumer-options.js'
 export { type ConsumerHandler, createConsumer } from './consumer/create-consumer.js'
+export { type Delivery, deliveryOf, type LambdaContext } from './consumer/delivery.js'
+export { PermanentError, RetryLaterError } from './consumer/handler-errors.js'
 export type { EventOrder } from './consumer/order.js'
 
 // Errors

@@ -9,7 +9,9 @@ import {
 } from '../environment.js'
 import { OutboxError } from '../errors.js'
 import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
+import type { QueueUrls } from './consumer-queue.js'
 import type { InboxTable } from './inbox-store.js'
+import type { RetrySchedule } from './retry.js'
 
 type Name = keyof ConsumerOptions
 
@@ -48,13 +50,8 @@ export function assertConsumerOptions(options: ConsumerOptions): void {
   const { inbox, onUnknown, onReplay, onError, contextSigner, concurrency = 1 } = options
   if (inbox !== undefined && inbox?.effects !== 'transaction' && inbox?.effects !== 'outside')
     throw invalid('inbox.effects', "be 'transaction' or 'outside'")
-  if (
-    onUnknown !== undefined &&
-    onUnknown !== 'fail' &&
-    onUnknown !== 'ignore' &&
-    typeof onUnknown !== 'function'
-  )
-    throw invalid('onUnknown', "be 'fail', 'ignore' or a function", onUnknown)
+  if (typeof onUnknown !== 'function' && ![undefined, 'fail', 'ignore', 'leaveForReplay'].includes(onUnknown))
+    throw invalid('onUnknown', "be 'fail', 'ignore', 'leaveForReplay' or a function", onUnknown)
   if (typeof onUnknown === 'function' && onUnknown.length > 1 && inbox?.effects !== 'transaction')
     throw invalid('onUnknown', NO_TRANSACTION)
   if (onReplay !== undefined && onReplay !== 'handle' && onReplay !== 'ignore')
@@ -189,6 +186,37 @@ export function holdSettings(
       hold.retrySeconds ?? environment[ENVIRONMENT.holdRetrySeconds],
       { least: 0, most: MAX_RETRY_SECONDS },
     ),
+  }
+}
+
+/**
+ * Returns undefined unless the construct has the `retry` prop.
+ *
+ * @throws OutboxError INVALID_CONFIGURATION naming the variable
+ */
+export function retrySettings(
+  environment: Environment,
+): (RetrySchedule & QueueUrls & { readonly queueArn: string }) | undefined {
+  if (environment[ENVIRONMENT.retryGiveUpSeconds] === undefined) return undefined
+  const read = (variable: string, pattern: RegExp, rule: string): string => {
+    const value = environment[variable] ?? ''
+    if (pattern.test(value)) return value
+    throw invalid(
+      variable,
+      `${rule}, as the construct's \`retry\` prop sets this environment variable`,
+      value,
+    )
+  }
+  const number = (variable: string): number => Number(read(variable, /^[1-9]\d*$/, 'be a positive integer'))
+  return {
+    giveUpSeconds: number(ENVIRONMENT.retryGiveUpSeconds),
+    baseSeconds: number(ENVIRONMENT.retryBaseSeconds),
+    capSeconds: number(ENVIRONMENT.retryCapSeconds),
+    retentionSeconds: number(ENVIRONMENT.consumerRetentionSeconds),
+    maxReceiveCount: number(ENVIRONMENT.consumerMaxReceiveCount),
+    queueArn: read(ENVIRONMENT.partialResponsesQueueArn, /./, "be the queue's ARN"),
+    queueUrl: read(ENVIRONMENT.consumerQueueUrl, /./, "be the queue's URL"),
+    deadLetterQueueUrl: read(ENVIRONMENT.consumerDeadLetterQueueUrl, /./, "be the dead-letter queue's URL"),
   }
 }
 

@@ -94,7 +94,10 @@ interface CommonOptions {
   readonly onReplay?: 'handle' | 'ignore'
   /** Rejects events whose context was not signed with this signer's key. @default - contexts are not verified */
   readonly contextSigner?: ContextSigner
-  /** Called for each message that fails, for your own log. The event is absent when it could not be read. */
+  /**
+   * Called for each message that fails, for your own log. The event is absent when it could not be read. If you return a
+   * promise, the function waits for it as long as its timeout allows.
+   */
   readonly onError?: (error: unknown, event: ConsumedEvent | undefined) => unknown
   /** How many aggregates are handled in parallel, from 1 to 100. Each FIFO message group runs in sequence. @default 10 */
   readonly concurrency?: number
@@ -136,10 +139,15 @@ export type TransactionalConsumerOptions = CommonOptions & {
   readonly events: readonly Subscription[]
   /**
    * What to do with an event whose type has no handler. `fail` leaves it in the queue, and `ignore` drops it. A
-   * function receives it with the published data, which is not validated.
+   * function receives it with the published data, which is not validated. With `allEventsOf`, `ignore` also records
+   * the event as handled. `leaveForReplay` drops it without that record, so a replay reaches a handler that you add later.
    * @default - `fail`, or `ignore` if you set `allEventsOf`
    */
-  readonly onUnknown?: 'fail' | 'ignore' | ((event: ConsumedEvent, tx: Transaction) => unknown)
+  readonly onUnknown?:
+    | 'fail'
+    | 'ignore'
+    | 'leaveForReplay'
+    | ((event: ConsumedEvent, tx: Transaction) => unknown)
   /** Records each handled event in the same transaction as the handler's writes. */
   readonly inbox: TransactionalInboxSettings
 } & (

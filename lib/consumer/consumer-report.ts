@@ -1,7 +1,8 @@
-import { errorName, isOutboxError, type OutboxError } from '../errors.js'
+import { isOutboxError, type OutboxError } from '../errors.js'
 import { CONSUMER_METRIC } from '../telemetry/names.js'
 import type { LogFields, TelemetrySink } from '../telemetry/sink.js'
 import type { ConsumedEvent } from './consumer-options.js'
+import { reasonOf } from './handler-errors.js'
 import type { Metadata } from './message.js'
 import type { Handled } from './transactional-inbox.js'
 
@@ -10,6 +11,8 @@ export interface About {
   readonly messageId?: string
   readonly metadata?: Metadata
   readonly event?: ConsumedEvent
+  readonly attempt?: number
+  readonly isLastTry?: boolean
 }
 
 export type OnError = (error: unknown, event: ConsumedEvent | undefined) => unknown
@@ -17,22 +20,26 @@ export type OnError = (error: unknown, event: ConsumedEvent | undefined) => unkn
 /** Reports what happened to each message, in metrics and logs. It logs IDs, names and codes, but never event data. */
 export class ConsumerReport {
   readonly #telemetry: TelemetrySink
+  readonly #queueTelemetry: TelemetrySink | undefined
   readonly #onError: OnError | undefined
   readonly #warnedTypes: Set<string> = new Set()
 
-  constructor(telemetry: TelemetrySink, onError: OnError | undefined) {
+  /** @param queueTelemetry For metrics whose dimension is the queue's name. */
+  constructor(telemetry: TelemetrySink, onError: OnError | undefined, queueTelemetry?: TelemetrySink) {
+    this.#queueTelemetry = queueTelemetry
     this.#telemetry = telemetry
     this.#onError = onError
   }
 
   flush(): void {
     this.#telemetry.flush()
+    this.#queueTelemetry?.flush()
   }
 
   handled(handled: Handled, metadata: Metadata): void {
     if (handled.kind === 'duplicate') {
       this.#telemetry.count(CONSUMER_METRIC.duplicate, 1)
-      this.#telemetry.info('Skipped a duplicate event', logged(metadata))
+      this.#telemetry.info('Skipped a duplicate event', logged({ metadata }))
     }
     if (handled.kind !== 'handled') return
     this.#telemetry.count(CONSUMER_METRIC.handled, 1)
@@ -55,26 +62,50 @@ export class ConsumerReport {
     this.#telemetry.count(CONSUMER_METRIC.ignored, 1)
   }
 
-  held(outcome: 'waits' | 'dead', missing: readonly string[], metadata: Metadata): void {
-    if (outcome === 'waits') {
-      this.#telemetry.count(CONSUMER_METRIC.held, 1)
-      return
-    }
+  held(): void {
+    this.#telemetry.count(CONSUMER_METRIC.held, 1)
+  }
+
+  gapNotFilled(missing: readonly string[], of: About): void {
     this.#telemetry.count(CONSUMER_METRIC.gapNotFilled, 1)
+    this.#telemetry.count(CONSUMER_METRIC.deadLetters, 1)
     this.#telemetry.error(
       `An event was moved to the dead-letter queue: ${missing.join(', ')} did not arrive in time`,
-      logged(metadata),
+      logged(of),
     )
   }
 
-  /** Reports a message that was rejected before any handler ran. */
-  refused(error: unknown, of: About): void {
-    this.#failed(isSafeToLog(error) ? error.message : this.#messageLeftOut(), error, of)
+  deadLetter(error: unknown, of: About): void {
+    this.#telemetry.count(CONSUMER_METRIC.deadLetters, 1)
+    this.#telemetry.error('An event was moved to the dead-letter queue', {
+      ...logged(of),
+      errorCode: reasonOf(error),
+    })
   }
 
-  /** Only the error's name and stack are logged, because its message could contain event data. */
-  failed(error: unknown, of: About): void {
-    this.#failed(this.#messageLeftOut(), error, of)
+  retrying(secondsSinceFirstReceive: number): void {
+    this.#queueTelemetry?.seconds(CONSUMER_METRIC.retryAge, Math.round(secondsSinceFirstReceive))
+  }
+
+  queueFailed(error: unknown, of: About): void {
+    this.#telemetry.error(
+      "A call to SQS failed. The message stays in the queue, and comes again after the queue's visibility timeout",
+      { ...logged(of), errorCode: reasonOf(error) },
+    )
+  }
+
+  onErrorUnfinished(): void {
+    this.#telemetry.warn("The consumer's `onError` did not finish before the function's timeout", {})
+  }
+
+  /** Reports a message that was rejected before any handler ran. Resolves when `onError` has ended. */
+  refused(error: unknown, of: About): Promise<void> {
+    return this.#failed(isSafeToLog(error) ? error.message : this.#messageLeftOut(), error, of)
+  }
+
+  /** Like `refused`, but only logs the error's name and stack, because its message could contain event data. */
+  failed(error: unknown, of: About): Promise<void> {
+    return this.#failed(this.#messageLeftOut(), error, of)
   }
 
   #messageLeftOut(): string {
@@ -82,33 +113,31 @@ export class ConsumerReport {
     return `The error's message could contain event data: ${advice}`
   }
 
-  #failed(reason: string, error: unknown, { messageId, metadata, event }: About): void {
-    const fields = {
-      ...(messageId === undefined ? {} : { messageId }),
-      ...(metadata === undefined ? {} : logged(metadata)),
-    }
+  async #failed(reason: string, error: unknown, of: About): Promise<void> {
+    const fields = logged(of)
+    const outlook = of.isLastTry ? 'becomes a dead letter' : 'will be retried'
     this.#telemetry.count(CONSUMER_METRIC.failed, 1)
-    this.#telemetry.error(`An event could not be handled and will be retried. ${reason}`, {
+    this.#telemetry.error(`An event could not be handled and ${outlook}. ${reason}`, {
       ...fields,
       ...errorFields(error),
     })
-    // If `onError` throws or rejects, the rest of the batch must not fail.
-    const onThrown = (thrown: unknown): void =>
-      this.#telemetry.error("The consumer's `onError` threw an error", { ...fields, ...errorFields(thrown) })
     try {
-      Promise.resolve(this.#onError?.(error, event)).catch(onThrown)
+      await this.#onError?.(error, of.event)
     } catch (thrown) {
-      onThrown(thrown)
+      // The rest of the batch must not fail.
+      this.#telemetry.error("The consumer's `onError` threw an error", { ...fields, ...errorFields(thrown) })
     }
   }
 }
 
-function logged({ eventId, eventType, aggregateType, aggregateId }: Metadata): LogFields {
-  return { eventId, eventType, aggregateType, aggregateId }
+/** The logger leaves out fields that are undefined. */
+function logged({ messageId, attempt, metadata }: About): LogFields {
+  const { eventId, eventType, aggregateType, aggregateId, correlationId }: Partial<Metadata> = metadata ?? {}
+  return { messageId, attempt, eventId, eventType, aggregateType, aggregateId, correlationId }
 }
 
 function errorFields(error: unknown): LogFields {
-  const errorCode = isOutboxError(error) ? error.code : errorName(error)
+  const errorCode = reasonOf(error)
   const stack = error instanceof Error ? stackFrames(error) : ''
   return stack === '' ? { errorCode } : { errorCode, stack }
 }

@@ -1,47 +1,41 @@
 import { errorName, OutboxError, OutOfTime } from '../errors.js'
 import { ambientCause } from '../event/context.js'
-import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../limits.js'
-import type { InvocationContext } from '../util/clock.js'
 import { mapConcurrently } from '../util/collections.js'
 import type { ConsumedEvent } from './consumer-options.js'
-import { type ConsumerReport, isSafeToLog } from './consumer-report.js'
+import { isSafeToLog } from './consumer-report.js'
+import { type Delivery, type LambdaContext, withDelivery } from './delivery.js'
 import type { BatchFailer } from './fail-batch.js'
-import type { Hold } from './hold.js'
 import type { Interpreter, Task } from './interpreter.js'
+import { Invocation } from './invocation.js'
 import {
   type BatchResponse,
   isFifo,
   isQueueBatch,
-  type Message,
   type Metadata,
   type QueueRecord,
   type ReceivedMessage,
   readMessage,
+  receiptOf,
 } from './message.js'
 import { byAggregate, byMessageGroup } from './order.js'
 import type { OutsideEffects } from './outside-effects.js'
 import type { Effect, Handled, TransactionalInbox } from './transactional-inbox.js'
+import { type Problem, Unhandled, type UnhandledParts } from './unhandled.js'
 
-export interface ConsumerParts {
+export interface ConsumerParts extends UnhandledParts {
   readonly interpreter: Interpreter
-  readonly report: ConsumerReport
   /** How many aggregates, or FIFO message groups, are handled in parallel. */
   readonly concurrency: number
   /** Set at most one of `inbox` and `outsideEffects`. @default - neither: an event is handled at each delivery */
   readonly inbox?: TransactionalInbox
   readonly outsideEffects?: Pick<OutsideEffects, 'handle'>
-  /** @default - an early event is handled when it comes */
-  readonly hold?: Pick<Hold, 'hold'>
   /** @default - failed messages are only listed in the response */
   readonly batchFailer?: BatchFailer
-  /** Whether events of unknown types are part of the aggregate's history. The inbox then records them as seen. */
+  /** Whether events of unknown types are part of the aggregate's history. The inbox then moves past them. */
   readonly getsAllEvents: boolean
   /** Whether contexts are verified before a handler sees them. */
   readonly verifiesContext: boolean
 }
-
-/** Milliseconds reserved for the response. Without a response, SQS would also redeliver the successful messages. */
-const ANSWER_RESERVE = 1_000
 
 /**
  * Handles an SQS batch, or a single event from EventBridge. Messages that fail or run out of time are retried, without
@@ -59,22 +53,20 @@ export class Consumer {
    *
    * @throws if a single event fails, or if a message fails and the mapping may ignore the response. Lambda then retries.
    */
-  async handle(event: unknown, context: Partial<InvocationContext> | undefined): Promise<BatchResponse> {
-    const invocation = {
-      // Tests often pass no context, or an empty one.
-      getRemainingTimeInMillis: () =>
-        context?.getRemainingTimeInMillis?.() ?? LAMBDA_MAX_TIMEOUT_SECONDS * 1000,
-    }
+  async handle(event: unknown, context: LambdaContext | undefined): Promise<BatchResponse> {
+    const { report } = this.#parts
+    const invocation = new Invocation(context)
     try {
       if (isQueueBatch(event)) return await this.#handleBatch(event.Records, invocation)
       await this.#handleSingle(event, invocation)
       return { batchItemFailures: [] }
     } finally {
-      this.#parts.report.flush()
+      if (!(await invocation.finish())) report.onErrorUnfinished()
+      report.flush()
     }
   }
 
-  async #handleBatch(records: readonly QueueRecord[], invocation: InvocationContext): Promise<BatchResponse> {
+  async #handleBatch(records: readonly QueueRecord[], invocation: Invocation): Promise<BatchResponse> {
     const fifo = records.some(isFifo)
     if (fifo && this.#parts.hold !== undefined)
       throw new OutboxError(
@@ -82,20 +74,13 @@ export class Consumer {
         'Expected the queue of a consumer with `hold` to be a standard one: a FIFO queue cannot hold one message and go on with the next',
         { path: 'hold' },
       )
-    const deliveries = records.map((record) => this.#read(record))
-    const groups = fifo ? byMessageGroup(deliveries) : byAggregate(deliveries)
-    const failed = new Set<QueueRecord>()
-    await mapConcurrently(
-      groups,
-      async (group) => {
-        for (const delivery of group) {
-          // To keep a message group in order, nothing after a failed message may be handled.
-          const isBehind = fifo && group.some(({ record }) => failed.has(record))
-          if (isBehind || !(await this.#processMessage(delivery, invocation))) failed.add(delivery.record)
-        }
-      },
+    const messages = records.map((record) => this.#read(record))
+    const waiting = await mapConcurrently(
+      fifo ? byMessageGroup(messages) : byAggregate(messages),
+      (group) => this.#handleGroup(group, invocation),
       { concurrency: this.#parts.concurrency },
     )
+    const failed = new Set(waiting.flat().map(({ record }) => record))
     await this.#parts.batchFailer?.failIfNeeded(records, failed, invocation)
     return {
       batchItemFailures: records
@@ -112,41 +97,50 @@ export class Consumer {
     }
   }
 
-  /** Returns false if the message must be retried. */
-  async #processMessage(delivery: ReceivedMessage, invocation: InvocationContext): Promise<boolean> {
-    const { report } = this.#parts
-    const { record, message } = delivery
-    const { messageId } = record
-    if (message === undefined) {
-      report.refused(delivery.error, { messageId })
-      return false
+  /** Returns the messages that must stay in the queue. */
+  async #handleGroup(group: readonly ReceivedMessage[], invocation: Invocation): Promise<ReceivedMessage[]> {
+    const waiting: ReceivedMessage[] = []
+    for (const [index, received] of group.entries()) {
+      const problem = await this.#handleMessage(received, invocation)
+      if (problem === undefined) continue
+      // To keep a message group in order, nothing may be handled after a message that stays in the queue.
+      const followers = isFifo(received.record) ? group.slice(index + 1) : []
+      const fate = await new Unhandled(this.#parts, invocation, received).settle(problem, followers)
+      if (fate === 'dead') continue
+      waiting.push(received, ...followers)
+      if (followers.length > 0) break
     }
-    const { metadata } = message
-    const task = await this.#interpret(message, messageId)
-    if (task === undefined) return false
+    return waiting
+  }
+
+  /** Returns undefined if the message is done. */
+  async #handleMessage(received: ReceivedMessage, invocation: Invocation): Promise<Problem | undefined> {
+    const { interpreter, clock } = this.#parts
+    const { record, message } = received
+    if (message === undefined) return { kind: 'refused', error: received.error }
+    let task: Task
     try {
-      return await within(invocation.getRemainingTimeInMillis() - ANSWER_RESERVE, async () => {
-        const handled = await this.#run(task, invocation)
-        if (handled?.kind !== 'early') return true
-        return await this.#holdBack(record, metadata, handled.missing)
-      })
+      task = await invocation.beforeResponse(() => interpreter.interpret(message))
     } catch (error) {
-      report.failed(error, { messageId, metadata, event: eventOf(task) })
-      return false
+      return { kind: error instanceof OutOfTime ? 'notStarted' : 'refused', error }
+    }
+    const event = eventOf(task)
+    if (!invocation.hasTimeForEvent())
+      return {
+        kind: 'notStarted',
+        error: new OutOfTime('Too little time was left to start the handler'),
+        event,
+      }
+    const { attempt } = receiptOf(record, clock.now())
+    try {
+      const handled = await invocation.runEvent((signal) => this.#run(task, invocation, { signal, attempt }))
+      return handled?.kind === 'early' ? { ...handled, event } : undefined
+    } catch (error) {
+      return { kind: 'failed', error, event }
     }
   }
 
-  /** If the message is rejected, this reports it and returns undefined. */
-  async #interpret(message: Message, messageId: string): Promise<Task | undefined> {
-    try {
-      return await this.#parts.interpreter.interpret(message)
-    } catch (error) {
-      this.#parts.report.refused(error, { messageId, metadata: message.metadata })
-      return undefined
-    }
-  }
-
-  async #handleSingle(body: unknown, invocation: InvocationContext): Promise<void> {
+  async #handleSingle(body: unknown, invocation: Invocation): Promise<void> {
     const { report, interpreter } = this.#parts
     let metadata: Metadata | undefined
     let task: Task
@@ -155,11 +149,13 @@ export class Consumer {
       metadata = message.metadata
       task = await interpreter.interpret(message)
     } catch (error) {
-      report.refused(error, { metadata })
+      invocation.waitFor(report.refused(error, { metadata }))
       throw asLogged(error)
     }
     try {
-      const handled = await this.#run(task, invocation)
+      const handled = await invocation.runOnlyEvent((signal) =>
+        this.#run(task, invocation, { signal, attempt: 1 }),
+      )
       if (handled?.kind === 'early')
         throw new OutboxError(
           'INVALID_CONFIGURATION',
@@ -168,22 +164,34 @@ export class Consumer {
           { path: 'hold' },
         )
     } catch (error) {
-      report.failed(error, { metadata, event: eventOf(task) })
+      invocation.waitFor(report.failed(error, { metadata, event: eventOf(task) }))
       throw asLogged(error)
     }
   }
 
   /** Returns undefined if there was nothing to do. */
-  async #run(task: Task, invocation: InvocationContext): Promise<Handled | undefined> {
+  async #run(
+    task: Task,
+    invocation: Invocation,
+    { signal, attempt }: Omit<Delivery, 'lambdaContext'>,
+  ): Promise<Handled | undefined> {
     const { inbox, outsideEffects, report, getsAllEvents, verifiesContext } = this.#parts
     const { metadata } = task
     if (task.kind === 'ignore') {
       report.ignored()
-      return getsAllEvents && task.reason === 'unknown' ? inbox?.handle(metadata, () => undefined) : undefined
+      if (!getsAllEvents || task.reason === 'replay') return undefined
+      return task.reason === 'unknown' ? inbox?.handle(metadata, () => undefined) : inbox?.pass(metadata)
     }
     if (task.guessedTransform) report.guessedTransform(metadata)
-    const effect: Effect = (tx, order) =>
-      task.handler(order === undefined ? task.event : { ...task.event, order }, tx)
+    const delivery = { signal, attempt, lambdaContext: invocation.context }
+    const effect: Effect = (tx, order) => {
+      // The inbox may answer after the message was given back, even in a later invocation.
+      signal.throwIfAborted()
+      return task.handler(
+        withDelivery(order === undefined ? task.event : { ...task.event, order }, delivery),
+        tx,
+      )
+    }
     const cause = { ...metadata, context: metadata.context ?? {}, isVerified: verifiesContext }
     const handled = await ambientCause.run(cause, async (): Promise<Handled> => {
       if (inbox !== undefined) return inbox.handle(metadata, effect)
@@ -193,14 +201,6 @@ export class Consumer {
     })
     report.handled(handled, metadata)
     return handled
-  }
-
-  async #holdBack(record: QueueRecord, metadata: Metadata, missing: readonly string[]): Promise<boolean> {
-    const { hold, report } = this.#parts
-    if (hold === undefined) return false
-    const outcome = await hold.hold(record, metadata, missing)
-    report.held(outcome, missing, metadata)
-    return outcome === 'dead'
   }
 }
 
@@ -216,22 +216,4 @@ function asLogged(error: unknown): Error {
   })
   safe.name = errorName(error)
   return safe
-}
-
-/**
- * Returns the result of `work` if it finishes in time. Otherwise the work keeps running, but is no longer awaited.
- *
- * @throws whatever the work throws, and OutOfTime
- */
-async function within<Result>(milliseconds: number, work: () => Promise<Result>): Promise<Result> {
-  if (milliseconds <= 0) throw new OutOfTime('There was no time left to start the handler')
-  let timer: NodeJS.Timeout | undefined
-  const over = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new OutOfTime('The handler did not finish in time')), milliseconds)
-  })
-  try {
-    return await Promise.race([work(), over])
-  } finally {
-    clearTimeout(timer)
-  }
 }

@@ -1,5 +1,5 @@
 import { defaultClient, documentClient } from '../aws/clients.js'
-import { type InvocationContext, systemClock } from '../util/clock.js'
+import { systemClock } from '../util/clock.js'
 import {
   assertAsDeployed,
   assertConsumerOptions,
@@ -8,6 +8,7 @@ import {
   holdSettings,
   inboxTable,
   reportsItemFailures,
+  retrySettings,
 } from './check-options.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import type {
@@ -17,18 +18,20 @@ import type {
   TransactionalConsumerOptions,
   TransactionalInboxSettings,
 } from './consumer-options.js'
+import { sqsQueue } from './consumer-queue.js'
 import { ConsumerReport } from './consumer-report.js'
+import type { LambdaContext } from './delivery.js'
 import { EffectRecords } from './effect-records.js'
 import { BatchFailer } from './fail-batch.js'
-import { Hold } from './hold.js'
 import { InboxStore } from './inbox-store.js'
 import { Interpreter, type InterpreterOptions } from './interpreter.js'
 import type { BatchResponse } from './message.js'
 import type { Start } from './order.js'
 import { effectTransactions, TransactionalInbox } from './transactional-inbox.js'
+import type { Hold } from './unhandled.js'
 
 /** A Lambda handler that an SQS queue or EventBridge can invoke. */
-export type ConsumerHandler = (event: unknown, context?: InvocationContext) => Promise<BatchResponse>
+export type ConsumerHandler = (event: unknown, context?: LambdaContext) => Promise<BatchResponse>
 
 const DEFAULT_CONCURRENCY = 10
 
@@ -43,7 +46,8 @@ const DEFAULT_CONCURRENCY = 10
  *
  * A message fails if it is not a valid event (INVALID_EVENT), its type has no handler (UNKNOWN_EVENT), its version is
  * too new (UNSUPPORTED_VERSION), or its handler throws. SQS retries it up to the queue's `maxReceiveCount`, and then
- * moves it to the dead-letter queue. If you connect the queue yourself, see the option `reportBatchItemFailures`.
+ * moves it to the dead-letter queue. With the construct's `retry` prop, the waits grow, and a dead letter has a reason.
+ * If you connect the queue yourself, see the option `reportBatchItemFailures`.
  * https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-errorhandling.html
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the option or the variable, when the function starts
@@ -53,21 +57,28 @@ export function createConsumer(options: TransactionalConsumerOptions): ConsumerH
 export function createConsumer(options: ConsumerOptions): ConsumerHandler {
   assertConsumerOptions(options)
   assertAsDeployed(options, process.env)
-  const { inbox, hold, onError, clock = systemClock } = options
+  const { inbox, hold, onError } = options
   const name = consumerName(options, process.env)
+  const retry = retrySettings(process.env)
   const parts = {
     ...consumerParts(name, options, process.env),
     effectRecords:
       inbox?.effects === 'outside'
         ? new EffectRecords(inbox.client ?? defaultClient(), name, inboxTable(inbox, process.env))
         : undefined,
-    hold: hold === undefined ? undefined : new Hold({ ...holdSettings(hold, process.env), clock }),
+    hold: hold === undefined ? undefined : holdOf(hold, process.env),
+    retry: retry && { ...retry, queue: sqsQueue(retry), isOwnQueue: (arn: string) => arn === retry.queueArn },
     batchFailer: new BatchFailer((queueArn) => reportsItemFailures(options, process.env, queueArn)),
   }
-  const consumer = loadConsumer(name, parts, onError)
+  const consumer = loadConsumer(name, retry?.queueUrl.split('/').at(-1), parts, onError)
   // If loading fails, each invocation throws the error.
   consumer.catch(() => undefined)
   return async (event, context) => (await consumer).handle(event, context)
+}
+
+function holdOf(hold: HoldSettings, environment: Environment): Hold {
+  const settings = holdSettings(hold, environment)
+  return { ...settings, queue: sqsQueue(settings) }
 }
 
 /**
@@ -76,11 +87,13 @@ export function createConsumer(options: ConsumerOptions): ConsumerHandler {
  */
 async function loadConsumer(
   serviceName: string,
+  queueName: string | undefined,
   { effectRecords, ...parts }: Omit<ConsumerParts, 'report'> & { readonly effectRecords?: EffectRecords },
   onError: ConsumerOptions['onError'],
 ): Promise<Consumer> {
   const { PowertoolsSink } = await import('../telemetry/powertools-sink.js')
-  const report = new ConsumerReport(new PowertoolsSink({ serviceName }), onError)
+  const ofQueue = queueName === undefined ? undefined : new PowertoolsSink({ serviceName: queueName })
+  const report = new ConsumerReport(new PowertoolsSink({ serviceName }), onError, ofQueue)
   if (effectRecords === undefined) return new Consumer({ ...parts, report })
   const { OutsideEffects } = await import('./outside-effects.js')
   return new Consumer({ ...parts, report, outsideEffects: new OutsideEffects(effectRecords) })
@@ -91,9 +104,11 @@ export function consumerParts(
   name: string,
   options: ConsumerOptions,
   environment: Environment,
-): Omit<ConsumerParts, 'report' | 'hold' | 'outsideEffects'> {
-  const { events, inbox, contextSigner } = options
+): Omit<ConsumerParts, 'report' | 'hold' | 'retry' | 'outsideEffects'> {
+  const { events, inbox, contextSigner, clock = systemClock, random = Math.random } = options
   return {
+    clock,
+    random,
     interpreter: new Interpreter({
       subscriptions: events,
       onUnknown: unknownTypes(options),

@@ -1,3 +1,5 @@
+import type { Metadata, Receipt } from './message.js'
+
 /**
  * The String attributes of a dead letter that a consumer sends. A message that SQS moved has none of them, or old ones
  * from before a redrive. SQS allows ten attributes.
@@ -21,3 +23,34 @@ export const DEAD_LETTER_ATTRIBUTES = [
 ] as const
 
 export type DeadLetterAttributes = { readonly [Name in (typeof DEAD_LETTER_ATTRIBUTES)[number]]?: string }
+
+interface Death {
+  readonly reason: string
+  readonly receipt: Receipt
+  /** Milliseconds since the epoch. */
+  readonly now: number
+  readonly metadata?: Metadata
+  readonly missing?: readonly string[]
+}
+
+export function deadLetterAttributes({
+  reason,
+  receipt,
+  now,
+  metadata,
+  missing,
+}: Death): DeadLetterAttributes {
+  return {
+    reason,
+    attempts: String(receipt.attempt),
+    firstReceivedAt: new Date(receipt.firstReceivedAt).toISOString(),
+    diedAt: new Date(now).toISOString(),
+    ...(metadata && {
+      eventId: metadata.eventId,
+      eventType: metadata.eventType,
+      aggregateType: metadata.aggregateType,
+      aggregateId: metadata.aggregateId,
+    }),
+    ...(missing && { missing: missing.join(', ') }),
+  }
+}

@@ -7,7 +7,7 @@ import type { Message, Metadata } from './message.js'
 
 export interface InterpreterOptions {
   readonly subscriptions: readonly Subscription[]
-  readonly onUnknown: 'fail' | 'ignore' | Subscription['handler']
+  readonly onUnknown: 'fail' | 'ignore' | 'leaveForReplay' | Subscription['handler']
   readonly onReplay: 'handle' | 'ignore'
   readonly contextSigner?: ContextSigner
 }
@@ -21,8 +21,12 @@ export type Task =
       readonly handler: Subscription['handler']
       readonly guessedTransform?: boolean
     }
-  /** There is nothing to do, now or later. */
-  | { readonly kind: 'ignore'; readonly metadata: Metadata; readonly reason: 'unknown' | 'replay' }
+  /** There is no handler to run. */
+  | {
+      readonly kind: 'ignore'
+      readonly metadata: Metadata
+      readonly reason: 'unknown' | 'leftForReplay' | 'replay'
+    }
 
 /** Turns messages into tasks. Invalid messages are rejected here, before any handler runs. */
 export class Interpreter {
@@ -49,6 +53,7 @@ export class Interpreter {
     const subscription = this.#byType.get(metadata.eventType)
     if (subscription === undefined) {
       if (onUnknown === 'ignore') return { kind: 'ignore', metadata, reason: 'unknown' }
+      if (onUnknown === 'leaveForReplay') return { kind: 'ignore', metadata, reason: 'leftForReplay' }
       if (onUnknown === 'fail') throw this.#unknown(metadata)
       return { kind: 'handle', metadata, event: eventOf(message, message.data), handler: onUnknown }
     }

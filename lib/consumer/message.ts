@@ -97,7 +97,17 @@ const RULES: Readonly<
  */
 export function readMessage(body: unknown): Message {
   const outer = typeof body === 'string' ? parsed(body) : body
+  if (Array.isArray(outer))
+    throw invalid(
+      'body',
+      'one event, got an array, as EventBridge Pipes sends: connect the queue to the function with an event source mapping',
+    )
   if (!isMembers(outer)) throw invalid('body', 'a JSON object')
+  if (outer['Type'] === 'Notification' && 'TopicArn' in outer)
+    throw invalid(
+      'body',
+      "an outbox event, got an SNS notification: turn on raw message delivery in the topic's subscription",
+    )
   const isEnvelope = 'detail' in outer && 'detail-type' in outer
   const detail = isEnvelope ? outer['detail'] : outer
   const path = isEnvelope ? 'detail' : 'body'
@@ -150,6 +160,9 @@ export interface QueueRecord {
   readonly attributes: {
     /** Milliseconds since the epoch. */
     readonly ApproximateFirstReceiveTimestamp: string
+    /** Milliseconds since the epoch. */
+    readonly SentTimestamp?: string
+    readonly ApproximateReceiveCount?: string
     /** Only set for FIFO queues. */
     readonly MessageGroupId?: string
   }
@@ -192,6 +205,29 @@ function isQueueRecord(record: unknown): record is QueueRecord {
 
 export function isFifo({ eventSourceARN }: QueueRecord): boolean {
   return eventSourceARN.endsWith('.fifo')
+}
+
+/** How long, and how often, SQS has been delivering a message. */
+export interface Receipt {
+  /** The receive count, from 1. */
+  readonly attempt: number
+  /** Milliseconds since the epoch. */
+  readonly firstReceivedAt: number
+  readonly secondsSinceFirstReceive: number
+  readonly secondsSinceSent: number
+}
+
+/** A record that a test has built may have no attributes. It counts as new. */
+export function receiptOf({ attributes }: QueueRecord, now: number): Receipt {
+  const firstReceivedAt = Number(attributes?.ApproximateFirstReceiveTimestamp) || now
+  const sentAt = Number(attributes?.SentTimestamp) || now
+  return {
+    attempt: Number(attributes?.ApproximateReceiveCount) || 1,
+    firstReceivedAt,
+    // SQS's clock can be ahead of the function's.
+    secondsSinceFirstReceive: Math.max(0, now - firstReceivedAt) / 1000,
+    secondsSinceSent: Math.max(0, now - sentAt) / 1000,
+  }
 }
 
 /** An SQS record, with either its parsed message or the error that parsing threw. */

@@ -33,10 +33,6 @@ const MAX_TRIES = 10
 const BASE_DELAY = 25
 const MAX_DELAY = 1_000
 
-/** The indexes of the inbox's own actions, which come before the handler's. */
-const RECORD = 0
-const POSITION = 1
-
 /**
  * Runs an effect once per event. The effect's writes, the record that the event was handled, and the aggregate's
  * position all commit in one transaction.
@@ -52,7 +48,16 @@ export class TransactionalInbox {
    * @throws any error from the effect or the transaction (OutboxError or the SDK's). Nothing was written, unless only
    * the response was lost. The next delivery detects that case.
    */
-  async handle(metadata: Metadata, effect: Effect): Promise<Handled> {
+  handle(metadata: Metadata, effect: Effect): Promise<Handled> {
+    return this.#commit(metadata, effect)
+  }
+
+  /** Moves the aggregate's position past an event without recording it, so that a replay can still handle it. */
+  pass(metadata: Metadata): Promise<Handled> {
+    return this.#commit(metadata, undefined)
+  }
+
+  async #commit(metadata: Metadata, effect: Effect | undefined): Promise<Handled> {
     const { clock, random } = this.#options
     for (let tries = 1; ; tries += 1) {
       const handled = await this.#try(metadata, effect)
@@ -64,7 +69,7 @@ export class TransactionalInbox {
 
   async #try(
     metadata: Metadata,
-    effect: Effect,
+    effect: Effect | undefined,
   ): Promise<Handled | { readonly kind: 'overtaken'; readonly error: unknown }> {
     const { store, transact, clock, holdFrom } = this.#options
     const { isHandled, highest } = await store.read(metadata)
@@ -76,21 +81,29 @@ export class TransactionalInbox {
       if (missing.length > 0) return { kind: 'early', missing }
     }
     const moves = position !== undefined && order !== 'old'
+    // The inbox's own actions come before the handler's.
+    const actions = [
+      ...(effect === undefined
+        ? []
+        : [{ put: store.recordHandled(metadata, clock.now()), ifFailed: 'duplicate' as const }]),
+      ...(moves ? [{ put: store.moveTo(position, metadata, highest), ifFailed: 'overtaken' as const }] : []),
+    ]
+    if (actions.length === 0) return { kind: 'handled', order }
     // A failed condition is identified by its index, but a transaction that the effect runs itself has the same
     // indexes. This flag shows that the error comes from our commit.
     let isOurs = false
     try {
       await transact(async (tx) => {
-        tx.put(store.recordHandled(metadata, clock.now()))
-        if (moves) tx.put(store.moveTo(position, metadata, highest))
-        await effect(tx, order)
+        for (const { put } of actions) tx.put(put)
+        await effect?.(tx, order)
         isOurs = true
       })
       return { kind: 'handled', order }
     } catch (error) {
       if (!isOurs || !isOutboxError(error, 'CONDITION_FAILED')) throw error
-      if (error.details.action === RECORD) return { kind: 'duplicate' }
-      if (moves && error.details.action === POSITION) return { kind: 'overtaken', error }
+      const kind = actions[error.details.action ?? -1]?.ifFailed
+      if (kind === 'duplicate') return { kind }
+      if (kind === 'overtaken') return { kind, error }
       throw error
     }
   }

@@ -10,6 +10,12 @@ import { Outbox } from '../outbox/outbox.js'
 import { silentTelemetry } from '../telemetry/sink.js'
 import { type EventBridgeEvent, eventBridgeEvent } from './eventbridge-event.js'
 import {
+  type HeldEvent,
+  type RecordedDeadLetter,
+  RecordedQueue,
+  type RecordedRetry,
+} from './recorded-queue.js'
+import {
   RECORDED_CONSUMER,
   type RecordedEvent,
   RecordedTable,
@@ -30,16 +36,18 @@ export interface RecordedConsumer {
   readonly events: readonly RecordedEvent[]
   /** Each delivery that `hold` sent back to the queue. Deliver the event again when it is its turn. */
   readonly held: readonly HeldEvent[]
+  /** With `retry`: each delivery that was left in the queue for a later try. */
+  readonly retries: readonly RecordedRetry[]
+  /** With `retry`: each delivery that became a dead letter. */
+  readonly deadLetters: readonly RecordedDeadLetter[]
   /** Makes the next commit throw this error. That commit is not recorded. */
   readonly failNext: (error: Error) => void
 }
 
-/** An event that came too early. */
-export interface HeldEvent {
-  /** The ID of the event. */
-  readonly eventId: string
-  /** The events that it is waiting for, such as `version 2`. */
-  readonly missing: readonly string[]
+/** The settings of `recordConsumer`. */
+export interface RecordConsumerOptions extends RecorderOptions {
+  /** Acts as if the construct had `retry: true`, and fills `retries` and `deadLetters`. @default false */
+  readonly retry?: boolean
 }
 
 /**
@@ -51,20 +59,30 @@ export interface HeldEvent {
  *     expect(writes).toHaveLength(1)
  *
  * @param consumer The options. If the handlers publish events, a function that makes the options from an outbox.
- * @param options The table's name and keys, and the settings of that outbox.
+ * @param options The table's name and keys, the settings of that outbox, and `retry`.
  * @throws OutboxError INVALID_CONFIGURATION naming the invalid option
  */
 export function recordConsumer(
   consumer: ConsumerOptions | ((outbox: Outbox) => ConsumerOptions),
-  { marshallOptions, ...options }: RecorderOptions = {},
+  { marshallOptions, retry = false, ...options }: RecordConsumerOptions = {},
 ): RecordedConsumer {
+  if (typeof retry !== 'boolean')
+    throw new OutboxError(
+      'INVALID_CONFIGURATION',
+      'Expected `retry` to be true or false: the recorder only knows the default schedule',
+      { path: 'retry' },
+    )
   const inbox = typeof consumer === 'function' ? undefined : consumer?.inbox
   const { tableName = inbox?.tableName ?? 'recorded', keys = inbox?.keys ?? DEFAULT_KEYS } = options
   const table = new RecordedTable({ tableName, keys, checksKeys: true, marshallOptions, hasInbox: true })
   const outbox = new Outbox({ source: 'recorded', ...options, tableName, keys, client: table.client })
   const given = optionsOf(consumer, outbox)
-  const held: HeldEvent[] = []
-  const parts = partsInMemory(given, table, held)
+  const queue = new RecordedQueue()
+  const parts = {
+    ...partsInMemory(given, table),
+    hold: given.hold === undefined ? undefined : queue.hold,
+    retry: retry ? queue.retry : undefined,
+  }
 
   // One invocation at a time: the table evaluates no conditions, so two at once could both handle one event.
   let previous: Promise<unknown> = Promise.resolve()
@@ -91,7 +109,9 @@ export function recordConsumer(
     handler: reportingTo([]),
     writes: table.writes,
     events: table.events,
-    held,
+    held: queue.held,
+    retries: queue.retries,
+    deadLetters: queue.deadLetters,
     failNext: (error) => void table.failures.push(error),
   }
 }
@@ -119,27 +139,16 @@ function optionsOf(consumer: Parameters<typeof recordConsumer>[0], outbox: Outbo
 }
 
 /** The real consumer, except for the parts that call AWS. */
-function partsInMemory(
-  options: ConsumerOptions,
-  table: RecordedTable,
-  held: HeldEvent[],
-): Omit<ConsumerParts, 'report'> {
-  const { inbox, hold } = options
+function partsInMemory(options: ConsumerOptions, table: RecordedTable): Omit<ConsumerParts, 'report'> {
+  const { inbox } = options
   const { tableName, keys, client } = table
   const recorded = {
     ...options,
     inbox: inbox?.effects === 'transaction' ? { ...inbox, tableName, keys, client } : undefined,
   }
-  const holdInMemory: ConsumerParts['hold'] = {
-    async hold(_record, { eventId }, missing) {
-      held.push({ eventId, missing })
-      return 'waits'
-    },
-  }
   return {
     ...consumerParts(RECORDED_CONSUMER, recorded as ConsumerOptions, {}),
     outsideEffects: inbox?.effects === 'outside' ? outsideEffectsInMemory(table.failures) : undefined,
-    hold: hold === undefined ? undefined : holdInMemory,
   }
 }
 

@@ -10,6 +10,8 @@ export interface SqsEventOptions {
   readonly messageGroupIds?: readonly string[]
   /** When the messages were sent, and received for the first time. @default - now */
   readonly sentAt?: Date
+  /** How often the messages have been received, including this time. @default 1 */
+  readonly attempt?: number
 }
 
 /**
@@ -23,9 +25,11 @@ export interface SqsEventOptions {
  */
 export function sqsEvent(
   bodies: readonly unknown[],
-  { queueName = 'queue', sentAt = new Date(), messageGroupIds }: SqsEventOptions = {},
+  { queueName = 'queue', sentAt = new Date(), attempt = 1, messageGroupIds }: SqsEventOptions = {},
 ): QueueBatch {
   if (!Array.isArray(bodies)) throw expected('bodies', 'be an array with one entry per message', bodies)
+  if (!Number.isSafeInteger(attempt) || attempt < 1)
+    throw expected('attempt', 'be a whole number from 1', attempt)
   const sent = String(sentAt.getTime())
   return {
     Records: bodies.map((body, index) => ({
@@ -33,7 +37,7 @@ export function sqsEvent(
       receiptHandle: randomUUID(),
       body: bodyText(body),
       attributes: {
-        ApproximateReceiveCount: '1',
+        ApproximateReceiveCount: String(attempt),
         SentTimestamp: sent,
         SenderId: 'test',
         ApproximateFirstReceiveTimestamp: sent,

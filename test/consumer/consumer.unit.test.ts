@@ -97,6 +97,15 @@ describe('a message', () => {
     expect(output()).not.toContain('SECRET')
   })
 
+  it('that came through SNS or Pipes fails with the way to fix it', async () => {
+    const { handler } = noting()
+    const envelope = eventBridgeEvent(payment('a'))
+    const notification = { Type: 'Notification', TopicArn: 'topic', Message: JSON.stringify(envelope) }
+    expect(await handler(sqsEvent([notification]))).toEqual(failures(0))
+    expect(output()).toContain('turn on raw message delivery')
+    await expect(handler(sqsEvent([envelope]).Records)).rejects.toThrow('EventBridge Pipes')
+  })
+
   it('of an unknown type fails, is dropped, or goes to a handler of its own, as is wanted', async () => {
     const body = having({ eventType: 'OrderShipped' })
     const strict = noting()
@@ -202,7 +211,7 @@ describe('a batch', () => {
 
   it('for which no time is left is given back untouched', async () => {
     const { got, handler } = noting()
-    const context = { getRemainingTimeInMillis: () => 1_000 }
+    const context = { getRemainingTimeInMillis: () => 0 }
     expect(await handler(sqsEvent([eventBridgeEvent(payment('a'))]), context)).toEqual(failures(0))
     expect(got).toEqual([])
     expect(output()).toContain('OutOfTime')

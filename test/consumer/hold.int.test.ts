@@ -1,19 +1,23 @@
 import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { HoldSettings } from '../../lib/consumer/consumer-options.js'
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { type HoldSettings, on } from '../../lib/consumer/consumer-options.js'
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { capturedOutput } from '../support/captured-output.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderDesk } from './inbox-desk.js'
 import { orderMoved, orderPaid, payment } from './order-events.js'
+import { DAY, stubRetryVariables } from './retry-variables.js'
 
 // The queues are mocked here; the whole is in test/consumer.
 const output = capturedOutput()
 const engine = useDynamoDbEngine()
 const sqs = mockClient(SQSClient)
 afterAll(() => sqs.restore())
+afterEach(() => {
+  vi.unstubAllEnvs()
+})
 beforeEach(() => {
   sqs.reset()
   sqs.onAnyCommand().resolves({})
@@ -128,6 +132,30 @@ describe('an early event', () => {
   })
 })
 
+describe('an early event with `retry`', () => {
+  const waiting = async (attempt: number, seconds: number) => {
+    stubRetryVariables()
+    const desk = await holding({ start: 'first', deadlineSeconds: 2 * DAY })
+    const sentAt = new Date(Date.now() - seconds * 1000)
+    return desk.handler(sqsEvent([eventBridgeEvent(payment('o', 2))], { attempt, sentAt }))
+  }
+
+  it('is checked less often as it gets older, and outlasts `giveUpAfter`', async () => {
+    expect(await waiting(3, 60)).toEqual(failed)
+    expect(await waiting(200, DAY + 1)).toEqual(failed)
+    const calls = sqs.commandCalls(ChangeMessageVisibilityCommand)
+    expect(calls.map(({ args }) => args[0].input.VisibilityTimeout)).toEqual([5, 865])
+  })
+
+  it('gets its reason before SQS would move it without one', async () => {
+    expect(await waiting(210, 60)).toEqual(nothingFailed)
+    expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input.MessageAttributes).toMatchObject({
+      reason: { StringValue: 'GapNotFilled' },
+      attempts: { StringValue: '210' },
+    })
+  })
+})
+
 describe('the first sight of an aggregate', () => {
   it('is where its history begins, with `here`', async () => {
     const desk = await holding({ start: 'here' })
@@ -152,6 +180,29 @@ it('an event of a type without a handler fills its place, without an effect', as
   expect(await desk.handler(batch(payment('o', 3)))).toEqual(nothingFailed)
   expect(desk.told).toEqual(['1 first', '3 next'])
 })
+
+it.each([
+  ['leaveForReplay', ['2 old']],
+  ['ignore', []],
+] as const)(
+  "with `onUnknown: '%s'`, a handler that is added later gets %j from replays",
+  async (onUnknown, told) => {
+    const table = await engine.table()
+    const common = { allEventsOf: 'Order', hold: { start: 'first', ...HOLD }, onUnknown } as const
+    const before = orderDesk(table, { ...common, events: [on(orderMoved, () => undefined)] })
+    const moved = (aggregateVersion: number) =>
+      orderMoved.create({ aggregateId: 'o', aggregateVersion, data: { to: 'x' } })
+    const unknown = payment('o', 2)
+    expect(await before.handler(batch(unknown))).toEqual(failed)
+    for (const event of [moved(1), unknown, unknown, moved(3), payment('o')])
+      expect(await before.handler(batch(event))).toEqual(nothingFailed)
+
+    const later = orderDesk(table, common)
+    const replay = sqsEvent([eventBridgeEvent(unknown, { isReplay: true })])
+    for (const message of [replay, replay]) expect(await later.handler(message)).toEqual(nothingFailed)
+    expect(later.told).toEqual(told)
+  },
+)
 
 it('an event that claims no order is handled when it comes', async () => {
   const desk = await holding({ start: 'first' })

@@ -13,7 +13,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     id: 'consumer-order',
     kind: 'requirement',
     assumption: "A consumer with `hold` handles an aggregate's events once and in order.",
-    dependents: ['lib/consumer/hold.ts', 'docs/guarantees.md'],
+    dependents: ['lib/consumer/unhandled.ts', 'docs/guarantees.md'],
     expected: '20 handled in order',
     run: async (context) => {
       const events = await history(context)
@@ -72,7 +72,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     kind: 'requirement',
     assumption:
       'When an event overtakes one that is being retried, a consumer with `hold` waits for the earlier one.',
-    dependents: ['lib/consumer/hold.ts', 'lib/cdk/consumer/hold.ts'],
+    dependents: ['lib/consumer/unhandled.ts', 'lib/cdk/consumer/hold.ts'],
     expected: 'versions handled: 1, 2',
     run: async (context) => {
       await delivering(context)

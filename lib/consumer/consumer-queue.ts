@@ -1,0 +1,58 @@
+import type { SQSClient } from '@aws-sdk/client-sqs'
+import { DEFAULT_TIMEOUTS } from '../aws/clients.js'
+import { messageAttributes } from '../aws/sqs-attributes.js'
+import type { DeadLetterAttributes } from './dead-letter.js'
+import { isFifo, type ReceivedMessage } from './message.js'
+
+export interface QueueUrls {
+  readonly queueUrl: string
+  readonly deadLetterQueueUrl: string
+}
+
+/** What the consumer does with a message that it has not handled. Both calls throw the SDK's errors. */
+export interface ConsumerQueue {
+  /** Makes the message come again after that many seconds. */
+  readonly postpone: (received: ReceivedMessage, seconds: number, signal: AbortSignal) => Promise<void>
+  /** Sends a copy to the dead-letter queue. Lambda deletes the original if the response does not list it. */
+  readonly sendDeadLetter: (
+    received: ReceivedMessage,
+    attributes: DeadLetterAttributes,
+    signal: AbortSignal,
+  ) => Promise<void>
+}
+
+export function sqsQueue({ queueUrl, deadLetterQueueUrl }: QueueUrls): ConsumerQueue {
+  let client: SQSClient | undefined
+  // Loaded on demand, because messages that succeed don't need the SQS client.
+  const load = async () => {
+    const {
+      ChangeMessageVisibilityCommand,
+      SendMessageCommand,
+      SQSClient: Client,
+    } = await import('@aws-sdk/client-sqs')
+    client ??= new Client({ requestHandler: DEFAULT_TIMEOUTS })
+    return { sqs: client, ChangeMessageVisibilityCommand, SendMessageCommand }
+  }
+  return {
+    async postpone({ record }, seconds, abortSignal) {
+      const { sqs, ChangeMessageVisibilityCommand } = await load()
+      const input = { QueueUrl: queueUrl, ReceiptHandle: record.receiptHandle, VisibilityTimeout: seconds }
+      await sqs.send(new ChangeMessageVisibilityCommand(input), { abortSignal })
+    },
+    async sendDeadLetter({ record }, attributes, abortSignal) {
+      const { sqs, SendMessageCommand } = await load()
+      const { body, messageId } = record
+      // SQS silently drops a send whose ID it has seen in the last five minutes. A redriven event keeps its event ID and
+      // its body, but gets a new message ID. So only that ID lets it become a dead letter again.
+      const fifo = { MessageGroupId: record.attributes?.MessageGroupId, MessageDeduplicationId: messageId }
+      const input = {
+        QueueUrl: deadLetterQueueUrl,
+        // A middleware may have parsed the body.
+        MessageBody: typeof body === 'string' ? body : JSON.stringify(body),
+        MessageAttributes: messageAttributes(attributes),
+        ...(isFifo(record) ? fifo : {}),
+      }
+      await sqs.send(new SendMessageCommand(input), { abortSignal })
+    },
+  }
+}

@@ -1,0 +1,49 @@
+import { backoff } from '../util/backoff.js'
+import { isPermanent, isRetryLater } from './handler-errors.js'
+import type { Receipt } from './message.js'
+
+/** The construct's `retry` prop, and the limits of the queue. */
+export interface RetrySchedule {
+  /** Counted from the first receive. */
+  readonly giveUpSeconds: number
+  readonly baseSeconds: number
+  readonly capSeconds: number
+  readonly retentionSeconds: number
+  /** After this many receives, SQS moves a message to the dead-letter queue, without a reason. */
+  readonly maxReceiveCount: number
+}
+
+/** SQS refuses to hide a message beyond 12 hours after its receive, and some of that time has already passed. */
+const MAX_WAIT_SECONDS = 11 * 60 * 60
+/**
+ * The share of the queue's retention for which a failing message is retried. In a FIFO group, each message starts its
+ * tries after the one before it. Without this limit, SQS would delete the last ones.
+ */
+const FAILING_SHARE = 0.5
+/** The same for a message that only had to wait. It gets longer, because nothing is known to be wrong with it. */
+const WAITING_SHARE = 0.9
+
+/** Returns the seconds until the next try of a message that has just failed, or undefined to give up. */
+export function retryWait(
+  { giveUpSeconds, baseSeconds, capSeconds, retentionSeconds, maxReceiveCount }: RetrySchedule,
+  { attempt, secondsSinceFirstReceive, secondsSinceSent }: Receipt,
+  error: unknown,
+  random: () => number,
+): number | undefined {
+  // Time decides, because the receive count also rises while a message is held, throttled or behind another.
+  const secondsLeft = Math.min(
+    giveUpSeconds - secondsSinceFirstReceive,
+    retentionSeconds * FAILING_SHARE - secondsSinceSent,
+  )
+  if (isPermanent(error) || secondsLeft <= 0 || attempt >= maxReceiveCount) return undefined
+  // Failures alone never reach this cap. It keeps the wait short for a young message whose count rose for other reasons.
+  const cap = Math.min(capSeconds, baseSeconds + 2 * secondsSinceFirstReceive)
+  const usual = backoff({ tries: attempt, base: baseSeconds, cap, random })
+  const wanted = isRetryLater(error) ? Math.max(usual, error.seconds) : usual
+  return Math.ceil(Math.min(wanted, secondsLeft, MAX_WAIT_SECONDS))
+}
+
+/** Whether SQS may move or delete a waiting message before the consumer sees it again. */
+export function isLastReceive(schedule: RetrySchedule, { attempt, secondsSinceSent }: Receipt): boolean {
+  return attempt >= schedule.maxReceiveCount || secondsSinceSent >= schedule.retentionSeconds * WAITING_SHARE
+}

@@ -1,0 +1,164 @@
+import { isOutboxError } from '../errors.js'
+import type { Clock } from '../util/clock.js'
+import type { ConsumedEvent } from './consumer-options.js'
+import type { ConsumerQueue } from './consumer-queue.js'
+import type { About, ConsumerReport } from './consumer-report.js'
+import { deadLetterAttributes } from './dead-letter.js'
+import { reasonOf } from './handler-errors.js'
+import type { Invocation } from './invocation.js'
+import { isFifo, type Receipt, type ReceivedMessage, receiptOf } from './message.js'
+import { isLastReceive, type RetrySchedule, retryWait } from './retry.js'
+
+/** Why a message was not handled. */
+export type Problem = Failure | Early
+
+interface Failure {
+  /** `refused`: no handler can take the message. `notStarted`: there was too little time left. */
+  readonly kind: 'refused' | 'notStarted' | 'failed'
+  readonly error: unknown
+  readonly event?: ConsumedEvent
+}
+
+interface Early {
+  readonly kind: 'early'
+  readonly missing: readonly string[]
+  readonly event?: ConsumedEvent
+}
+
+export interface Hold {
+  readonly queue: ConsumerQueue
+  /** Counted from the first receive. Time in the queue before that does not count: the consumer may have been stopped. */
+  readonly deadlineSeconds: number
+  readonly retrySeconds: number
+  /** Called for each delivery that has to wait. */
+  readonly onHeld?: (received: ReceivedMessage, missing: readonly string[]) => void
+}
+
+export interface Retry extends RetrySchedule {
+  readonly queue: ConsumerQueue
+  /** A function can have a second mapping. The schedule and the queue's URL don't apply to its messages. */
+  readonly isOwnQueue: (queueArn: string) => boolean
+}
+
+export interface UnhandledParts {
+  readonly report: ConsumerReport
+  readonly clock: Clock
+  readonly random: () => number
+  /** @default - an early event is handled when it comes */
+  readonly hold?: Hold
+  /** @default - a failed message comes again after the queue's visibility timeout, until SQS moves it */
+  readonly retry?: Retry
+}
+
+/**
+ * With `retry`, a held event may wait for more than a day, but SQS allows only 1,000 receives. So the time between its
+ * checks grows to its age divided by this. The construct's `maxReceiveCount` relies on it.
+ */
+const HOLD_SLOWDOWN = 100
+
+/** A message that `waits` must be listed in the response. A `dead` one must not, so that Lambda deletes it. */
+type Fate = 'waits' | 'dead'
+
+/** Decides what happens to a message that was not handled. If a call to SQS fails, the message stays in its queue. */
+export class Unhandled {
+  readonly #parts: UnhandledParts
+  readonly #invocation: Invocation
+  readonly #received: ReceivedMessage
+  readonly #receipt: Receipt
+  readonly #retry: Retry | undefined
+  readonly #about: About
+
+  constructor(parts: UnhandledParts, invocation: Invocation, received: ReceivedMessage) {
+    const { record, message } = received
+    this.#parts = parts
+    this.#invocation = invocation
+    this.#received = received
+    this.#receipt = receiptOf(record, parts.clock.now())
+    this.#retry = parts.retry?.isOwnQueue(record.eventSourceARN) ? parts.retry : undefined
+    this.#about = { messageId: record.messageId, metadata: message?.metadata, attempt: this.#receipt.attempt }
+  }
+
+  /** @param followers The later messages of its FIFO group in this batch. They wait with it. */
+  settle(problem: Problem, followers: readonly ReceivedMessage[]): Promise<Fate> {
+    return problem.kind === 'early' ? this.#hold(problem) : this.#fail(problem, followers)
+  }
+
+  async #hold({ missing, event }: Early): Promise<Fate> {
+    const { hold, report } = this.#parts
+    if (hold === undefined) return 'waits'
+    const isOverdue =
+      this.#receipt.secondsSinceFirstReceive >= hold.deadlineSeconds ||
+      (this.#retry !== undefined && isLastReceive(this.#retry, this.#receipt))
+    try {
+      if (isOverdue) {
+        await this.#sendDeadLetter(hold.queue, 'GapNotFilled', missing)
+        report.gapNotFilled(missing, this.#about)
+        return 'dead'
+      }
+      const slowed =
+        this.#retry === undefined ? 0 : Math.ceil(this.#receipt.secondsSinceFirstReceive / HOLD_SLOWDOWN)
+      await this.#postpone(hold.queue, [this.#received], Math.max(hold.retrySeconds, slowed))
+      hold.onHeld?.(this.#received, missing)
+      report.held()
+    } catch (error) {
+      this.#invocation.waitFor(report.failed(error, { ...this.#about, event }))
+    }
+    return 'waits'
+  }
+
+  async #fail(failure: Failure, followers: readonly ReceivedMessage[]): Promise<Fate> {
+    const { report } = this.#parts
+    const { kind, error, event } = failure
+    const retry = this.#retry
+    const next = retry === undefined ? 'visibilityTimeout' : this.#nextTry(retry, failure)
+    const about = { ...this.#about, event, isLastTry: next === 'never' }
+    this.#invocation.waitFor(kind === 'refused' ? report.refused(error, about) : report.failed(error, about))
+    if (retry === undefined || next === 'visibilityTimeout') return 'waits'
+    try {
+      if (next === 'never') {
+        await this.#sendDeadLetter(retry.queue, reasonOf(error))
+        report.deadLetter(error, this.#about)
+        return 'dead'
+      }
+      // A FIFO group is blocked while any of its messages is hidden, so the followers need the same wait.
+      await this.#postpone(retry.queue, [this.#received, ...followers], next)
+    } catch (sqsError) {
+      report.queueFailed(sqsError, this.#about)
+    }
+    if (kind !== 'notStarted') report.retrying(this.#receipt.secondsSinceFirstReceive)
+    return 'waits'
+  }
+
+  /** A number is in seconds. */
+  #nextTry(retry: Retry, { kind, error }: Failure): number | 'visibilityTimeout' | 'never' {
+    if (kind === 'notStarted') {
+      if (isLastReceive(retry, this.#receipt)) return 'never'
+      // It blocks its FIFO group. In a standard queue it blocks nothing, and a batch can have thousands like it.
+      return isFifo(this.#received.record) ? 0 : 'visibilityTimeout'
+    }
+    // An unknown type or version is worth retrying, because a rolling deployment causes those.
+    if (kind === 'refused' && isOutboxError(error, 'INVALID_EVENT')) return 'never'
+    return retryWait(retry, this.#receipt, error, this.#parts.random) ?? 'never'
+  }
+
+  async #postpone(
+    queue: ConsumerQueue,
+    messages: readonly ReceivedMessage[],
+    seconds: number,
+  ): Promise<void> {
+    // Wait for every call, even if one fails. Lambda would freeze the others, and send them much later.
+    const results = await this.#invocation.beforeResponse((signal) =>
+      Promise.allSettled(messages.map((received) => queue.postpone(received, seconds, signal))),
+    )
+    for (const result of results) if (result.status === 'rejected') throw result.reason
+  }
+
+  #sendDeadLetter(queue: ConsumerQueue, reason: string, missing?: readonly string[]): Promise<void> {
+    const { metadata } = this.#about
+    const now = this.#parts.clock.now()
+    const attributes = deadLetterAttributes({ reason, missing, metadata, receipt: this.#receipt, now })
+    return this.#invocation.beforeResponse((signal) =>
+      queue.sendDeadLetter(this.#received, attributes, signal),
+    )
+  }
+}

@@ -1,0 +1,61 @@
+import type { ConsumerQueue } from '../consumer/consumer-queue.js'
+import type { Hold, Retry } from '../consumer/unhandled.js'
+
+/** An event that came too early. */
+export interface HeldEvent {
+  /** The ID of the event. */
+  readonly eventId: string
+  /** The events that it is waiting for, such as `version 2`. */
+  readonly missing: readonly string[]
+}
+
+/** A message that `retry` left in the queue for a later try. */
+export interface RecordedRetry {
+  /** The ID of the event. It is undefined if the message could not be read. */
+  readonly eventId: string | undefined
+  /** How long it waits. */
+  readonly seconds: number
+}
+
+/** A message that `retry` gave up on. */
+export interface RecordedDeadLetter {
+  /** The ID of the event. It is undefined if the message could not be read. */
+  readonly eventId: string | undefined
+  /** The error's code, or else its name. */
+  readonly reason: string | undefined
+}
+
+const DAY = 24 * 60 * 60
+
+/** Stands in for SQS in unit tests: records what `hold` and `retry` do with a message. */
+export class RecordedQueue {
+  readonly held: HeldEvent[] = []
+  readonly retries: RecordedRetry[] = []
+  readonly deadLetters: RecordedDeadLetter[] = []
+
+  readonly #queue: ConsumerQueue = {
+    postpone: async ({ message }, seconds) =>
+      void this.retries.push({ eventId: message?.metadata.eventId, seconds }),
+    sendDeadLetter: async (_received, { eventId, reason }) => void this.deadLetters.push({ eventId, reason }),
+  }
+
+  /** It has no deadline, and its waits are not listed as retries. */
+  readonly hold: Hold = {
+    queue: { ...this.#queue, postpone: async () => undefined },
+    deadlineSeconds: Number.POSITIVE_INFINITY,
+    retrySeconds: 0,
+    onHeld: ({ message }, missing) =>
+      void this.held.push({ eventId: String(message?.metadata.eventId), missing }),
+  }
+
+  /** The schedule of the construct's `retry: true`. */
+  readonly retry: Retry = {
+    queue: this.#queue,
+    isOwnQueue: () => true,
+    giveUpSeconds: DAY,
+    baseSeconds: 10,
+    capSeconds: 15 * 60,
+    retentionSeconds: 14 * DAY,
+    maxReceiveCount: Number.POSITIVE_INFINITY,
+  }
+}

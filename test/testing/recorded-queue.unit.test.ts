@@ -1,0 +1,34 @@
+import { describe, expect, it } from 'vitest'
+import { on, PermanentError, RetryLaterError } from '../../lib/index.js'
+import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
+import { orderPaid, payment } from '../consumer/order-events.js'
+
+describe.each(['transaction', 'outside'] as const)("a recorded consumer with the inbox '%s'", (effects) => {
+  const event = payment('a')
+  const { eventId } = event
+  function throwing(error: Error, retry = true) {
+    const events = [on(orderPaid, () => Promise.reject(error))]
+    const options = effects === 'outside' ? { events, inbox: { effects } } : { events, inbox: { effects } }
+    return recordConsumer(options, { retry })
+  }
+
+  it('lists a dead letter with its reason', async () => {
+    const { deliver, deadLetters, retries } = throwing(new PermanentError('AddressRejected'))
+    await expect(deliver(event)).rejects.toThrow(PermanentError)
+    expect([deadLetters, retries]).toEqual([[{ eventId, reason: 'AddressRejected' }], []])
+  })
+
+  it('lists a later try, and gives up after a day', async () => {
+    const { handler, deadLetters, retries } = throwing(new RetryLaterError('RateLimited', { seconds: 120 }))
+    for (const hours of [23, 24])
+      await handler(sqsEvent([eventBridgeEvent(event)], { sentAt: new Date(Date.now() - hours * 3_600_000) }))
+    expect(retries).toEqual([{ eventId, seconds: 120 }])
+    expect(deadLetters).toEqual([{ eventId, reason: 'RateLimited' }])
+  })
+
+  it('lists neither without `retry`', async () => {
+    const { deliver, deadLetters, retries } = throwing(new PermanentError('AddressRejected'), false)
+    await expect(deliver(event)).rejects.toThrow(PermanentError)
+    expect([deadLetters, retries]).toEqual([[], []])
+  })
+})
