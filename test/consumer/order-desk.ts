@@ -1,4 +1,4 @@
-import { type ConsumedEvent, createConsumer, on } from 'serverless-outbox'
+import { type ConsumedEvent, createConsumer, on, PermanentError } from 'serverless-outbox'
 import { thingHappened } from '../support/thing-happened.js'
 
 type Transaction = Parameters<NonNullable<Parameters<typeof on>[1]>>[1]
@@ -10,6 +10,7 @@ const append = (
 ): void => {
   const { text } = data as { readonly text: string }
   if (text === 'fails') throw new Error('This one always fails')
+  if (text === 'rejected') throw new PermanentError('AddressRejected')
   tx.update({
     Key: { pk: `HISTORY#${aggregateId}` },
     UpdateExpression: 'SET history = list_append(if_not_exists(history, :none), :one)',
