@@ -46,6 +46,9 @@ export const ENVIRONMENT = {
   consumerDeadLetterBucket: 'OUTBOX_CONSUMER_DEAD_LETTER_BUCKET',
   consumerDeadLetterQueueUrl: 'OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL',
   consumerQueueUrl: 'OUTBOX_CONSUMER_QUEUE_URL',
+  keeperQueueName: 'OUTBOX_KEEPER_QUEUE_NAME',
+  keeperBucketOwner: 'OUTBOX_KEEPER_BUCKET_OWNER',
+  keeperKeepSeconds: 'OUTBOX_KEEPER_KEEP_SECONDS',
   partialResponsesQueueArn: 'OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN',
 } as const
 
@@ -184,6 +187,29 @@ export function parseRedriveEnvironment(environment: Environment): RedriveEnviro
     tableName: required(environment, ENVIRONMENT.tableName),
     keys: keyNames(environment),
     ttlAttribute: required(environment, ENVIRONMENT.ttlAttribute),
+  }
+}
+
+/** The settings of the function that moves a consumer's dead letters to S3. */
+interface KeeperEnvironment {
+  /** The name of the consumer's queue, which is the dimension of the keeper's metric. */
+  readonly queueName: string
+  readonly deadLetterQueueUrl: string
+  readonly bucketName: string
+  readonly bucketOwner: string
+  /** @default - dead letters never expire */
+  readonly keepSeconds?: number
+}
+
+/** @throws OutboxError INVALID_CONFIGURATION naming the variable that is missing or malformed */
+export function parseKeeperEnvironment(environment: Environment): KeeperEnvironment {
+  const limit = environment[ENVIRONMENT.keeperKeepSeconds]
+  return {
+    queueName: required(environment, ENVIRONMENT.keeperQueueName),
+    deadLetterQueueUrl: required(environment, ENVIRONMENT.consumerDeadLetterQueueUrl),
+    bucketName: required(environment, ENVIRONMENT.consumerDeadLetterBucket),
+    bucketOwner: required(environment, ENVIRONMENT.keeperBucketOwner),
+    keepSeconds: limit === undefined ? undefined : integer(environment, ENVIRONMENT.keeperKeepSeconds),
   }
 }
 

@@ -41,3 +41,9 @@ export const LAMBDA_MAX_TIMEOUT_SECONDS = 1800
 
 /** The default of `maxEventBytes`. The real limit is the 400 KB item, and this leaves room for its other attributes. */
 export const DEFAULT_MAX_EVENT_BYTES = 390_000
+
+/**
+ * With `retry`, a held event waits at least its age divided by this number. Its deadline is more than a day away, and
+ * constant short waits would use up SQS's 1,000 receives long before that.
+ */
+export const HOLD_SLOWDOWN = 100

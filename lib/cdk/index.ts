@@ -24,6 +24,7 @@ export type {
   HeldEventsProps,
   OutboxConsumerProps,
   SelectedEventsProps,
+  SourceEventsProps,
   StandardQueueProps,
   TypedEvent,
 } from './consumer/consumer-props.js'
@@ -40,6 +41,7 @@ export type { MetricByEventType } from '../telemetry/names.js'
 export type { ConsumerAlarmName, ConsumerAlarms, OutboxAlarmName, OutboxAlarms } from './monitoring/alarms.js'
 export type { OutboxMetricName } from './monitoring/metrics.js'
 export type {
+  ConsumerRetries,
   MonitoredConsumer,
   MonitoredOutbox,
   MonitoringProps,

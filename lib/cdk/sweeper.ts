@@ -1,8 +1,6 @@
-import { Duration, Stack, Tokenization } from 'aws-cdk-lib'
-import { Grant, type IGrantable, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
+import { Duration, Tokenization } from 'aws-cdk-lib'
+import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IEventSourceMapping, IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
-import { Schedule, ScheduleExpression, TimeWindow } from 'aws-cdk-lib/aws-scheduler'
-import { LambdaInvoke } from 'aws-cdk-lib/aws-scheduler-targets'
 import type { Construct } from 'constructs'
 import { ENVIRONMENT } from '../environment.js'
 import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../limits.js'
@@ -12,6 +10,7 @@ import { migrationEnvironment } from './bus.js'
 import { type DeliveryResources, deliveryEnvironment, grantDelivery } from './delivery.js'
 import { type FunctionProps, functionSettings, outboxFunction, validateFunction } from './function.js'
 import type { RelaySettings } from './relay.js'
+import { functionSchedule, SCHEDULED_EVENT_AGE } from './schedule.js'
 import { finalDuration, lazySecondsText } from './synth/final-values.js'
 import {
   DURATION,
@@ -196,12 +195,6 @@ function validateInterval({ interval }: SweeperSettings): string[] {
   ]
 }
 
-/**
- * How late a sweep may start. This is the minimum that Scheduler and Lambda accept.
- * https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-configuring.html
- */
-const SWEEP_EVENT_AGE: Duration = Duration.minutes(1)
-
 interface SweeperResources extends DeliveryResources {
   readonly relayMapping: IEventSourceMapping
   readonly outboxName: string
@@ -227,7 +220,7 @@ export function createSweeper(
     settings: sweeper,
     common: settings,
     // The next sweep does the work of a failed or late one.
-    invocations: { retryAttempts: 0, maxEventAge: SWEEP_EVENT_AGE },
+    invocations: { retryAttempts: 0, maxEventAge: SCHEDULED_EVENT_AGE },
     environment: {
       ...deliveryEnvironment(settings, resources),
       ...migrationEnvironment(resources, settings.source),
@@ -245,47 +238,12 @@ export function createSweeper(
     },
   })
   grantSweeper(fn, resources)
-  sweepSchedule(scope, sweeper, fn)
-  return fn
-}
-
-/** A sweep that cannot start is skipped, because the next one does the same work. */
-function sweepSchedule(scope: Construct, { interval }: SweeperSettings, sweeper: IFunction): Schedule {
-  const role = schedulerRole(scope)
-  Grant.addToPrincipal({
-    grantee: role,
-    actions: ['lambda:InvokeFunction'],
-    resourceArns: [sweeper.functionArn],
-  })
-  return new Schedule(scope, 'SweepSchedule', {
+  functionSchedule(scope, 'SweepSchedule', {
     description: 'Sweeps the outbox',
-    schedule: ScheduleExpression.rate(interval),
-    timeWindow: TimeWindow.off(),
-    target: new LambdaInvoke(sweeper, {
-      // Otherwise the target would grant permission to invoke all versions of the function.
-      role: role.withoutPolicyUpdates(),
-      retryAttempts: 0,
-      maxEventAge: SWEEP_EVENT_AGE,
-    }),
+    interval: sweeper.interval,
+    target: fn,
   })
-}
-
-/**
- * Scheduler names the schedule's group as the source, never the schedule itself.
- * https://docs.aws.amazon.com/scheduler/latest/UserGuide/cross-service-confused-deputy-prevention.html
- */
-function schedulerRole(scope: Construct): Role {
-  const stack = Stack.of(scope)
-  const group = stack.formatArn({
-    service: 'scheduler',
-    resource: 'schedule-group',
-    resourceName: 'default',
-  })
-  return new Role(scope, 'SweepScheduleRole', {
-    assumedBy: new ServicePrincipal('scheduler.amazonaws.com', {
-      conditions: { StringEquals: { 'aws:SourceAccount': stack.account, 'aws:SourceArn': group } },
-    }),
-  })
+  return fn
 }
 
 /** Grants only what the sweeper needs. */

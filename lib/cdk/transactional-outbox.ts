@@ -27,7 +27,7 @@ import { guardBus, guardCustomBus, validateGuardedSource } from './guards/bus-gu
 import { guardOutbox, guardTable } from './guards/guards.js'
 import { OutboxMetrics } from './monitoring/metrics.js'
 import { OutboxMonitoring } from './monitoring/outbox-monitoring.js'
-import { grantOperate } from './operators.js'
+import { grantDrop, grantOperate } from './operators.js'
 import { createRedrive, redriveQueues } from './redrive.js'
 import { createRelay, parallelizationWarnings, relayFailureQueue } from './relay.js'
 import { createSweeper, rescueDelay } from './sweeper.js'
@@ -237,6 +237,16 @@ export class TransactionalOutbox extends OutboxMetrics {
    */
   grantOperate(grantee: IGrantable): Grant {
     return grantOperate(grantee, this)
+  }
+
+  /**
+   * Lets an operator discard the outbox's dead letters with `outbox drop`. IAM cannot require that a row is dead, so the
+   * role could delete any outbox row by hand. It needs `grantOperate` as well.
+   *
+   * @throws when the grantee has no policy
+   */
+  grantDrop(grantee: IGrantable): Grant {
+    return grantDrop(grantee, this)
   }
 
   /**

@@ -12,6 +12,12 @@ const A_CONSUMER = /^Outbox\/[^/]+\/(Queue|UndeliveredQueue|DeadLetterQueue)$/
 /** Likewise, the same code creates the grants for every kind of subscriber. */
 const A_SUBSCRIBER = /^Outbox\/[^/]+\/(Fifo)?Subscriber(FromEarliest)?\//
 
+/** Matches the parts of a consumer's keeper, wherever the consumer is. */
+const A_KEEPER = /^.+\/(Keeper(Role|ScheduleRole|Logs)?|DeadLetterBucket|DeadLetterQueue)(?=$|\/)/
+
+/** What a handler needs for `hold` and `retry`. The same code grants it to every handler. */
+const A_RETRY = /^sqs:(ChangeMessageVisibility on .+\/Queue|SendMessage on .+\/DeadLetterQueue)$/
+
 const MAPPING = /^arn:[^:]+:lambda:[^:]+:\d+:event-source-mapping:/
 
 /**
@@ -27,6 +33,12 @@ export function grantKey({ stackName, holder, principal, action, resource }: Gra
       .replace('UndeliveredFifoQueue', 'UndeliveredQueue')
       .replace(A_CONSUMER, 'Outbox/Consumer/$1')
   const owner = within(holder)
+  if (/\/Keeper(Schedule)?Role$/.test(owner)) {
+    const ofKeeper = (path: string): string => path.replace(A_KEEPER, 'Outbox/Consumer/$1')
+    return `${ofKeeper(owner)}: ${action} on ${ofKeeper(within(named))}`
+  }
+  if (owner.endsWith('/ServiceRole') && A_RETRY.test(`${action} on ${within(named)}`))
+    return `a handler: ${action} on Outbox/Consumer/${named.split('/').at(-1)}`
   if (stackName !== EXAMPLE && !owner.startsWith(OUTBOX)) return undefined
   const who = principal === undefined ? owner : `${principal} by the policy of ${owner}`
   return `${who}: ${action} on ${ownTable(action, within(named))}`

@@ -37,10 +37,8 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   'Outbox/RedriveRole: logs:PutLogEvents on Outbox/RedriveLogs': IN_MEMORY,
   'Outbox/RedriveRole: sqs:ChangeMessageVisibility on Outbox/RedriveQueue': LAMBDA_POLLS,
   'Notifications/Function/ServiceRole: dynamodb:GetItem on Outbox/Table/Consumer/Inbox': BY_POWERTOOLS,
-  'Audit/Function/ServiceRole: sqs:ChangeMessageVisibility on Audit/Consumer/Queue': LAMBDA_POLLS,
-  'Notifications/Function/ServiceRole: sqs:ChangeMessageVisibility on Notifications/Consumer/Queue':
-    LAMBDA_POLLS,
-  'Shipping/Function/ServiceRole: sqs:ChangeMessageVisibility on Shipping/Consumer/Queue': LAMBDA_POLLS,
+  'Outbox/Consumer/KeeperRole: logs:CreateLogStream on Outbox/Consumer/KeeperLogs': IN_MEMORY,
+  'Outbox/Consumer/KeeperRole: logs:PutLogEvents on Outbox/Consumer/KeeperLogs': IN_MEMORY,
 }
 
 /** Justifies the same grants for the relay, the sweeper and the redrive function. */

@@ -107,6 +107,11 @@ function addConsumers(stack: Stack, outbox: TransactionalOutbox): void {
     inbox: true,
     hold: { deadline: Duration.minutes(5) },
   })
+  outbox.addConsumer('Retrying', {
+    allEvents: true,
+    handler: handlerFunction(stack, 'RetryingHandler'),
+    retry: { keepDeadLettersFor: Duration.days(90) },
+  })
   outbox.addConsumer('Filtering', {
     events: ['OrderPaid'],
     handler: handlerFunction(stack, 'FilteringHandler'),

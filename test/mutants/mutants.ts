@@ -394,4 +394,18 @@ export const MUTANTS: readonly Mutant[] = [
     instead: 'void name',
     killedBy: 'test/telemetry/powertools-variables.unit.test.ts',
   },
+  {
+    without: 'storing a dead letter before it leaves the queue',
+    file: 'lib/dead-letter/keeper.ts',
+    text: 'await Promise.all(moving.map(({ letter }) => bucket.add(letter)))',
+    instead: 'await Promise.allSettled(moving.map(({ letter }) => bucket.add(letter)))',
+    killedBy: 'test/dead-letter/keeper.unit.test.ts',
+  },
+  {
+    without: "moving a standard queue's old letter from behind a young one of its group",
+    file: 'lib/dead-letter/keeper.ts',
+    text: 'if (sequenceNumber === undefined) return isYoung',
+    instead: '',
+    killedBy: 'test/dead-letter/keeper.unit.test.ts',
+  },
 ]

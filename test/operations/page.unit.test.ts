@@ -7,9 +7,13 @@ import { readRunbook } from './runbook.js'
 import { slug } from './slug.js'
 
 const sections = readRunbook()
-const template = monitoredFixture((stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }), {
-  env: { region: 'eu-west-1' },
-}).template()
+const template = monitoredFixture(
+  (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),
+  {
+    env: { region: 'eu-west-1' },
+  },
+  true,
+).template()
 const resources: Readonly<Record<string, { readonly Type: string; readonly DeletionPolicy?: string }>> =
   template.toJSON()['Resources']
 const inline = sections.flatMap(({ text }) => [...text.matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code))

@@ -91,6 +91,7 @@ export interface SelectedEventsProps {
   /** The events to receive, as definitions or type names. List at least one. Each type has 1 to 128 characters. */
   readonly events: readonly (TypedEvent | string)[]
   readonly allEventsOf?: never
+  readonly allEvents?: never
   /** Further conditions that events must match. @default - no filter */
   readonly filter?: FilterProps
   /** Where the consumer records the events it has handled. `true` creates a table for that. @default - no inbox */
@@ -106,6 +107,7 @@ export interface SelectedEventsProps {
 
 /** Subscribes to all events of one aggregate type, including event types that you add later. */
 export interface AllEventsProps {
+  readonly allEvents?: never
   readonly events?: never
   /** The aggregate type, such as `Order`. It must not be empty. */
   readonly allEventsOf: string
@@ -122,6 +124,24 @@ export interface AllEventsProps {
   readonly hold?: never
 }
 
+/** Subscribes to every event of the outbox's source, for example for an audit log. */
+export interface SourceEventsProps {
+  readonly events?: never
+  readonly allEventsOf?: never
+  /** Receives all event types and aggregate types, including those that you add later. Heartbeats are left out. */
+  readonly allEvents: true
+  /** Further conditions that events must match. @default - no filter */
+  readonly filter?: FilterProps
+  /** Where the consumer records the events it has handled. `true` creates a table for that. @default - no inbox */
+  readonly inbox?: true | InboxProps
+  /**
+   * How often a message is tried before it becomes a dead letter, 1 to 1,000. Not allowed with `retry`.
+   * @default 5
+   */
+  readonly maxReceiveCount?: number
+  readonly hold?: never
+}
+
 /**
  * Subscribes to all events of one aggregate type, and holds early events until the ones before them are handled. This
  * needs a transactional inbox and a standard queue. Filters are not allowed, because a filtered event would look like a
@@ -131,6 +151,7 @@ export interface AllEventsProps {
  * another reason is tried just as often.
  */
 export interface HeldEventsProps {
+  readonly allEvents?: never
   readonly events?: never
   /** The aggregate type, such as `Order`. It must not be empty. */
   readonly allEventsOf: string
@@ -181,7 +202,7 @@ export interface FifoQueueProps {
 
 /** Which events a consumer receives, and how. */
 export type ConsumerProps = ConsumerCommonProps &
-  (SelectedEventsProps | AllEventsProps | HeldEventsProps) &
+  (SelectedEventsProps | AllEventsProps | SourceEventsProps | HeldEventsProps) &
   (StandardQueueProps | FifoQueueProps)
 
 interface OutboxOriginProps {

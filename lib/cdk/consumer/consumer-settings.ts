@@ -37,12 +37,7 @@ import {
   validateOwnInbox,
 } from './inbox.js'
 import { type QueueSettings, queueSettings, validateQueue } from './queues.js'
-import {
-  type ConsumerRetryProps,
-  type ConsumerRetrySettings,
-  consumerRetrySettings,
-  retryTries,
-} from './retry.js'
+import { type ConsumerRetryProps, type ConsumerRetrySettings, consumerRetrySettings } from './retry.js'
 import { type FilterProps, validateEvents, validateFilter, validateOrigin } from './rule.js'
 import { validateStartFrom } from './subscriber.js'
 
@@ -56,6 +51,7 @@ export interface GivenConsumerProps {
   readonly handler?: IFunction
   readonly consumerName?: string
   readonly events?: readonly (TypedEvent | string)[]
+  readonly allEvents?: boolean
   readonly allEventsOf?: string
   readonly filter?: FilterProps
   readonly replays?: boolean
@@ -104,8 +100,9 @@ export interface ConsumerSettings extends QueueSettings {
   readonly customEventBus?: CustomEventBusAttributes
   readonly startFrom: string
   readonly source: string
-  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`. */
+  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`, or of the source. */
   readonly eventTypes?: readonly string[]
+  readonly allEvents: boolean
   readonly allEventsOf?: string
   readonly filter?: FilterProps
   readonly replays: boolean
@@ -139,6 +136,7 @@ export function consumerSettings(
     startFrom: props.startFrom ?? 'latest',
     source: props.source ?? props.outbox?.source ?? '',
     eventTypes: props.events?.map((event) => (typeof event === 'string' ? event : event?.type)),
+    allEvents: props.allEvents === true,
     allEventsOf: props.allEventsOf,
     filter: props.filter,
     replays: props.replays ?? false,
@@ -146,7 +144,7 @@ export function consumerSettings(
     hold,
     retry,
     ...queue,
-    maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold) + retryTries(retry),
+    maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold, retry),
     encryptionKey: props.encryptionKey,
   }
 }

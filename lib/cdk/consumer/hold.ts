@@ -1,4 +1,5 @@
 import { Duration } from 'aws-cdk-lib'
+import { HOLD_SLOWDOWN } from '../../limits.js'
 import { MAX_RECEIVE_COUNT } from '../queue.js'
 import { relaySettings } from '../relay.js'
 import { rescueDelay, sweeperSettings } from '../sweeper.js'
@@ -20,7 +21,7 @@ export interface HoldProps {
   readonly deadline?: Duration
   /**
    * The time between tries, from 1 second to `deadline`, and at most 1 hour. It must be long enough that there are no
-   * more than 995 tries before the deadline.
+   * more than 995 tries before the deadline. With `retry`, an event waits at least a hundredth of its age.
    * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-dead-letter-queues.html
    * @default - 10 seconds, or longer if the tries would not fit the queue
    */
@@ -73,12 +74,18 @@ function defaultDeadline(
 }
 
 function defaultRetry(deadline: number, queue: RetriedQueue): Duration {
-  const fitting = Math.min(
-    deadline / maxRetries(queue, deadline),
-    waitingSeconds(queue) - deadline,
-    LONGEST_RETRY_SECONDS,
-  )
-  return Duration.seconds(Math.max(seconds(DEFAULT_HOLD_RETRY), Math.ceil(fitting)))
+  const longest = Math.min(waitingSeconds(queue) - deadline, LONGEST_RETRY_SECONDS)
+  const allowed = maxRetries(queue, deadline)
+  let wait = seconds(DEFAULT_HOLD_RETRY)
+  while (wait < longest && heldTries(deadline, wait, queue.retry) > allowed) wait += 1
+  return Duration.seconds(wait)
+}
+
+/** How often a message is held before its deadline. With `retry`, the waits grow once it is old enough. */
+function heldTries(deadline: number, wait: number, retry: ConsumerRetrySettings | undefined): number {
+  const steady = wait * HOLD_SLOWDOWN
+  if (retry === undefined || deadline <= steady) return Math.ceil(deadline / wait)
+  return HOLD_SLOWDOWN + Math.ceil(Math.log(deadline / steady) / Math.log(1 + 1 / HOLD_SLOWDOWN))
 }
 
 /** How long a message can wait and still get a last try. */
@@ -98,10 +105,14 @@ function rescueSeconds(outbox: EventOrigin | undefined): number {
   return seconds(outbox?.rescueDelay ?? rescueDelay(sweeperSettings({}, relaySettings({}))))
 }
 
-/** Enough tries for a held message to reach its deadline, plus the usual five for anything else that goes wrong. */
-export function receiveCount(hold: HoldSettings | undefined): number {
-  const retries = hold === undefined ? 0 : seconds(hold.deadline) / Math.max(1, seconds(hold.retryAfter))
-  return Math.ceil(retries) + DEFAULT_CONSUMER_RECEIVE_COUNT
+/** Enough tries for a held message to reach its deadline and for a failing one to be retried, plus the usual five. */
+export function receiveCount(
+  hold: HoldSettings | undefined,
+  retry: ConsumerRetrySettings | undefined,
+): number {
+  const held =
+    hold === undefined ? 0 : heldTries(seconds(hold.deadline), Math.max(1, seconds(hold.retryAfter)), retry)
+  return held + retryTries(retry) + DEFAULT_CONSUMER_RECEIVE_COUNT
 }
 
 export function validateHold({ hold, retention }: ConsumerSettings): string[] {

@@ -10,7 +10,8 @@ import { Construct } from 'constructs'
 import { busWithoutExport } from '../bus.js'
 import { importedKeyWarnings } from '../encryption-key.js'
 import { ConsumerMetrics } from '../monitoring/metrics.js'
-import { grantReplay } from '../operators.js'
+import type { ConsumerRetries } from '../monitoring/monitoring-props.js'
+import { grantOperateConsumer, grantReplay } from '../operators.js'
 import { fitReservedConcurrency, grantConsume, grantSendOnly } from '../queue.js'
 import { acknowledgeFindings } from '../synth/cdk-nag.js'
 import {
@@ -31,20 +32,21 @@ import {
   validateConsumer,
 } from './consumer-settings.js'
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
-import { deadLetterBucket } from './dead-letter-keeper.js'
 import { claimHandler, consumerEnvironment } from './handler.js'
 import { holdWarnings } from './hold.js'
 import { grantInbox, inboxTable, validateUniqueInboxName } from './inbox.js'
+import { createKeeper } from './keeper.js'
 import { consumerMapping, consumerQueues, validateFinalQueue } from './queues.js'
 import { consumerPattern, consumerRule, validatePattern } from './rule.js'
 import { type ConsumerSubscriber, consumerSubscriber, validateSubscriberFilters } from './subscriber.js'
 
 /**
  * Connects a function to an outbox's events. It creates a rule or subscriber, a queue, a dead-letter queue, a queue for
- * undelivered events, the event source mapping and an optional inbox.
+ * undelivered events, the event source mapping and an optional inbox. With `retry`, it also creates a bucket for old dead
+ * letters, and the function that moves them there.
  *
- * Events arrive at least once. They can arrive in any order unless you use `fifo` or `hold`. The queues and the inbox's
- * own table are kept when the stack is deleted.
+ * Events arrive at least once. They can arrive in any order unless you use `fifo` or `hold`. The queues, the bucket and the
+ * inbox's own table are kept when the stack is deleted.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
  */
@@ -57,6 +59,8 @@ export class OutboxConsumer extends ConsumerMetrics {
   readonly deadLetterQueue: Queue
   /** With `retry`, keeps the dead letters that are older than a week. It is kept when the stack is deleted. */
   readonly deadLetterBucket?: IBucket
+  /** With `retry`, the settings and functions that its alarms watch. */
+  readonly retries?: ConsumerRetries
   /**
    * Events that EventBridge could not put into the queue, for 14 days. The reason is in the message attributes.
    * A custom event bus sends records here that have the events' IDs, but no payload.
@@ -98,7 +102,18 @@ export class OutboxConsumer extends ConsumerMetrics {
     this.queue = queues.queue
     this.deadLetterQueue = queues.deadLetterQueue
     this.undeliveredQueue = queues.undeliveredQueue
-    this.deadLetterBucket = retry && deadLetterBucket(this, retry, settings.encryptionKey)
+    if (retry !== undefined) {
+      const { giveUpAfter, backoffCap, keepDeadLettersFor } = retry
+      const { encryptionKey, visibilityTimeout } = settings
+      const { bucket, keeperFunction } = createKeeper(this, {
+        ...queues,
+        consumerName: name,
+        keepDeadLettersFor,
+        encryptionKey,
+      })
+      this.deadLetterBucket = bucket
+      this.retries = { giveUpAfter, backoffCap, visibilityTimeout, handler: handlerFunction, keeperFunction }
+    }
     this.subscriber =
       customEventBus && consumerSubscriber(this, settings, { bus: customEventBus, eventPattern, queues })
     if (eventBus === undefined)
@@ -138,6 +153,16 @@ export class OutboxConsumer extends ConsumerMetrics {
    */
   grantReplay(grantee: IGrantable): Grant {
     return grantReplay(grantee, this)
+  }
+
+  /**
+   * Lets an operator list, redrive and drop this consumer's dead letters. The role can then read their payloads and
+   * delete them. It needs `outbox.grantOperate(role)` as well.
+   *
+   * @throws when the grantee has no policy
+   */
+  grantOperate(grantee: IGrantable): Grant {
+    return grantOperateConsumer(grantee, this)
   }
 
   #allConsumers(): OutboxConsumer[] {

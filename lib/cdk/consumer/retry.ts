@@ -1,4 +1,5 @@
 import { Duration } from 'aws-cdk-lib'
+import { HOLD_SLOWDOWN } from '../../limits.js'
 import { MAX_RECEIVE_COUNT } from '../queue.js'
 import { DAY, HOUR, NO_MAXIMUM, seconds, validateDuration } from '../synth/validation.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
@@ -54,12 +55,15 @@ export function retrySeconds({ giveUpAfter, backoffCap }: ConsumerRetrySettings)
   return seconds(giveUpAfter) + seconds(backoffCap)
 }
 
-/** The most tries that a failing message gets before the consumer gives up: when jitter halves every wait. */
+/** With the usual five, this leaves a try for each message of a FIFO batch that was received with a failing one. */
+const SPARE_TRIES = 5
+
+/** The tries that last until the consumer gives up, even if jitter halves every wait. */
 export function retryTries(retry: ConsumerRetrySettings | undefined): number {
   if (retry === undefined) return 0
   const cap = Math.max(1, seconds(retry.backoffCap))
   let left = seconds(retry.giveUpAfter)
-  let tries = 1
+  let tries = 1 + SPARE_TRIES
   for (let wait = Math.max(1, seconds(retry.backoffBase)); wait < cap && left > 0; wait *= 2) {
     left -= wait / 2
     tries += 1
@@ -106,10 +110,8 @@ function validateSchedule(retry: ConsumerRetrySettings, settings: ConsumerSettin
       `Expected \`retry\`${hold === undefined ? '' : ' and `hold`'} to need at most ${MAX_RECEIVE_COUNT} tries, which is SQS's limit, got ${maxReceiveCount}. ` +
         `Set a longer \`retry.backoffCap\`${hold === undefined ? '' : ' or `hold.retryAfter`'}, or a shorter \`retry.giveUpAfter\`.`,
     ]
-  // A crash changes no visibility and makes no dead letter, so a message can use up every try after its waits.
-  const waits = Math.max(retrySeconds(retry), hold === undefined ? 0 : seconds(hold.deadline))
-  const longest = waits + maxReceiveCount * seconds(visibilityTimeout)
-  const reason = `${waits} s of waits, and ${maxReceiveCount} tries of ${seconds(visibilityTimeout)} s each if the handler crashes`
+  const longest = longestLife(retry, settings)
+  const reason = `the waits, and ${maxReceiveCount} tries of ${seconds(visibilityTimeout)} s each if the handler crashes`
   if (longest >= seconds(retention))
     return [
       `Expected \`retention\` to be more than ${longest} seconds (${reason}), got \`${seconds(retention)}\` seconds. ` +
@@ -117,6 +119,25 @@ function validateSchedule(retry: ConsumerRetrySettings, settings: ConsumerSettin
         'a shorter `retry.giveUpAfter`, or a shorter timeout on the handler.',
     ]
   return validateLimit(retry.keepDeadLettersFor, longest, reason)
+}
+
+/**
+ * The most seconds from a message's first try to its dead letter. A crash makes no dead letter, so a message can use up
+ * every try. Both sums are upper bounds.
+ */
+function longestLife(
+  retry: ConsumerRetrySettings,
+  { maxReceiveCount, visibilityTimeout, hold }: ConsumerSettings,
+): number {
+  const crash = seconds(visibilityTimeout)
+  const allWaits = Math.max(retrySeconds(retry), hold === undefined ? 0 : seconds(hold.deadline))
+  const oneWait = Math.max(
+    seconds(retry.backoffCap),
+    hold === undefined
+      ? 0
+      : Math.max(seconds(hold.retryAfter), Math.ceil(seconds(hold.deadline) / HOLD_SLOWDOWN)),
+  )
+  return Math.min(allWaits + maxReceiveCount * crash, maxReceiveCount * Math.max(crash, oneWait))
 }
 
 /** S3's lifecycle rules count whole days. */

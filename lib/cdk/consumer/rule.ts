@@ -91,7 +91,10 @@ const BY_AGGREGATE = {
   sqsParameters: { messageGroupId: '$.detail.metadata.aggregateId' },
 }
 
-type Selection = Pick<ConsumerSettings, 'source' | 'eventTypes' | 'allEventsOf' | 'filter' | 'replays'>
+type Selection = Pick<
+  ConsumerSettings,
+  'source' | 'eventTypes' | 'allEvents' | 'allEventsOf' | 'filter' | 'replays'
+>
 
 /** What the consumer's rule or subscriber matches. */
 export function consumerPattern(selection: Selection): EventPattern {
@@ -105,9 +108,11 @@ export function consumerPattern(selection: Selection): EventPattern {
   }
 }
 
-function detailPattern({ allEventsOf, filter = {} }: Selection): Record<string, unknown> {
+function detailPattern({ allEvents, allEventsOf, filter = {} }: Selection): Record<string, unknown> {
   const { metadata, context, data } = filter
   const ofMetadata = {
+    // Every event has an ID. A heartbeat has none, and could have the same source.
+    ...(allEvents ? { eventId: [{ exists: true }] } : {}),
     ...metadata,
     ...(context === undefined ? {} : { context }),
     ...(allEventsOf === undefined ? {} : { aggregateType: [allEventsOf] }),
@@ -149,13 +154,17 @@ export function validateOrigin(
   ]
 }
 
-export function validateEvents({ eventTypes, allEventsOf, filter }: ConsumerSettings): string[] {
+export function validateEvents({ eventTypes, allEvents, allEventsOf, filter }: ConsumerSettings): string[] {
+  if (allEvents)
+    return (eventTypes ?? allEventsOf) === undefined
+      ? []
+      : ['Expected no `events` or `allEventsOf` with `allEvents`: it already includes them. Leave one out.']
   if (eventTypes !== undefined && allEventsOf !== undefined)
     return ['Expected `events` or `allEventsOf`, got both. Leave one out.']
   if (eventTypes !== undefined) return validateEventTypes(eventTypes)
   if (allEventsOf === undefined)
     return [
-      'Expected `events` or `allEventsOf`, got neither. List the event types, or name an aggregate type to receive all its events.',
+      'Expected `events` or `allEventsOf`, got neither. List the event types, or name an aggregate type to receive all its events. For every event of the source, set `allEvents: true`.',
     ]
   return [
     ...(allEventsOf === '' || allEventsOf.includes('#')

@@ -13,6 +13,7 @@ import { seconds } from '../synth/validation.js'
 import { OUTBOX_INDEX } from '../table/table.js'
 import { queueDepth, sumOf, type TableDimensions, tableMetric } from './metrics.js'
 import type { MonitoredConsumer, MonitoredOutbox, MonitoringSettings } from './monitoring-props.js'
+import { keptDeadLettersAlarm } from './retry-alarms.js'
 
 /** The names of an outbox's alarms. docs/operations.md explains each one, in this order. */
 export type OutboxAlarmName =
@@ -41,6 +42,12 @@ export type ConsumerAlarmName = 'consumerDeadLetters' | 'consumerUndelivered'
 
 /** The alarms of a consumer, by name. */
 export type ConsumerAlarms = Readonly<Record<ConsumerAlarmName, Alarm>> & {
+  /** An event keeps failing, and is still being retried. Only with `retry`. */
+  readonly consumerFailing?: Alarm
+  /** The handler keeps crashing. Only with `retry`. */
+  readonly consumerCrashing?: Alarm
+  /** Old dead letters are not being moved to the bucket. Only with `retry`. */
+  readonly keeperFailing?: Alarm
   /** Events are waiting on the bus. Only on a custom event bus. */
   readonly subscriberBacklog?: Alarm
   /** EventBridge gave up on events and left no record of them. Only on a custom event bus. */
@@ -235,10 +242,13 @@ export function busDeadLettersAlarm(queue: IQueue): AlarmPlan {
 export function consumerAlarms(consumer: MonitoredConsumer): Readonly<Record<ConsumerAlarmName, AlarmPlan>> {
   const { consumerName } = consumer
   return {
-    consumerDeadLetters: {
-      meaning: `The consumer ${consumerName} has messages in its dead-letter queue.`,
-      metric: consumer.metricDeadLetters({ period: PERIOD }),
-    },
+    consumerDeadLetters:
+      consumer.retries === undefined
+        ? {
+            meaning: `The consumer ${consumerName} has messages in its dead-letter queue.`,
+            metric: consumer.metricDeadLetters({ period: PERIOD }),
+          }
+        : keptDeadLettersAlarm(consumer),
     consumerUndelivered: {
       meaning: `EventBridge could not put events into the queue of the consumer ${consumerName}.`,
       metric: undelivered(consumer),
@@ -260,7 +270,7 @@ const LONGEST_BACKLOG: Duration = Duration.minutes(5)
 export function subscriberAlarms(
   consumerName: string,
   subscriber: ConsumerSubscriber,
-): Readonly<Record<Exclude<keyof ConsumerAlarms, ConsumerAlarmName>, AlarmPlan>> {
+): Readonly<Record<'subscriberBacklog' | 'subscriberDropped', AlarmPlan>> {
   return {
     subscriberBacklog: {
       meaning: `Events for the consumer ${consumerName} have waited on the bus for more than ${LONGEST_BACKLOG.toHumanString()}.`,

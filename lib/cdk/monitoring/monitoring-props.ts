@@ -117,6 +117,22 @@ export interface MonitoredConsumer extends ConsumerMetrics {
   readonly consumerName: string
   /** Its subscriber, if it listens to a custom event bus. @experimental */
   readonly subscriber?: ConsumerSubscriber
+  /** Set if it has `retry`. */
+  readonly retries?: ConsumerRetries
+}
+
+/** What the alarms of a consumer with `retry` need to know. */
+export interface ConsumerRetries {
+  /** How long a failing event is retried. */
+  readonly giveUpAfter: Duration
+  /** The longest wait after a failure. */
+  readonly backoffCap: Duration
+  /** The wait after a crash. */
+  readonly visibilityTimeout: Duration
+  /** The function that handles the events. */
+  readonly handler: IFunction
+  /** The scheduled function that moves old dead letters to the bucket. */
+  readonly keeperFunction: IFunction
 }
 
 export const MONITORING_PROP_TYPES: PropTypes = {

@@ -30,6 +30,7 @@ import {
   type OutboxMonitoringProps,
   validateMonitoring,
 } from './monitoring-props.js'
+import { retryAlarms } from './retry-alarms.js'
 import { alarmTopicArn, allowAlarmsKey, keepTopicExport } from './topic.js'
 import { allowAlarms } from './topic-policy.js'
 
@@ -96,12 +97,13 @@ export class OutboxMonitoring extends Construct {
     const known = this.#consumers.get(consumer)
     if (known !== undefined) return known
     const owner = Names.uniqueResourceName(consumer, { maxLength: OWNER_MAX_CHARACTERS, separator: '-' })
-    const { consumerName, subscriber } = consumer
+    const { consumerName, subscriber, retries } = consumer
     const scope = new Construct(consumer, 'Alarms')
     const { topic } = this.#settings
     if (topic !== undefined && Stack.of(scope).account !== Stack.of(this).account) allowAlarms(scope, topic)
     const alarms = {
       ...this.#make(scope, owner, consumerAlarms(consumer)),
+      ...(retries === undefined ? {} : this.#make(scope, owner, retryAlarms(consumer, retries))),
       ...(subscriber === undefined
         ? {}
         : this.#make(scope, owner, subscriberAlarms(consumerName, subscriber))),

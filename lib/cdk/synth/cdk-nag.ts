@@ -62,6 +62,10 @@ const FINDINGS: Readonly<Record<string, Findings>> = {
     'Serverless-LambdaDLQ': NEXT_SWEEP,
     'Serverless-LambdaAsyncFailureDestination': NEXT_SWEEP,
   },
+  Keeper: {
+    ...EVERY_FUNCTION,
+    'Serverless-LambdaDLQ': 'If a run fails, the next one does its work. An alarm fires if no run succeeds.',
+  },
   HeartbeatRule: { 'Serverless-EventBusDLQ': HEARTBEATS },
   HeartbeatQueue: { 'AwsSolutions-SQS3': HEARTBEATS, 'Serverless-SQSRedrivePolicy': HEARTBEATS },
   DeadLetterBucket: {
@@ -97,10 +101,15 @@ export function acknowledgeFindings(scope: Construct, wildcards?: Wildcards): vo
   if (wildcards.inVpc)
     for (const id of ['RelayRole', 'SweeperRole', 'RedriveRole']) acknowledge(scope, id, INTERFACES)
   if (wildcards.archivedObjects !== undefined)
-    acknowledge(scope, 'SweeperRole', {
-      [`AwsSolutions-IAM5[Resource::${flat(Stack.of(scope).resolve(wildcards.archivedObjects))}]`]:
-        "Object keys are not known in advance. The wildcard covers only the outbox's own prefix.",
-    })
+    acknowledgeObjects(scope, 'SweeperRole', wildcards.archivedObjects)
+}
+
+/** @param objects the wildcard ARN of the objects that the role with this ID may write */
+export function acknowledgeObjects(scope: Construct, roleId: string, objects: string): void {
+  acknowledge(scope, roleId, {
+    [`AwsSolutions-IAM5[Resource::${flat(Stack.of(scope).resolve(objects))}]`]:
+      "Object keys are not known in advance. The wildcard covers only the outbox's own prefix.",
+  })
 }
 
 function acknowledge(scope: Construct, id: string, findings: Findings): void {

@@ -38,7 +38,7 @@ export function consumerFixture(
   const given = typeof props === 'function' ? props(stack) : props
   // As a program without types would: guard rails are for those that the compiler does not stop.
   const all = {
-    ...('allEventsOf' in given ? {} : { events: ['OrderPaid'] }),
+    ...('allEventsOf' in given || 'allEvents' in given ? {} : { events: ['OrderPaid'] }),
     ...('handler' in given ? {} : { handler: handlerFunction(stack) }),
     ...given,
   } as unknown as AddConsumerProps

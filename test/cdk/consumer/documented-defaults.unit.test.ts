@@ -116,6 +116,7 @@ it('every optional property states its default', () => {
     'PlacementProps',
     'SelectedEventsProps',
     'SharedInboxProps',
+    'SourceEventsProps',
     'StandardQueueProps',
     'TypedEvent',
   ])

@@ -23,7 +23,7 @@ const REFUSED: readonly (readonly [FewProps, string])[] = [
   [{ events: ['A'], allEventsOf: 'Order' }, 'Expected `events` or `allEventsOf`, got both. Leave one out.'],
   [
     { events: undefined },
-    'Expected `events` or `allEventsOf`, got neither. List the event types, or name an aggregate type to receive all its events.',
+    'Expected `events` or `allEventsOf`, got neither. List the event types, or name an aggregate type to receive all its events. For every event of the source, set `allEvents: true`.',
   ],
   [
     { allEventsOf: '' },

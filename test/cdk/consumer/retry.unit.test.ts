@@ -1,6 +1,7 @@
 import { Duration, Token } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
+import { HOLD_SLOWDOWN } from '../../../lib/limits.js'
 import { messageOf, override, resource, variables, warningsOf } from '../fixture.js'
 import { simulator } from '../simulated-iam.js'
 import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
@@ -17,13 +18,13 @@ describe('a consumer with retry', () => {
       OUTBOX_RETRY_BASE_SECONDS: '10',
       OUTBOX_RETRY_CAP_SECONDS: '900',
       OUTBOX_CONSUMER_RETENTION_SECONDS: String(14 * DAY),
-      OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: '204',
+      OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: '209',
       OUTBOX_CONSUMER_QUEUE_URL: expect.stringContaining('OutboxShippingQueue'),
       OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: expect.stringContaining('OutboxShippingDeadLetterQueue'),
       OUTBOX_CONSUMER_DEAD_LETTER_BUCKET: expect.stringContaining('OutboxShippingDeadLetterBucket'),
     })
     expect(resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties).toMatchObject({
-      RedrivePolicy: { maxReceiveCount: 204 },
+      RedrivePolicy: { maxReceiveCount: 209 },
     })
   })
 
@@ -65,7 +66,7 @@ it.each([
   })
   let tries = 1
   for (let waited = 0; waited < giveUp; tries++) waited += Math.min(cap, base * 2 ** (tries - 1)) / 2
-  expect(maxReceiveCount).toBe(tries + 5)
+  expect(maxReceiveCount).toBe(tries + 10)
 })
 
 it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', (timeout) => {
@@ -87,6 +88,14 @@ describe('with hold', () => {
       String(DAY + (15 + 91) * 60),
     )
     expect(warningsOf(stack)).toEqual([])
+  })
+
+  it('the first waits stay short, and the receive count lasts until the deadline', () => {
+    const { hold, maxReceiveCount } = consumerSettings('Shipping', { hold: {}, retry: true })
+    expect(hold?.retryAfter.toSeconds()).toBe(10)
+    let held = 0
+    for (let age = 0; age < DAY + (15 + 91) * 60; held++) age += Math.max(10, age / HOLD_SLOWDOWN)
+    expect(maxReceiveCount).toBe(held + 209)
   })
 
   it('synth warns of a deadline that ends first', () => {
@@ -126,13 +135,13 @@ it.each<[string, FewProps, string]>([
   ],
   [
     'too many tries together with hold',
-    { ...HELD, retry: true, hold: { retryAfter: Duration.seconds(1) } },
+    { ...HELD, retry: { backoffCap: Duration.minutes(5) }, hold: { retryAfter: Duration.seconds(1) } },
     'Set a longer `retry.backoffCap` or `hold.retryAfter`',
   ],
   [
     'crashes that would outlast the queue',
     { retry: true, visibilityTimeout: Duration.hours(2) },
-    '204 tries of 7200 s each if the handler crashes',
+    '209 tries of 7200 s each if the handler crashes',
   ],
   [
     'a limit that can end before the last try',

@@ -12,10 +12,14 @@ export interface MonitoredFixture extends OutboxFixture {
 export function monitoredFixture(
   props: (stack: Stack) => TransactionalOutboxProps = () => ({}),
   stackProps?: StackProps,
+  retry = false,
 ): MonitoredFixture {
   const fixture = outboxFixture(props, stackProps)
   const handler = handlerFunction(fixture.stack)
-  return { ...fixture, consumer: fixture.outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler }) }
+  return {
+    ...fixture,
+    consumer: fixture.outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler, retry }),
+  }
 }
 
 /** What an alarm of the template watches, and how. */

@@ -20,6 +20,7 @@ const alarms = alarmsOf(
     {
       env: { region: 'eu-west-1' },
     },
+    true,
   ).template(),
 )
 

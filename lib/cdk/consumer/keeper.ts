@@ -1,0 +1,82 @@
+import { Duration } from 'aws-cdk-lib'
+import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
+import type { IKey } from 'aws-cdk-lib/aws-kms'
+import type { IFunction } from 'aws-cdk-lib/aws-lambda'
+import { Bucket, type IBucket } from 'aws-cdk-lib/aws-s3'
+import type { IQueue } from 'aws-cdk-lib/aws-sqs'
+import type { Construct } from 'constructs'
+import { ENVIRONMENT } from '../../environment.js'
+import { KEPT_PREFIX } from '../../store/layout.js'
+import { privateBucket } from '../bucket.js'
+import { grantLogsKey } from '../encryption-key.js'
+import { functionSettings, outboxFunction } from '../function.js'
+import { functionSchedule, KEEPER_INTERVAL } from '../schedule.js'
+import { acknowledgeObjects } from '../synth/cdk-nag.js'
+
+const KEEPER_TIMEOUT: Duration = Duration.minutes(5)
+
+interface KeeperOptions {
+  readonly consumerName: string
+  readonly queue: IQueue
+  readonly deadLetterQueue: IQueue
+  readonly keepDeadLettersFor?: Duration
+  readonly encryptionKey?: IKey
+}
+
+interface Keeper {
+  readonly bucket: IBucket
+  readonly keeperFunction: IFunction
+}
+
+/** Creates the bucket for a consumer's old dead letters, and the scheduled function that moves them there. */
+export function createKeeper(scope: Construct, options: KeeperOptions): Keeper {
+  const { consumerName, queue, deadLetterQueue, keepDeadLettersFor: expiration, encryptionKey } = options
+  const bucket = new Bucket(scope, 'DeadLetterBucket', {
+    ...privateBucket(encryptionKey),
+    // S3 counts from the move, so the keeper deletes a letter sooner. This rule holds even if the keeper is gone.
+    lifecycleRules: expiration && [{ id: 'keep-dead-letters-for', prefix: KEPT_PREFIX, expiration }],
+  })
+  const keeperFunction = outboxFunction(scope, 'Keeper', {
+    description: `Moves the old dead letters of consumer ${consumerName} to S3`,
+    handler: 'keeper',
+    timeout: KEEPER_TIMEOUT,
+    settings: functionSettings({}),
+    common: { encryptionKey, network: {} },
+    environment: {
+      [ENVIRONMENT.keeperQueueName]: queue.queueName,
+      [ENVIRONMENT.consumerDeadLetterQueueUrl]: deadLetterQueue.queueUrl,
+      [ENVIRONMENT.consumerDeadLetterBucket]: bucket.bucketName,
+      [ENVIRONMENT.keeperBucketOwner]: bucket.env.account,
+      ...(expiration && { [ENVIRONMENT.keeperKeepSeconds]: String(expiration.toSeconds()) }),
+    },
+  })
+  if (encryptionKey !== undefined) grantLogsKey(scope, encryptionKey)
+  grantKeeper(keeperFunction, bucket, options)
+  acknowledgeObjects(scope, 'KeeperRole', bucket.arnForObjects(`${KEPT_PREFIX}*`))
+  functionSchedule(scope, 'KeeperSchedule', {
+    description: 'Moves old dead letters to S3',
+    interval: KEEPER_INTERVAL,
+    target: keeperFunction,
+  })
+  return { bucket, keeperFunction }
+}
+
+/** The keeper cannot read an object. It can delete one only if the user has set a limit. */
+function grantKeeper(
+  grantee: IGrantable,
+  bucket: IBucket,
+  { deadLetterQueue, keepDeadLettersFor, encryptionKey }: KeeperOptions,
+): void {
+  Grant.addToPrincipal({
+    grantee,
+    actions: ['sqs:ChangeMessageVisibility', 'sqs:DeleteMessage', 'sqs:ReceiveMessage'],
+    resourceArns: [deadLetterQueue.queueArn],
+  })
+  Grant.addToPrincipal({ grantee, actions: ['s3:ListBucket'], resourceArns: [bucket.bucketArn] })
+  Grant.addToPrincipal({
+    grantee,
+    actions: ['s3:PutObject', ...(keepDeadLettersFor === undefined ? [] : ['s3:DeleteObject'])],
+    resourceArns: [bucket.arnForObjects(`${KEPT_PREFIX}*`)],
+  })
+  encryptionKey?.grant(grantee, 'kms:Decrypt', 'kms:GenerateDataKey')
+}

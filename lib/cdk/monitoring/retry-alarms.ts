@@ -1,0 +1,103 @@
+// The alarms of a consumer with `retry`.
+import { Duration } from 'aws-cdk-lib'
+import {
+  ComparisonOperator,
+  MathExpression,
+  Metric,
+  Stats,
+  TreatMissingData,
+} from 'aws-cdk-lib/aws-cloudwatch'
+import { CONSUMER_METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../telemetry/names.js'
+import { KEEPER_INTERVAL } from '../schedule.js'
+import { DAY, MINUTE, seconds } from '../synth/validation.js'
+import type { AlarmPlan } from './alarms.js'
+import { sumOf } from './metrics.js'
+import type { ConsumerRetries, MonitoredConsumer } from './monitoring-props.js'
+
+const PERIOD: Duration = Duration.minutes(5)
+
+/** Retries cure most failures sooner than this, and nobody needs to hear of those. */
+const LONGEST_FAILING: number = 15 * MINUTE
+const CRASHES = 3
+const KEEPER_HOURS = 3
+
+type RetryAlarmName = 'consumerFailing' | 'consumerCrashing' | 'keeperFailing'
+
+/** These come in addition to the alarms that every consumer has. */
+export function retryAlarms(
+  consumer: MonitoredConsumer,
+  { giveUpAfter, backoffCap, visibilityTimeout, handler, keeperFunction }: ConsumerRetries,
+): Readonly<Record<RetryAlarmName, AlarmPlan>> {
+  const { consumerName } = consumer
+  const failing = Duration.seconds(Math.min(LONGEST_FAILING, Math.ceil(seconds(giveUpAfter) / 4)))
+  const crashing = Math.min(
+    DAY,
+    CRASHES * Math.ceil(seconds(visibilityTimeout) / seconds(PERIOD)) * seconds(PERIOD),
+  )
+  const period = Duration.hours(1)
+  return {
+    // SQS's own age metric leaves out a message that has been received three times.
+    consumerFailing: {
+      meaning: `The consumer ${consumerName} has been retrying an event for more than ${failing.toHumanString()}.`,
+      metric: queueMetric(consumer, CONSUMER_METRIC.retryAge),
+      threshold: failing.toSeconds(),
+      ...onceIn(backoffCap),
+    },
+    // A handler that crashes reports nothing, and with `retry` SQS gives its messages hundreds of tries.
+    consumerCrashing: {
+      meaning: `The handler of the consumer ${consumerName} keeps crashing, timing out or failing to start.`,
+      metric: handler.metricErrors({ statistic: Stats.SUM, period: Duration.seconds(crashing) }),
+      comparison: ComparisonOperator.GREATER_THAN_OR_EQUAL_TO_THRESHOLD,
+      threshold: CRASHES,
+    },
+    // Counting successes also catches a schedule that is disabled, and a function that is throttled.
+    keeperFailing: {
+      meaning: `Old dead letters of the consumer ${consumerName} are not being moved to S3, so they can expire.`,
+      metric: new MathExpression({
+        label: 'Successful runs',
+        expression: 'FILL(runs, 0) - FILL(errors, 0)',
+        usingMetrics: {
+          runs: keeperFunction.metricInvocations({ period }),
+          errors: keeperFunction.metricErrors({ period }),
+        },
+        period,
+      }),
+      comparison: ComparisonOperator.LESS_THAN_THRESHOLD,
+      threshold: 1,
+      periods: KEEPER_HOURS,
+      missing: TreatMissingData.BREACHING,
+    },
+  }
+}
+
+/** Replaces the alarm on the dead-letter queue alone, which would end when the letters move to the bucket. */
+export function keptDeadLettersAlarm(consumer: MonitoredConsumer): AlarmPlan {
+  return {
+    meaning: `The consumer ${consumer.consumerName} has dead letters in its queue or its bucket.`,
+    metric: sumOf(
+      'Dead letters',
+      {
+        queued: consumer.metricDeadLetters({ period: PERIOD }),
+        kept: queueMetric(consumer, CONSUMER_METRIC.kept),
+      },
+      PERIOD,
+    ),
+    ...onceIn(KEEPER_INTERVAL),
+  }
+}
+
+/** Keeps an alarm on between the values of a metric that is only reported at this interval. */
+function onceIn(interval: Duration): Pick<AlarmPlan, 'periods' | 'breaching'> {
+  return { periods: Math.ceil(seconds(interval) / seconds(PERIOD)) + 2, breaching: 1 }
+}
+
+/** The dimension is the queue's name, because consumers in different stacks can have the same name. */
+function queueMetric({ queue }: MonitoredConsumer, metricName: string): Metric {
+  return new Metric({
+    namespace: METRICS_NAMESPACE,
+    metricName,
+    dimensionsMap: { [METRICS_DIMENSION]: queue.queueName },
+    statistic: Stats.MAXIMUM,
+    period: PERIOD,
+  })
+}

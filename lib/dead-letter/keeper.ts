@@ -1,0 +1,150 @@
+import {
+  ChangeMessageVisibilityBatchCommand,
+  DeleteMessageBatchCommand,
+  ReceiveMessageCommand,
+  type SQSClient,
+} from '@aws-sdk/client-sqs'
+import { CONSUMER_METRIC } from '../telemetry/names.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
+import type { Clock, InvocationContext } from '../util/clock.js'
+import { chunk } from '../util/collections.js'
+import type { DeadLetterBucket } from './dead-letter-bucket.js'
+import { type KeptLetter, keptLetter } from './kept-letter.js'
+
+/**
+ * A letter moves at this age, which leaves a week to notice a failure. The age counts from `SentTimestamp`. A standard
+ * message expires 14 days after that, and a FIFO message no sooner. Milliseconds.
+ */
+const MOVE_AFTER: number = 7 * 24 * 60 * 60_000
+
+/**
+ * SQS cannot select old messages, so each run reads past the young ones. Beyond this many, young letters move too.
+ * Otherwise a flood of them could use up every run, while the old ones expire.
+ */
+export const MAX_LEFT_IN_QUEUE = 10_000
+
+/** The most messages that SQS accepts or returns in one call. */
+const BATCH = 10
+
+/** The time to put the young letters back and to go through the bucket. Milliseconds. */
+const RESERVE = 90_000
+
+interface KeeperOptions {
+  readonly client: SQSClient
+  /** The consumer's dead-letter queue. */
+  readonly queueUrl: string
+  readonly bucket: Pick<DeadLetterBucket, 'add' | 'deleteBefore'>
+  /** The user's limit in milliseconds. @default - letters never expire */
+  readonly keepFor?: number
+  readonly clock: Clock
+  readonly telemetry: TelemetrySink
+}
+
+interface Received {
+  readonly letter: KeptLetter
+  readonly receiptHandle?: string
+}
+
+/**
+ * Moves a consumer's dead letters to its bucket before SQS deletes them. A letter leaves the queue only after S3 has
+ * stored it, so an interruption can leave it in both places, but never in neither.
+ */
+export class Keeper {
+  readonly #options: KeeperOptions
+
+  constructor(options: KeeperOptions) {
+    this.#options = options
+  }
+
+  /** @throws if any work is left undone, so that an alarm reports it. The next run continues. */
+  async run(context: InvocationContext): Promise<void> {
+    const { bucket, keepFor = Number.POSITIVE_INFINITY, clock, telemetry } = this.#options
+    const left: Received[] = []
+    try {
+      await this.#move(left, context)
+    } finally {
+      // The user's limit and the dead-letter alarm must not depend on the queue.
+      try {
+        // An empty bucket reports nothing, because CloudWatch charges for each hour in which a metric has a value.
+        telemetry.count(CONSUMER_METRIC.kept, await bucket.deleteBefore(clock.now() - keepFor))
+      } finally {
+        await this.#putBack(left)
+      }
+    }
+  }
+
+  /** @param left collects the letters that stay in the queue. They are hidden, so that SQS shows the others. */
+  async #move(left: Received[], context: InvocationContext): Promise<void> {
+    const { bucket, telemetry } = this.#options
+    while (context.getRemainingTimeInMillis() > RESERVE) {
+      const batch = await this.#receive(context)
+      if (batch.length === 0) return
+      const staying = left.length < MAX_LEFT_IN_QUEUE ? this.#staying(batch) : []
+      left.push(...staying)
+      const moving = batch.filter((received) => !staying.includes(received))
+      if (moving.length === 0) continue
+      await Promise.all(moving.map(({ letter }) => bucket.add(letter)))
+      await this.#delete(moving)
+      for (const { letter } of moving)
+        telemetry.info('Moved a dead letter to the bucket', { messageId: letter.messageId })
+    }
+    throw new Error('The keeper ran out of time before it had read the whole dead-letter queue')
+  }
+
+  /**
+   * Young letters stay, and so does the rest of their FIFO group, to keep its order. That is safe even for the letters
+   * that SQS does not show: in a FIFO queue, a message's 14 days start when it enters, and they entered later.
+   */
+  #staying(batch: readonly Received[]): Received[] {
+    const oldest = this.#options.clock.now() - MOVE_AFTER
+    const waitingGroups = new Set<string | undefined>()
+    return batch.filter(({ letter: { sentAt, groupId, sequenceNumber } }) => {
+      const isYoung = Date.parse(sentAt) > oldest
+      // A message in a standard queue can have a group too, but it expires on its own.
+      if (sequenceNumber === undefined) return isYoung
+      if (isYoung) waitingGroups.add(groupId)
+      return waitingGroups.has(groupId)
+    })
+  }
+
+  async #receive(context: InvocationContext): Promise<Received[]> {
+    const { client, queueUrl } = this.#options
+    const { Messages = [] } = await client.send(
+      new ReceiveMessageCommand({
+        QueueUrl: queueUrl,
+        MaxNumberOfMessages: BATCH,
+        VisibilityTimeout: Math.ceil(context.getRemainingTimeInMillis() / 1000),
+        // A long poll asks all SQS servers, so an empty response means that no message is available.
+        WaitTimeSeconds: 1,
+        MessageAttributeNames: ['All'],
+        MessageSystemAttributeNames: ['All'],
+      }),
+    )
+    return Messages.map((message) => ({ letter: keptLetter(message), receiptHandle: message.ReceiptHandle }))
+  }
+
+  async #delete(batch: readonly Received[]): Promise<void> {
+    const { client, queueUrl } = this.#options
+    const { Failed: [failure] = [] } = await client.send(
+      new DeleteMessageBatchCommand({ QueueUrl: queueUrl, Entries: entries(batch) }),
+    )
+    if (failure !== undefined)
+      throw new Error(`SQS did not delete a dead letter that is now in the bucket: ${failure.Code}`)
+  }
+
+  /** An entry that fails needs no handling, because its letter reappears when this invocation's time is up. */
+  async #putBack(left: readonly Received[]): Promise<void> {
+    const { client, queueUrl } = this.#options
+    for (const batch of chunk(left, BATCH))
+      await client.send(
+        new ChangeMessageVisibilityBatchCommand({
+          QueueUrl: queueUrl,
+          Entries: entries(batch).map((entry) => ({ ...entry, VisibilityTimeout: 0 })),
+        }),
+      )
+  }
+}
+
+function entries(batch: readonly Received[]): { Id: string; ReceiptHandle: string | undefined }[] {
+  return batch.map(({ receiptHandle }, place) => ({ Id: String(place), ReceiptHandle: receiptHandle }))
+}

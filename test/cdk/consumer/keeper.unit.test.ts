@@ -1,0 +1,49 @@
+import { Duration } from 'aws-cdk-lib'
+import { Key } from 'aws-cdk-lib/aws-kms'
+import { expect, it } from 'vitest'
+import { parseKeeperEnvironment } from '../../../lib/environment.js'
+import { resource, variables, variablesRead } from '../fixture.js'
+import { consumerFixture } from './consumer-fixture.js'
+
+const forever = consumerFixture({ retry: true }).template()
+const limited = consumerFixture((stack) => ({
+  retry: { keepDeadLettersFor: Duration.days(5) },
+  encryptionKey: new Key(stack, 'Key'),
+})).template()
+const bucketOf = (template: typeof forever) =>
+  resource(template, 'AWS::S3::Bucket', 'OutboxShippingDeadLetterBucket')
+const s3Actions = (template: typeof forever) =>
+  JSON.stringify(resource(template, 'AWS::IAM::Policy', 'OutboxShippingKeeperRole'))
+    .match(/s3:\w+/g)
+    ?.sort()
+
+it('the bucket is retained and private, and nothing in it expires', () => {
+  expect(bucketOf(forever)).toMatchObject({
+    DeletionPolicy: 'Retain',
+    Properties: { PublicAccessBlockConfiguration: { BlockPublicPolicy: true, RestrictPublicBuckets: true } },
+  })
+  expect(bucketOf(forever).Properties).not.toHaveProperty('LifecycleConfiguration')
+})
+
+it("the bucket uses the consumer's key", () => {
+  expect(JSON.stringify(bucketOf(limited).Properties['BucketEncryption'])).toMatch(/KMSMasterKeyID.*"Key\w+"/)
+})
+
+it('the queue and the bucket enforce the limit even without the keeper', () => {
+  expect(bucketOf(limited).Properties['LifecycleConfiguration']).toMatchObject({
+    Rules: [{ ExpirationInDays: 5, Prefix: 'dead-letters/', Status: 'Enabled' }],
+  })
+  expect(resource(limited, 'AWS::SQS::Queue', 'OutboxShippingDeadLetterQueue').Properties).toMatchObject({
+    MessageRetentionPeriod: 5 * 24 * 60 * 60,
+  })
+})
+
+it('the keeper cannot read objects, and can delete them only with a limit', () => {
+  expect(s3Actions(forever)).toEqual(['s3:ListBucket', 's3:PutObject'])
+  expect(s3Actions(limited)).toEqual(['s3:DeleteObject', 's3:ListBucket', 's3:PutObject'])
+})
+
+it('the keeper reads every variable that it is given', () => {
+  const { POWERTOOLS_LOG_LEVEL: _, ...given } = variables(limited, 'OutboxShippingKeeper')
+  expect(variablesRead(parseKeeperEnvironment, given).toSorted()).toEqual(Object.keys(given).toSorted())
+})

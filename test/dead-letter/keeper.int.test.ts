@@ -1,0 +1,123 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { GetObjectCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
+import { GetQueueAttributesCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { App, Duration, Stack } from 'aws-cdk-lib'
+import { EventBus } from 'aws-cdk-lib/aws-events'
+import { Key } from 'aws-cdk-lib/aws-kms'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { OutboxConsumer } from 'serverless-outbox/cdk'
+import { expect, it, onTestFinished } from 'vitest'
+import { messageAttributes } from '../../lib/aws/sqs-attributes.js'
+import { parseKeptText } from '../../lib/dead-letter/kept-letter.js'
+import { override } from '../cdk/fixture.js'
+import { startEnforcedCloud } from '../support/enforced-cloud.js'
+
+const BODY = '{ "detail": { "name": "Zoë 😀" } }\n'
+
+/** `Mail` has a standard queue and a limit of 70 days. `Ledger` has a FIFO queue. Their handlers crash. */
+async function start() {
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-keeper-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  await writeFile(join(folder, 'index.mjs'), "export const handler = () => { throw new Error('no') }")
+  const app = new App({ outdir: join(folder, 'out'), context: { 'aws:cdk:enable-path-metadata': true } })
+  const stack = new Stack(app, 'Shop', { env: { region: 'us-east-1' } })
+  const common = {
+    eventBus: new EventBus(stack, 'Bus'),
+    source: 'orders',
+    events: ['OrderPaid'],
+    encryptionKey: new Key(stack, 'Key'),
+  }
+  const handler = (id: string) =>
+    new LambdaFunction(stack, id, {
+      runtime: Runtime.NODEJS_24_X,
+      handler: 'index.handler',
+      code: Code.fromAsset(folder, { exclude: ['out'] }),
+    })
+  const retry = { giveUpAfter: Duration.seconds(1), keepDeadLettersFor: Duration.days(70) }
+  // At the real interval, these weeks would take thousands of runs.
+  for (const consumer of [
+    new OutboxConsumer(stack, 'Mail', { ...common, handler: handler('MailHandler'), retry }),
+    new OutboxConsumer(stack, 'Ledger', {
+      ...common,
+      handler: handler('LedgerHandler'),
+      retry: true,
+      fifo: true,
+    }),
+  ])
+    override(consumer.node.findChild('KeeperSchedule'), 'ScheduleExpression', 'rate(2 days)')
+  app.synth()
+
+  const cloud = await startEnforcedCloud({ assembly: join(folder, 'out') })
+  const sqs = new SQSClient(cloud.clientConfig)
+  const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
+  onTestFinished(async () => {
+    await cloud.stop()
+    sqs.destroy()
+    s3.destroy()
+  })
+  const kept = async (consumer: string) => {
+    const Bucket = cloud.physicalId(`Shop/${consumer}/DeadLetterBucket`)
+    const { Contents = [] } = await s3.send(new ListObjectsV2Command({ Bucket }))
+    const objects = await Promise.all(
+      Contents.map(({ Key }) => s3.send(new GetObjectCommand({ Bucket, Key }))),
+    )
+    return Promise.all(
+      objects.map(async ({ Body }) => parseKeptText((await Body?.transformToString()) ?? '')),
+    )
+  }
+  const queued = async (consumer: string) => {
+    const QueueUrl = cloud.physicalId(`Shop/${consumer}/DeadLetterQueue`)
+    const { Attributes } = await sqs.send(
+      new GetQueueAttributesCommand({ QueueUrl, AttributeNames: ['All'] }),
+    )
+    return Number(Attributes?.ApproximateNumberOfMessages)
+  }
+  return { cloud, sqs, kept, queued }
+}
+
+it("dead letters are unchanged after 60 days, despite a crash of the keeper, and go at the user's limit", async () => {
+  const { cloud, sqs, kept, queued } = await start()
+  await sqs.send(new SendMessageCommand({ QueueUrl: cloud.physicalId('Shop/Mail/Queue'), MessageBody: BODY }))
+  // More than the ten that SQS shows of a group.
+  const bodies = Array.from({ length: 23 }, (_, place) => `${BODY}${place}`)
+  for (const [place, MessageBody] of bodies.entries())
+    await sqs.send(
+      new SendMessageCommand({
+        QueueUrl: cloud.physicalId('Shop/Ledger/DeadLetterQueue'),
+        MessageBody,
+        MessageGroupId: 'o-1',
+        MessageDeduplicationId: String(place),
+        MessageAttributes: messageAttributes({ reason: 'AddressRejected' }),
+      }),
+    )
+
+  await cloud.clock.advance('7d')
+  expect([await queued('Mail'), await queued('Ledger')]).toEqual([1, 23])
+  expect([await kept('Mail'), await kept('Ledger')]).toEqual([[], []])
+
+  // The second call stores the letter.
+  cloud.faults.crash('Shop/Mail/Keeper', { call: 2, when: 'after' })
+  await cloud.clock.advance('2d')
+  expect([await queued('Mail'), (await kept('Mail')).length]).toEqual([1, 1])
+
+  await cloud.clock.advance('51d')
+  expect([await queued('Mail'), await queued('Ledger')]).toEqual([0, 0])
+  expect(await kept('Mail')).toMatchObject([
+    { body: BODY, sourceQueueArn: cloud.attribute('Shop/Mail/Queue', 'Arn') },
+  ])
+  const ledger = (await kept('Ledger')).toSorted((a, b) =>
+    Number(BigInt(a?.sequenceNumber ?? 0) - BigInt(b?.sequenceNumber ?? 0)),
+  )
+  expect(ledger).toMatchObject(
+    bodies.map((body) => ({
+      body,
+      groupId: 'o-1',
+      attributes: { reason: { StringValue: 'AddressRejected' } },
+    })),
+  )
+
+  await cloud.clock.advance('13d')
+  expect([(await kept('Mail')).length, (await kept('Ledger')).length]).toEqual([0, 23])
+})

@@ -1,0 +1,143 @@
+import { describe, expect, it } from 'vitest'
+import { Keeper, MAX_LEFT_IN_QUEUE } from '../../lib/dead-letter/keeper.js'
+import type { KeptLetter } from '../../lib/dead-letter/kept-letter.js'
+import { FakeClock, START } from '../support/fake-clock.js'
+import { RecordingSink } from '../support/recording-sink.js'
+
+const DAY = 24 * 60 * 60_000
+
+interface Letter {
+  readonly id: string
+  readonly days: number
+  readonly group?: string
+}
+
+interface Entry {
+  readonly Id: string
+  readonly ReceiptHandle: string
+}
+
+/** A queue and a bucket in memory. `failAt` makes one call fail, before or after it takes effect. */
+function world(letters: readonly Letter[], { fifo = false, failAt = -1, after = false, refuses = '' } = {}) {
+  const queue = new Map(letters.map((letter) => [letter.id, letter]))
+  const hidden = new Set<string>()
+  const bucket = new Map<string, KeptLetter>()
+  const telemetry = new RecordingSink()
+  let calls = 0
+  const call = async <Result>(act: () => Result): Promise<Result> => {
+    const fails = calls++ === failAt
+    if (fails && !after) throw new Error('interrupted')
+    const result = act()
+    if (fails) throw new Error('interrupted')
+    return result
+  }
+  const receive = () => {
+    const blocked = new Set(fifo ? [...hidden].map((id) => queue.get(id)?.group) : [])
+    const batch = [...queue.values()].filter(({ id, group }) => !hidden.has(id) && !blocked.has(group))
+    return batch.slice(0, 10).map(({ id, days, group }) => {
+      hidden.add(id)
+      const sent = { SentTimestamp: String(START - days * DAY), MessageGroupId: group }
+      return {
+        MessageId: id,
+        ReceiptHandle: id,
+        Body: id,
+        Attributes: { ...sent, SequenceNumber: fifo ? '1' : undefined },
+      }
+    })
+  }
+  const send = (command: { input: { Entries?: Entry[] } }) =>
+    call(() => {
+      const { Entries } = command.input
+      if (Entries === undefined) return { Messages: receive() }
+      for (const { ReceiptHandle: id } of Entries.filter((entry) => entry.ReceiptHandle !== refuses)) {
+        hidden.delete(id)
+        if (command.constructor.name === 'DeleteMessageBatchCommand') queue.delete(id)
+      }
+      return {
+        Failed: Entries.filter((entry) => entry.ReceiptHandle === refuses).map(() => ({ Code: 'Refused' })),
+      }
+    })
+  const keeper = new Keeper({
+    client: { send } as never,
+    queueUrl: 'dead-letters',
+    bucket: {
+      add: (letter) => call(() => void bucket.set(letter.messageId, letter)),
+      deleteBefore: () => call(() => bucket.size),
+    },
+    clock: new FakeClock(),
+    telemetry,
+  })
+  return {
+    run: (remaining = () => 300_000) => keeper.run({ getRemainingTimeInMillis: remaining }),
+    queued: () => [...queue.keys()],
+    kept: () => [...bucket.keys()],
+    calls: () => calls,
+    hidden,
+    telemetry,
+  }
+}
+
+const many = (count: number, name: string, days: number, group?: string): Letter[] =>
+  Array.from({ length: count }, (_, place) => ({ id: `${name}${place}`, days, group }))
+const ids = (letters: readonly Letter[]) => letters.map(({ id }) => id)
+
+it('moves the old letters from behind the young ones, and puts those back', async () => {
+  const [young, old] = [many(25, 'young', 6.9), many(3, 'old', 7.1)]
+  const { run, queued, kept, hidden, telemetry } = world([...young, ...old])
+  await run()
+  expect([queued(), kept(), hidden.size]).toEqual([ids(young), ids(old), 0])
+  expect(telemetry.counts).toEqual({ DeadLettersKept: 3 })
+})
+
+it('moves young letters too, once it has read past too many', async () => {
+  const { run, queued, kept } = world(many(MAX_LEFT_IN_QUEUE + 20, 'young', 1))
+  await run()
+  expect([queued().length, kept().length]).toEqual([MAX_LEFT_IN_QUEUE, 20])
+})
+
+describe('a message group', () => {
+  const mixed = [...many(1, 'first', 9, 'a'), ...many(1, 'young', 1, 'a'), ...many(1, 'last', 9, 'a')]
+
+  it('of a FIFO queue moves in order, up to its first young letter', async () => {
+    const other = many(25, 'other', 9, 'b')
+    const { run, queued, kept } = world([...mixed, ...other], { fifo: true })
+    await run()
+    expect([queued(), kept()]).toEqual([
+      ['young0', 'last0'],
+      ['first0', ...ids(other)],
+    ])
+  })
+
+  it('of a standard queue does not hold back an old letter, which would expire', async () => {
+    const { run, queued } = world(mixed)
+    await run()
+    expect(queued()).toEqual(['young0'])
+  })
+})
+
+it.each([false, true])('loses nothing when any one call fails (took effect: %s)', async (after) => {
+  const letters = [...many(12, 'old', 8), ...many(2, 'young', 1)]
+  const whole = world(letters)
+  await whole.run()
+  expect(whole.calls()).toBeGreaterThan(15)
+  for (let failAt = 0; failAt < whole.calls(); failAt++) {
+    const { run, queued, kept, hidden } = world(letters, { failAt, after })
+    await expect(run()).rejects.toThrow('interrupted')
+    expect(new Set([...queued(), ...kept()]).size).toBe(letters.length)
+    hidden.clear()
+    await run()
+    expect([queued(), kept().sort()]).toEqual([whole.queued(), whole.kept().sort()])
+  }
+})
+
+it('fails if SQS keeps a letter that has moved, and still reports the bucket', async () => {
+  const { run, telemetry } = world(many(2, 'old', 8), { refuses: 'old1' })
+  await expect(run()).rejects.toThrow('SQS did not delete a dead letter that is now in the bucket: Refused')
+  expect(telemetry.counts).toEqual({ DeadLettersKept: 2 })
+})
+
+it('fails if time runs out before the end of the queue', async () => {
+  const { run, kept } = world(many(30, 'old', 8))
+  await expect(run(() => (kept().length < 10 ? 300_000 : 60_000))).rejects.toThrow('ran out of time')
+  expect(kept()).toHaveLength(10)
+})

@@ -1,0 +1,72 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { DeadLetterBucket } from '../../lib/dead-letter/dead-letter-bucket.js'
+import {
+  keptKey,
+  keptLetter,
+  keptText,
+  parseKeptKey,
+  parseKeptText,
+} from '../../lib/dead-letter/kept-letter.js'
+
+// An object that the keeper wrote. Every later release must read it, so never change this file.
+const recorded: { key: string; content: string } = JSON.parse(
+  readFileSync(new URL('kept-letter.format-1.json', import.meta.url), 'utf8'),
+)
+
+it('reads a recorded object whole', () => {
+  const { format, ...fields } = JSON.parse(recorded.content)
+  expect(format).toBe(1)
+  expect(parseKeptText(recorded.content)).toEqual(fields)
+  expect(parseKeptKey(recorded.key)).toEqual({ messageId: fields.messageId, sentAt: fields.sentAt })
+  expect(keptKey(fields)).toBe(recorded.key)
+})
+
+it('keeps any body, and attributes of every type', () => {
+  const letter = keptLetter({
+    MessageId: 'm-1',
+    Body: ' {"not json\r\n\u2028 😀',
+    Attributes: { SentTimestamp: '0' },
+    MessageAttributes: {
+      count: { DataType: 'Number', StringValue: '7' },
+      bytes: { DataType: 'Binary.gzip', BinaryValue: Uint8Array.of(0, 255) },
+    },
+  })
+  expect(parseKeptText(keptText(letter))).toEqual({
+    messageId: 'm-1',
+    sentAt: '1970-01-01T00:00:00.000Z',
+    body: ' {"not json\r\n\u2028 😀',
+    attributes: {
+      count: { DataType: 'Number', StringValue: '7' },
+      bytes: { DataType: 'Binary.gzip', BinaryValue: 'AP8=' },
+    },
+  })
+})
+
+it.each([{ format: 2 }, { body: undefined }, { attributes: { reason: 'text' } }])(
+  'does not guess at %o',
+  (change) => {
+    expect(parseKeptText(JSON.stringify({ ...JSON.parse(recorded.content), ...change }))).toBeUndefined()
+  },
+)
+
+it("deletes expired letters across pages, leaves other people's objects, and fails if S3 keeps one", async () => {
+  const key = (day: number) => keptKey({ messageId: 'm', sentAt: `2026-03-0${day}T00:00:00.000Z` })
+  const pages = [[key(1), 'dead-letters/notes.txt'], [key(2), key(4)], [key(5)]]
+  const deleted: string[] = []
+  let Errors: object[] = []
+  const send = async ({
+    input,
+  }: {
+    input: { ContinuationToken?: string; Delete?: { Objects: { Key: string }[] } }
+  }) => {
+    deleted.push(...(input.Delete?.Objects ?? []).map(({ Key }) => Key))
+    const page = Number(input.ContinuationToken ?? 0)
+    return { Errors, Contents: pages[page]?.map((Key) => ({ Key })), NextContinuationToken: String(page + 1) }
+  }
+  const bucket = new DeadLetterBucket({ client: { send } as never, bucketName: 'kept', bucketOwner: '1' })
+  expect(await bucket.deleteBefore(Date.parse('2026-03-03'))).toBe(1)
+  expect(deleted).toEqual([key(1), key(2)])
+  Errors = [{ Code: 'AccessDenied' }]
+  await expect(bucket.deleteBefore(Date.parse('2026-03-03'))).rejects.toThrow('AccessDenied')
+})

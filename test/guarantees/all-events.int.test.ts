@@ -1,0 +1,52 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { defineEvent } from 'serverless-outbox'
+import { expect, it, onTestFinished } from 'vitest'
+import { z } from 'zod'
+import { HEARTBEAT } from '../../lib/telemetry/names.js'
+import { thingHappened } from '../support/thing-happened.js'
+import { startOutboxCloud } from './outbox-cloud.js'
+
+const HANDLER = `export const handler = async ({ Records }) =>
+  Records.forEach(({ body }) => console.log('got <' + JSON.parse(body)['detail-type'] + '>'))`
+
+const invoiceSent = defineEvent('InvoiceSent', { version: 1, aggregateType: 'Invoice', schema: z.object({}) })
+
+it.each([
+  ['classic', {}],
+  ['custom', { customEventBus: true }],
+])(
+  "on a %s bus, allEvents gets every event but no heartbeat, even under the heartbeat's source",
+  async (_, bus) => {
+    const code = await mkdtemp(join(tmpdir(), 'outbox-all-events-'))
+    onTestFinished(() => rm(code, { recursive: true }))
+    await writeFile(join(code, 'index.mjs'), HANDLER)
+    const { source } = HEARTBEAT
+    const { cloud, outbox } = await startOutboxCloud(
+      () => ({ ...bus, source }),
+      { source },
+      {},
+      (stack, construct) => {
+        construct.addConsumer('Audit', {
+          allEvents: true,
+          handler: new LambdaFunction(stack, 'Handler', {
+            runtime: Runtime.NODEJS_24_X,
+            handler: 'index.handler',
+            code: Code.fromAsset(code),
+          }),
+        })
+      },
+    )
+    await outbox.transact((tx) =>
+      tx.publish(
+        thingHappened.create({ aggregateId: 't-1', data: { text: 'a' } }),
+        invoiceSent.create({ aggregateId: 'i-1', data: {} }),
+      ),
+    )
+    await cloud.clock.advance('2m')
+    const got = cloud.logLines('Shop/Handler').flatMap((line) => /got <(.*)>/.exec(line)?.[1] ?? [])
+    expect(got.toSorted()).toEqual(['InvoiceSent', thingHappened.type])
+  },
+)

@@ -1,0 +1,95 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { CloudWatchClient, DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch'
+import { DeleteObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
+import { Duration } from 'aws-cdk-lib'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { build } from 'esbuild'
+import { expect, it, onTestFinished } from 'vitest'
+import { keptKey } from '../../lib/dead-letter/kept-letter.js'
+import { startOutboxCloud } from '../guarantees/outbox-cloud.js'
+import { thingHappened } from '../support/thing-happened.js'
+
+const HANDLER = `
+  import { createConsumer, on, PermanentError } from '../../lib/index.js'
+  import { thingHappened } from '../support/thing-happened.js'
+  export const handler = createConsumer({
+    events: [
+      on(thingHappened, ({ data }) => {
+        if (data.text === 'crashes') process.exit(1)
+        throw data.text === 'dies' ? new PermanentError('AddressRejected') : new Error('down')
+      }),
+    ],
+  })`
+
+it('the alarms of a consumer with retry ring by the metrics that it and its keeper emit', async () => {
+  const code = await mkdtemp(join(tmpdir(), 'outbox-retry-alarms-'))
+  onTestFinished(() => rm(code, { recursive: true }))
+  const stdin = { contents: HANDLER, resolveDir: import.meta.dirname }
+  await build({ stdin, outfile: join(code, 'index.cjs'), bundle: true, platform: 'node' })
+  const { cloud, outbox } = await startOutboxCloud(
+    () => ({ sweeper: { interval: Duration.hours(1) } }),
+    {},
+    {},
+    (stack, construct) => {
+      construct.addConsumer('Mail', {
+        events: [thingHappened],
+        retry: true,
+        batchSize: 1,
+        handler: new LambdaFunction(stack, 'Handler', {
+          runtime: Runtime.NODEJS_24_X,
+          handler: 'index.handler',
+          code: Code.fromAsset(code),
+          timeout: Duration.minutes(10),
+        }),
+      })
+    },
+  )
+  const watch = new CloudWatchClient(cloud.clientConfig)
+  const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
+  onTestFinished(() => {
+    watch.destroy()
+    s3.destroy()
+  })
+  const publish = (text: string) =>
+    outbox.transact((tx) => tx.publish(thingHappened.create({ aggregateId: text, data: { text } })))
+  const ringingAfter = async (minutes: number) => {
+    await cloud.clock.advance(minutes * 60_000)
+    const { MetricAlarms = [] } = await watch.send(
+      new DescribeAlarmsCommand({ AlarmNamePrefix: 'Shop-Outbox-Mail-', StateValue: 'ALARM' }),
+    )
+    return MetricAlarms.map(({ AlarmName = '' }) => AlarmName.replace(/^.*-[0-9A-F]{8}-/, '')).sort()
+  }
+
+  await publish('fails')
+  expect(await ringingAfter(14)).toEqual([])
+  expect(await ringingAfter(18)).toEqual(['consumer-failing'])
+
+  // Only the bucket has a letter. Both alarms stay on between the values of their metrics.
+  const letter = {
+    Bucket: cloud.physicalId('Shop/Outbox/Mail/DeadLetterBucket'),
+    Key: keptKey({ messageId: 'm-1', sentAt: '2026-01-01T00:00:00.000Z' }),
+  }
+  await s3.send(new PutObjectCommand({ ...letter, Body: '{}' }))
+  for (const minutes of [16, 5, 5, 5])
+    expect(await ringingAfter(minutes)).toEqual(['consumer-dead-letters', 'consumer-failing'])
+  await s3.send(new DeleteObjectCommand(letter))
+  expect(await ringingAfter(30)).toEqual(['consumer-failing'])
+
+  cloud.faults.inject({
+    service: 'sqs',
+    operation: 'ReceiveMessage',
+    caller: 'Shop/Outbox/Mail/Keeper',
+    kind: 'server-error',
+  })
+  await publish('dies')
+  await publish('crashes')
+  expect(await ringingAfter(10)).toEqual(['consumer-dead-letters', 'consumer-failing'])
+  expect(await ringingAfter(175)).toEqual([
+    'consumer-crashing',
+    'consumer-dead-letters',
+    'consumer-failing',
+    'keeper-failing',
+  ])
+})
