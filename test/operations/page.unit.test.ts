@@ -48,7 +48,7 @@ it('every link within the page leads somewhere', () => {
 
 describe('names', () => {
   const RESOURCE =
-    /^(consumer )?([A-Z]\w*(Queue|Rule|Bus|Mapping|Logs|Schedule)|Queue|Relay|Sweeper|Redrive|Table|Archive)( ARN)?$/
+    /^(consumer )?([A-Z]\w*(Queue|Rule|Bus|Mapping|Logs|Schedule|Bucket)|Queue|Relay|Sweeper|Redrive|Table|Archive)( ARN)?$/
   const AWS_METRICS = metricsOf([...alarmsOf(template).values()])
   const OWN = new Set<string>([...Object.values(METRIC), ...Object.values(CONSUMER_METRIC)])
 
