@@ -23,6 +23,11 @@ export function isDenied(error: unknown): boolean {
   return /AccessDenied|NotAuthorized|UnauthorizedOperation|AuthorizationError/.test(errorName(error))
 }
 
+/** Extracts the action from `User: … is not authorized to perform: dynamodb:DescribeTable on resource: …`. */
+export function deniedAction(error: unknown): string | undefined {
+  return /perform: ([\w-]+:\w+)/.exec(error instanceof Error ? error.message : '')?.[1]
+}
+
 type Where = Pick<OperateOptions, 'stack' | 'region' | 'endpointUrl' | 'local'>
 
 const EXPIRED = /^(ExpiredToken(Exception)?|RequestExpired|TokenRefreshRequired)$/

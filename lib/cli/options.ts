@@ -72,3 +72,29 @@ export function withOperateOptions(command: Command): Command {
     .option('--json', 'print the result as one JSON document')
   return command
 }
+
+/** The options of a command that can work on a consumer's dead letters. */
+export interface ConsumerOptions extends OperateOptions {
+  readonly consumer?: string
+  readonly consumerStack?: string
+  readonly toQueue?: string
+}
+
+export function withConsumerOptions(command: Command): Command {
+  return command
+    .option('--consumer <name>', "this consumer's dead letters, instead of the outbox's", tidy)
+    .option('--consumer-stack <name>', 'look for the consumer in this stack, instead of on the bus', tidy)
+    .option('--to-queue <url>', "the consumer's queue, if its function in that stack reads several", tidy)
+}
+
+export function consumerUsageError({
+  consumer,
+  consumerStack,
+  toQueue,
+}: ConsumerOptions): string | undefined {
+  if (consumerStack !== undefined && consumer === undefined)
+    return '--consumer-stack only works with --consumer'
+  return toQueue !== undefined && consumerStack === undefined
+    ? '--to-queue only works with --consumer-stack'
+    : undefined
+}

@@ -4,6 +4,7 @@ import { acceptCommand } from './accept/command.js'
 import { archiveCommand } from './archive/command.js'
 import { contractsCommand } from './contracts/command.js'
 import { doctorCommand } from './doctor/command.js'
+import { dropCommand } from './drop/command.js'
 import { listCommand } from './list/command.js'
 import { localCommand } from './local/command.js'
 import { orphansCommand } from './orphans/command.js'
@@ -40,6 +41,7 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
     listCommand(terminal, ended),
     showCommand(terminal, ended),
     redriveCommand(terminal, ended),
+    dropCommand(terminal, ended),
     orphansCommand(terminal, ended),
     takeoverCommand(terminal, ended),
     doctorCommand(terminal, ended),

@@ -79,6 +79,8 @@ export async function receiveMessages({ sqs }: AwsClients, url: string, seconds:
       VisibilityTimeout: seconds,
       // A long poll asks all SQS servers, so an empty response means that no message is available.
       WaitTimeSeconds: 1,
+      MessageAttributeNames: ['All'],
+      MessageSystemAttributeNames: ['All'],
     }),
   )
   return Messages

@@ -23,6 +23,14 @@ export interface Subscriber {
   readonly state: string
 }
 
+interface SubscriberDetails {
+  readonly description?: string
+  /** The pattern that it matches against an event's source and type. */
+  readonly systemFilter?: string
+  /** The queue in which it records what it could not deliver. */
+  readonly undeliveredArn?: string
+}
+
 /** Every method that reads may throw the SDK's error. */
 export class CustomBusApi {
   readonly client: EventBridgeV2Client
@@ -63,10 +71,18 @@ export class CustomBusApi {
     return subscribers
   }
 
-  /** The ARN of the queue in which the subscriber records what it could not deliver. */
-  async undeliveredQueue({ arn }: Subscriber): Promise<string | undefined> {
+  async details({ arn }: Subscriber): Promise<SubscriberDetails> {
     const subscriber = await this.client.send(new DescribeSubscriberCommand({ SubscriberArn: arn }))
-    return subscriber.OnFailureConfiguration?.Arn
+    return {
+      description: subscriber.Description,
+      systemFilter: subscriber.FilterConfiguration?.Filters?.find(({ Scope }) => Scope === 'SYSTEM_METADATA')
+        ?.Pattern,
+      undeliveredArn: subscriber.OnFailureConfiguration?.Arn,
+    }
+  }
+
+  async undeliveredQueue(subscriber: Subscriber): Promise<string | undefined> {
+    return (await this.details(subscriber)).undeliveredArn
   }
 
   /** Publishes like the relay, but without metrics. */

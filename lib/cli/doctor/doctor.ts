@@ -1,12 +1,13 @@
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { errorLine, isDenied } from '../errors.js'
+import { deniedAction, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { jsonText, plural, printable } from '../text.js'
 import { type Answer, type Check, type Finding, unknown } from './check.js'
 import { archiveBucket, archiveDelay } from './checks/archive.js'
 import { busPolicy, customBus, customBusPolicy, eventBus } from './checks/bus.js'
+import { consumerMessages } from './checks/consumers.js'
 import { functionEnvironments, sweepSchedule } from './checks/functions.js'
 import { classicRules } from './checks/migration.js'
 import { permissions } from './checks/permissions.js'
@@ -68,6 +69,7 @@ export const CHECKS: readonly Check[] = [
   strayRows,
   oldPending,
   deadLetters,
+  consumerMessages,
   archiveBucket,
   archiveDelay,
   permissions,
@@ -89,14 +91,8 @@ export async function examine(
 
 function unanswered(error: unknown, options: OperateOptions): Answer {
   if (!isDenied(error)) return unknown(errorLine(error, options))
-  const action = deniedAction(error)
+  const action = deniedAction(error) ?? 'the action behind this check'
   return unknown(`You lack permission for ${action}`, `add ${action} to your role`)
-}
-
-/** Extracts the action from `User: … is not authorized to perform: dynamodb:DescribeTable on resource: …`. */
-function deniedAction(error: unknown): string {
-  const message = error instanceof Error ? error.message : ''
-  return /perform: ([\w-]+:\w+)/.exec(message)?.[1] ?? 'the action behind this check'
 }
 
 const RESULT_WIDTH = 'problem'.length

@@ -1,13 +1,18 @@
 import { Command } from 'commander'
 import { type AggregateName, aggregateArgument, choiceOption, countArgument } from '../arguments.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
+import {
+  type ConsumerOptions,
+  consumerUsageError,
+  withConsumerOptions,
+  withOperateOptions,
+} from '../options.js'
 import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
 const LIST_STATUSES = ['pending', 'retrying', 'scheduled', 'dead', 'published'] as const
 export type ListStatus = (typeof LIST_STATUSES)[number]
 
-export interface ListOptions extends OperateOptions {
+export interface ListOptions extends ConsumerOptions {
   readonly status: ListStatus
   readonly type?: readonly string[]
   readonly aggregate?: AggregateName
@@ -35,10 +40,19 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
     .option('--limit <number>', 'the maximum number of events', countArgument(MAX_LIMIT), DEFAULT_LIMIT)
     .option('--scan', 'scan the whole table for published events, up to --max-rcu')
     .option('--max-rcu <number>', 'read units that --scan may use', countArgument(MAX_RCU))
-  return withOperateOptions(command).action(async (options: ListOptions) => {
-    const message = usageError(options)
+  return withOperateOptions(withConsumerOptions(command)).action(async (options: ListOptions) => {
+    const message = consumerUsageError(options) ?? usageError(options)
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
+    if (options.consumer !== undefined) {
+      const { withLetters } = await import('../consumers/with-letters.js')
+      const { listLetters } = await import('./list-letters.js')
+      return ended(
+        await withLetters(options.consumer, options, terminal, (source) =>
+          listLetters(source, options, terminal),
+        ),
+      )
+    }
     const { withOutbox } = await import('../aws/with-outbox.js')
     const { runList } = await import('./list.js')
     ended(
@@ -49,7 +63,9 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
   })
 }
 
-function usageError({ status, aggregate, error, scan, maxRcu }: ListOptions): string | undefined {
+function usageError({ status, aggregate, error, scan, maxRcu, consumer }: ListOptions): string | undefined {
+  if (consumer !== undefined && status !== 'dead')
+    return "--consumer needs --status dead. Reading a consumer's waiting messages would use up their tries"
   if (status !== 'published') {
     return scan === undefined && maxRcu === undefined
       ? undefined

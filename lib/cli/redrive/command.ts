@@ -1,14 +1,23 @@
 import { Command } from 'commander'
 import { type AggregateName, aggregateArgument, countArgument } from '../arguments.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
+import {
+  type ConsumerOptions,
+  consumerUsageError,
+  withConsumerOptions,
+  withOperateOptions,
+} from '../options.js'
 import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
-export interface RedriveOptions extends OperateOptions {
+export interface DeadSelection extends ConsumerOptions {
   readonly type?: readonly string[]
   readonly aggregate?: AggregateName
   readonly error?: readonly string[]
   readonly all?: true
+}
+
+export interface RedriveOptions extends DeadSelection {
+  readonly includeOld?: true
   /** Events per second. */
   readonly rate: number
   readonly dryRun?: true
@@ -18,33 +27,40 @@ export interface RedriveOptions extends OperateOptions {
 const DEFAULT_RATE = 50
 const MAX_RATE = 10_000
 
-/** `outbox redrive`: gives dead letters back to the sweeper. */
+/** `outbox redrive`: gives dead letters back to the sweeper, or to their consumer. */
 export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
   const command = new Command('redrive')
     .description(
-      'Hands dead letters back to the sweeper, which sends them on its next run. Deletes their notices.',
+      'Hands dead letters back to the sweeper, which sends them on its next run. Deletes their notices. ' +
+        "With --consumer, sends that consumer's dead letters back to its queue.",
     )
     .argument('[eventId...]', 'the dead letters to redrive')
-    .addOption(new RepeatableOption('--type <type>', 'all dead letters with this detail-type', collectAll))
-    .option(
-      '--aggregate <Type/id>',
-      'all dead letters of this aggregate; with IDs, the aggregate to look in',
-      aggregateArgument,
-    )
-    .addOption(new RepeatableOption('--error <code>', 'all dead letters with this error code', collectAll))
-    .option('--all', 'all dead letters')
+  withConsumerOptions(withDeadSelection(command))
     .option(
       '--rate <number>',
       'the maximum number of events per second',
       countArgument(MAX_RATE),
       DEFAULT_RATE,
     )
+    .option('--include-old', "also redrive events that the consumer's inbox may have forgotten")
     .option('--dry-run', 'list the events and change nothing')
     .option('--yes', 'do not ask for confirmation')
   return withOperateOptions(command).action(async (eventIds: readonly string[], options: RedriveOptions) => {
-    const message = usageError(eventIds, options)
+    const message =
+      options.includeOld === true && options.consumer === undefined
+        ? '--include-old only works with --consumer'
+        : (consumerUsageError(options) ?? selectionError(eventIds, options))
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
+    if (options.consumer !== undefined) {
+      const { withLetters } = await import('../consumers/with-letters.js')
+      const { redriveLetters } = await import('./redrive-letters.js')
+      return ended(
+        await withLetters(options.consumer, options, terminal, (source) =>
+          redriveLetters(source, eventIds, options, terminal),
+        ),
+      )
+    }
     const { withOutbox } = await import('../aws/with-outbox.js')
     const { runRedrive } = await import('./redrive.js')
     ended(
@@ -55,9 +71,22 @@ export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => vo
   })
 }
 
-function usageError(
+/** Adds the flags that select dead letters. */
+export function withDeadSelection(command: Command): Command {
+  return command
+    .addOption(new RepeatableOption('--type <type>', 'all dead letters with this detail-type', collectAll))
+    .option(
+      '--aggregate <Type/id>',
+      'all dead letters of this aggregate; with IDs, the aggregate to look in',
+      aggregateArgument,
+    )
+    .addOption(new RepeatableOption('--error <code>', 'all dead letters with this error code', collectAll))
+    .option('--all', 'all dead letters')
+}
+
+export function selectionError(
   eventIds: readonly string[],
-  { type, aggregate, error, all }: RedriveOptions,
+  { type, aggregate, error, all }: DeadSelection,
 ): string | undefined {
   const isFiltered = type !== undefined || error !== undefined
   if (all === true && (eventIds.length > 0 || isFiltered || aggregate !== undefined))

@@ -21,7 +21,7 @@ import { rowLines, type SelectedRow, selectedRow, shownRow } from '../rows/row-s
 import { selectRows } from '../rows/select-rows.js'
 import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
 import { jsonText, plural, printable } from '../text.js'
-import type { RedriveOptions } from './command.js'
+import type { DeadSelection, RedriveOptions } from './command.js'
 import { missingLine, oldEventsLine, redriveLines, redriveReport } from './report.js'
 
 /** The number of rows shown before asking for confirmation. */
@@ -155,11 +155,11 @@ interface ChosenDead {
 }
 
 /** The selected dead rows, oldest death first. @throws CliError, the SDK's error */
-async function chooseDead(
+export async function chooseDead(
   clients: AwsClients,
   outbox: OutboxResources,
   eventIds: readonly string[],
-  { type, aggregate, error }: RedriveOptions,
+  { type, aggregate, error }: DeadSelection,
 ): Promise<ChosenDead> {
   const store = new OutboxStore(clients.documents, outbox)
   if (eventIds.length > 0) {

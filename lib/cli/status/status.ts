@@ -18,10 +18,11 @@ import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../aws/queues.js'
+import { type ConsumerStatuses, consumerStatuses, consumerText } from '../consumers/consumer-status.js'
 import { isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { ageText, fieldLines, jsonText, plural } from '../text.js'
+import { ageText, fieldLines, jsonText, plural, printable } from '../text.js'
 
 /** Prints the backlog and the state of the queues, the relay and the table. @throws CliError, the SDK's error */
 export async function runStatus(
@@ -37,7 +38,7 @@ export async function runStatus(
 }
 
 /** An outbox's current state. Null means unknown or not applicable. */
-interface Status extends BacklogCounts {
+interface Status extends BacklogCounts, ConsumerStatuses {
   readonly outbox: string
   readonly region: string
   /** Seconds since the oldest pending event was written. Null if no event is pending. */
@@ -113,6 +114,7 @@ async function readStatus(
     relayMapping: await mappingState(clients, outbox),
     iteratorAge: await iteratorAge(clients, outbox, clock),
     customBus: await customBusStatus(clients, outbox),
+    ...(await consumerStatuses(clients, outbox, options)),
     table: { name: outbox.tableName, ...size(Table) },
   }
 }
@@ -243,10 +245,20 @@ function statusLines(status: Status): string[] {
     ['relay mapping', status.relayMapping ?? 'unknown'],
     ['iterator age', status.iteratorAge === null ? 'none in 15 min' : ageText(status.iteratorAge)],
     ...(status.customBus === undefined ? [] : customBusRows(status.customBus)),
+    ...consumerRows(status),
     ['table', `${table.name} ${table.status}: ${table.items} items, ${table.bytes} bytes`],
     ['index', `${table.indexItems} items, ${table.indexBytes} bytes`],
   ]
   return fieldLines(rows)
+}
+
+function consumerRows({ consumers, consumersError }: ConsumerStatuses): [string, string][] {
+  if (consumers === null) return [['consumers', `unknown: ${consumersError}`]]
+  return consumers.map((consumer) => {
+    const hasNamesake = consumers.some((other) => other !== consumer && other.name === consumer.name)
+    const queue = hasNamesake && consumer.queue !== null ? ` (${consumer.queue})` : ''
+    return [`consumer ${printable(consumer.name)}`, `${consumerText(consumer)}${queue}`]
+  })
 }
 
 function customBusRows({ arn, state, migration, subscribers }: CustomBusStatus): [string, string][] {

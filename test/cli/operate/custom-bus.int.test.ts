@@ -120,6 +120,14 @@ it('finds a healthy migration in order', async () => {
   )
 })
 
+it('shows a consumer once, although it has both a rule and a subscriber', async () => {
+  const counts = { mapping: 'Enabled', waiting: 0, dead: 0, undelivered: 0, error: null }
+  expect(JSON.parse(await run('status --json')).consumers).toMatchObject([
+    { name: 'Ordered', ...counts },
+    { name: 'Plain', ...counts },
+  ])
+})
+
 it('delivers a replay inside the deduplication window: in order despite throttling, and once despite a resume', async () => {
   const events = [await write('Ærø'), await write('Ærø')]
   await cloud.quiet()

@@ -110,6 +110,8 @@ describe('outbox status', () => {
       queues: { deadLetter: 3, redrive: 0, relayFailure: 0 },
       relayMapping: 'Enabled',
       iteratorAge: expect.any(Number),
+      consumers: [],
+      consumersError: null,
       table: { name: tableName, status: 'ACTIVE', items: 7, bytes: 0, indexItems: 0, indexBytes: 0 },
     })
   })

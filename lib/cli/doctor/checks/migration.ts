@@ -1,12 +1,12 @@
 // Checks whether it is safe to take the next step in a migration from a classic bus to a custom one.
-import { ListRulesCommand, ListTargetsByRuleCommand, type Rule } from '@aws-sdk/client-eventbridge'
-import { paginate } from '../../../aws/paginate.js'
+import type { Rule } from '@aws-sdk/client-eventbridge'
 import { ENVIRONMENT } from '../../../environment.js'
 import { HEARTBEAT } from '../../../telemetry/names.js'
 import { isPlainObject, parseJson } from '../../../util/json.js'
 import type { AwsClients } from '../../aws/clients.js'
 import type { Subscriber } from '../../aws/custom-bus.js'
 import { outboxBuses } from '../../aws/outbox-buses.js'
+import { rulesOf, targetsOf } from '../../aws/rules.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 import { checkUndelivered } from './subscribers.js'
 
@@ -94,25 +94,16 @@ function leftBehind({ rule, targetArn, sources }: Route, migration: string, isFo
   return sources === undefined ? unknown(what, fix) : problem(what, fix)
 }
 
-async function routesOf({ events }: AwsClients, bus: string): Promise<Route[]> {
+async function routesOf(clients: AwsClients, bus: string): Promise<Route[]> {
   const routes: Route[] = []
-  const pages = paginate('NextToken', (NextToken?: string) =>
-    events.send(new ListRulesCommand({ EventBusName: bus, NextToken })),
-  )
-  for await (const { Rules = [] } of pages)
-    for (const rule of Rules.filter(receivesEvents)) {
-      // A rule has at most five targets, so there is one page.
-      const { Targets = [] } = await events.send(
-        new ListTargetsByRuleCommand({ EventBusName: bus, Rule: rule.Name }),
-      )
-      for (const { Arn = '', DeadLetterConfig } of Targets)
-        routes.push({
-          rule: rule.Name ?? '',
-          targetArn: Arn,
-          undeliveredArn: DeadLetterConfig?.Arn,
-          sources: sourcesOf(rule),
-        })
-    }
+  for (const rule of (await rulesOf(clients, bus)).filter(receivesEvents))
+    for (const { Arn = '', DeadLetterConfig } of await targetsOf(clients, bus, rule))
+      routes.push({
+        rule: rule.Name ?? '',
+        targetArn: Arn,
+        undeliveredArn: DeadLetterConfig?.Arn,
+        sources: sourcesOf(rule),
+      })
   return routes
 }
 

@@ -1,0 +1,94 @@
+import { createHash } from 'node:crypto'
+import type { DeadLetterAttributes } from '../../consumer/dead-letter.js'
+import type { KeptLetter } from '../../dead-letter/kept-letter.js'
+import { isPlainObject, parseJson } from '../../util/json.js'
+import { ageText, textTable } from '../text.js'
+
+/** A consumer's dead letter in the `--json` output. It has no payload. Unknown values are null. */
+export interface ShownLetter {
+  readonly messageId: string
+  readonly eventId: string | null
+  readonly type: string | null
+  readonly aggregateType: string | null
+  readonly aggregateId: string | null
+  readonly occurredAt: string | null
+  readonly diedAt: string | null
+  readonly attempts: number | null
+  readonly reason: string | null
+  /** For the reason `GapNotFilled`: the events that did not arrive. */
+  readonly missing: string | null
+}
+
+/** What the commands remember about a dead letter. The body is left out, because there can be many. */
+export interface Letter {
+  readonly shown: ShownLetter
+  readonly sentAt: string
+  readonly bodyHash: string
+  readonly groupId?: string
+  readonly sequenceNumber?: string
+  /** After an interrupted move, it is in the queue and also has a key in the bucket. */
+  readonly isQueued: boolean
+  readonly key?: string
+}
+
+/** @param key the object's key, for a letter from the bucket */
+export function letterOf(kept: KeptLetter, key?: string): Letter {
+  const { messageId, sentAt, body, groupId, sequenceNumber, attributes, sourceQueueArn } = kept
+  // If SQS moved the message, any attributes describe an earlier death.
+  const attribute = (name: keyof DeadLetterAttributes): string | null =>
+    (sourceQueueArn === undefined ? attributes[name]?.StringValue : undefined) ?? null
+  const metadata = metadataOf(body)
+  const field = (name: string): string | null => (typeof metadata[name] === 'string' ? metadata[name] : null)
+  return {
+    shown: {
+      messageId,
+      eventId: field('eventId'),
+      type: field('eventType'),
+      aggregateType: field('aggregateType'),
+      aggregateId: field('aggregateId'),
+      occurredAt: field('occurredAt'),
+      diedAt: attribute('diedAt'),
+      attempts: Number(attribute('attempts')) || null,
+      reason: attribute('reason'),
+      missing: attribute('missing'),
+    },
+    sentAt,
+    bodyHash: createHash('sha256').update(body).digest('base64'),
+    groupId,
+    sequenceNumber,
+    isQueued: key === undefined,
+    key,
+  }
+}
+
+/** This is more lenient than a consumer, because invalid metadata may be why the message died. */
+function metadataOf(body: string): Readonly<Record<string, unknown>> {
+  const outer = parseJson(body)
+  const detail = isPlainObject(outer) && 'detail-type' in outer ? outer['detail'] : outer
+  return isPlainObject(detail) && isPlainObject(detail['metadata']) ? detail['metadata'] : {}
+}
+
+/** The ID by which a user names the letter. A message that is not an event has only its message ID. */
+export function letterId({ eventId, messageId }: ShownLetter): string {
+  return eventId ?? messageId
+}
+
+/** Formats letters as a text table. */
+export function letterLines(letters: readonly Letter[], now: number): string[] {
+  const age = (time: string | null): string => {
+    const at = Date.parse(time ?? '')
+    return Number.isNaN(at) ? '-' : ageText(Math.max(0, Math.round((now - at) / 1_000)))
+  }
+  return textTable(
+    ['EVENT', 'TYPE', 'AGGREGATE', 'AGE', 'DEAD FOR', 'ATTEMPTS', 'REASON'],
+    letters.map(({ shown }) => [
+      letterId(shown),
+      shown.type ?? '-',
+      shown.aggregateType === null ? '-' : `${shown.aggregateType}/${shown.aggregateId}`,
+      age(shown.occurredAt),
+      age(shown.diedAt),
+      String(shown.attempts ?? '-'),
+      `${shown.reason ?? '-'}${shown.missing === null ? '' : ` (missing ${shown.missing})`}`,
+    ]),
+  )
+}

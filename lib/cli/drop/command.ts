@@ -1,0 +1,64 @@
+import { Command, Option } from 'commander'
+import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
+import { type DeadSelection, selectionError, withDeadSelection } from '../redrive/command.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+
+export interface DropOptions extends DeadSelection {
+  readonly history?: true
+  readonly dryRun?: true
+  readonly yes?: true
+}
+
+/** `outbox drop`: discards dead letters, and records who did it. */
+export function dropCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
+  const command = new Command('drop')
+    .description(
+      "Discards the outbox's or a consumer's dead letters, and records who did it. This cannot be undone.",
+    )
+    .argument('[eventId...]', 'the dead letters to drop')
+  withConsumerOptions(withDeadSelection(command))
+    .addOption(
+      new Option('--history', 'list what was dropped, and by whom').conflicts([
+        'all',
+        'type',
+        'aggregate',
+        'error',
+        'consumer',
+      ]),
+    )
+    .option('--dry-run', 'list the events and change nothing')
+    .option('--yes', 'do not ask for confirmation')
+  return withOperateOptions(command).action(async (eventIds: readonly string[], options: DropOptions) => {
+    const message = consumerUsageError(options) ?? usageError(eventIds, options)
+    if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
+    ended(await runDrop(eventIds, options, terminal))
+  })
+}
+
+function usageError(eventIds: readonly string[], options: DropOptions): string | undefined {
+  if (options.history !== true) return selectionError(eventIds, options)
+  return eventIds.length > 0 ? '--history cannot be combined with event IDs' : undefined
+}
+
+/** Imports lazily, because loading the SDK's clients would slow down every other command. */
+async function runDrop(
+  eventIds: readonly string[],
+  options: DropOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  if (options.consumer !== undefined) {
+    const { withLetters } = await import('../consumers/with-letters.js')
+    const { dropLetters } = await import('./drop-letters.js')
+    return withLetters(options.consumer, options, terminal, (source, outbox) =>
+      dropLetters(source, outbox, eventIds, options, terminal),
+    )
+  }
+  const { withOutbox } = await import('../aws/with-outbox.js')
+  const { printDropHistory } = await import('./drop-records.js')
+  const { dropRows } = await import('./drop-rows.js')
+  return withOutbox(options, terminal, (clients, outbox, resolved) =>
+    options.history === true
+      ? printDropHistory(clients, outbox, options, terminal)
+      : dropRows(clients, outbox, eventIds, resolved, terminal),
+  )
+}

@@ -1,0 +1,62 @@
+import { PutCommand } from '@aws-sdk/lib-dynamodb'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { matching } from '../consumers/choose-letters.js'
+import type { DeadLetters } from '../consumers/dead-letters.js'
+import type { Letter } from '../consumers/letter.js'
+import { Removal } from '../consumers/remove-letters.js'
+import { printGaps, printPlan, report } from '../consumers/report.js'
+import { errorLine } from '../errors.js'
+import { interruptible } from '../interrupt.js'
+import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
+import { plural } from '../text.js'
+import type { DropOptions } from './command.js'
+import { putDropRecord } from './drop-records.js'
+
+/**
+ * Discards a consumer's dead letters, each after its record is written. Unlike a redrive, it touches only those that it
+ * found before it asked.
+ *
+ * @throws CliError, the SDK's error
+ */
+export async function dropLetters(
+  source: DeadLetters,
+  outbox: OutboxResources,
+  ids: readonly string[],
+  options: DropOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const { clients, consumer, clock } = source
+  const reporting = { consumer: consumer.name, verb: 'dropped', ids, options, terminal } as const
+  const { letters, gaps } = await source.survey()
+  const plan = { chosen: matching(letters, ids, options), skipped: [], gaps }
+  if (options.dryRun === true || plan.chosen.length === 0) return report(reporting, plan, clock.now())
+
+  printPlan(plan, terminal, clock.now())
+  const question = `Drop ${plural(plan.chosen.length, 'dead letter')} of ${consumer.name} for good`
+  if (!(await confirmed(terminal, question, options))) {
+    terminal.error('Nothing was done.')
+    return EXIT_CODE.failed
+  }
+  const droppedBy = await clients.caller()
+  const record = async ({ shown }: Letter): Promise<void> => {
+    const { messageId, eventId, type: eventType, aggregateType, aggregateId, reason } = shown
+    const event = { messageId, eventId, eventType, aggregateType, aggregateId, reason }
+    const droppedAt = new Date(clock.now()).toISOString()
+    await clients.documents.send(
+      new PutCommand(putDropRecord(outbox, { droppedAt, droppedBy, consumer: consumer.name, ...event })),
+    )
+  }
+  const showProgress = progress(terminal, clock)
+  return interruptible(async (isInterrupted) => {
+    const removal = new Removal(source, {
+      first: record,
+      keepsOrder: false,
+      isInterrupted,
+      onRemoved: (count) => showProgress(() => `${count} of ${plan.chosen.length}`),
+    })
+    await removal
+      .remove(plan.chosen)
+      .catch((error: unknown) => printGaps([errorLine(error, options)], terminal))
+    return report(reporting, plan, clock.now(), removal)
+  })
+}

@@ -1,0 +1,151 @@
+import { SendMessageCommand } from '@aws-sdk/client-sqs'
+import { matching, mayBeForgotten, overtaking } from '../consumers/choose-letters.js'
+import type { DeadLetters, Survey } from '../consumers/dead-letters.js'
+import { type Letter, letterId } from '../consumers/letter.js'
+import { Removal } from '../consumers/remove-letters.js'
+import { type Plan, printPlan, report, type Skipped } from '../consumers/report.js'
+import { CliError, errorLine } from '../errors.js'
+import { interruptible } from '../interrupt.js'
+import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
+import { ageText, plural } from '../text.js'
+import type { RedriveOptions } from './command.js'
+
+/**
+ * Shows the selected dead letters, asks for confirmation, and sends them to the consumer's queue.
+ *
+ * @throws CliError, the SDK's error
+ */
+export async function redriveLetters(
+  source: DeadLetters,
+  ids: readonly string[],
+  options: RedriveOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const { consumer, clock } = source
+  const reporting = { consumer: consumer.name, verb: 'redriven', ids, options, terminal } as const
+  const survey = await source.survey()
+  const found = matching(survey.letters, ids, options)
+  const includesOld = options.includeOld ?? (await confirmedOld(source, found, options, terminal))
+  const plan = planOf(source, survey, found, includesOld)
+  if (options.dryRun === true || plan.chosen.length === 0) return report(reporting, plan, clock.now())
+
+  printPlan(plan, terminal, clock.now())
+  const hidden = survey.unseen === 0 ? '' : `, and those that match among about ${survey.unseen} more`
+  const question = `Redrive ${plural(plan.chosen.length, 'dead letter')} of ${consumer.name}${hidden}`
+  if (!(await confirmed(terminal, question, options))) {
+    terminal.error('Nothing was done.')
+    return EXIT_CODE.failed
+  }
+  const showProgress = progress(terminal, clock)
+  return interruptible(async (isInterrupted) => {
+    const removal = new Removal(source, {
+      first: (letter, body) => send(source, letter, body),
+      keepsOrder: consumer.isFifo,
+      rate: options.rate,
+      isInterrupted,
+      onRemoved: (count) => showProgress(() => `${count} redriven`),
+    })
+    const replan = planner(source, survey, removal, (letters) => matching(letters, ids, options), includesOld)
+    let last = plan
+    try {
+      // Removing letters uncovers the ones behind them, so this looks again for as long as it makes progress.
+      for (let before = -1; removal.removed.size > before && last.chosen.length > 0; ) {
+        before = removal.removed.size
+        await removal.remove(last.chosen)
+        const isDone = last.gaps.length === 0 && removal.removed.size - before === last.chosen.length
+        if (isDone || removal.isStopped) break
+        last = await replan()
+      }
+    } catch (error) {
+      last = { ...last, gaps: [...last.gaps, errorLine(error, options)] }
+    }
+    return report(reporting, last, clock.now(), removal)
+  })
+}
+
+/** `--yes` does not answer this question, because a script should not repeat an effect by default. */
+async function confirmedOld(
+  { consumer, clock }: DeadLetters,
+  letters: readonly Letter[],
+  { yes, dryRun }: RedriveOptions,
+  terminal: Terminal,
+): Promise<boolean> {
+  const old = letters.filter((letter) => mayBeForgotten(letter, consumer, clock.now())).length
+  if (old === 0 || yes === true || dryRun === true || terminal.ask === undefined) return false
+  terminal.error(
+    `The inbox of ${consumer.name} forgets an event after ${ageText(consumer.inboxTtlSeconds ?? 0)}. ` +
+      'If it has handled another copy of an older event, that event would take effect again.',
+  )
+  return confirmed(terminal, `Include ${plural(old, 'older event')}`, {})
+}
+
+/** @throws CliError when the order of a FIFO group cannot be known */
+function planOf(
+  { consumer, clock }: DeadLetters,
+  { letters, gaps, bucketGap }: Survey,
+  found: readonly Letter[],
+  includesOld: boolean,
+): Plan {
+  if (consumer.isFifo && bucketGap !== undefined)
+    throw new CliError(
+      `The bucket may have earlier dead letters of a FIFO group, and the command ${bucketGap}`,
+    )
+  const isOld = (letter: Letter): boolean => !includesOld && mayBeForgotten(letter, consumer, clock.now())
+  const allowed = found.filter((letter) => !isOld(letter))
+  const blocked = consumer.isFifo ? overtaking(letters, allowed) : new Map<Letter, Letter>()
+  const skipped: Skipped[] = [
+    ...found
+      .filter(isOld)
+      .map((letter) => ({ letter, why: 'the inbox may have forgotten it: use --include-old' })),
+    ...[...blocked].map(([letter, { shown }]) => ({
+      letter,
+      why: `it comes after ${letterId(shown)} in its FIFO group: redrive or drop that one first`,
+    })),
+  ]
+  return { chosen: allowed.filter((letter) => !blocked.has(letter)), skipped, gaps }
+}
+
+/**
+ * Returns a function that plans the next round. It adds no more letters than the first survey could not see, and none
+ * that died again. Otherwise the command would never end while the handler still fails.
+ */
+function planner(
+  source: DeadLetters,
+  first: Survey,
+  { removed, failures }: Removal,
+  select: (letters: readonly Letter[]) => Letter[],
+  includesOld: boolean,
+): () => Promise<Plan> {
+  const admitted = new Set(first.letters.map(({ shown }) => shown.messageId))
+  const most = admitted.size + first.unseen
+  return async () => {
+    const survey = await source.survey()
+    const sent = new Set([...removed.values()].map(({ bodyHash }) => bodyHash))
+    const found = select(survey.letters).filter(({ shown }) => !failures.has(shown.messageId))
+    for (const { shown, bodyHash } of found)
+      if (admitted.size < most && !sent.has(bodyHash)) admitted.add(shown.messageId)
+    const isAdmitted = ({ shown }: Letter): boolean => admitted.has(shown.messageId)
+    const plan = planOf(source, survey, found.filter(isAdmitted), includesOld)
+    const late = found
+      .filter((letter) => !isAdmitted(letter))
+      .map((letter) => ({ letter, why: 'it died during this run, or repeats a message that was just sent' }))
+    return { ...plan, skipped: [...plan.skipped, ...late] }
+  }
+}
+
+/** Sends no attributes, so that a later death does not show this one's reason. */
+async function send(
+  { clients, consumer }: DeadLetters,
+  { shown, groupId }: Letter,
+  body: string,
+): Promise<void> {
+  await clients.sqs.send(
+    new SendMessageCommand({
+      QueueUrl: consumer.queueUrl,
+      MessageBody: body,
+      MessageGroupId: groupId,
+      // By default the queue deduplicates by content, and would drop a body that it saw in the last five minutes.
+      MessageDeduplicationId: consumer.isFifo ? `redrive-${shown.messageId}` : undefined,
+    }),
+  )
+}

@@ -1,0 +1,265 @@
+import { randomUUID } from 'node:crypto'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
+import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
+import { ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { Stack } from 'aws-cdk-lib'
+import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { OutboxConsumer } from 'serverless-outbox/cdk'
+import { eventBridgeEvent } from 'serverless-outbox/testing'
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-letter.js'
+import { untilSettled } from '../../guarantees/until-settled.js'
+import { readRows } from '../../support/read-rows.js'
+import { thingHappened } from '../../support/thing-happened.js'
+import { operateCloud } from './operate-cloud.js'
+import { runHere } from './run-here.js'
+
+const code = await mkdtemp(join(tmpdir(), 'outbox-consumers-'))
+await writeFile(
+  join(code, 'index.mjs'),
+  `export const handler = async ({ Records }) => {
+    for (const { body, messageAttributes } of Records) console.log('got ' + body + ' ' + JSON.stringify(messageAttributes))
+    const fails = ({ body }) => process.env.OUTBOX_CONSUMER_NAME === 'Plain' && body.includes('secret of poison')
+    return { batchItemFailures: Records.filter(fails).map(({ messageId }) => ({ itemIdentifier: messageId })) }
+  }`,
+)
+afterAll(() => rm(code, { recursive: true }))
+
+const fixture = await operateCloud({}, (shop, outbox) => {
+  const [post, ops] = [new Stack(shop.node.root, 'Post'), new Stack(shop.node.root, 'Ops')]
+  const someFunction = (stack: Stack, id: string) =>
+    new LambdaFunction(stack, id, {
+      runtime: Runtime.NODEJS_24_X,
+      handler: 'index.handler',
+      code: Code.fromAsset(code),
+    })
+  const events = [thingHappened]
+  const consumers = [
+    outbox.addConsumer('Plain', { events, handler: someFunction(shop, 'PlainHandler'), maxReceiveCount: 1 }),
+    outbox.addConsumer('Mail', {
+      scope: post,
+      events: ['Other'],
+      handler: someFunction(post, 'MailHandler'),
+      retry: true,
+      fifo: true,
+      inbox: true,
+    }),
+  ]
+  const { eventBus } = outbox
+  new OutboxConsumer(post, 'Foreign', {
+    eventBus,
+    source: 'bank',
+    events,
+    handler: someFunction(post, 'Bank'),
+  })
+  const role = (id: string) => {
+    const fn = someFunction(ops, id)
+    outbox.grantOperate(fn)
+    return fn
+  }
+  const [operator, replayer, earlier] = [role('Operator'), role('Replayer'), role('Earlier')]
+  outbox.grantDrop(operator)
+  for (const consumer of consumers) {
+    consumer.grantOperate(operator)
+    consumer.grantReplay(replayer)
+  }
+  role('OutboxOnly')
+  // Earlier releases did not grant this.
+  earlier.addToRolePolicy(
+    new PolicyStatement({ effect: Effect.DENY, actions: ['events:ListRules'], resources: ['*'] }),
+  )
+})
+const { cloud, queues, documents, tableName, write, writeBroken } = fixture
+const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
+afterAll(() => s3.destroy())
+afterEach(() => {
+  vi.unstubAllEnvs()
+  cloud.faults.clear()
+})
+
+async function outbox(command: string, role = 'Operator') {
+  const { credentials } = await cloud.clientConfigAs(`Ops/${role}`)
+  vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
+  const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
+  const ran = await runHere([...command.split(' '), ...flags])
+  expect(ran.out + ran.error).not.toContain('secret')
+  return ran
+}
+
+const json = async (command: string, role?: string) =>
+  JSON.parse((await outbox(`${command} --json`, role)).out)
+const Bucket = cloud.physicalId('Post/Mail/DeadLetterBucket')
+const attributes = (reason: string) => ({
+  reason: { DataType: 'String', StringValue: reason },
+  attempts: { DataType: 'String', StringValue: '7' },
+})
+
+function letter(aggregateId: string) {
+  const event = thingHappened.create({ aggregateId, data: { text: 'secret ✓' } })
+  return {
+    eventId: event.eventId,
+    groupId: aggregateId,
+    body: JSON.stringify(eventBridgeEvent(event).detail),
+  }
+}
+
+async function sendTo(queue: string, { body, groupId }: ReturnType<typeof letter>, isDead: boolean) {
+  await queues.send(
+    new SendMessageCommand({
+      QueueUrl: cloud.physicalId(`Post/Mail/${queue}`),
+      MessageBody: body,
+      MessageGroupId: groupId,
+      ...(isDead && {
+        MessageDeduplicationId: randomUUID(),
+        MessageAttributes: attributes('AddressRejected'),
+      }),
+    }),
+  )
+}
+
+async function putInBucket({ body, groupId }: ReturnType<typeof letter>) {
+  const kept = keptLetter({
+    MessageId: randomUUID(),
+    Body: body,
+    Attributes: { SentTimestamp: '1000', MessageGroupId: groupId, SequenceNumber: '1' },
+    MessageAttributes: attributes('Timeout'),
+  })
+  await s3.send(new PutObjectCommand({ Bucket, Key: keptKey(kept), Body: keptText(kept) }))
+  return keptKey(kept)
+}
+
+const received = (handler: string) =>
+  cloud.logLines(handler).flatMap((line) => /got (.*)/.exec(line)?.[1] ?? [])
+
+describe('a FIFO consumer with `retry` in another stack', () => {
+  const oldest = letter('a')
+  const later = Array.from({ length: 12 }, () => letter('a'))
+  let Key = ''
+
+  it('has a line in status, and its dead and undelivered messages are problems', async () => {
+    Key = await putInBucket(oldest)
+    for (const one of later) await sendTo('DeadLetterQueue', one, true)
+    const QueueUrl = cloud.physicalId('Post/Mail/UndeliveredQueue')
+    await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: '{}' }))
+
+    const { out } = await outbox('status', 'Replayer')
+    expect(out.match(/^consumer.*/gm)?.map((line) => line.replace(/ +/g, ' '))).toEqual([
+      'consumer Mail 0 waiting, 13 dead, 1 undelivered',
+      'consumer Plain 0 waiting, 0 dead, 0 undelivered',
+    ])
+    const { ok, findings } = await json('doctor')
+    expect(ok).toBe(false)
+    expect(findings.filter(({ check }: { check: string }) => check === 'consumers')).toMatchObject([
+      { result: 'problem', what: 'Mail has 13 dead letters' },
+      { result: 'problem', what: 'EventBridge could not deliver 1 event to Mail' },
+    ])
+  })
+
+  it('is unknown to a role without its grant, whose status and doctor still work', async () => {
+    expect(await json('status', 'OutboxOnly')).toMatchObject({
+      dead: 0,
+      consumers: [{ name: 'Mail', dead: null, error: expect.stringContaining('consumer.grantOperate') }, {}],
+    })
+    expect(await outbox('status', 'Earlier')).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/consumers +unknown: you lack permission for events:ListRules/),
+    })
+    expect(await outbox('doctor', 'Earlier')).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/unknown +consumers +Cannot list them.*0 problems, 1 unknown/s),
+    })
+  })
+
+  it('cannot be read or emptied with the grants that existed before', async () => {
+    const { code, out } = await outbox('list --consumer Mail --status dead --json', 'Replayer')
+    expect(code).toBe(1)
+    expect(JSON.parse(out)).toMatchObject({
+      events: [],
+      complete: false,
+      gaps: [expect.stringMatching(/sqs:ReceiveMessage/i), expect.stringContaining('s3:GetObject')],
+    })
+    const client = new S3Client({ ...(await cloud.clientConfigAs('Ops/Replayer')), forcePathStyle: true })
+    await expect(client.send(new DeleteObjectCommand({ Bucket, Key }))).rejects.toThrow(/not authorized/)
+    client.destroy()
+  })
+
+  it('is listed from both places, with a note about what the group hides', async () => {
+    const { out, error } = await outbox('list --consumer Mail --status dead --consumer-stack Post')
+    const rows = out.trim().split('\n').slice(1)
+    expect(rows.map((row) => row.split(' ')[0])).toEqual(
+      [oldest, ...later.slice(0, 10)].map((one) => one.eventId),
+    )
+    expect(rows[0]).toMatch(/ThingHappened +Thing\/a .* 7 +Timeout$/)
+    expect(error).toContain('did not see about 2 messages of the queue: SQS shows only the first ten')
+  })
+
+  it('is redriven whole, in order and unchanged, although the queue has just seen one body', async () => {
+    await sendTo('Queue', oldest, false)
+    expect(await outbox('redrive --consumer Mail --all --yes')).toMatchObject({
+      code: 0,
+      out: '13 redriven, 0 skipped, 0 failed, 0 missing\n',
+    })
+    await cloud.quiet()
+    expect(received('Post/MailHandler')).toEqual([oldest, oldest, ...later].map(({ body }) => `${body} {}`))
+    await expect(s3.send(new GetObjectCommand({ Bucket, Key }))).rejects.toMatchObject({ name: 'NoSuchKey' })
+    const QueueUrl = cloud.physicalId('Post/Mail/DeadLetterQueue')
+    expect((await queues.send(new ReceiveMessageCommand({ QueueUrl }))).Messages ?? []).toEqual([])
+  })
+})
+
+it('drops what SQS moved for a consumer without `retry`, but only with a record', async () => {
+  const { eventId } = await write('poison')
+  await cloud.quiet()
+  await cloud.clock.advance('30s')
+  const repair = cloud.faults.inject({
+    service: 'dynamodb',
+    operation: 'PutItem',
+    kind: 'error',
+    code: 'AccessDeniedException',
+  })
+  expect(await json(`drop ${eventId} --consumer Plain --yes`)).toMatchObject({ dropped: 0, failed: 1 })
+  repair()
+  expect(await json(`drop ${eventId.toUpperCase()} --consumer Plain --yes`)).toMatchObject({
+    dropped: 1,
+    events: [{ eventId, type: 'ThingHappened', reason: null, outcome: 'dropped' }],
+  })
+  expect((await json('status')).consumers[1]).toMatchObject({ name: 'Plain', dead: 0, waiting: 0 })
+  expect((await json('drop --history')).drops).toMatchObject([
+    { consumer: 'Plain', eventId, aggregateId: 'poison', droppedBy: expect.stringContaining('Operator') },
+  ])
+})
+
+it("drops the outbox's dead letter with its notice, and only with `grantDrop`", async () => {
+  const { eventId } = await writeBroken('broken')
+  const row = async () => (await readRows(fixture)).find(({ sk }) => sk === eventId)
+  await untilSettled(cloud, async () => String((await row())?.['obShard']).startsWith('D#'))
+
+  const denied = await outbox(`drop ${eventId} --yes`, 'OutboxOnly')
+  expect(denied).toMatchObject({ code: 1, out: expect.stringContaining('outbox.grantDrop(role)') })
+  expect(await row()).toBeDefined()
+
+  expect(await outbox(`drop ${eventId} --yes`)).toMatchObject({
+    code: 0,
+    out: '1 dropped, 0 skipped, 0 failed, 0 missing\n',
+  })
+  expect(await row()).toBeUndefined()
+  expect(await json('status')).toMatchObject({ dead: 0, queues: { deadLetter: 0 } })
+  const { Items = [] } = await documents.send(new ScanCommand({ TableName: tableName }))
+  const records = Items.filter(({ outboxDrop }) => outboxDrop?.eventId === eventId)
+  expect(records).toMatchObject([{ outboxDrop: { consumer: null, reason: 'InvalidRow' } }])
+  expect((await outbox('drop --history')).out).toMatch(
+    new RegExp(`${eventId} +ThingHappened +- +InvalidRow +arn:`),
+  )
+})
+
+it('names the consumers when the one asked for does not exist', async () => {
+  expect(await outbox('list --consumer mail --status dead')).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('Found: Mail, Plain.'),
+  })
+})
