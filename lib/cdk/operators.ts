@@ -2,7 +2,7 @@ import { Stack } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { type Archive, Rule } from 'aws-cdk-lib/aws-events'
 import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
-import type { EventSourceMapping, IEventSourceMapping, IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { EventSourceMapping, IEventSourceMapping, IFunction, IVersion } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
@@ -306,7 +306,8 @@ function grantOnConsumer(grantee: IGrantable, consumer: OperatedConsumer, more: 
     arn === undefined ? [] : [{ actions: [action], resourceArns: [arn] }]
   const grant = grantAll(grantee, [
     onStack(Stack.of(mapping)),
-    ...on('lambda:GetFunctionConfiguration', handler.functionArn),
+    // The mapping names an alias or a version, but the stack lists the function behind it.
+    { actions: ['lambda:GetFunctionConfiguration'], resourceArns: functionArns(handler) },
     ...on('lambda:GetEventSourceMapping', mapping.eventSourceMappingArn),
     ...on('events:ListTargetsByRule', rule?.ruleArn),
     ...on('events:DescribeSubscriber', subscriber?.subscriberArn),
@@ -321,6 +322,10 @@ function grantOnConsumer(grantee: IGrantable, consumer: OperatedConsumer, more: 
   // The queues and the bucket have the same key.
   const onKey = queue.encryptionMasterKey?.grant(grantee, 'kms:Decrypt', 'kms:GenerateDataKey')
   return onKey === undefined ? grant : grant.combine(onKey)
+}
+
+function functionArns(handler: IFunction | IVersion): string[] {
+  return 'lambda' in handler ? [handler.functionArn, handler.lambda.functionArn] : [handler.functionArn]
 }
 
 /**

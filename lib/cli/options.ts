@@ -92,6 +92,7 @@ export function consumerUsageError({
   consumerStack,
   toQueue,
 }: ConsumerOptions): string | undefined {
+  if (consumer === '') return "--consumer needs a consumer's name, which `outbox status` shows"
   if (consumerStack !== undefined && consumer === undefined)
     return '--consumer-stack only works with --consumer'
   return toQueue !== undefined && consumerStack === undefined
