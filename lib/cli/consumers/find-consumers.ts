@@ -35,7 +35,8 @@ const DESCRIPTION = /^Events for the consumer (\S+)$/
 export const CONCURRENT_CONSUMERS = 5
 
 /**
- * The consumers of the outbox's source in this account, sorted by name.
+ * The consumers of the outbox's source in this account, sorted by name. If the source is not known, these are all
+ * consumers on the bus.
  *
  * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
  */
