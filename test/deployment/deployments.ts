@@ -16,6 +16,7 @@ export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
   'a key of the user': keyOfTheUser,
   'in a VPC': inVpc,
   'consumers of every kind': consumers,
+  'a consumer with retry': retrying,
   'a TableV2 of the app': tableV2OfTheApp,
   'a Table of the app': tableOfTheApp,
   'an imported table and bus': importedTableAndBus,
@@ -107,11 +108,6 @@ function addConsumers(stack: Stack, outbox: TransactionalOutbox): void {
     inbox: true,
     hold: { deadline: Duration.minutes(5) },
   })
-  outbox.addConsumer('Retrying', {
-    allEvents: true,
-    handler: handlerFunction(stack, 'RetryingHandler'),
-    retry: { keepDeadLettersFor: Duration.days(90) },
-  })
   outbox.addConsumer('Filtering', {
     events: ['OrderPaid'],
     handler: handlerFunction(stack, 'FilteringHandler'),
@@ -121,6 +117,17 @@ function addConsumers(stack: Stack, outbox: TransactionalOutbox): void {
       data: { total: { currency: [{ 'anything-but': ['EUR'] }] } },
     },
   })
+}
+
+function retrying(): Stack {
+  const stack = new Stack(new App(), 'Shop')
+  new TransactionalOutbox(stack, 'Outbox', { source: 'orders' }).addConsumer('Audit', {
+    allEvents: true,
+    handler: handlerFunction(stack),
+    retry: { keepDeadLettersFor: Duration.days(90) },
+    encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
+  })
+  return stack
 }
 
 function tableV2OfTheApp(): Stack {

@@ -22,6 +22,10 @@ const REFUSED: readonly (readonly [FewProps, string])[] = [
   [{ events: [{}] }, 'Expected `events[0]` to be an event type or a definition, got `undefined` (string)'],
   [{ events: ['A'], allEventsOf: 'Order' }, 'Expected `events` or `allEventsOf`, got both. Leave one out.'],
   [
+    { events: ['A'], allEvents: true },
+    'Expected no `events` or `allEventsOf` with `allEvents`: it already includes them. Leave one out.',
+  ],
+  [
     { events: undefined },
     'Expected `events` or `allEventsOf`, got neither. List the event types, or name an aggregate type to receive all its events. For every event of the source, set `allEvents: true`.',
   ],

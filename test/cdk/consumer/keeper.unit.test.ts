@@ -25,6 +25,12 @@ it('the bucket is retained and private, and nothing in it expires', () => {
   expect(bucketOf(forever).Properties).not.toHaveProperty('LifecycleConfiguration')
 })
 
+it("the bucket's logical ID never changes, because a new bucket would hide the old one's letters", () => {
+  expect(Object.keys(forever.findResources('AWS::S3::Bucket'))).toEqual([
+    'OutboxShippingDeadLetterBucketFF43550F',
+  ])
+})
+
 it("the bucket uses the consumer's key", () => {
   expect(JSON.stringify(bucketOf(limited).Properties['BucketEncryption'])).toMatch(/KMSMasterKeyID.*"Key\w+"/)
 })
