@@ -129,6 +129,17 @@ describe("redriving a consumer's dead letters", () => {
     expect(stillDead()).toEqual([])
   })
 
+  it('gives a FIFO queue a deduplication ID that it has not seen, and no attributes', async () => {
+    const { redrive, sqs } = world([dead('a1')])
+    await redrive()
+    expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input).toEqual({
+      QueueUrl: 'live',
+      MessageBody: dead('a1').Body,
+      MessageGroupId: 'a',
+      MessageDeduplicationId: 'redrive-m-a1',
+    })
+  })
+
   it('keeps a letter whose send failed, and the rest of its group', async () => {
     const { redrive, sent, stillDead, hooks, hidden } = world([dead('a2'), dead('b1')], [dead('a1')])
     hooks.onSend = (id) => id === 'a1' && Promise.reject(new Error('throttled'))
