@@ -85,6 +85,8 @@ describe('outbox status', () => {
         'relay-failure queue  0 messages',
         'relay mapping  Enabled',
         'iterator age  <age>',
+        // EventBridge is down, which must not hide the rest.
+        'consumers  unknown: EventBridge ListRules: ServiceUnavailable: The request has failed due to a temporary failure of the server.',
         'table  <table> ACTIVE: 7 items, 0 bytes',
         'index  0 items, 0 bytes',
         '',
@@ -110,8 +112,8 @@ describe('outbox status', () => {
       queues: { deadLetter: 3, redrive: 0, relayFailure: 0 },
       relayMapping: 'Enabled',
       iteratorAge: expect.any(Number),
-      consumers: [],
-      consumersError: null,
+      consumers: null,
+      consumersError: expect.stringContaining('ServiceUnavailable'),
       table: { name: tableName, status: 'ACTIVE', items: 7, bytes: 0, indexItems: 0, indexBytes: 0 },
     })
   })
