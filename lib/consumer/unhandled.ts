@@ -1,4 +1,5 @@
 import { isOutboxError } from '../errors.js'
+import { HOLD_SLOWDOWN } from '../limits.js'
 import type { Clock } from '../util/clock.js'
 import type { ConsumedEvent } from './consumer-options.js'
 import type { ConsumerQueue } from './consumer-queue.js'
@@ -49,12 +50,6 @@ export interface UnhandledParts {
   /** @default - a failed message comes again after the queue's visibility timeout, until SQS moves it */
   readonly retry?: Retry
 }
-
-/**
- * With `retry`, a held event may wait for more than a day, but SQS allows only 1,000 receives. So the time between its
- * checks grows to its age divided by this. The construct's `maxReceiveCount` relies on it.
- */
-const HOLD_SLOWDOWN = 100
 
 /** A message that `waits` must be listed in the response. A `dead` one must not, so that Lambda deletes it. */
 type Fate = 'waits' | 'dead'
