@@ -22,7 +22,7 @@ export class NotesStack extends Stack {
       sortKey: { name: 'sk', type: AttributeType.STRING },
       timeToLiveAttribute: 'expiresAt',
     })
-    outbox.addConsumer('Reading', { events: [noteWritten], handler: reader, inbox: { table } })
+    outbox.addConsumer('Reading', { events: [noteWritten], handler: reader, inbox: { table }, retry: true })
     table.grant(reader, 'dynamodb:PutItem')
 
     // `cdk deploy` prints these commands, sorted by name.

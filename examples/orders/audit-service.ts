@@ -26,6 +26,7 @@ export class Audit extends Construct {
       consumerName: 'audit',
       allEventsOf: 'Order',
       handler,
+      retry: true,
     })
     this.table.grant(handler, 'dynamodb:UpdateItem')
   }

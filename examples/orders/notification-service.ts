@@ -27,6 +27,7 @@ export class Notifications extends Construct {
       consumerName: 'notifications',
       events: [orderPaid],
       handler,
+      retry: true,
       inbox: { effects: 'outside' },
     })
     this.mailQueue.grant(handler, 'sqs:SendMessage')

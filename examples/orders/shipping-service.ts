@@ -25,6 +25,7 @@ export class Shipping extends Construct {
       consumerName: 'shipping',
       events: [orderPaid, orderCancelled],
       handler,
+      retry: true,
       // `effects` is optional here. It narrows the permissions to what this kind of inbox needs.
       inbox: { table: this.table, keys: { partitionKey: 'pk' }, effects: 'transaction' },
     })
