@@ -3,7 +3,7 @@ import { CfnEventBus, EventBus, type EventPattern, type IEventBus, Match } from 
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
-import { ENVIRONMENT, MIGRATION_BUS_VARIABLE } from '../environment.js'
+import { MIGRATION_BUS_VARIABLE } from '../environment.js'
 import { RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { REPLAY_MARK } from '../store/layout.js'
 import type { BusMigration, CustomEventBusAttributes } from './custom-bus.js'
@@ -41,12 +41,11 @@ export function destinationArn(outbox: Buses): string {
   return (custom ?? outbox.eventBus).eventBusArn
 }
 
-/** Tells the CLI which bus of a migration gets no events, and which source to look for in the rules. */
-export function migrationEnvironment(outbox: Buses, source: string): Record<string, string> {
+/** Tells the CLI which bus of a migration gets no events. */
+export function migrationEnvironment(outbox: Buses): Record<string, string> {
   const { customEventBus, migration } = outbox
   if (customEventBus === undefined || migration === undefined) return {}
   return {
-    [ENVIRONMENT.source]: source,
     [MIGRATION_BUS_VARIABLE]: (migration === 'listen' ? customEventBus : outbox.eventBus).eventBusArn,
   }
 }

@@ -223,7 +223,9 @@ export function createSweeper(
     invocations: { retryAttempts: 0, maxEventAge: SCHEDULED_EVENT_AGE },
     environment: {
       ...deliveryEnvironment(settings, resources),
-      ...migrationEnvironment(resources, settings.source),
+      ...migrationEnvironment(resources),
+      // Only the CLI reads it, to find this outbox's consumers on a shared bus.
+      [ENVIRONMENT.source]: settings.source,
       [ENVIRONMENT.relayMappingId]: resources.relayMapping.eventSourceMappingId,
       ...(resources.archiveBucket === undefined
         ? {}

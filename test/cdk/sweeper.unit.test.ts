@@ -149,7 +149,11 @@ describe('the environment is what the sweeper parses', () => {
       'OutboxSweeper',
     )
     expect(Object.keys(environment).toSorted()).toEqual(
-      [...variablesRead(parseSweeperEnvironment, environment), 'POWERTOOLS_LOG_LEVEL'].toSorted(),
+      [
+        ...variablesRead(parseSweeperEnvironment, environment),
+        'OUTBOX_SOURCE',
+        'POWERTOOLS_LOG_LEVEL',
+      ].toSorted(),
     )
   })
 
