@@ -16,7 +16,6 @@ vi.setConfig({ testTimeout: 240_000 })
 const SWEEPER = 'Shop/Outbox/Sweeper'
 const REDRIVE = 'Shop/Outbox/Redrive'
 const RELAY = 'Shop/Outbox/Relay'
-const KEY = `--key '{"pk":{"S":"OUTBOX#<Type>#<id>"},"sk":{"S":"<eventId>"}}'`
 
 const fixture = await runbookCloud({ keyed: true })
 const { cloud, write, writeBroken, rowOf, ringing, wholeDetail, queues } = fixture
@@ -84,16 +83,11 @@ walk(fixture, DEAD_LETTERS, {
     expect(await step('outbox redrive <eventId> --stack <stack>', idOf(mended))).toContain(
       '1 redriven, 0 skipped, 0 failed, 0 missing\n1 notice deleted',
     )
-    await step(
-      `aws dynamodb delete-item --table-name <table> ${KEY} --condition-expression 'obStatus = :dead' --expression-attribute-values '{":dead":{"S":"DEAD"}}'`,
-      { names: { eventId: unwanted.eventId, Type: 'Thing', id: 'unwanted' } },
-    )
+    await step('outbox drop <eventId> --stack <stack>', idOf(unwanted))
     await cloud.clock.advance('5m')
     expect(await rowOf(mended)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(await rowOf(unwanted)).toBeUndefined()
     expect(await ringing()).not.toContain('dead-letters')
-    expect(await queueLength(queues, deadLetterQueue)).toBe(1)
-    await step('outbox orphans drop <eventId> --stack <stack>', idOf(unwanted))
     expect(await queueLength(queues, deadLetterQueue)).toBe(0)
   },
 
@@ -187,17 +181,18 @@ walk(fixture, DEAD_LETTERS, {
   'consumer-dead-letters': async (step) => {
     await fixture.breakConsumer(true)
     await write('in vain')
+    const [unwanted] = await write('unhandled')
     await cloud.clock.advance('8m')
     expect(await ringing()).toContain('consumer-dead-letters')
+    const names = { consumer: 'Idle', eventId: unwanted?.eventId ?? '' }
     expect(
-      await step(
-        'aws sqs receive-message --queue-url <consumer DeadLetterQueue> --visibility-timeout 0 --max-number-of-messages 10',
-      ),
+      await step('outbox list --stack <stack> --consumer <consumer> --status dead', { names }),
     ).toContain('in vain')
     await fixture.breakConsumer(false)
     await cloud.clock.advance('1m')
-    await step(
-      'aws sqs start-message-move-task --source-arn <consumer DeadLetterQueue ARN> --destination-arn <consumer Queue ARN>',
+    await step('outbox drop <eventId> --stack <stack> --consumer <consumer>', { names })
+    expect(await step('outbox redrive --stack <stack> --consumer <consumer> --all', { names })).toContain(
+      '1 redriven',
     )
     await cloud.clock.advance('1m')
     await expectConsumerIsDone()

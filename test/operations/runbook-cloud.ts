@@ -3,7 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CloudWatchClient, paginateDescribeAlarms } from '@aws-sdk/client-cloudwatch'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { LambdaClient, UpdateFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import {
+  GetFunctionConfigurationCommand,
+  LambdaClient,
+  UpdateFunctionConfigurationCommand,
+} from '@aws-sdk/client-lambda'
 import { SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { App, Duration, Stack } from 'aws-cdk-lib'
@@ -114,10 +118,12 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
       return names
     },
     breakConsumer: async (isBroken) => {
+      const FunctionName = cloud.physicalId(CONSUMER)
+      const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
       await lambda.send(
         new UpdateFunctionConfigurationCommand({
-          FunctionName: cloud.physicalId(CONSUMER),
-          Environment: { Variables: { IS_BROKEN: isBroken ? 'yes' : 'no' } },
+          FunctionName,
+          Environment: { Variables: { ...Environment?.Variables, IS_BROKEN: isBroken ? 'yes' : 'no' } },
         }),
       )
     },
