@@ -46,6 +46,7 @@ it('lets no role change anything else in the account', () => {
   const anywhere = allowed.filter(({ Resource }) => [Resource].flat().includes('*'))
   expect(anywhere.flatMap(({ Action }) => Action)).toEqual([
     'cloudwatch:GetMetricData',
+    'events:ListRules',
     'lambda:ListEventSourceMappings',
   ])
 })

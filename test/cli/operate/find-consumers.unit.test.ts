@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises'
 import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
@@ -52,4 +53,20 @@ it('does not guess between two consumers with one name', async () => {
   await expect(namedConsumer(sharedBus(), outboxOf({}), 'Mail', {})).rejects.toThrow(
     'Several consumers are named Mail: choose one with --consumer-stack <name>',
   )
+})
+
+it.each(['0.1.0', '0.2.0'])('recognises the rules that %s deployed', async (release) => {
+  const { Resources } = JSON.parse(await readFile(`test/upgrade/releases/${release}/template.json`, 'utf8'))
+  const Rules = Object.keys(Resources)
+    .filter((id) => Resources[id].Type === 'AWS::Events::Rule')
+    .map((Name) => ({ Name, Description: Resources[Name].Properties.Description }))
+  const clients = awsClients({ region: 'us-east-1' })
+  onTestFinished(clients.close)
+  mockClient(clients.events)
+    .on(ListRulesCommand)
+    .resolves({ Rules })
+    .on(ListTargetsByRuleCommand)
+    .callsFake(({ Rule }) => ({ Targets: [{ Id: Resources[Rule].Properties.Targets[0].Id, Arn: Rule }] }))
+  const { routes } = await findConsumers(clients, outboxOf({}))
+  expect(routes.map(({ name }) => name)).toEqual(['Fifo', 'Hold', 'Inbox', 'Standard'])
 })
