@@ -8,6 +8,7 @@ import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { Stack } from 'aws-cdk-lib'
 import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
 import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-letter.js'
@@ -48,6 +49,13 @@ const fixture = await operateCloud({}, (shop, outbox) => {
       inbox: true,
     }),
   ]
+  // It shares the bus, but is not a consumer of this outbox.
+  new OutboxConsumer(post, 'Foreign', {
+    eventBus: outbox.eventBus,
+    source: 'bank',
+    events,
+    handler: someFunction(post, 'Bank'),
+  })
   const role = (id: string) => {
     const fn = someFunction(ops, id)
     outbox.grantOperate(fn)
