@@ -38,8 +38,17 @@ export const ENVIRONMENT = {
   inboxTtlSeconds: 'OUTBOX_INBOX_TTL_SECONDS',
   holdDeadlineSeconds: 'OUTBOX_HOLD_DEADLINE_SECONDS',
   holdRetrySeconds: 'OUTBOX_HOLD_RETRY_SECONDS',
+  retryGiveUpSeconds: 'OUTBOX_RETRY_GIVE_UP_SECONDS',
+  retryBaseSeconds: 'OUTBOX_RETRY_BASE_SECONDS',
+  retryCapSeconds: 'OUTBOX_RETRY_CAP_SECONDS',
+  consumerRetentionSeconds: 'OUTBOX_CONSUMER_RETENTION_SECONDS',
+  consumerMaxReceiveCount: 'OUTBOX_CONSUMER_MAX_RECEIVE_COUNT',
+  consumerDeadLetterBucket: 'OUTBOX_CONSUMER_DEAD_LETTER_BUCKET',
   consumerDeadLetterQueueUrl: 'OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL',
   consumerQueueUrl: 'OUTBOX_CONSUMER_QUEUE_URL',
+  keeperQueueName: 'OUTBOX_KEEPER_QUEUE_NAME',
+  keeperBucketOwner: 'OUTBOX_KEEPER_BUCKET_OWNER',
+  keeperKeepSeconds: 'OUTBOX_KEEPER_KEEP_SECONDS',
   partialResponsesQueueArn: 'OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN',
 } as const
 
@@ -178,6 +187,29 @@ export function parseRedriveEnvironment(environment: Environment): RedriveEnviro
     tableName: required(environment, ENVIRONMENT.tableName),
     keys: keyNames(environment),
     ttlAttribute: required(environment, ENVIRONMENT.ttlAttribute),
+  }
+}
+
+/** The settings of the function that moves a consumer's dead letters to S3. */
+interface KeeperEnvironment {
+  /** The name of the consumer's queue, which is the dimension of the keeper's metric. */
+  readonly queueName: string
+  readonly deadLetterQueueUrl: string
+  readonly bucketName: string
+  readonly bucketOwner: string
+  /** @default - dead letters never expire */
+  readonly keepSeconds?: number
+}
+
+/** @throws OutboxError INVALID_CONFIGURATION naming the variable that is missing or malformed */
+export function parseKeeperEnvironment(environment: Environment): KeeperEnvironment {
+  const limit = environment[ENVIRONMENT.keeperKeepSeconds]
+  return {
+    queueName: required(environment, ENVIRONMENT.keeperQueueName),
+    deadLetterQueueUrl: required(environment, ENVIRONMENT.consumerDeadLetterQueueUrl),
+    bucketName: required(environment, ENVIRONMENT.consumerDeadLetterBucket),
+    bucketOwner: required(environment, ENVIRONMENT.keeperBucketOwner),
+    keepSeconds: limit === undefined ? undefined : integer(environment, ENVIRONMENT.keeperKeepSeconds),
   }
 }
 

@@ -24,12 +24,14 @@ export type {
   HeldEventsProps,
   OutboxConsumerProps,
   SelectedEventsProps,
+  SourceEventsProps,
   StandardQueueProps,
   TypedEvent,
 } from './consumer/consumer-props.js'
 export type { HoldProps } from './consumer/hold.js'
 export type { InboxProps, InboxTableFeatures, OwnInboxProps, SharedInboxProps } from './consumer/inbox.js'
 export { OutboxConsumer } from './consumer/outbox-consumer.js'
+export type { ConsumerRetryProps } from './consumer/retry.js'
 export type { ContentFilter, FilterProps } from './consumer/rule.js'
 export type { ConsumerSubscriber } from './consumer/subscriber.js'
 
@@ -39,6 +41,7 @@ export type { MetricByEventType } from '../telemetry/names.js'
 export type { ConsumerAlarmName, ConsumerAlarms, OutboxAlarmName, OutboxAlarms } from './monitoring/alarms.js'
 export type { OutboxMetricName } from './monitoring/metrics.js'
 export type {
+  ConsumerRetries,
   MonitoredConsumer,
   MonitoredOutbox,
   MonitoringProps,

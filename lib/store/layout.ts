@@ -38,6 +38,9 @@ export const PARTITION_PREFIX = 'OUTBOX#'
  */
 export const REPLAY_PREFIX = 'OUTBOX-REPLAY#'
 
+/** The record of a dropped dead letter has the key `OUTBOX-DROP#<outbox>`. */
+export const DROP_PREFIX = 'OUTBOX-DROP#'
+
 /** In a consumer's inbox, `INBOX#<consumer>#<eventId>` records that an event was handled. */
 export const INBOX_PREFIX = 'INBOX#'
 /** In a consumer's inbox, `INBOX-ORDER#<consumer>#…` records the highest position handled for an aggregate. */
@@ -73,3 +76,6 @@ export const REPLAY_MARK = 'serverless-outbox:replay'
 export function archivePrefix(outboxName: string): string {
   return `${outboxName}/`
 }
+
+/** Where a consumer's dead letters are in its bucket. Each consumer has its own, so the keys don't contain its name. */
+export const KEPT_PREFIX = 'dead-letters/'

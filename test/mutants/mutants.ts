@@ -1,7 +1,9 @@
+import { DEAD_LETTER_MUTANTS } from './dead-letter-mutants.js'
 import type { Mutant } from './mutant.js'
 
 /** One safeguard after the other is taken away: whoever thinks that one of them is needless finds here what it is for. */
 export const MUTANTS: readonly Mutant[] = [
+  ...DEAD_LETTER_MUTANTS,
   {
     without: 'the fence',
     file: 'lib/store/transitions.ts',
@@ -309,6 +311,55 @@ export const MUTANTS: readonly Mutant[] = [
     text: "readMessage({ 'detail-type': type, detail })",
     instead: 'Object(detail)',
     killedBy: 'test/cli/operate/orphans.unit.test.ts',
+  },
+  {
+    without: 'keeping a message whose dead letter could not be sent',
+    file: 'lib/consumer/unhandled.ts',
+    text: 'report.queueFailed(sqsError, this.#about)',
+    instead: "if (next === 'never') return 'dead'",
+    killedBy: 'test/consumer/retry.unit.test.ts',
+  },
+  {
+    without: "the message's ID as a FIFO dead letter's deduplication ID",
+    file: 'lib/consumer/consumer-queue.ts',
+    text: 'MessageDeduplicationId: messageId',
+    instead: "MessageDeduplicationId: 'same'",
+    killedBy: 'test/consumer/retry.unit.test.ts',
+  },
+  {
+    without: 'stopping a FIFO group behind a message that waits',
+    file: 'lib/consumer/consumer.ts',
+    text: 'if (followers.length > 0) break',
+    instead: '',
+    killedBy: 'test/consumer/retry.unit.test.ts',
+  },
+  {
+    without: "giving up before the queue's retention ends",
+    file: 'lib/consumer/retry.ts',
+    text: 'retentionSeconds * FAILING_SHARE - secondsSinceSent,',
+    instead: '',
+    killedBy: 'test/consumer/retry.unit.test.ts',
+  },
+  {
+    without: 'applying `retry` only to its own queue',
+    file: 'lib/consumer/create-consumer.ts',
+    text: 'arn === retry.queueArn',
+    instead: "arn !== ''",
+    killedBy: 'test/consumer/retry.unit.test.ts',
+  },
+  {
+    without: 'leaving an event that cannot finish to the next invocation',
+    file: 'lib/consumer/invocation.ts',
+    text: 'this.#timeForHandlers() > this.#slowest',
+    instead: 'this.#timeForHandlers() > 0',
+    killedBy: 'test/consumer/invocation.unit.test.ts',
+  },
+  {
+    without: 'the check that a message was not given back before its handler starts',
+    file: 'lib/consumer/consumer.ts',
+    text: 'signal.throwIfAborted()',
+    instead: '',
+    killedBy: 'test/consumer/invocation.unit.test.ts',
   },
   {
     without: 'failing the invocation when the mapping may ignore the response',

@@ -7,9 +7,13 @@ import { readRunbook } from './runbook.js'
 import { slug } from './slug.js'
 
 const sections = readRunbook()
-const template = monitoredFixture((stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }), {
-  env: { region: 'eu-west-1' },
-}).template()
+const template = monitoredFixture(
+  (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),
+  {
+    env: { region: 'eu-west-1' },
+  },
+  true,
+).template()
 const resources: Readonly<Record<string, { readonly Type: string; readonly DeletionPolicy?: string }>> =
   template.toJSON()['Resources']
 const inline = sections.flatMap(({ text }) => [...text.matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code))
@@ -44,7 +48,7 @@ it('every link within the page leads somewhere', () => {
 
 describe('names', () => {
   const RESOURCE =
-    /^(consumer )?([A-Z]\w*(Queue|Rule|Bus|Mapping|Logs|Schedule)|Queue|Relay|Sweeper|Redrive|Table|Archive)( ARN)?$/
+    /^(consumer )?([A-Z]\w*(Queue|Rule|Bus|Mapping|Logs|Schedule|Bucket)|Queue|Relay|Sweeper|Redrive|Table|Archive)( ARN)?$/
   const AWS_METRICS = metricsOf([...alarmsOf(template).values()])
   const OWN = new Set<string>([...Object.values(METRIC), ...Object.values(CONSUMER_METRIC)])
 

@@ -37,6 +37,7 @@ import {
   validateOwnInbox,
 } from './inbox.js'
 import { type QueueSettings, queueSettings, validateQueue } from './queues.js'
+import { type ConsumerRetryProps, type ConsumerRetrySettings, consumerRetrySettings } from './retry.js'
 import { type FilterProps, validateEvents, validateFilter, validateOrigin } from './rule.js'
 import { validateStartFrom } from './subscriber.js'
 
@@ -50,11 +51,13 @@ export interface GivenConsumerProps {
   readonly handler?: IFunction
   readonly consumerName?: string
   readonly events?: readonly (TypedEvent | string)[]
+  readonly allEvents?: boolean
   readonly allEventsOf?: string
   readonly filter?: FilterProps
   readonly replays?: boolean
   readonly inbox?: boolean | GivenInboxProps
   readonly hold?: HoldProps
+  readonly retry?: boolean | ConsumerRetryProps
   readonly fifo?: boolean
   readonly retention?: Duration
   readonly visibilityTimeout?: Duration
@@ -79,6 +82,14 @@ export const CONSUMER_PROP_TYPES: PropTypes = {
   'inbox.ttl': DURATION,
   'hold.deadline': DURATION,
   'hold.retryAfter': DURATION,
+  retry: {
+    expected: '`true` or an object such as `{ giveUpAfter: Duration.hours(6) }`',
+    accepts: (value) => typeof value === 'boolean' || (typeof value === 'object' && !DURATION.accepts(value)),
+  },
+  'retry.giveUpAfter': DURATION,
+  'retry.backoffBase': DURATION,
+  'retry.backoffCap': DURATION,
+  'retry.keepDeadLettersFor': DURATION,
 }
 
 /** What the user asked for, with every default filled in. */
@@ -89,13 +100,15 @@ export interface ConsumerSettings extends QueueSettings {
   readonly customEventBus?: CustomEventBusAttributes
   readonly startFrom: string
   readonly source: string
-  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`. */
+  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`, or of the source. */
   readonly eventTypes?: readonly string[]
+  readonly allEvents: boolean
   readonly allEventsOf?: string
   readonly filter?: FilterProps
   readonly replays: boolean
   readonly inbox?: InboxSettings
   readonly hold?: HoldSettings
+  readonly retry?: ConsumerRetrySettings
   readonly maxReceiveCount: number
   /** If not set, keys that AWS owns are used. */
   readonly encryptionKey?: IKey
@@ -112,7 +125,9 @@ export function consumerSettings(
 ): ConsumerSettings {
   const handlerFunction = props.handler === undefined ? undefined : functionOf(props.handler)
   const queue = queueSettings(props, timeout ?? handlerFunction?.timeout)
-  const hold = props.hold === undefined ? undefined : holdSettings(props.hold, queue, props.outbox)
+  const retry = consumerRetrySettings(props)
+  const hold =
+    props.hold === undefined ? undefined : holdSettings(props.hold, { ...queue, retry }, props.outbox)
   return {
     name: props.consumerName ?? id,
     handlerFunction,
@@ -121,13 +136,15 @@ export function consumerSettings(
     startFrom: props.startFrom ?? 'latest',
     source: props.source ?? props.outbox?.source ?? '',
     eventTypes: props.events?.map((event) => (typeof event === 'string' ? event : event?.type)),
+    allEvents: props.allEvents === true,
     allEventsOf: props.allEventsOf,
     filter: props.filter,
     replays: props.replays ?? false,
     inbox: inboxSettings(props),
     hold,
+    retry,
     ...queue,
-    maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold),
+    maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold, retry),
     encryptionKey: props.encryptionKey,
   }
 }

@@ -4,12 +4,14 @@ import type { Rule } from 'aws-cdk-lib/aws-events'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { EventSourceMapping, IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import { Construct } from 'constructs'
 import { busWithoutExport } from '../bus.js'
 import { importedKeyWarnings } from '../encryption-key.js'
 import { ConsumerMetrics } from '../monitoring/metrics.js'
-import { grantReplay } from '../operators.js'
+import type { ConsumerRetries } from '../monitoring/monitoring-props.js'
+import { grantOperateConsumer, grantReplay } from '../operators.js'
 import { fitReservedConcurrency, grantConsume, grantSendOnly } from '../queue.js'
 import { acknowledgeFindings } from '../synth/cdk-nag.js'
 import {
@@ -33,16 +35,18 @@ import { customBusConsumerWarnings } from './custom-bus-warnings.js'
 import { claimHandler, consumerEnvironment } from './handler.js'
 import { holdWarnings } from './hold.js'
 import { grantInbox, inboxTable, validateUniqueInboxName } from './inbox.js'
+import { createKeeper } from './keeper.js'
 import { consumerMapping, consumerQueues, validateFinalQueue } from './queues.js'
 import { consumerPattern, consumerRule, validatePattern } from './rule.js'
 import { type ConsumerSubscriber, consumerSubscriber, validateSubscriberFilters } from './subscriber.js'
 
 /**
  * Connects a function to an outbox's events. It creates a rule or subscriber, a queue, a dead-letter queue, a queue for
- * undelivered events, the event source mapping and an optional inbox.
+ * undelivered events, the event source mapping and an optional inbox. With `retry`, it also creates a bucket for old dead
+ * letters, and the function that moves them there.
  *
- * Events arrive at least once. They can arrive in any order unless you use `fifo` or `hold`. The queues and the inbox's
- * own table are kept when the stack is deleted.
+ * Events arrive at least once. They can arrive in any order unless you use `fifo` or `hold`. The queues, the bucket and the
+ * inbox's own table are kept when the stack is deleted.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
  */
@@ -51,8 +55,12 @@ export class OutboxConsumer extends ConsumerMetrics {
   readonly consumerName: string
   /** The queue that the handler reads. */
   readonly queue: Queue
-  /** Keeps messages that failed `maxReceiveCount` times, for 14 days. */
+  /** Keeps messages that failed on every try, for 14 days. With `retry`, they move to `deadLetterBucket` after a week. */
   readonly deadLetterQueue: Queue
+  /** With `retry`, keeps the dead letters that are older than a week. It is kept when the stack is deleted. */
+  readonly deadLetterBucket?: IBucket
+  /** With `retry`, the settings and functions that its alarms watch. */
+  readonly retries?: ConsumerRetries
   /**
    * Events that EventBridge could not put into the queue, for 14 days. The reason is in the message attributes.
    * A custom event bus sends records here that have the events' IDs, but no payload.
@@ -74,7 +82,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     super(scope, id)
     assertPropTypes(this, props, CONSUMER_PROP_TYPES)
     const settings = consumerSettings(id, { ...props, encryptionKey: consumerKey(this, props) })
-    const { name, eventBus, customEventBus, handlerFunction, inbox, source } = settings
+    const { name, eventBus, customEventBus, handlerFunction, inbox, retry, source } = settings
     const errors = validateConsumer(this, props, settings)
     if (errors.length > 0 || handlerFunction === undefined) throw invalidConfiguration(this, errors)
     const eventPattern = consumerPattern(settings)
@@ -86,7 +94,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (lateErrors.length > 0) throw invalidConfiguration(this, lateErrors)
 
     // Copied, because the props are read again at synth, and the app may have changed its objects by then.
-    const given = { ...props, hold: props.hold && { ...props.hold } }
+    const given = { ...props, hold: props.hold && { ...props.hold }, retry }
     const final = (): ConsumerSettings => finalConsumerSettings(this, given, handlerFunction)
     const queues = consumerQueues(this, settings, final)
     this.consumerName = name
@@ -94,6 +102,18 @@ export class OutboxConsumer extends ConsumerMetrics {
     this.queue = queues.queue
     this.deadLetterQueue = queues.deadLetterQueue
     this.undeliveredQueue = queues.undeliveredQueue
+    if (retry !== undefined) {
+      const { giveUpAfter, backoffCap, keepDeadLettersFor } = retry
+      const { encryptionKey, visibilityTimeout } = settings
+      const { bucket, keeperFunction } = createKeeper(this, {
+        ...queues,
+        consumerName: name,
+        keepDeadLettersFor,
+        encryptionKey,
+      })
+      this.deadLetterBucket = bucket
+      this.retries = { giveUpAfter, backoffCap, visibilityTimeout, handler: handlerFunction, keeperFunction }
+    }
     this.subscriber =
       customEventBus && consumerSubscriber(this, settings, { bus: customEventBus, eventPattern, queues })
     if (eventBus === undefined)
@@ -110,7 +130,7 @@ export class OutboxConsumer extends ConsumerMetrics {
       grantInbox(handlerFunction, { table: this.inboxTable, consumerName: name, effects: inbox.effects })
     }
     grantConsume(handlerFunction, this.queue)
-    if (settings.hold !== undefined) grantSendOnly(handlerFunction, this.deadLetterQueue)
+    if ((settings.hold ?? retry) !== undefined) grantSendOnly(handlerFunction, this.deadLetterQueue)
     for (const [variable, value] of Object.entries(consumerEnvironment(settings, this, final)))
       handlerFunction.addEnvironment(variable, value)
     this.mapping = consumerMapping(this, settings, this)
@@ -133,6 +153,16 @@ export class OutboxConsumer extends ConsumerMetrics {
    */
   grantReplay(grantee: IGrantable): Grant {
     return grantReplay(grantee, this)
+  }
+
+  /**
+   * Lets an operator list, redrive and drop this consumer's dead letters. The role can then read their payloads and
+   * delete them. It needs `outbox.grantOperate(role)` as well.
+   *
+   * @throws when the grantee has no policy
+   */
+  grantOperate(grantee: IGrantable): Grant {
+    return grantOperateConsumer(grantee, this)
   }
 
   #allConsumers(): OutboxConsumer[] {
