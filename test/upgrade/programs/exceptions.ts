@@ -68,6 +68,11 @@ export const EXCEPTIONS: readonly Exception[] = [
     edits: [['recipes/shop.int', /expect\(await (events\.send.+)\)\.toMatchObject\(\{\n.+'explicit deny'.+\n.+/, "await expect($1).rejects.toThrow('explicit deny')"]],
   },
   {
+    why: 'A function with a timeout of one second never started a handler.',
+    releases: ['0.1.0', '0.2.0'],
+    edits: [['inbox/consumer.unit', 'getRemainingTimeInMillis: () => 1_000', 'getRemainingTimeInMillis: () => 0']],
+  },
+  {
     why: 'Events with and without a version were counted together, so `hold` waited for events that never came.',
     releases: ['0.1.0'],
     edits: [
