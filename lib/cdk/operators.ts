@@ -11,6 +11,7 @@ import {
   ATTRIBUTE,
   archivePrefix,
   DROP_PREFIX,
+  INBOX_PREFIX,
   KEPT_PREFIX,
   OWNER_INDEX,
   PARTITION_PREFIX,
@@ -253,6 +254,8 @@ export function grantDrop(grantee: IGrantable, { table }: OperatedOutbox): Grant
 }
 
 interface OperatedConsumer {
+  readonly consumerName: string
+  readonly inboxTable?: ITable
   readonly handler: IFunction
   readonly queue: IQueue
   readonly mapping: EventSourceMapping
@@ -280,19 +283,27 @@ export function grantReplay(grantee: IGrantable, consumer: OperatedConsumer): Gr
 
 /**
  * Allows reading and deleting the consumer's dead letters, and sending them to its queue. Redriving needs all of that,
- * so a separate grant for dropping would protect nothing.
+ * so a separate grant for dropping would protect nothing. It also allows reading the inbox, for `outbox history`.
  *
  * @throws when the grantee has no policy to add to
  */
 export function grantOperateConsumer(grantee: IGrantable, consumer: OperatedConsumer): Grant {
-  const { deadLetterQueue, deadLetterBucket } = consumer
+  const { consumerName, deadLetterQueue, deadLetterBucket, inboxTable } = consumer
   const statements: Statement[] = [{ actions: TAKE_MESSAGES, resourceArns: [deadLetterQueue.queueArn] }]
   if (deadLetterBucket !== undefined)
     statements.push({
       actions: ['s3:DeleteObject', 's3:GetObject'],
       resourceArns: [deadLetterBucket.arnForObjects(`${KEPT_PREFIX}*`)],
     })
-  return grantOnConsumer(grantee, consumer, statements)
+  if (inboxTable !== undefined)
+    statements.push({
+      actions: ['dynamodb:GetItem'],
+      resourceArns: [inboxTable.tableArn],
+      conditions: onlyKeys([`${INBOX_PREFIX}${consumerName}#*`]),
+    })
+  const grant = grantOnConsumer(grantee, consumer, statements)
+  const onKey = inboxTable?.encryptionKey?.grantDecrypt(grantee)
+  return onKey === undefined ? grant : grant.combine(onKey)
 }
 
 /** Adds what both grants share: finding the consumer, counting its messages, and sending to its queue. */

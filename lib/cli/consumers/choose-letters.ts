@@ -48,13 +48,9 @@ function knownIds(letters: readonly Letter[]): Set<string | null> {
 }
 
 /** Whether the inbox may have forgotten the event. A record is written after the event occurred, so this errs early. */
-export function mayBeForgotten(
-  { shown, sentAt }: Letter,
-  { inboxTtlSeconds }: Consumer,
-  now: number,
-): boolean {
+export function mayBeForgotten({ shown, sentAt }: Letter, { inbox }: Consumer, now: number): boolean {
   const occurredAt = Date.parse(shown.occurredAt ?? '') || Date.parse(sentAt)
-  return inboxTtlSeconds !== undefined && now - occurredAt > inboxTtlSeconds * 1_000
+  return inbox !== undefined && now - occurredAt > inbox.ttlSeconds * 1_000
 }
 
 /**

@@ -1,4 +1,6 @@
 import { GetFunctionConfigurationCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
+import { inboxTable } from '../../consumer/check-options.js'
+import type { InboxTable } from '../../consumer/inbox-store.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { isPlainObject, parseJson } from '../../util/json.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -18,8 +20,8 @@ export interface Consumer {
   readonly mappingState: string
   /** Where its older dead letters are. Only a consumer with `retry` has a bucket. */
   readonly bucket?: string
-  /** How long its inbox remembers an event. Absent without an inbox. */
-  readonly inboxTtlSeconds?: number
+  /** The inbox that its construct gave it, if any. */
+  readonly inbox?: InboxTable
 }
 
 /** Follows a consumer's queue to its dead-letter queue and its function. @throws CliError, the SDK's error */
@@ -49,7 +51,7 @@ async function describeHandler(
   { lambda }: AwsClients,
   name: string,
   EventSourceArn: string,
-): Promise<Pick<Consumer, 'mappingState' | 'bucket' | 'inboxTtlSeconds'>> {
+): Promise<Pick<Consumer, 'mappingState' | 'bucket' | 'inbox'>> {
   const { EventSourceMappings = [] } = await lambda.send(
     new ListEventSourceMappingsCommand({ EventSourceArn }),
   )
@@ -59,11 +61,11 @@ async function describeHandler(
     if (fn.Environment?.Error !== undefined)
       throw new CliError(`Cannot read the environment of ${name}'s function: allow kms:Decrypt on its key`)
     if (functionVariable(fn, ENVIRONMENT.consumerName) !== name) continue
-    const ttl = functionVariable(fn, ENVIRONMENT.inboxTtlSeconds)
+    const hasInbox = functionVariable(fn, ENVIRONMENT.inboxTtlSeconds) !== undefined
     return {
       mappingState: State,
       bucket: functionVariable(fn, ENVIRONMENT.consumerDeadLetterBucket),
-      inboxTtlSeconds: ttl === undefined ? undefined : Number(ttl),
+      inbox: hasInbox ? inboxTable({ effects: 'transaction' }, fn.Environment?.Variables ?? {}) : undefined,
     }
   }
   throw new CliError(

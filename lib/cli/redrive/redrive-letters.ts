@@ -73,7 +73,7 @@ async function confirmedOld(
   const old = letters.filter((letter) => mayBeForgotten(letter, consumer, clock.now())).length
   if (old === 0 || yes === true || dryRun === true || terminal.ask === undefined) return false
   terminal.error(
-    `The inbox of ${consumer.name} forgets an event after ${ageText(consumer.inboxTtlSeconds ?? 0)}. ` +
+    `The inbox of ${consumer.name} forgets an event after ${ageText(consumer.inbox?.ttlSeconds ?? 0)}. ` +
       'If it has handled another copy of an older event, that event would take effect again.',
   )
   return confirmed(terminal, `Include ${plural(old, 'older event')}`, {})

@@ -244,7 +244,13 @@ describe("redriving a consumer's dead letters", () => {
 })
 
 describe('an event that the inbox may have forgotten', () => {
-  const withOld = (settings: Partial<Consumer> = { inboxTtlSeconds: 35 * 86_400 }) =>
+  const inbox = {
+    tableName: 'inbox',
+    keys: { partitionKey: 'pk' },
+    ttlAttribute: 'expiresAt',
+    ttlSeconds: 35 * 86_400,
+  }
+  const withOld = (settings: Partial<Consumer> = { inbox }) =>
     world([dead('b1', { age: 34 * DAY })], [dead('a1', { age: 36 * DAY })], settings)
 
   it('is skipped despite --yes', async () => {
