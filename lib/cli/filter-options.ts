@@ -3,6 +3,7 @@ import { type ReplayFilters, rangeAroundIds } from '../replay/filters.js'
 import type { Clock } from '../util/clock.js'
 import { type AggregateName, aggregateArgument } from './arguments.js'
 import { RepeatableOption } from './repeated-flags.js'
+import { EXIT_CODE } from './terminal.js'
 import { timeArgument } from './time-argument.js'
 
 /** The flags that select delivered events. */
@@ -39,6 +40,17 @@ export function withRangeOptions(command: Command, clock: Clock): Command {
       time,
     )
     .option('--until <time>', 'only events before this time (default: now)', time)
+}
+
+/** Ends the command with a usage error if `--since` is not before `--until`. */
+export function refuseEmptyRange(
+  command: Command,
+  { since, until }: Pick<FilterOptions, 'since' | 'until'>,
+): void {
+  if (since === undefined || until === undefined || since < until) return
+  command.error(`error: expected --since to be before --until, got ${since} and ${until}`, {
+    exitCode: EXIT_CODE.usage,
+  })
 }
 
 function collected(text: string, before: readonly string[] = []): readonly string[] {

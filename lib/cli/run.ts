@@ -5,6 +5,7 @@ import { archiveCommand } from './archive/command.js'
 import { contractsCommand } from './contracts/command.js'
 import { doctorCommand } from './doctor/command.js'
 import { dropCommand } from './drop/command.js'
+import { historyCommand } from './history/command.js'
 import { listCommand } from './list/command.js'
 import { localCommand } from './local/command.js'
 import { orphansCommand } from './orphans/command.js'
@@ -40,6 +41,7 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
     statusCommand(terminal, ended),
     listCommand(terminal, ended),
     showCommand(terminal, ended),
+    historyCommand(terminal, ended),
     redriveCommand(terminal, ended),
     dropCommand(terminal, ended),
     orphansCommand(terminal, ended),

@@ -108,6 +108,10 @@ function withArchive<Options extends ArchiveOptions>(
   )
 }
 
+export function hasArchive({ environment }: OutboxResources): boolean {
+  return Boolean(environment[ENVIRONMENT.archiveBucket])
+}
+
 /**
  * The bucket of the outbox's archive.
  *

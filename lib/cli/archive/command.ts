@@ -1,9 +1,14 @@
 import { Command } from 'commander'
 import { type Clock, systemClock } from '../../util/clock.js'
 import { bucketArgument } from '../arguments.js'
-import { type FilterOptions, withFilterOptions, withRangeOptions } from '../filter-options.js'
+import {
+  type FilterOptions,
+  refuseEmptyRange,
+  withFilterOptions,
+  withRangeOptions,
+} from '../filter-options.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import type { ExitCode, Terminal } from '../terminal.js'
 
 export interface ArchiveOptions extends OperateOptions {
   /** The bucket's name. Defaults to the sweeper's bucket. */
@@ -65,11 +70,4 @@ function withBucket(command: Command): Command {
     "the bucket of an archive that was switched off (default: the sweeper's bucket)",
     bucketArgument,
   )
-}
-
-function refuseEmptyRange(command: Command, { since, until }: Pick<FilterOptions, 'since' | 'until'>): void {
-  if (since === undefined || until === undefined || since < until) return
-  command.error(`error: expected --since to be before --until, got ${since} and ${until}`, {
-    exitCode: EXIT_CODE.usage,
-  })
 }

@@ -27,6 +27,8 @@ interface SubscriberDetails {
   readonly description?: string
   /** The pattern that it matches against an event's source and type. */
   readonly systemFilter?: string
+  /** The pattern that it matches against the rest of the event. */
+  readonly dataFilter?: string
   /** The queue in which it records what it could not deliver. */
   readonly undeliveredArn?: string
 }
@@ -73,10 +75,12 @@ export class CustomBusApi {
 
   async details({ arn }: Subscriber): Promise<SubscriberDetails> {
     const subscriber = await this.client.send(new DescribeSubscriberCommand({ SubscriberArn: arn }))
+    const filter = (scope: string): string | undefined =>
+      subscriber.FilterConfiguration?.Filters?.find(({ Scope }) => Scope === scope)?.Pattern
     return {
       description: subscriber.Description,
-      systemFilter: subscriber.FilterConfiguration?.Filters?.find(({ Scope }) => Scope === 'SYSTEM_METADATA')
-        ?.Pattern,
+      systemFilter: filter('SYSTEM_METADATA'),
+      dataFilter: filter('DATA'),
       undeliveredArn: subscriber.OnFailureConfiguration?.Arn,
     }
   }

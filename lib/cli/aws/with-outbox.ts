@@ -61,11 +61,11 @@ const MAX_LOOKED_AT = 10_000
  *
  * @throws CliError, the SDK's error
  */
-async function resolveAggregate(
+export async function resolveAggregate(
   clients: AwsClients,
   outbox: OutboxResources,
   given: AggregateName,
-  terminal: Terminal,
+  terminal: Pick<Terminal, 'error'>,
 ): Promise<AggregateName> {
   const { aggregateType, aggregateId } = given
   const candidates = splits(`${aggregateType}/${aggregateId}`)

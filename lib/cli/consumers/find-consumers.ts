@@ -15,6 +15,8 @@ export interface ConsumerRoute {
   readonly name: string
   readonly queueArn: string
   readonly undeliveredArns: readonly string[]
+  /** The parsed event pattern of each route. A subscriber's filters have the shape of a rule's pattern here. */
+  readonly patterns: readonly unknown[]
 }
 
 /** A rule or subscriber that could not be read. */
@@ -57,6 +59,7 @@ export async function findConsumers(clients: AwsClients, outbox: OutboxResources
       name: routes[0]?.name ?? '',
       queueArn,
       undeliveredArns: [...new Set(routes.flatMap(({ undeliveredArns }) => undeliveredArns))],
+      patterns: routes.flatMap(({ patterns }) => patterns),
     })),
     unread: found.filter((one) => 'error' in one),
   }
@@ -77,7 +80,8 @@ async function byRules(clients: AwsClients, bus: string, source: string | undefi
         const targets = await targetsOf(clients, bus, rule)
         // The construct's target comes first. A user may have added others.
         const target = targets.find(({ Id }) => Id === 'Target0')
-        return target?.Arn === undefined ? [] : [route(name, target.Arn, target.DeadLetterConfig?.Arn)]
+        if (target?.Arn === undefined) return []
+        return [route(name, target.Arn, target.DeadLetterConfig?.Arn, parseJson(rule.EventPattern))]
       } catch (error) {
         return [{ name, error }]
       }
@@ -95,10 +99,10 @@ async function bySubscribers(clients: AwsClients, bus: string, source: string | 
     ),
     async (subscriber): Promise<Found[]> => {
       try {
-        const { description, systemFilter, undeliveredArn } = await api.details(subscriber)
+        const { description, systemFilter, dataFilter, undeliveredArn } = await api.details(subscriber)
         const name = DESCRIPTION.exec(description ?? '')?.[1]
         if (name === undefined || !mayMatch(systemFilter, 'aws:Source', source)) return []
-        return [route(name, subscriber.targetArn, undeliveredArn)]
+        return [route(name, subscriber.targetArn, undeliveredArn, asRulePattern(systemFilter, dataFilter))]
       } catch (error) {
         return [{ name: subscriber.name, error }]
       }
@@ -108,8 +112,29 @@ async function bySubscribers(clients: AwsClients, bus: string, source: string | 
   return found.flat()
 }
 
-function route(name: string, queueArn: string, undeliveredArn: string | undefined): ConsumerRoute {
-  return { name, queueArn, undeliveredArns: undeliveredArn === undefined ? [] : [undeliveredArn] }
+function route(
+  name: string,
+  queueArn: string,
+  undeliveredArn: string | undefined,
+  pattern: unknown,
+): ConsumerRoute {
+  return {
+    name,
+    queueArn,
+    undeliveredArns: undeliveredArn === undefined ? [] : [undeliveredArn],
+    patterns: [pattern],
+  }
+}
+
+function asRulePattern(systemFilter: string = '{}', dataFilter: string = '{}'): unknown {
+  const [system, data] = [parseJson(systemFilter), parseJson(dataFilter)]
+  if (!isPlainObject(system) || !isPlainObject(data)) return undefined
+  const { 'aws:Source': source, 'aws:DetailType': type } = system
+  return {
+    ...data,
+    ...(source === undefined ? {} : { source }),
+    ...(type === undefined ? {} : { 'detail-type': type }),
+  }
 }
 
 /** False only if the pattern lists other sources, as for another outbox's consumer on a shared bus. */

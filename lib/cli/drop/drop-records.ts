@@ -12,7 +12,7 @@ import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { jsonText, textTable } from '../text.js'
 
 /** Who dropped which dead letter. It has no payload, and never expires. Unknown values are null. */
-interface DropRecord {
+export interface DropRecord {
   readonly droppedAt: string
   readonly droppedBy: string
   /** Null for a dead letter of the outbox. So is `messageId`. */
@@ -39,13 +39,11 @@ export function putDropRecord(
   return { TableName: tableName, Item: { ...keyAttributes(key, keys), [ATTRIBUTE]: record } }
 }
 
-/** Prints all records, newest first. @throws CliError, the SDK's error */
-export async function printDropHistory(
+/** All records, newest first. @throws CliError, the SDK's error */
+export async function readDrops(
   { documents }: AwsClients,
   { name, tableName, keys }: OutboxResources,
-  { json }: OperateOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
+): Promise<DropRecord[]> {
   if (keys.sortKey === undefined)
     throw new CliError(
       `Table ${tableName} has no sort key, so its drops cannot be listed. Scan it for keys that begin with ${DROP_PREFIX}${name}#`,
@@ -63,15 +61,26 @@ export async function printDropHistory(
       }),
     ),
   )
-  const drops: Readonly<Record<string, unknown>>[] = []
+  const drops: DropRecord[] = []
   for await (const { Items = [] } of pages)
-    drops.push(...Items.map((item) => item[ATTRIBUTE]).filter(isPlainObject))
+    drops.push(...Items.map((item) => item[ATTRIBUTE]).filter((drop): boolean => isPlainObject(drop)))
+  return drops
+}
+
+/** Prints all records, newest first. @throws CliError, the SDK's error */
+export async function printDropHistory(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  { json }: OperateOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const drops = await readDrops(clients, outbox)
   const rows = drops.map((drop) => {
     const text = (field: keyof DropRecord): string => String(drop[field] ?? '-')
-    const id = text(drop['eventId'] === null ? 'messageId' : 'eventId')
+    const id = text(drop.eventId === null ? 'messageId' : 'eventId')
     return [text('droppedAt'), id, text('eventType'), text('consumer'), text('reason'), text('droppedBy')]
   })
-  if (json === true) terminal.out(jsonText({ outbox: name, drops }))
+  if (json === true) terminal.out(jsonText({ outbox: outbox.name, drops }))
   else if (drops.length === 0) terminal.out('Nothing has been dropped')
   else
     for (const line of textTable(['DROPPED', 'EVENT', 'TYPE', 'CONSUMER', 'REASON', 'BY'], rows))

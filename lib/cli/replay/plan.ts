@@ -14,7 +14,7 @@ import type { ReplaySource } from '../../replay/source.js'
 import { OutboxStore } from '../../store/outbox-store.js'
 import { OwnerIndex } from '../../store/owner-index.js'
 import type { Clock } from '../../util/clock.js'
-import { archiveBucket } from '../archive/archive.js'
+import { archiveBucket, hasArchive } from '../archive/archive.js'
 import type { AwsClients } from '../aws/clients.js'
 import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
 import { CliError } from '../errors.js'
@@ -136,10 +136,6 @@ export function onCurrentBus(
 ): ReplayPlan {
   if (plan.from === 'event-bridge' || !eventBusArn?.startsWith('arn:')) return plan
   return isCustomBusArn(eventBusArn) || isCustomBusArn(plan.eventBusArn) ? { ...plan, eventBusArn } : plan
-}
-
-function hasArchive({ environment }: OutboxResources): boolean {
-  return Boolean(environment[ENVIRONMENT.archiveBucket])
 }
 
 /**

@@ -7,7 +7,7 @@ import { NO_PROGRESS, ReplayError, type ReplayPlan, type ReplayRecord } from '..
 import { assertResumable, ReplayRecords } from '../../replay/replay-records.js'
 import type { ReplaySource } from '../../replay/source.js'
 import type { Clock } from '../../util/clock.js'
-import { archiveClient, explainArchiveError, warnOfUnread } from '../archive/archive.js'
+import { archiveClient, explainArchiveError, hasArchive, warnOfUnread } from '../archive/archive.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { withOutbox } from '../aws/with-outbox.js'
@@ -97,6 +97,7 @@ async function replayOutbox(work: ReplayContext): Promise<ExitCode> {
   const { counted = before === undefined ? found.counted : undefined } = planned
   const plan: ReplayPlan = counted === undefined ? planned : { ...planned, counted }
   for (const line of planLines(plan, outbox, found, clock.now())) terminal.error(line)
+  if (plan.from === 'rows' && plan.waiting === undefined && hasArchive(outbox)) terminal.error(ARCHIVE_NOTE)
   if (consumer?.isFifo === true && !isCustomBusArn(plan.eventBusArn)) terminal.error(FIFO_NOTE)
   if (options.dryRun === true) return dryRun(plan, source, { ...options, unreadObjects }, terminal)
   if (before !== undefined) terminal.error(printable(`So far: ${resultLine(before)}`))
@@ -139,6 +140,9 @@ function notingTypes(source: ReplaySource, { filters }: ReplayPlan, types: Set<s
     },
   }
 }
+
+const ARCHIVE_NOTE =
+  'Events that have moved to the archive are left out. To include them, use --from both --since <time>.'
 
 const FIFO_NOTE =
   'A FIFO queue receives only the detail, so the handler cannot tell that this is a replay. ' +

@@ -65,7 +65,9 @@ async function readEvent(
       ids,
       [
         `There is no event ${eventId} in ${key?.partition}. Check --aggregate.`,
-        'The event may also have been published and then expired.',
+        outbox.environment[ENVIRONMENT.archiveBucket]
+          ? `The event may also be in the archive: ${archiveHint(ids)}`
+          : 'The event may also have been published and then expired.',
         ...filterHints({ aggregate }),
       ].join(' '),
     )
@@ -84,11 +86,18 @@ async function keyInIndex(
   const { keys, isComplete } = await findEntries(clients, outbox, ids, UNPUBLISHED_OWNERS)
   const [key] = ids.flatMap((id) => keys.get(id) ?? [])
   if (key !== undefined) return key
+  const archived = outbox.environment[ENVIRONMENT.archiveBucket]
+    ? `. If it is archived, ${archiveHint(ids)}`
+    : ''
   const much = isComplete ? '' : ' that were searched'
   throw notFound(
     ids,
-    `Event ${ids[0]} is not among the waiting or dead events${much}. If it is published, find it with --aggregate <Type/id>`,
+    `Event ${ids[0]} is not among the waiting or dead events${much}. If it is published, find it with --aggregate <Type/id>${archived}`,
   )
+}
+
+function archiveHint(ids: readonly string[]): string {
+  return `run \`outbox archive cat --event ${shellWord(ids.at(-1) ?? '')}\``
 }
 
 function notFound(ids: readonly string[], message: string): CliError {

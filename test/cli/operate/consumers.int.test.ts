@@ -2,15 +2,22 @@ import { randomUUID } from 'node:crypto'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
-import { ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { Stack } from 'aws-cdk-lib'
 import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { defineEvent, Outbox } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { z } from 'zod'
+import type { History } from '../../../lib/cli/history/history.js'
+import { EffectRecords } from '../../../lib/consumer/effect-records.js'
+import { InboxStore } from '../../../lib/consumer/inbox-store.js'
+import type { Metadata } from '../../../lib/consumer/message.js'
 import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-letter.js'
 import { untilSettled } from '../../guarantees/until-settled.js'
 import { readRows } from '../../support/read-rows.js'
@@ -261,5 +268,93 @@ it('names the consumers when the one asked for does not exist', async () => {
   expect(await outbox('list --consumer mail --status dead')).toMatchObject({
     code: 1,
     error: expect.stringContaining('Found: Mail, Plain.'),
+  })
+})
+
+describe('history', () => {
+  const other = defineEvent('Other', {
+    version: 1,
+    aggregateType: 'Thing',
+    schema: z.object({ text: z.string() }),
+  })
+  const create = () => other.create({ aggregateId: '42', data: { text: 'secret' } })
+  const [handled, sent, dead, lost] = [create(), create(), create(), create()]
+  const inbox = {
+    tableName: cloud.physicalId('Post/Mail/Inbox'),
+    keys: { partitionKey: 'pk' },
+    ttlAttribute: 'expiresAt',
+    ttlSeconds: 86_400,
+  }
+  const states = ({ events }: History) =>
+    events.map(({ status, consumers }) => [status, ...consumers.map(({ state }) => state)].join(' '))
+
+  it('says what each consumer did with each event', async () => {
+    const writer = new Outbox({ tableName, source: 'shop', client: documents })
+    await writer.transact((tx) => tx.publish(handled, sent, dead, lost))
+    await write('42')
+    await write('42', new Date(Date.now() + 86_400_000))
+    await write('420')
+    await cloud.quiet()
+    const metadata = { eventId: handled.eventId, eventType: 'Other' } as Metadata
+    const { Item } = new InboxStore(documents, 'Mail', inbox).recordHandled(metadata, 0)
+    await documents.send(new PutCommand({ TableName: inbox.tableName, Item }))
+    const dynamodb = new DynamoDBClient(cloud.clientConfig)
+    await new EffectRecords(dynamodb, 'Mail', inbox).complete(sent.eventId, { expiryTimestamp: 2 ** 32 })
+    dynamodb.destroy()
+    await putInBucket({ ...letter('42'), body: JSON.stringify(eventBridgeEvent(dead).detail) })
+    await sendTo('DeadLetterQueue', letter('42'), true)
+    await sendTo('DeadLetterQueue', letter('420'), true)
+
+    const history = await json('history Thing/42')
+    expect(states(history)).toEqual([
+      'published handled notMeant',
+      'published handled notMeant',
+      'published dead notMeant',
+      'published notHandled notMeant',
+      'published notMeant unknown',
+      'scheduled notMeant waiting',
+      'gone dead unknown',
+    ])
+    expect(history).toMatchObject({ complete: true, gaps: [] })
+    expect(history.events[0]).toMatchObject({ eventId: handled.eventId, correlationId: handled.eventId })
+    expect(history.events[0].consumers[0].note).toBe('at 1970-01-01T00:00:00.000Z')
+  })
+
+  it('prints the newest events as text, and says that there are more', async () => {
+    expect(await outbox('history Thing/42 --limit 1')).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(
+        /^\S+Z {2}ThingHappened .*\n.*gone.*\n {2}Mail +dead +AddressRejected, after 7 attempts\n.*\n$/,
+      ),
+      error: 'There are older events than these 1. Raise --limit.\n',
+    })
+  })
+
+  it('names who dropped an event, in a consumer and in the outbox', async () => {
+    expect(states(await json('history Thing/poison'))).toEqual(['published notMeant dropped'])
+    expect((await outbox('history Thing/broken')).out).toMatch(
+      /the outbox +dropped +at \S+ by arn:.*Operator/,
+    )
+  })
+
+  it("tells a role without the consumer's grant what it cannot see", async () => {
+    const replayer = await json('history Thing/42', 'Replayer')
+    expect(states(replayer)[0]).toBe('published unknown notMeant')
+    expect(replayer.gaps).toContainEqual(
+      expect.stringMatching(/inbox of Mail.*GetItem.*consumer.grantOperate/),
+    )
+    expect(states(await json('history Thing/42', 'OutboxOnly'))[0]).toBe('published unknown unknown')
+    expect(await outbox('history Thing/42', 'Earlier')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining(lost.eventId),
+      error: expect.stringContaining('Cannot list the consumers: you lack permission for events:ListRules'),
+    })
+  })
+
+  it("cannot read other items of the inbox's table", async () => {
+    const client = DynamoDBDocumentClient.from(new DynamoDBClient(await cloud.clientConfigAs('Ops/Operator')))
+    const read = client.send(new GetCommand({ TableName: inbox.tableName, Key: { pk: 'INBOX#Mailer#1' } }))
+    await expect(read).rejects.toMatchObject({ name: 'AccessDeniedException' })
+    client.destroy()
   })
 })

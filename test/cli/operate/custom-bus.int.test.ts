@@ -232,6 +232,39 @@ it('recovers from the archive and by a scan, and keeps the record of an event th
   expect(handled('Plain', events)).toEqual(['0', '1'])
 })
 
+it('finds an archived event in a small archive or with --since, and other commands point there', async () => {
+  const event = await write('old')
+  await cloud.quiet()
+  const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
+  onTestFinished(() => s3.destroy())
+  const bucketName = cloud.physicalId('Shop/Outbox/Archive')
+  const archive = new S3Archive({ client: s3, bucketName, bucketOwner: cloud.accountId, outboxName })
+  const row = await deleteRow(event)
+  await archive.write(String(row['obTime']), Buffer.from(archivedLine(row, event)))
+  const history = async (flags = '') => JSON.parse(await run(`history Thing/old --json${flags}`))
+  const found = [
+    { eventId: event.eventId, status: 'archived', consumers: [{ name: 'Ordered' }, { name: 'Plain' }] },
+  ]
+  const small = await history()
+  expect(small.events).toMatchObject(found)
+  expect(JSON.stringify(small)).not.toMatch(/notMeant|may exclude/)
+
+  const command = /`outbox (archive cat .*)`/.exec(
+    await run(`show ${event.eventId} --aggregate Thing/old`, 1),
+  )
+  expect(await run(command?.[1] ?? '')).toContain(event.eventId)
+  expect(await run(`show ${event.eventId}`, 1)).toContain(command?.[1])
+  const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
+  const replayed = await runHere(['replay', '--aggregate', 'Thing/old', '--yes', ...flags])
+  expect(replayed.error).toContain('moved to the archive are left out. To include them, use --from both')
+
+  await Promise.all(Array.from({ length: 100 }, () => archive.write('2020-01-01T00', Buffer.from(''))))
+  const large = await history()
+  expect(large).toMatchObject({ events: [], complete: false })
+  expect(large.gaps[0]).toContain('The archive was not searched')
+  expect((await history(' --since 1d')).events).toMatchObject(found)
+})
+
 it('reports paused and deleted subscribers, undelivered events, and a rule that gets no events', async () => {
   await writeUndelivered('Plain', 'undelivered')
   const custom = new EventBridgeV2Client(cloud.clientConfig)

@@ -44,7 +44,14 @@ function sharedBus() {
 
 it("finds only the consumers of the outbox's source", async () => {
   expect(await findConsumers(sharedBus(), outboxOf({ OUTBOX_SOURCE: 'shop' }))).toEqual({
-    routes: [{ name: 'Mail', queueArn: 'queue of ours', undeliveredArns: ['undelivered'] }],
+    routes: [
+      {
+        name: 'Mail',
+        queueArn: 'queue of ours',
+        undeliveredArns: ['undelivered'],
+        patterns: [{ source: ['shop'] }],
+      },
+    ],
     unread: [],
   })
 })

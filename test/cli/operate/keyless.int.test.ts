@@ -39,6 +39,14 @@ it('lists, shows and redrives the events of a table without a sort key', async (
     status: 'PUBLISHED',
     row: { partitionKey: `OUTBOX#Thing#done#${done.eventId}` },
   })
+  expect(await json('history', 'Thing/dead')).toMatchObject({
+    events: [{ eventId: dead.eventId, status: 'dead', note: expect.stringContaining('InvalidRow') }],
+  })
+  expect(await runHere(['history', 'Thing/done', local])).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('Found no events of Thing/done'),
+    error: expect.stringContaining('Published events are missing, because the table has no sort key'),
+  })
   cloud.faults.inject({ service: 'events', kind: 'unavailable' })
   expect(await json('redrive', dead.eventId, '--yes')).toMatchObject({ redriven: 1, noticesDeleted: 1 })
 })

@@ -1,0 +1,56 @@
+// The answer of `outbox history`, as `--json` prints it. The console's page imports this file, so it imports nothing.
+
+export const DEFAULT_LIMIT = 100
+
+export interface History {
+  readonly outbox: string
+  readonly aggregateType: string
+  readonly aggregateId: string
+  /** Oldest first. */
+  readonly events: readonly HistoryEvent[]
+  /** Whether there are no `gaps`. Without an archive, events that have expired are missing even then. */
+  readonly complete: boolean
+  /** What could not be seen, and how to see it. */
+  readonly gaps: readonly string[]
+}
+
+/** Times are ISO 8601 in UTC. Unknown values are null. */
+export interface HistoryEvent {
+  readonly eventId: string
+  readonly type: string | null
+  readonly occurredAt: string | null
+  /** Search the consumers' logs for this. */
+  readonly correlationId: string | null
+  readonly status: EventStatus
+  /** A description for the user. */
+  readonly note: string | null
+  readonly consumers: readonly ConsumerOutcome[]
+}
+
+/**
+ * Where the event is in the outbox. It is `gone` if only a consumer's dead letter or the record of a drop tells of it,
+ * and `unknown` if its row was edited.
+ */
+export type EventStatus =
+  'pending' | 'retrying' | 'scheduled' | 'dead' | 'dropped' | 'published' | 'archived' | 'gone' | 'unknown'
+
+export interface ConsumerOutcome {
+  readonly name: string
+  readonly state: keyof typeof STATE_TEXT
+  /** The evidence for the state, or why there is none. */
+  readonly note: string
+}
+
+export const STATE_TEXT = {
+  handled: 'handled',
+  dead: 'dead',
+  dropped: 'dropped',
+  waiting: 'waiting',
+  notHandled: 'not handled',
+  notMeant: 'not meant for it',
+  unknown: 'unknown',
+} as const
+
+export function noEventsText({ aggregateType, aggregateId }: History): string {
+  return `Found no events of ${aggregateType}/${aggregateId}. Names are compared exactly, and published events expire unless they are archived.`
+}

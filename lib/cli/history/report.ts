@@ -1,0 +1,46 @@
+import { filterHints } from '../rows/no-match.js'
+import type { Terminal } from '../terminal.js'
+import { jsonText, printable, textTable } from '../text.js'
+import type { HistoryOptions } from './command.js'
+import { type History, type HistoryEvent, noEventsText, STATE_TEXT } from './history.js'
+
+export function printHistory(
+  history: History,
+  { json, aggregate }: HistoryOptions,
+  terminal: Terminal,
+): void {
+  if (json === true) {
+    terminal.out(jsonText(history))
+    return
+  }
+  for (const [place, event] of history.events.entries()) {
+    if (place > 0) terminal.out('')
+    for (const line of eventLines(event)) terminal.out(line)
+  }
+  if (history.events.length === 0) {
+    terminal.out(printable(noEventsText(history)))
+    for (const hint of filterHints({ aggregate })) terminal.error(hint.replace('--aggregate ', ''))
+  }
+  for (const gap of history.gaps) terminal.error(printable(gap))
+}
+
+function eventLines({
+  eventId,
+  type,
+  occurredAt,
+  correlationId,
+  status,
+  note,
+  consumers,
+}: HistoryEvent): string[] {
+  const correlation =
+    correlationId === null || correlationId === eventId ? '' : `  correlationId ${correlationId}`
+  const rows = textTable(
+    ['the outbox', status, note ?? ''],
+    consumers.map((consumer) => [consumer.name, STATE_TEXT[consumer.state], consumer.note]),
+  )
+  return [
+    printable(`${occurredAt ?? '-'}  ${type ?? '-'}  ${eventId}${correlation}`),
+    ...rows.map((row) => `  ${row}`),
+  ]
+}

@@ -1,0 +1,116 @@
+import { expect, it } from 'vitest'
+import type { ShownLetter } from '../../../lib/cli/consumers/letter.js'
+import type { DropRecord } from '../../../lib/cli/drop/drop-records.js'
+import type { ConsumerEvidence } from '../../../lib/cli/history/evidence.js'
+import type { EventStatus } from '../../../lib/cli/history/history.js'
+import { type Facts, outcomeOf } from '../../../lib/cli/history/outcome.js'
+
+const DAY = 86_400_000
+const inbox = {
+  tableName: 'inbox',
+  keys: { partitionKey: 'pk' },
+  ttlAttribute: 'ttl',
+  ttlSeconds: 35 * 86_400,
+}
+const letters = [{ eventId: 'e', reason: 'AddressRejected', attempts: 3, missing: null } as ShownLetter]
+const dropsOf = (consumer: string) => [
+  { eventId: 'e', consumer, droppedAt: 'noon', droppedBy: 'ops' } as DropRecord,
+]
+const patterns = [{ 'detail-type': ['Other'] }]
+
+type Given = Partial<ConsumerEvidence & Omit<Facts, 'event' | 'consumer'> & { status: EventStatus }>
+
+function outcome({
+  record = { kind: 'absent' },
+  drops = [],
+  now = DAY,
+  status = 'published',
+  ...consumer
+}: Given) {
+  const { state, note } = outcomeOf({
+    event: { eventId: 'e', type: 'OrderPaid', occurredAt: new Date(0).toISOString(), status, note: null },
+    consumer: {
+      name: 'Mail',
+      patterns: [{}],
+      inbox,
+      letters: [],
+      letterGaps: [],
+      queued: 0,
+      undelivered: 0,
+      ...consumer,
+    },
+    record,
+    drops,
+    now,
+  })
+  return `${state}: ${note}`
+}
+
+it.each<[string, Given, RegExp]>([
+  [
+    'believes the inbox before the pattern',
+    { record: { kind: 'handled', at: 'noon' }, patterns },
+    /^handled: at noon$/,
+  ],
+  ['believes the inbox before the outbox', { record: { kind: 'handled' }, status: 'pending' }, /^handled/],
+  [
+    'mentions a dead copy of a handled event',
+    { record: { kind: 'handled' }, letters },
+    /^handled.*a copy is a dead/,
+  ],
+  ["gives a dead letter's reason", { letters }, /^dead: AddressRejected, after 3 attempts$/],
+  ['believes a dead letter before the record of a failed drop', { letters, drops: dropsOf('Mail') }, /^dead/],
+  ['says who dropped an event', { drops: dropsOf('Mail') }, /^dropped: at noon by ops$/],
+  ["ignores another consumer's drop", { drops: dropsOf('Audit') }, /^notHandled/],
+  ['waits for an effect that is running', { record: { kind: 'started', until: DAY + 1 } }, /^waiting/],
+  [
+    'does not guess after a crash',
+    { record: { kind: 'started', until: DAY } },
+    /^unknown.*may have happened/,
+  ],
+  [
+    'warns that a dead letter may have had its effect',
+    { record: { kind: 'started', until: 0 }, letters },
+    /^dead.*may have happened/,
+  ],
+  [
+    'does not let a consumer wait for an event that it will not get',
+    { patterns, status: 'scheduled' },
+    /^notMeant/,
+  ],
+  ['waits for an event that is dead in the outbox', { status: 'dead' }, /^waiting.*redrive/],
+  ['says why a consumer cannot be read', { error: 'denied', status: 'pending' }, /^unknown: denied$/],
+  [
+    'does not call an event waiting just because the queue has messages',
+    { queued: 2 },
+    /^notHandled.*may be waiting.*2 messages/,
+  ],
+  [
+    'points to the undelivered queue',
+    { undelivered: 1 },
+    /queue is empty; its undelivered queue has 1 message$/,
+  ],
+  [
+    'does not rule out a dead letter that it could not see',
+    { letterGaps: ['denied'] },
+    /may be a dead letter/,
+  ],
+  [
+    'mentions a filter that it cannot decide',
+    { patterns: [{ detail: { n: [1] } }] },
+    /pattern may exclude it$/,
+  ],
+  ['knows nothing without an inbox', { inbox: undefined }, /^unknown: without an inbox/],
+  [
+    'knows nothing if the inbox cannot be read',
+    { record: { kind: 'unread', error: 'denied' } },
+    /^unknown.*denied/,
+  ],
+  [
+    'knows nothing once the inbox may have forgotten',
+    { now: 35 * DAY },
+    /^unknown.*forgets an event after 35 d/,
+  ],
+])('%s', (_, given, expected) => {
+  expect(outcome(given)).toMatch(expected)
+})
