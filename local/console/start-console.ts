@@ -9,6 +9,7 @@ import { Poison } from './actions/poison.js'
 import { type AddressedRequest, findRequests } from './actions/sample-requests.js'
 import type { ConsoleState } from './console-state.js'
 import { EventReader } from './event-reader.js'
+import { searchHistory } from './search-history.js'
 import { ConsoleServer, pageAssets } from './server/console-server.js'
 import { LiveState, StateStream } from './server/state-stream.js'
 import { ConsoleWatch } from './watch/console-watch.js'
@@ -124,6 +125,13 @@ export async function startConsole(
       assets: await pageAssets(),
       states,
       open: (eventId) => events.open(eventId),
+      history: (aggregate) =>
+        searchHistory(
+          clients,
+          watch.outboxes.map(({ outbox }) => outbox),
+          aggregate,
+          clock.now(),
+        ),
       queues: () => allQueues(cloud, clients),
       act: (name, input) => act(actions, name, input),
     })

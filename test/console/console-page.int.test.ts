@@ -46,6 +46,13 @@ const stage = (title: string): Locator =>
 /** The newest event's line. */
 const newest = (): Locator => page.locator('tbody tr').first()
 
+const history = (): Locator => page.getByRole('region', { name: 'What happened to an aggregate?' })
+
+async function search(aggregate: string): Promise<void> {
+  await history().getByLabel('Aggregate', { exact: true }).fill(aggregate)
+  await button('Search').click()
+}
+
 async function advance(minutes: string): Promise<void> {
   await button(`Advance the clock by ${minutes}`).click()
   await outcome('The clock was moved')
@@ -86,6 +93,17 @@ it('shows an order go from the table to its consumers', async () => {
   ])
   expect(await page.getByLabel('Detail').inputValue()).toContain('"customerId": "customer-1"')
   await button('Close').click()
+})
+
+it('finds what happened to an order, and says when the text names no aggregate', async () => {
+  await search('42')
+  await history().getByText('Expected <Type>/<id>, such as Order/42.').waitFor()
+  await expect.poll(() => complaints.splice(0)).toEqual([expect.stringContaining('status of 400')])
+  await search(await newest().locator('.aggregate').innerText())
+  await history().getByText('OrderPlaced').waitFor()
+  const answer = await history().locator('article').innerText()
+  expect(answer).toMatch(/the outbox\s+published/)
+  expect(answer).toMatch(/shipping\s+not meant for it/)
 })
 
 it('shows what waits while EventBridge is cut off, for how long, and that it goes on then', async () => {
@@ -199,6 +217,8 @@ it('shows markup in an event as text', async () => {
   await newest().getByRole('button', { name: MARKUP }).click()
   await page.getByRole('heading', { name: MARKUP }).waitFor()
   expect(JSON.parse(await page.getByLabel('Detail').inputValue()).data).toEqual({ text: MARKUP })
+  await search(`Note/${MARKUP}`)
+  await history().getByText(MARKUP, { exact: true }).waitFor()
   expect(await page.title()).toBe('Outbox console')
   expect(await page.locator('img').count()).toBe(0)
   await button('Close').click()
@@ -238,6 +258,8 @@ it('sends a request that the app did not declare', async () => {
 })
 
 it('has no fault that axe finds, light and dark, with an event opened', async () => {
+  await search(await newest().locator('.aggregate').innerText())
+  await history().locator('article').first().waitFor()
   await newest().getByRole('button').click()
   await page.getByLabel('Detail').waitFor()
   await page.evaluate(axe.source)

@@ -5,6 +5,7 @@ import type { ConsoleState } from '../console-state.js'
 import { clockText, useNow } from './clock.js'
 import { act, type Outcome, useConsoleState } from './connection.js'
 import { EventList } from './event-list.js'
+import { HistorySearch } from './history-search.js'
 import { OpenedEventPanel } from './opened-event-panel.js'
 import { Pipeline } from './pipeline.js'
 import { QueueList } from './queue-list.js'
@@ -62,6 +63,7 @@ export function App(): JSX.Element {
           <Pipeline key={outbox.name} outbox={outbox} isCut={state.isCut} now={now} run={run} open={open} />
         ))}
         <QueueList startsOpen={state.outboxes.length === 0} />
+        {state.outboxes.length > 0 && <HistorySearch lines={lines} />}
         {state.outboxes.length > 0 && (
           <div class={openedId === undefined ? 'events' : 'events with-opened'}>
             <EventList lines={state.events} now={now} openedId={openedId} open={open} />
