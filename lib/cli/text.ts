@@ -42,7 +42,12 @@ export function jsonText(value: unknown): string {
 export function shellWord(text: string): string {
   if (/^(?!=)[\w./:@=+-]+$/.test(text)) return text
   if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`
-  const bytes = (character: string): string => Buffer.from(character).toString('hex').replace(/../g, '\\x$&')
+  // No Buffer here, because the console's page imports this file.
+  const bytes = (character: string): string =>
+    Array.from(
+      new TextEncoder().encode(character),
+      (byte) => `\\x${byte.toString(16).padStart(2, '0')}`,
+    ).join('')
   return `$'${text.replace(/['\\!]/g, bytes).replace(UNPRINTABLE, bytes)}'`
 }
 
