@@ -11,7 +11,7 @@ try {
   const console = await startConsole(cloud, { port: 0, onWarning: process.emitWarning })
   const browser = await startBrowser()
   try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 860 } })
+    const page = await browser.newPage({ viewport: { width: 1280, height: 1020 } })
     await page.goto(console.url)
     const press = async (name: string, answer: string): Promise<void> => {
       await page.getByRole('button', { name, exact: true }).click()
