@@ -57,7 +57,7 @@ describe('texts of the operating commands', () => {
     const aws = async (): Promise<never> => {
       throw new Error('of AWS \u009b2J')
     }
-    await withOutbox({ table: 't', region: 'us-east-1' }, { out: vi.fn(), error }, aws)
+    await withOutbox({ table: 't', region: 'us-east-1' }, { out: vi.fn(), error }, aws, { usesKeys: false })
     expect([...asked, ...error.mock.calls.flat()]).toEqual([
       'Redrive \\u001b]0;a\\u0007? [y/N] ',
       'Error: of AWS \\u009b2J',
