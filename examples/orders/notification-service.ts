@@ -1,4 +1,5 @@
-import { Duration } from 'aws-cdk-lib'
+import { Duration, RemovalPolicy } from 'aws-cdk-lib'
+import { AttributeType, Billing, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Queue, QueueEncryption } from 'aws-cdk-lib/aws-sqs'
 import { Construct } from 'constructs'
 import type { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -9,6 +10,8 @@ import { exampleFunction } from './example-function.js'
 export class Notifications extends Construct {
   /** The queue that an external mail service reads. */
   readonly mailQueue: Queue
+  /** Email addresses that support has entered for single orders. */
+  readonly addresses: TableV2
   readonly consumer: OutboxConsumer
 
   constructor(scope: Construct, id: string, outbox: TransactionalOutbox) {
@@ -18,9 +21,15 @@ export class Notifications extends Construct {
       enforceSSL: true,
       retentionPeriod: Duration.days(14),
     })
+    this.addresses = new TableV2(this, 'Addresses', {
+      partitionKey: { name: 'pk', type: AttributeType.STRING },
+      billing: Billing.onDemand(),
+      pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
+      removalPolicy: RemovalPolicy.RETAIN,
+    })
     const handler = exampleFunction(this, 'Function', {
       entry: 'notifications.ts',
-      environment: { MAIL_QUEUE_URL: this.mailQueue.queueUrl },
+      environment: { MAIL_QUEUE_URL: this.mailQueue.queueUrl, ADDRESS_TABLE_NAME: this.addresses.tableName },
     })
     this.consumer = outbox.addConsumer('Consumer', {
       scope: this,
@@ -31,5 +40,6 @@ export class Notifications extends Construct {
       inbox: { effects: 'outside' },
     })
     this.mailQueue.grant(handler, 'sqs:SendMessage')
+    this.addresses.grant(handler, 'dynamodb:GetItem')
   }
 }

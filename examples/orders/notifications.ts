@@ -1,20 +1,38 @@
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
-import { createConsumer, on } from 'serverless-outbox'
+import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
+import { createConsumer, on, PermanentError } from 'serverless-outbox'
+import { z } from 'zod'
 import { orderPaid } from './events.js'
 
 // Sends a thank-you email for each payment. An email cannot be part of a transaction, so the inbox records the event
 // before and after sending. It is sent once, unless the process crashes in between. The mail service gets the event's
-// ID, so it can detect that duplicate.
+// ID, so it can detect that duplicate. If the service is down, the handler throws, and the event is retried for a day.
 
+// Without time-outs, a call that gets no response hangs until the function's time is up.
+const requestHandler = { connectionTimeout: 10_000, socketTimeout: 2_000 }
+const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ requestHandler }))
 const queues = new SQSClient({})
 const QueueUrl = process.env['MAIL_QUEUE_URL'] ?? ''
+const TableName = process.env['ADDRESS_TABLE_NAME'] ?? ''
 
 export const handler = createConsumer({
   inbox: { effects: 'outside' },
   events: [
     on(orderPaid, async ({ eventId, aggregateId: orderId, data }) => {
-      const mail = { template: 'thank-you', orderId, total: data.total, idempotencyKey: eventId }
+      const to = await specialAddress(orderId)
+      const mail = { template: 'thank-you', orderId, to, total: data.total, idempotencyKey: eventId }
       await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(mail) }))
     }),
   ],
 })
+
+/** Support can enter an address for an order. Without one, the mail service uses the customer's own. */
+async function specialAddress(orderId: string): Promise<string | undefined> {
+  const Key = { pk: `ORDER#${orderId}` }
+  const { Item } = await documents.send(new GetCommand({ TableName, Key, ConsistentRead: true }))
+  const address = z.email().optional().safeParse(Item?.['address'])
+  // Trying again cannot help, so the event becomes a dead letter with this reason. Redrive it after the correction.
+  if (!address.success) throw new PermanentError('AddressRejected')
+  return address.data
+}

@@ -47,6 +47,7 @@ export class OrdersStack extends Stack {
       ShippingQueueUrl: shipping.consumer.queue.queueUrl,
       NotificationsQueueUrl: notifications.consumer.queue.queueUrl,
       MailQueueUrl: notifications.mailQueue.queueUrl,
+      AddressTableName: notifications.addresses.tableName,
       AuditTableName: audit.table.tableName,
       AuditQueueUrl: audit.consumer.queue.queueUrl,
     }

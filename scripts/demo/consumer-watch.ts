@@ -4,7 +4,15 @@ import { type DemoResult, percentile } from './report.js'
 /** The results that the demo's stages measure themselves. */
 type Stages = Pick<
   DemoResult,
-  'deduplicated' | 'duringOutage' | 'latencyMs' | 'redriven' | 'redelivered' | 'shipped' | 'mailed'
+  | 'deduplicated'
+  | 'duringOutage'
+  | 'latencyMs'
+  | 'redriven'
+  | 'redelivered'
+  | 'shipped'
+  | 'mailed'
+  | 'retried'
+  | 'rejected'
 >
 
 type Json = Readonly<Record<string, unknown>>

@@ -2,6 +2,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import {
   DeleteMessageBatchCommand,
   GetQueueAttributesCommand,
+  type Message,
   ReceiveMessageCommand,
   SendMessageCommand,
   SQSClient,
@@ -55,8 +56,9 @@ export class Operator {
     return items
   }
 
-  async create(item: Item): Promise<void> {
-    await this.#documents.send(new PutCommand({ TableName: this.#outputs.TableName, Item: item }))
+  /** Writes an item, by default to the outbox's table. */
+  async create(item: Item, TableName: string = this.#outputs.TableName): Promise<void> {
+    await this.#documents.send(new PutCommand({ TableName, Item: item }))
   }
 
   /** Replaces a row's detail with the correct one. */
@@ -133,14 +135,18 @@ export class Operator {
 
   /** Deletes all messages from the dead-letter queue, and returns their bodies. */
   async emptyDeadLetterQueue(): Promise<readonly string[]> {
-    const QueueUrl = this.#outputs.DeadLetterQueueUrl
-    const bodies: string[] = []
+    return (await this.takeMessages(this.#outputs.DeadLetterQueueUrl)).map(({ Body = '' }) => Body)
+  }
+
+  /** Deletes all messages from a queue, and returns them. */
+  async takeMessages(QueueUrl: string): Promise<readonly Message[]> {
+    const taken: Message[] = []
     for (;;) {
       const { Messages: messages = [] } = await this.#queues.send(
-        new ReceiveMessageCommand({ QueueUrl, MaxNumberOfMessages: 10 }),
+        new ReceiveMessageCommand({ QueueUrl, MaxNumberOfMessages: 10, MessageAttributeNames: ['All'] }),
       )
-      if (messages.length === 0) return bodies
-      bodies.push(...messages.map(({ Body = '' }) => Body))
+      if (messages.length === 0) return taken
+      taken.push(...messages)
       const Entries = messages.map(({ ReceiptHandle }, index) => ({ Id: String(index), ReceiptHandle }))
       await this.#queues.send(new DeleteMessageBatchCommand({ QueueUrl, Entries }))
     }

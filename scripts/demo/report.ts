@@ -19,6 +19,10 @@ export interface DemoResult {
   readonly mailed: number
   /** Dead letters that were delivered after the repair. */
   readonly redriven: number
+  /** Mails that went out after the mail service had been down for an hour. */
+  readonly retried: number
+  /** Mails that became a dead letter with its reason, and went out after a redrive. */
+  readonly rejected: number
   /** From the commit to the consumer, milliseconds. */
   readonly latencyMs: { readonly p50: number; readonly p99: number }
 }
@@ -33,6 +37,8 @@ const MEANING: readonly (readonly [keyof Omit<DemoResult, 'latencyMs'>, string])
   ['redelivered', 'messages delivered to consumers again'],
   ['shipped', 'orders, still one per payment'],
   ['mailed', 'thank-you emails, still one per payment'],
+  ['retried', 'of them, after an hour without the mail service'],
+  ['rejected', 'of them, after a bad address and a redrive'],
   ['deadLettered', 'events that needed a repair'],
   ['redriven', 'of them, delivered after the repair'],
   ['phantom', 'arrived, but never committed'],

@@ -3,6 +3,7 @@ import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-a
 import { ConsumerWatch } from './consumer-watch.js'
 import { runDeadLetter } from './dead-letter-stage.js'
 import { runDuplicates } from './duplicates-stage.js'
+import { runFailingHandler } from './handler-stage.js'
 import { HandmadeEvent } from './handmade-event.js'
 import { MessageCopies } from './message-copies.js'
 import { Operator, type OutboxOutputs } from './operator.js'
@@ -28,6 +29,7 @@ const PATIENCE = 60_000
 
 const MOST_DURING_OUTAGE = 20
 const MAX_REPEATED_ORDERS = 5
+const MAX_FAILING_ORDERS = 4
 const HANDMADE_EVENTS = 1
 
 /** True when nothing is lost, and a custom bus has delivered no duplicate. */
@@ -55,8 +57,12 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
 
     const late = ordersDuringOutage(orders)
     const repeated = Math.min(MAX_REPEATED_ORDERS, Math.floor((orders - late) / 2))
-    const ids = await progress.each('Placing orders', orders - late - repeated, CONCURRENT_CALLERS, () =>
-      client.place(),
+    const failing = Math.min(MAX_FAILING_ORDERS, Math.floor((orders - late - repeated) / 2))
+    const ids = await progress.each(
+      'Placing orders',
+      orders - late - repeated - failing,
+      CONCURRENT_CALLERS,
+      () => client.place(),
     )
     await progress.each('Paying orders', ids.length, CONCURRENT_CALLERS, (index) =>
       client.pay(ids[index] ?? ''),
@@ -75,6 +81,7 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
     // With `--json`, a program reads stdout, so the notice goes to stderr with the rest of the narration.
     const show = (body: string): void => (json ? progress.tell : console.log)(deadLetterText(body))
     const redriven = await runDeadLetter({ cloud, operator, handmade, progress, show })
+    const mails = await runFailingHandler({ cloud, client, operator, progress, outputs }, failing)
     const effects = await runDuplicates({ cloud, operator, copies, progress, outputs })
 
     const consumed = await operator.count(outputs['AuditTableName'] ?? '', 'EVENT#')
@@ -83,11 +90,13 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
       duringOutage,
       redriven,
       ...repeats,
+      ...mails,
       ...effects,
     })
     if (json) console.log(JSON.stringify(result))
     else printTable(result)
-    return passed(result, orders) && (bus === 'classic' || result.duplicates === 0)
+    const areMailsSent = mails.retried + mails.rejected === failing
+    return passed(result, orders) && areMailsSent && (bus === 'classic' || result.duplicates === 0)
   } catch (error) {
     console.error(error instanceof Error ? error.message : error)
     return false
