@@ -24,9 +24,9 @@ export function probeFunction(scope: Construct, id: string, role?: IRole): Lambd
   return probe
 }
 
-/** Lets a consumer's probe record its effects, and adds the outputs `<name>Inbox` and `<name>Queue`. */
+/** Lets a consumer's probe record its effects. Adds the outputs `<name>Inbox`, `<name>Queue` and `<name>DeadLetters`. */
 export function recordEffects(consumer: OutboxConsumer): void {
-  const { consumerName, handler, inboxTable, queue } = consumer
+  const { consumerName, handler, inboxTable, queue, deadLetterQueue } = consumer
   if (inboxTable === undefined) throw new TypeError(`The consumer ${consumerName} needs \`inbox: true\`.`)
   // Grant only these keys, so that the inbox itself has to work with the permissions that the construct grants.
   Grant.addToPrincipal({
@@ -38,6 +38,7 @@ export function recordEffects(consumer: OutboxConsumer): void {
   addOutputs(consumer, {
     [`${consumerName}Inbox`]: inboxTable.tableName,
     [`${consumerName}Queue`]: queue.queueUrl,
+    [`${consumerName}DeadLetters`]: deadLetterQueue.queueUrl,
   })
 }
 

@@ -8,7 +8,7 @@ import { encryptedQueue } from '../cdk/queue.js'
 import { OUTBOX_INDEX } from '../cdk/table/table.js'
 import { TransactionalOutbox } from '../cdk/transactional-outbox.js'
 import { DEFAULT_TTL_ATTRIBUTE } from '../environment.js'
-import { SOURCE } from './probe/protocol.js'
+import { GIVE_UP_SECONDS, SOURCE } from './probe/protocol.js'
 import { addOutputs, allow, probeFunction, recordEffects } from './stack-probe.js'
 
 /** Every way to write an item. */
@@ -49,8 +49,9 @@ export function addAcceptanceResources(stack: Stack): void {
 /** The default settings and guards, with an archive and two consumers. */
 function mainOutbox(stack: Stack): TransactionalOutbox {
   const outbox = new TransactionalOutbox(stack, 'Main', { source: SOURCE, archive: true })
+  const retry = { giveUpAfter: Duration.seconds(GIVE_UP_SECONDS) }
   // A new account runs only ten functions at once, and cannot reserve any of them.
-  const common = { inbox: true, maxConcurrency: 2 } as const
+  const common = { inbox: true, maxConcurrency: 2, retry } as const
   recordEffects(
     outbox.addConsumer('Standard', {
       ...common,

@@ -24,6 +24,8 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['partiql-conditions', 'fail', 'publish: ok'],
   ['consumer-hold', 'fail', '2, 1'],
   ['consumer-fifo', 'fail', '0 handled'],
+  ['retry-backoff', 'fail', 'not on time'],
+  ['retry-backoff-fifo', 'fail', 'no dead letter'],
   ['permission-removed', 'not run', 'had no effect'],
   ['alarm-iterator-age', 'not run', 'had no effect'],
   ['stream-failure-message', 'fail', 'no message'],
@@ -60,6 +62,8 @@ function sabotage(stack: Stack): void {
 
 const misbehave: Interceptor = async ({ operation, caller, input }, next) => {
   if (operation === 'PutPermission') return jsonResponse({})
+  // Like a poller that restores the queue's own timeout.
+  if (operation === 'ChangeMessageVisibility' && caller.kind === 'function') return jsonResponse({})
   if (operation === 'StartMessageMoveTask')
     throw new AwsError('InvalidParameterValue', 'Not a dead-letter queue.')
   if (operation === 'GetQueueAttributes' && caller.name.startsWith('Neighbour'))

@@ -100,6 +100,7 @@ async function receive(context: CheckContext, queue: string, VisibilityTimeout: 
         QueueUrl: context.output(queue),
         MaxNumberOfMessages: 10,
         MessageSystemAttributeNames: ['SentTimestamp'],
+        MessageAttributeNames: ['All'],
         VisibilityTimeout,
       }),
     )

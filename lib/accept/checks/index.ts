@@ -6,6 +6,7 @@ import { DELIVERY_CHECKS } from './delivery.js'
 import { OUTAGE_CHECKS } from './outages.js'
 import { PERMISSION_CHECKS } from './permissions.js'
 import { RECOVERY_CHECKS } from './recovery.js'
+import { RETRY_CHECKS } from './retries.js'
 import { STREAM_CHECKS } from './stream.js'
 import { TABLE_CHECKS } from './table.js'
 
@@ -14,6 +15,7 @@ export const CHECKS: readonly Check[] = [
   ...TABLE_CHECKS,
   ...DELIVERY_CHECKS,
   ...CONSUMER_CHECKS,
+  ...RETRY_CHECKS,
   ...STREAM_CHECKS,
   ...OUTAGE_CHECKS,
   ...RECOVERY_CHECKS,

@@ -17,6 +17,12 @@ export const SOURCE = 'acceptance'
 /** Each kind of aggregate has one event type of the same name, and its own consumer. */
 export type AggregateType = 'Standard' | 'Fifo'
 
+/** A consumer's handler fails for an event with this text, and asks to wait for `GIVE_UP_SECONDS`. */
+export const FAILING_TEXT = 'fail'
+
+/** The consumers' `retry.giveUpAfter`. It is far from both 0 and their queues' visibility timeout. */
+export const GIVE_UP_SECONDS = 40
+
 export interface CommitRequest {
   readonly tableName: string
   /** Committed one after the other. */

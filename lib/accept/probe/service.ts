@@ -2,6 +2,7 @@ import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { type ConsumedEvent, on } from '../../consumer/consumer-options.js'
 import { createConsumer } from '../../consumer/create-consumer.js'
+import { RetryLaterError } from '../../consumer/handler-errors.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { defineEvent, type OutboxEvent } from '../../event/define-event.js'
 import { Outbox } from '../../outbox/outbox.js'
@@ -11,6 +12,8 @@ import {
   type CommitRequest,
   type CommittedEvent,
   type Effect,
+  FAILING_TEXT,
+  GIVE_UP_SECONDS,
   itemKey,
   type PlannedTransaction,
   RECEIPT_ATTRIBUTE,
@@ -92,7 +95,9 @@ export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler 
 }
 
 /** Deliberately not idempotent: an event that is handled twice is listed twice. */
-function recordEffect({ eventId, aggregateId }: ConsumedEvent, tx: Transaction): void {
+function recordEffect({ eventId, aggregateId, data }: ConsumedEvent, tx: Transaction): void {
+  if ((data as { readonly text?: string }).text === FAILING_TEXT)
+    throw new RetryLaterError('Failing', { seconds: GIVE_UP_SECONDS })
   const effect: Effect = { eventId, at: Date.now() }
   tx.update({
     Key: itemKey('EFFECTS', aggregateId),
