@@ -27,8 +27,13 @@ export async function chaosCommand(
   }
   try {
     prepare?.()
-    const { result, faults } = await runChaos({ ...options, ...run, say: terminal.error })
-    for (const line of options.json ? [JSON.stringify(result)] : tableLines(result)) terminal.out(line)
+    const { outbox, handlers } = await runChaos({ ...options, ...run, say: terminal.error })
+    const result = { ...outbox?.result, seed: options.seed, handlers: handlers?.result }
+    const faults = [...(outbox?.faults ?? []), ...(handlers?.faults ?? [])]
+    for (const line of options.json
+      ? [JSON.stringify(result)]
+      : tableLines({ outbox, handlers }, options.seed))
+      terminal.out(line)
     for (const fault of faults) terminal.error(fault)
     return faults.length === 0 ? EXIT_CODE.done : EXIT_CODE.failed
   } catch (error) {

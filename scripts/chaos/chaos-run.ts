@@ -2,7 +2,7 @@ import { Ledger } from 'serverless-outbox/local'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
 import { Operator } from '../demo/operator.js'
 import type { ChaosCloud } from './chaos-cloud.js'
-import { FUNCTIONS } from './chaos-stack.js'
+import { FUNCTIONS, LEDGER_QUEUE } from './chaos-stack.js'
 import { FailingEntries } from './failing-entries.js'
 import { Killer } from './killer.js'
 import { Load } from './load.js'
@@ -62,7 +62,7 @@ export class ChaosRun {
     this.#plan = plan
     this.#options = options
     this.#say = say
-    this.#ledger = new Ledger(cloud, outputs.LedgerQueueUrl)
+    this.#ledger = new Ledger(cloud, LEDGER_QUEUE)
     this.#killer = new Killer(cloud, ({ victim, when }, call) => {
       this.#witness.killed(call)
       say(`  the ${victim} dies ${when} its ${call.operation}`)

@@ -4,16 +4,30 @@ import { parseArgs } from 'node:util'
 export interface ChaosOptions {
   /** How many events are committed, exactly. */
   readonly events: number
-  /** How many times the relay, the sweeper or the redrive function is killed in the middle of a call. */
+  /**
+   * How many times the relay, the sweeper or the redrive function is killed in the middle of a call. The
+   * handlers' part plans as many kills of its own.
+   */
   readonly kills: number
   /** Seeds every random decision. */
   readonly seed: number
 }
 
-export const USAGE: string = `usage: npm run chaos -- [--events N] [--kills K] [--seed S] [--json]
+export type Bus = 'classic' | 'custom'
+
+export interface Selection {
+  /** @default 'classic' */
+  readonly bus?: Bus
+  /** @default - both parts */
+  readonly only?: 'outbox' | 'handlers'
+}
+
+export const USAGE: string = `usage: npm run chaos -- [--events N] [--kills K] [--seed S] [--bus B] [--only PART] [--json]
   --events   10 to 20000, default 500
   --kills    0 to 1000, default 20
   --seed     0 to 4294967295, repeats the plan of an earlier run; default a new one
+  --bus      classic or custom, default classic
+  --only     outbox (from the commit to the bus) or handlers (on to their effects), default both
   --json     the result as one JSON object on the last line`
 
 const NUMBERS = {
@@ -23,13 +37,15 @@ const NUMBERS = {
 } as const
 
 /** @throws Error saying which flag is wrong, and how */
-export function parseOptions(args: readonly string[]): ChaosOptions & { readonly json: boolean } {
+export function parseOptions(args: readonly string[]): ChaosOptions & Selection & { readonly json: boolean } {
   const { values } = parseArgs({
     args: withNegatives(args),
     options: {
       events: { type: 'string' },
       kills: { type: 'string' },
       seed: { type: 'string' },
+      bus: { type: 'string' },
+      only: { type: 'string' },
       json: { type: 'boolean', default: false },
     },
   })
@@ -41,7 +57,20 @@ export function parseOptions(args: readonly string[]): ChaosOptions & { readonly
     if (value >= from && value <= to) return value
     throw new Error(`Expected \`--${name}\` to be a whole number from ${from} to ${to}, got \`${text}\``)
   }
-  return { events: number('events'), kills: number('kills'), seed: number('seed'), json: values.json }
+  const choice = <Value extends string>(name: keyof Selection, ...choices: Value[]): Value | undefined => {
+    const text = values[name]
+    const value = choices.find((one) => one === text)
+    if (text === value) return value
+    throw new Error(`Expected \`--${name}\` to be ${choices.join(' or ')}, got \`${text}\``)
+  }
+  return {
+    events: number('events'),
+    kills: number('kills'),
+    seed: number('seed'),
+    bus: choice('bus', 'classic', 'custom'),
+    only: choice('only', 'outbox', 'handlers'),
+    json: values.json,
+  }
 }
 
 /** Joins `--seed -1` into one argument. Otherwise the parser would read `-1` as a flag, and print a long error. */

@@ -23,7 +23,7 @@ export class Outage {
 
   readonly interceptor: Interceptor = async (call, next, signal) => {
     const left = this.#until - this.#clock.now()
-    if (call.service !== 'events' || left <= 0) return next()
+    if (!['events', 'eventsv2'].includes(call.service) || left <= 0) return next()
     if (this.#kind === 'unavailable') throw new AwsError('ServiceUnavailable', 'EventBridge is down.', 503)
     await call.idle(() => this.#clock.sleep(left, signal))
     throw new ConnectionReset()

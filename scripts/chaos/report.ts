@@ -1,8 +1,11 @@
+import type { ConsumerResult, HandlersVerdict } from './handlers/handler-verdict.js'
+import { CONSUMERS } from './handlers/protocol.js'
+import type { Verdicts } from './run-chaos.js'
 import type { ChaosResult } from './verdict.js'
 
 const MEANING: readonly (readonly [keyof ChaosResult, string])[] = [
   ['committed', 'events that were committed'],
-  ['delivered', 'events that reached the target of the EventBridge rule'],
+  ['delivered', "events that reached a consumer's queue"],
   ['deadLettered', 'events with a notice in the dead-letter queue'],
   ['redriven', 'dead letters that arrived after the repair'],
   ['kills', 'times that a function was killed during a call'],
@@ -14,13 +17,46 @@ const MEANING: readonly (readonly [keyof ChaosResult, string])[] = [
   ['lost', 'committed events that neither arrived nor became dead letters'],
 ]
 
-export function tableLines(result: ChaosResult): string[] {
+const CONSUMER_MEANING: readonly (readonly [keyof ConsumerResult, string])[] = [
+  ['handled', 'events that took effect'],
+  ['dead', 'events that can never succeed, and are dead letters'],
+  ['failed', 'tries that failed'],
+  ['hung', 'tries that outlasted the timeout'],
+  ['killed', 'times that the function crashed or was killed'],
+  ['moved', 'dead letters that the keeper moved to S3'],
+  ['redriven', 'dead letters that the command sent again'],
+  ['repeats', 'extra effects, which only Outside may have'],
+  ['reordered', 'effects out of order, checked for Fifo and Hold'],
+  ['lost', 'committed events with neither an effect nor a dead letter'],
+]
+
+export function tableLines({ outbox, handlers }: Verdicts, seed: number): string[] {
+  return [
+    ...(outbox === undefined ? [] : outboxLines(outbox.result)),
+    ...(handlers === undefined ? [] : handlerLines(handlers.result)),
+    '',
+    `  To repeat the plan, run it with --seed ${seed} and the same other flags.`,
+  ]
+}
+
+function outboxLines(result: ChaosResult): string[] {
   return [
     '',
     ...MEANING.map(
       ([name, meaning]) => `  ${name.padEnd(15)}${String(result[name]).padStart(6)}   ${meaning}`,
     ),
+  ]
+}
+
+function handlerLines({ consumers }: HandlersVerdict['result']): string[] {
+  const row = (name: string, cells: readonly (string | number)[]): string =>
+    `  ${name.padEnd(11)}${cells.map((cell) => String(cell).padStart(10)).join('')}`
+  return [
     '',
-    `  To repeat the plan, run it with --seed ${result.seed} and the same --events and --kills.`,
+    row('', CONSUMERS),
+    ...CONSUMER_MEANING.map(([name, meaning]) => {
+      const cells = CONSUMERS.map((consumer) => consumers[consumer][name])
+      return `${row(name, cells)}   ${meaning}`
+    }),
   ]
 }

@@ -105,13 +105,13 @@ function reversals(
   return count
 }
 
-function fault(count: number, what: string, ids: readonly string[]): string[] {
+export function fault(count: number, what: string, ids: readonly string[]): string[] {
   if (count === 0) return []
   const named = ids.slice(0, MAX_NAMED).join(', ')
   return [`${count} ${count === 1 ? 'event' : 'events'} ${what}: ${named}${count > MAX_NAMED ? ', …' : ''}`]
 }
 
-function missing(what: string, count: number, wanted: number): string[] {
+export function missing(what: string, count: number, wanted: number): string[] {
   return count === wanted ? [] : [`Expected ${wanted} ${what}, got ${count}`]
 }
 

@@ -1,7 +1,7 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, GetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
-import { defineEvent, Outbox, type OutboxEvent } from 'serverless-outbox'
-import { z } from 'zod'
+import { Outbox, type OutboxEvent } from 'serverless-outbox'
+import { booked, reminder } from './events.js'
 import type { Role } from './role.js'
 
 // A service that uses the outbox. It is a Lambda function, so that the local cloud can kill it like the others.
@@ -20,10 +20,6 @@ export interface Written {
   /** The intended detail, before it was corrupted. */
   readonly detail: string
 }
-
-const data = z.strictObject({ role: z.string(), entry: z.int() })
-const booked = defineEvent('Booked', { version: 1, aggregateType: 'Account', schema: data })
-const reminder = defineEvent('Reminder', { version: 1, aggregateType: 'Reminder', schema: data })
 
 const client = DynamoDBDocumentClient.from(new DynamoDBClient({}))
 const outbox = Outbox.fromEnvironment({ client })

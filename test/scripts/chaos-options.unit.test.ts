@@ -19,7 +19,16 @@ describe('the flags of chaos', () => {
     })
   })
 
+  it('takes a bus and a part', () => {
+    expect(parseOptions(['--bus', 'custom', '--only', 'handlers'])).toMatchObject({
+      bus: 'custom',
+      only: 'handlers',
+    })
+  })
+
   it.each([
+    [['--bus', 'Custom'], 'Expected `--bus` to be classic or custom, got `Custom`'],
+    [['--only', ''], 'Expected `--only` to be outbox or handlers, got ``'],
     [['--events', '9'], 'Expected `--events` to be a whole number from 10 to 20000, got `9`'],
     [['--events', ''], 'Expected `--events` to be a whole number from 10 to 20000, got ``'],
     [['--events', '1e3'], 'Expected `--events` to be a whole number from 10 to 20000, got `1e3`'],

@@ -1,6 +1,7 @@
 import { jsonResponse, type LocalCloud } from 'serverless-outbox/local'
 import { describe, expect, it, vi } from 'vitest'
 import { type ChaosCommand, chaosCommand } from '../../scripts/chaos/chaos-command.js'
+import type { HandlersVerdict } from '../../scripts/chaos/handlers/handler-verdict.js'
 import type { ChaosResult } from '../../scripts/chaos/verdict.js'
 
 vi.setConfig({ testTimeout: 240_000 })
@@ -15,7 +16,7 @@ async function chaos(seed: number, command: ChaosCommand = {}): Promise<Ended> {
   const out: string[] = []
   const errors: string[] = []
   const code = await chaosCommand(
-    ['--events', '60', '--kills', '5', '--seed', String(seed), '--json'],
+    ['--events', '60', '--kills', '5', '--seed', String(seed), '--only', 'outbox', '--json'],
     { out: (line) => out.push(line), error: (line) => errors.push(line) },
     command,
   )
@@ -92,6 +93,22 @@ describe('chaos', () => {
       ]),
     )
     expect(code).toBe(1)
+  })
+
+  it('gives each event one effect or a dead letter, while handlers fail and dead letters move', async () => {
+    const out: string[] = []
+    const errors: string[] = []
+    const code = await chaosCommand(
+      '--only handlers --bus custom --events 24 --kills 3 --seed 2 --json'.split(' '),
+      { out: (line) => out.push(line), error: (line) => errors.push(line) },
+    )
+    expect(errors.at(-1)).toMatch(/^The handlers' part took/)
+    const { committed, consumers }: HandlersVerdict['result'] = JSON.parse(out.join('')).handlers
+    const results = Object.values(consumers)
+    expect([committed, ...results.map(({ handled, dead }) => handled + dead)]).toEqual([24, 24, 24, 24, 24])
+    for (const trouble of ['failed', 'hung', 'killed', 'moved', 'redriven'] as const)
+      expect(Math.max(...results.map((result) => result[trouble])), trouble).toBeGreaterThan(0)
+    expect(code).toBe(0)
   })
 
   it('stops where it is when it is interrupted', async () => {
