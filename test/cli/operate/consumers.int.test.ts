@@ -3,6 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import {
+  LambdaClient,
+  ListEventSourceMappingsCommand,
+  UpdateEventSourceMappingCommand,
+} from '@aws-sdk/client-lambda'
 import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
@@ -12,7 +17,7 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { defineEvent, Outbox } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import type { History } from '../../../lib/cli/history/history.js'
 import { EffectRecords } from '../../../lib/consumer/effect-records.js'
@@ -165,6 +170,21 @@ describe('a FIFO consumer with `retry` in another stack', () => {
       { result: 'problem', what: 'Mail has 13 dead letters' },
       { result: 'problem', what: 'EventBridge could not deliver 1 event to Mail' },
     ])
+  })
+
+  it('is a problem for doctor while its mapping is disabled', async () => {
+    const lambda = new LambdaClient(cloud.clientConfig)
+    onTestFinished(() => lambda.destroy())
+    const EventSourceArn = cloud.attribute('Post/Mail/Queue', 'Arn')
+    const { EventSourceMappings } = await lambda.send(new ListEventSourceMappingsCommand({ EventSourceArn }))
+    const enable = (Enabled: boolean) =>
+      lambda.send(new UpdateEventSourceMappingCommand({ UUID: EventSourceMappings?.[0]?.UUID, Enabled }))
+    await enable(false)
+    const { findings } = await json('doctor')
+    await enable(true)
+    expect(findings).toContainEqual(
+      expect.objectContaining({ result: 'problem', what: expect.stringContaining('Mail is stopped') }),
+    )
   })
 
   it('is unknown to a role without its grant, whose status and doctor still work', async () => {

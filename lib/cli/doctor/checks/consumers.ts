@@ -18,7 +18,7 @@ export const consumerMessages: Check = {
 }
 
 function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer[] {
-  const { name, dead, isDeadLowerBound, undelivered, error } = consumer
+  const { name, dead, isDeadLowerBound, undelivered, mapping, error } = consumer
   const flag = `--consumer ${shellWord(name)}`
   const findings: Answer[] = []
   if (dead !== null && dead > 0)
@@ -33,6 +33,13 @@ function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer[] {
       problem(
         `EventBridge could not deliver ${plural(undelivered, 'event')} to ${name}`,
         'recover them before they expire; docs/operations.md#consumer-undelivered',
+      ),
+    )
+  if (mapping === 'Disabled')
+    findings.push(
+      problem(
+        `${name} is stopped, because its event source mapping is disabled`,
+        'enable the mapping before the waiting messages expire',
       ),
     )
   if (error !== null) findings.push(unknown(`Cannot check ${name}: ${error}`))
