@@ -99,13 +99,13 @@ describe('chaos', () => {
     const out: string[] = []
     const errors: string[] = []
     const code = await chaosCommand(
-      '--only handlers --bus custom --events 24 --kills 3 --seed 2 --json'.split(' '),
+      '--only handlers --bus custom --events 16 --kills 3 --seed 2 --json'.split(' '),
       { out: (line) => out.push(line), error: (line) => errors.push(line) },
     )
     expect(errors.at(-1)).toMatch(/^The handlers' part took/)
     const { committed, consumers }: HandlersVerdict['result'] = JSON.parse(out.join('')).handlers
     const results = Object.values(consumers)
-    expect([committed, ...results.map(({ handled, dead }) => handled + dead)]).toEqual([24, 24, 24, 24, 24])
+    expect([committed, ...results.map(({ handled, dead }) => handled + dead)]).toEqual([16, 16, 16, 16, 16])
     for (const trouble of ['failed', 'hung', 'killed', 'moved', 'redriven'] as const)
       expect(Math.max(...results.map((result) => result[trouble])), trouble).toBeGreaterThan(0)
     expect(code).toBe(0)

@@ -32,6 +32,9 @@ const REDRIVE_EVERY_WAVES = 4
 const LATEST_KILLED_CALL = 5
 const FAULT_SHARE = 0.03
 
+/** A crash loop takes dozens of cold starts, which would be most of a shorter run. */
+const FEWEST_EVENTS_FOR_A_CRASH_LOOP = 40
+
 /** How long to wait for the queues to empty, in simulated time. */
 const PATIENCE_MINUTES = 600
 const STEP_MINUTES = 2
@@ -56,7 +59,8 @@ export class HandlerRun {
     this.#options = options
     this.#say = say
     this.#random = seededRandom(options.seed ^ STREAM)
-    const looping = this.#pick(CONSUMERS)
+    const picked = this.#pick(CONSUMERS)
+    const looping = options.events < FEWEST_EVENTS_FOR_A_CRASH_LOOP ? undefined : picked
     this.#dependencies = forEachConsumer((name) => {
       const random = seededRandom(this.#below(2 ** 32))
       return new Dependency(cloud.logicalId(pathsOf(name).handler), random, name === looping)
