@@ -1,8 +1,10 @@
 import type { SQSClient } from '@aws-sdk/client-sqs'
 import { DEFAULT_TIMEOUTS } from '../aws/clients.js'
 import { messageAttributes } from '../aws/sqs-attributes.js'
+import { isPlainObject, parseJson } from '../util/json.js'
 import type { DeadLetterAttributes } from './dead-letter.js'
 import { isFifo, type ReceivedMessage } from './message.js'
+import type { QueueLimits } from './retry.js'
 
 export interface QueueUrls {
   readonly queueUrl: string
@@ -21,19 +23,42 @@ export interface ConsumerQueue {
   ) => Promise<void>
 }
 
-export function sqsQueue({ queueUrl, deadLetterQueueUrl }: QueueUrls): ConsumerQueue {
+export interface SqsQueue extends ConsumerQueue {
+  /** Asks SQS once. Every event source mapping needs that permission too. @throws the SDK's error */
+  readonly limits: (signal: AbortSignal) => Promise<QueueLimits | undefined>
+}
+
+export function sqsQueue({ queueUrl, deadLetterQueueUrl }: QueueUrls): SqsQueue {
   let client: SQSClient | undefined
+  let limits: QueueLimits | undefined
   // Loaded on demand, because messages that succeed don't need the SQS client.
   const load = async () => {
     const {
       ChangeMessageVisibilityCommand,
+      GetQueueAttributesCommand,
       SendMessageCommand,
       SQSClient: Client,
     } = await import('@aws-sdk/client-sqs')
     client ??= new Client({ requestHandler: DEFAULT_TIMEOUTS })
-    return { sqs: client, ChangeMessageVisibilityCommand, SendMessageCommand }
+    return { sqs: client, ChangeMessageVisibilityCommand, GetQueueAttributesCommand, SendMessageCommand }
   }
   return {
+    async limits(abortSignal) {
+      if (limits !== undefined) return limits
+      const { sqs, GetQueueAttributesCommand } = await load()
+      const command = new GetQueueAttributesCommand({
+        QueueUrl: queueUrl,
+        AttributeNames: ['MessageRetentionPeriod', 'RedrivePolicy'],
+      })
+      const { Attributes = {} } = await sqs.send(command, { abortSignal })
+      if (Attributes.MessageRetentionPeriod === undefined) return undefined
+      const policy = parseJson(Attributes.RedrivePolicy)
+      limits = {
+        retentionSeconds: Number(Attributes.MessageRetentionPeriod),
+        maxReceiveCount: isPlainObject(policy) ? Number(policy['maxReceiveCount']) : Number.POSITIVE_INFINITY,
+      }
+      return limits
+    },
     async postpone({ record }, seconds, abortSignal) {
       const { sqs, ChangeMessageVisibilityCommand } = await load()
       const input = { QueueUrl: queueUrl, ReceiptHandle: record.receiptHandle, VisibilityTimeout: seconds }

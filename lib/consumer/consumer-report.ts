@@ -66,6 +66,31 @@ export class ConsumerReport {
     this.#telemetry.count(CONSUMER_METRIC.held, 1)
   }
 
+  copyFailed(error: unknown, of: About): void {
+    this.#telemetry.warn(
+      "A held event's copy could not be read or written. Held events wait for their next check",
+      {
+        ...logged(of),
+        errorCode: reasonOf(error),
+      },
+    )
+  }
+
+  /** It is not counted as a failure, and `onError` is not called. Both happen if the event's own message fails. */
+  leftToItsMessage(error: unknown, of: About): void {
+    this.#telemetry.warn('A held event could not be handled from its copy, and waits for its own message', {
+      ...logged(of),
+      ...errorFields(error),
+    })
+  }
+
+  limitsUnknown(error: unknown, of: About): void {
+    this.#telemetry.warn(
+      "The queue's attributes could not be read, so a held event may use up its receives while its aggregate advances",
+      { ...logged(of), errorCode: reasonOf(error) },
+    )
+  }
+
   gapNotFilled(missing: readonly string[], of: About): void {
     this.#telemetry.count(CONSUMER_METRIC.gapNotFilled, 1)
     this.#telemetry.count(CONSUMER_METRIC.deadLetters, 1)

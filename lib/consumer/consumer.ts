@@ -4,6 +4,7 @@ import { mapConcurrently } from '../util/collections.js'
 import type { ConsumedEvent } from './consumer-options.js'
 import { isSafeToLog } from './consumer-report.js'
 import { type Delivery, type LambdaContext, withDelivery } from './delivery.js'
+import { drain } from './drain.js'
 import type { BatchFailer } from './fail-batch.js'
 import type { Interpreter, Task } from './interpreter.js'
 import { Invocation } from './invocation.js'
@@ -11,6 +12,7 @@ import {
   type BatchResponse,
   isFifo,
   isQueueBatch,
+  type Message,
   type Metadata,
   type QueueRecord,
   type ReceivedMessage,
@@ -35,6 +37,13 @@ export interface ConsumerParts extends UnhandledParts {
   readonly getsAllEvents: boolean
   /** Whether contexts are verified before a handler sees them. */
   readonly verifiesContext: boolean
+}
+
+interface HandledGroup {
+  /** The messages that must stay in the queue. */
+  readonly waiting: readonly ReceivedMessage[]
+  /** An event of the aggregate, if held events may be able to follow now. */
+  readonly toDrain?: Metadata
 }
 
 /**
@@ -75,12 +84,22 @@ export class Consumer {
         { path: 'hold' },
       )
     const messages = records.map((record) => this.#read(record))
-    const waiting = await mapConcurrently(
+    const groups = await mapConcurrently(
       fifo ? byMessageGroup(messages) : byAggregate(messages),
       (group) => this.#handleGroup(group, invocation),
       { concurrency: this.#parts.concurrency },
     )
-    const failed = new Set(waiting.flat().map(({ record }) => record))
+    // Copies come last, so that they take no time from the batch's own messages.
+    const drained = await this.#drain(
+      groups.flatMap(({ toDrain }) => toDrain ?? []),
+      invocation,
+    )
+    const failed = new Set(
+      groups
+        .flatMap(({ waiting }) => waiting)
+        .filter(({ message }) => message === undefined || !drained.has(message.metadata.eventId))
+        .map(({ record }) => record),
+    )
     await this.#parts.batchFailer?.failIfNeeded(records, failed, invocation)
     return {
       batchItemFailures: records
@@ -97,24 +116,48 @@ export class Consumer {
     }
   }
 
-  /** Returns the messages that must stay in the queue. */
-  async #handleGroup(group: readonly ReceivedMessage[], invocation: Invocation): Promise<ReceivedMessage[]> {
+  async #handleGroup(group: readonly ReceivedMessage[], invocation: Invocation): Promise<HandledGroup> {
     const waiting: ReceivedMessage[] = []
+    let toDrain: Metadata | undefined
+    let hasFailed = false
     for (const [index, received] of group.entries()) {
-      const problem = await this.#handleMessage(received, invocation)
-      if (problem === undefined) continue
+      const outcome = await this.#handleMessage(received, invocation)
+      if (outcome === undefined || outcome.kind === 'duplicate') continue
+      const { metadata } = received.message ?? {}
+      if (metadata?.aggregateVersion !== undefined) toDrain = metadata
+      if (outcome.kind === 'handled') continue
+      // An event that has just failed must not get a second try from its copy.
+      hasFailed ||= outcome.kind !== 'early'
       // To keep a message group in order, nothing may be handled after a message that stays in the queue.
       const followers = isFifo(received.record) ? group.slice(index + 1) : []
-      const fate = await new Unhandled(this.#parts, invocation, received).settle(problem, followers)
+      const fate = await new Unhandled(this.#parts, invocation, received).settle(outcome, followers)
       if (fate === 'dead') continue
       waiting.push(received, ...followers)
       if (followers.length > 0) break
     }
-    return waiting
+    return { waiting, toDrain: hasFailed ? undefined : toDrain }
   }
 
-  /** Returns undefined if the message is done. */
-  async #handleMessage(received: ReceivedMessage, invocation: Invocation): Promise<Problem | undefined> {
+  /** Returns the IDs of the events that were handled from their copies. */
+  async #drain(aggregates: readonly Metadata[], invocation: Invocation): Promise<ReadonlySet<string>> {
+    const { hold, interpreter, report, concurrency } = this.#parts
+    const copies = hold?.copies
+    if (copies === undefined) return new Set()
+    const handle = async (message: Message, attempt: number, signal: AbortSignal) =>
+      this.#run(await interpreter.interpret(message), invocation, { signal, attempt })
+    const handled = await mapConcurrently(
+      aggregates,
+      (aggregate) => drain(aggregate, { copies, report, invocation, handle }),
+      { concurrency },
+    )
+    return new Set(handled.flat())
+  }
+
+  /** Returns undefined if there was nothing to do. */
+  async #handleMessage(
+    received: ReceivedMessage,
+    invocation: Invocation,
+  ): Promise<Problem | Handled | undefined> {
     const { interpreter, clock } = this.#parts
     const { record, message } = received
     if (message === undefined) return { kind: 'refused', error: received.error }
@@ -134,7 +177,7 @@ export class Consumer {
     const { attempt } = receiptOf(record, clock.now())
     try {
       const handled = await invocation.runEvent((signal) => this.#run(task, invocation, { signal, attempt }))
-      return handled?.kind === 'early' ? { ...handled, event } : undefined
+      return handled?.kind === 'early' ? { ...handled, event } : handled
     } catch (error) {
       return { kind: 'failed', error, event }
     }

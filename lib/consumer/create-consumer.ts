@@ -23,6 +23,7 @@ import { ConsumerReport } from './consumer-report.js'
 import type { LambdaContext } from './delivery.js'
 import { EffectRecords } from './effect-records.js'
 import { BatchFailer } from './fail-batch.js'
+import { HeldCopies } from './held-copies.js'
 import { InboxStore } from './inbox-store.js'
 import { Interpreter, type InterpreterOptions } from './interpreter.js'
 import type { BatchResponse } from './message.js'
@@ -66,7 +67,7 @@ export function createConsumer(options: ConsumerOptions): ConsumerHandler {
       inbox?.effects === 'outside'
         ? new EffectRecords(inbox.client ?? defaultClient(), name, inboxTable(inbox, process.env))
         : undefined,
-    hold: hold === undefined ? undefined : holdOf(hold, process.env),
+    hold: hold === undefined ? undefined : holdOf(name, hold, options, process.env),
     retry: retry && { ...retry, queue: sqsQueue(retry), isOwnQueue: (arn: string) => arn === retry.queueArn },
     batchFailer: new BatchFailer((queueArn) => reportsItemFailures(options, process.env, queueArn)),
   }
@@ -76,9 +77,25 @@ export function createConsumer(options: ConsumerOptions): ConsumerHandler {
   return async (event, context) => (await consumer).handle(event, context)
 }
 
-function holdOf(hold: HoldSettings, environment: Environment): Hold {
+function holdOf(
+  consumer: string,
+  hold: HoldSettings,
+  { inbox, clock = systemClock, random = Math.random }: ConsumerOptions,
+  environment: Environment,
+): Hold {
   const settings = holdSettings(hold, environment)
-  return { ...settings, queue: sqsQueue(settings) }
+  const queue = sqsQueue(settings)
+  const copies =
+    inbox?.effects === 'transaction'
+      ? new HeldCopies({
+          client: documentClient(inbox.client),
+          consumer,
+          table: inboxTable(inbox, environment),
+          clock,
+          random,
+        })
+      : undefined
+  return { ...settings, queue, limits: queue.limits, copies }
 }
 
 /**

@@ -19,7 +19,13 @@ export interface InboxTable {
 export interface Remembered {
   readonly isHandled: boolean
   readonly highest?: Position
+  /** When `highest` last changed, in milliseconds since the epoch. Only recorded with `hold`. */
+  readonly movedAt?: number
 }
+
+export type Aggregate = Pick<Metadata, 'aggregateType' | 'aggregateId'>
+
+type Item = Readonly<Record<string, unknown>>
 
 /** Reads a consumer's inbox, and builds the inbox writes that go into the handler's transaction. */
 export class InboxStore {
@@ -33,32 +39,21 @@ export class InboxStore {
     this.#table = table
   }
 
-  /**
-   * Uses a consistent read, to see what other workers have committed.
-   *
-   * @throws the SDK's error, or UnprocessedKeys if DynamoDB skips a key, because guessing would be unsafe
-   */
+  /** @throws as `readItems` does */
   async read(metadata: Metadata): Promise<Remembered> {
-    const { tableName, keys } = this.#table
-    const handled = inboxKey(this.#consumer, metadata.eventId, keys)
+    const { keys } = this.#table
     const tracked = positionOf(metadata) === undefined ? [] : [orderKey(this.#consumer, metadata, keys)]
-    const { Responses, UnprocessedKeys } = await this.#client.send(
-      new BatchGetCommand({
-        RequestItems: { [tableName]: { ConsistentRead: true, Keys: [handled, ...tracked] } },
-      }),
-    )
-    if ((UnprocessedKeys?.[tableName]?.Keys ?? []).length > 0)
-      throw Object.assign(new Error('DynamoDB did not read all requested inbox keys'), {
-        name: 'UnprocessedKeys',
-      })
-    const items = Responses?.[tableName] ?? []
-    const named = (key: Record<string, string>) =>
-      items.find((item) => item[keys.partitionKey] === key[keys.partitionKey])
-    const [order] = tracked
-    return {
-      isHandled: named(handled) !== undefined,
-      highest: order === undefined ? undefined : readPosition(named(order)),
-    }
+    const wanted = [inboxKey(this.#consumer, metadata.eventId, keys), ...tracked]
+    const [handled, order] = await readItems(this.#client, this.#table, wanted)
+    const movedAt = Date.parse(String(order?.[INBOX_ATTRIBUTE.movedAt])) || undefined
+    return { isHandled: handled !== undefined, highest: readPosition(order), movedAt }
+  }
+
+  /** The highest position that was handled for an aggregate. @throws as `readItems` does */
+  async position(aggregate: Aggregate): Promise<Position | undefined> {
+    const key = orderKey(this.#consumer, aggregate, this.#table.keys)
+    const [order] = await readItems(this.#client, this.#table, [key])
+    return readPosition(order)
   }
 
   /**
@@ -84,13 +79,19 @@ export class InboxStore {
    * Builds the write that advances the aggregate's position. Its condition fails if another worker has changed the
    * position since it was read. The item has no TTL, because the aggregate's history would start over when it expired.
    */
-  moveTo(position: Position, metadata: Metadata, highest: Position | undefined): PutAction {
+  moveTo(
+    position: Position,
+    aggregate: Aggregate,
+    highest: Position | undefined,
+    movedAt?: number,
+  ): PutAction {
     const { tableName, keys } = this.#table
     const Item = {
-      ...orderKey(this.#consumer, metadata, keys),
+      ...orderKey(this.#consumer, aggregate, keys),
       [INBOX_ATTRIBUTE.version]: position.version,
       [INBOX_ATTRIBUTE.index]: position.index,
       [INBOX_ATTRIBUTE.count]: position.count,
+      ...(movedAt !== undefined && { [INBOX_ATTRIBUTE.movedAt]: new Date(movedAt).toISOString() }),
     }
     if (highest === undefined)
       return {
@@ -109,7 +110,28 @@ export class InboxStore {
   }
 }
 
-function readPosition(item: Readonly<Record<string, unknown>> | undefined): Position | undefined {
+/**
+ * Returns the item of each key, in the keys' order. The read is consistent, to see what other workers have committed.
+ *
+ * @throws the SDK's error, or UnprocessedKeys if DynamoDB skips a key, because guessing would be unsafe
+ */
+export async function readItems(
+  client: DynamoDBDocumentClient,
+  { tableName, keys: { partitionKey } }: InboxTable,
+  keys: readonly Record<string, string>[],
+): Promise<(Item | undefined)[]> {
+  const { Responses, UnprocessedKeys } = await client.send(
+    new BatchGetCommand({ RequestItems: { [tableName]: { ConsistentRead: true, Keys: [...keys] } } }),
+  )
+  if ((UnprocessedKeys?.[tableName]?.Keys ?? []).length > 0)
+    throw Object.assign(new Error('DynamoDB did not read all requested inbox keys'), {
+      name: 'UnprocessedKeys',
+    })
+  const items = Responses?.[tableName] ?? []
+  return keys.map((key) => items.find((item) => item[partitionKey] === key[partitionKey]))
+}
+
+function readPosition(item: Item | undefined): Position | undefined {
   if (item === undefined) return undefined
   return {
     version: Number(item[INBOX_ATTRIBUTE.version]),
@@ -119,12 +141,13 @@ function readPosition(item: Readonly<Record<string, unknown>> | undefined): Posi
 }
 
 /** These names start with `ob`, like the outbox's attributes, because a user's table may have an index on `version`. */
-const INBOX_ATTRIBUTE = {
+export const INBOX_ATTRIBUTE = {
   eventType: 'obEventType',
   handledAt: 'obHandledAt',
   version: 'obVersion',
   index: 'obIndex',
   count: 'obCount',
+  movedAt: 'obMovedAt',
 } as const
 
 /** The key of a handled event's record. The partition key includes the event ID, so that no partition gets hot. */
@@ -133,11 +156,7 @@ export function inboxKey(consumer: string, eventId: string, keys: KeyNames): Rec
 }
 
 /** The key of the item that stores the highest position that the consumer has handled for an aggregate. */
-function orderKey(
-  consumer: string,
-  aggregate: { readonly aggregateType: string; readonly aggregateId: string },
-  keys: KeyNames,
-): Record<string, string> {
+function orderKey(consumer: string, aggregate: Aggregate, keys: KeyNames): Record<string, string> {
   const prefix = `${ORDER_PREFIX}${consumer}#`
   const id = `${aggregate.aggregateType}#${aggregate.aggregateId}`
   const key = prefix + id

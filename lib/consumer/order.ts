@@ -12,6 +12,15 @@ export interface Position {
   readonly versionIndex?: number
 }
 
+/** Identifies an event within its aggregate's history. */
+export type Place = Pick<Position, 'version' | 'index'>
+
+/** Where the next event can be. Within a transaction, it has the same version or the next one. */
+export function placesAfter({ version, index, count }: Position): Place[] {
+  if (index === count - 1) return [{ version: version + 1, index: 0 }]
+  return [version, version + 1].map((next) => ({ version: next, index: index + 1 }))
+}
+
 /**
  * How an event relates to the highest one that this consumer has handled for the same aggregate:
  *

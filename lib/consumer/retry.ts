@@ -2,19 +2,22 @@ import { backoff } from '../util/backoff.js'
 import { isPermanent, isRetryLater } from './handler-errors.js'
 import type { Receipt } from './message.js'
 
-/** The construct's `retry` prop, and the limits of the queue. */
-export interface RetrySchedule {
-  /** Counted from the first receive. */
-  readonly giveUpSeconds: number
-  readonly baseSeconds: number
-  readonly capSeconds: number
+export interface QueueLimits {
   readonly retentionSeconds: number
   /** After this many receives, SQS moves a message to the dead-letter queue, without a reason. */
   readonly maxReceiveCount: number
 }
 
+/** The construct's `retry` prop, and the limits of the queue. */
+export interface RetrySchedule extends QueueLimits {
+  /** Counted from the first receive. */
+  readonly giveUpSeconds: number
+  readonly baseSeconds: number
+  readonly capSeconds: number
+}
+
 /** SQS refuses to hide a message beyond 12 hours after its receive, and some of that time has already passed. */
-const MAX_WAIT_SECONDS = 11 * 60 * 60
+export const MAX_WAIT_SECONDS: number = 11 * 60 * 60
 /**
  * The share of the queue's retention for which a failing message is retried. In a FIFO group, each message starts its
  * tries after the one before it. Without this limit, SQS would delete the last ones.
@@ -44,6 +47,11 @@ export function retryWait(
 }
 
 /** Whether SQS may move or delete a waiting message before the consumer sees it again. */
-export function isLastReceive(schedule: RetrySchedule, { attempt, secondsSinceSent }: Receipt): boolean {
-  return attempt >= schedule.maxReceiveCount || secondsSinceSent >= schedule.retentionSeconds * WAITING_SHARE
+export function isLastReceive(limits: QueueLimits, receipt: Receipt): boolean {
+  return receipt.attempt >= limits.maxReceiveCount || secondsLeftToWait(limits, receipt) <= 0
+}
+
+/** How much longer a message can safely stay in the queue. */
+export function secondsLeftToWait({ retentionSeconds }: QueueLimits, { secondsSinceSent }: Receipt): number {
+  return retentionSeconds * WAITING_SHARE - secondsSinceSent
 }

@@ -25,8 +25,8 @@ export type Effect = (tx?: Transaction, order?: EventOrder) => unknown
 export type Handled =
   | { readonly kind: 'handled'; readonly order?: EventOrder }
   | { readonly kind: 'duplicate' }
-  /** `missing` is human-readable text. */
-  | { readonly kind: 'early'; readonly missing: readonly string[] }
+  /** `missing` is human-readable text. `movedAt` is when the aggregate last advanced, if that is known. */
+  | { readonly kind: 'early'; readonly missing: readonly string[]; readonly movedAt?: number }
 
 /** Workers compete to move a busy aggregate's position. In each round, one of them succeeds. */
 const MAX_TRIES = 10
@@ -72,21 +72,25 @@ export class TransactionalInbox {
     effect: Effect | undefined,
   ): Promise<Handled | { readonly kind: 'overtaken'; readonly error: unknown }> {
     const { store, transact, clock, holdFrom } = this.#options
-    const { isHandled, highest } = await store.read(metadata)
+    const { isHandled, highest, movedAt } = await store.read(metadata)
     if (isHandled) return { kind: 'duplicate' }
     const position = positionOf(metadata)
     const order = position === undefined ? undefined : eventOrder(highest, position)
     if (position !== undefined && holdFrom !== undefined) {
       const missing = missingBefore(highest, position, holdFrom)
-      if (missing.length > 0) return { kind: 'early', missing }
+      if (missing.length > 0) return { kind: 'early', missing, movedAt }
     }
     const moves = position !== undefined && order !== 'old'
+    // An aggregate's first event only starts it. That is no sign that the events after it are arriving.
+    const now = holdFrom === undefined || highest === undefined ? undefined : clock.now()
     // The inbox's own actions come before the handler's.
     const actions = [
       ...(effect === undefined
         ? []
         : [{ put: store.recordHandled(metadata, clock.now()), ifFailed: 'duplicate' as const }]),
-      ...(moves ? [{ put: store.moveTo(position, metadata, highest), ifFailed: 'overtaken' as const }] : []),
+      ...(moves
+        ? [{ put: store.moveTo(position, metadata, highest, now), ifFailed: 'overtaken' as const }]
+        : []),
     ]
     if (actions.length === 0) return { kind: 'handled', order }
     // A failed condition is identified by its index, but a transaction that the effect runs itself has the same

@@ -1,14 +1,15 @@
 import { isOutboxError } from '../errors.js'
-import { HOLD_SLOWDOWN } from '../limits.js'
 import type { Clock } from '../util/clock.js'
 import type { ConsumedEvent } from './consumer-options.js'
 import type { ConsumerQueue } from './consumer-queue.js'
 import type { About, ConsumerReport } from './consumer-report.js'
 import { deadLetterAttributes } from './dead-letter.js'
 import { reasonOf } from './handler-errors.js'
+import type { HeldCopies, Validity } from './held-copies.js'
+import { copyValidity, type HoldSchedule, holdWait, type Waiting } from './hold-schedule.js'
 import type { Invocation } from './invocation.js'
 import { isFifo, type Receipt, type ReceivedMessage, receiptOf } from './message.js'
-import { isLastReceive, type RetrySchedule, retryWait } from './retry.js'
+import { isLastReceive, type QueueLimits, type RetrySchedule, retryWait } from './retry.js'
 
 /** Why a message was not handled. */
 export type Problem = Failure | Early
@@ -23,14 +24,16 @@ interface Failure {
 interface Early {
   readonly kind: 'early'
   readonly missing: readonly string[]
+  readonly movedAt?: number
   readonly event?: ConsumedEvent
 }
 
-export interface Hold {
+export interface Hold extends HoldSchedule {
   readonly queue: ConsumerQueue
-  /** Counted from the first receive. Time in the queue before that does not count: the consumer may have been stopped. */
-  readonly deadlineSeconds: number
-  readonly retrySeconds: number
+  /** Reads the queue's limits. @default - they are only known with `retry` */
+  readonly limits?: (signal: AbortSignal) => Promise<QueueLimits | undefined>
+  /** @default - a held event waits until its message comes again */
+  readonly copies?: HeldCopies
   /** Called for each delivery that has to wait. */
   readonly onHeld?: (received: ReceivedMessage, missing: readonly string[]) => void
 }
@@ -78,27 +81,58 @@ export class Unhandled {
     return problem.kind === 'early' ? this.#hold(problem) : this.#fail(problem, followers)
   }
 
-  async #hold({ missing, event }: Early): Promise<Fate> {
-    const { hold, report } = this.#parts
+  async #hold({ missing, movedAt, event }: Early): Promise<Fate> {
+    const { hold, report, clock } = this.#parts
     if (hold === undefined) return 'waits'
-    const isOverdue =
-      this.#receipt.secondsSinceFirstReceive >= hold.deadlineSeconds ||
-      (this.#retry !== undefined && isLastReceive(this.#retry, this.#receipt))
     try {
-      if (isOverdue) {
+      const waiting = await this.#waiting(hold, movedAt)
+      const wait = holdWait(hold, waiting) ?? (await this.#waitForDrain(hold, waiting))
+      if (wait === undefined) {
         await this.#sendDeadLetter(hold.queue, 'GapNotFilled', missing)
         report.gapNotFilled(missing, this.#about)
         return 'dead'
       }
-      const slowed =
-        this.#retry === undefined ? 0 : Math.ceil(this.#receipt.secondsSinceFirstReceive / HOLD_SLOWDOWN)
-      await this.#postpone(hold.queue, [this.#received], Math.max(hold.retrySeconds, slowed))
+      const validity = copyValidity(hold, waiting, wait, clock.now())
+      await this.#postpone(hold.queue, [this.#received], wait)
       hold.onHeld?.(this.#received, missing)
       report.held()
+      await this.#keepCopy(hold, validity)
     } catch (error) {
       this.#invocation.waitFor(report.failed(error, { ...this.#about, event }))
     }
     return 'waits'
+  }
+
+  async #waiting({ limits }: Hold, movedAt = Number.NEGATIVE_INFINITY): Promise<Waiting> {
+    const { report, clock } = this.#parts
+    const secondsSinceMove = (clock.now() - movedAt) / 1000
+    // The limits only matter once a move has extended the deadline.
+    const read = secondsSinceMove < this.#receipt.secondsSinceFirstReceive ? limits : undefined
+    const ask = () =>
+      read &&
+      this.#invocation.beforeResponse(read).catch((error) => void report.limitsUnknown(error, this.#about))
+    return {
+      receipt: this.#receipt,
+      limits: this.#retry ?? (await ask()),
+      secondsSinceMove,
+      hasRetry: this.#retry !== undefined,
+    }
+  }
+
+  /** An aggregate whose next event has a copy is about to advance, however long it has stood still. */
+  async #waitForDrain(hold: Hold, waiting: Waiting): Promise<number | undefined> {
+    const { copies } = hold
+    const { metadata } = this.#about
+    const next = copies && metadata && (await this.#invocation.beforeResponse(() => copies.next(metadata)))
+    return next && holdWait(hold, { ...waiting, secondsSinceMove: 0 })
+  }
+
+  async #keepCopy({ copies }: Hold, validity: Validity): Promise<void> {
+    const { record, message } = this.#received
+    if (copies === undefined || message === undefined) return
+    await this.#invocation
+      .beforeResponse(() => copies.keep(message.metadata, record, this.#receipt.attempt, validity))
+      .catch((error) => this.#parts.report.copyFailed(error, this.#about))
   }
 
   async #fail(failure: Failure, followers: readonly ReceivedMessage[]): Promise<Fate> {
@@ -148,8 +182,11 @@ export class Unhandled {
     for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 
-  #sendDeadLetter(queue: ConsumerQueue, reason: string, missing?: readonly string[]): Promise<void> {
+  async #sendDeadLetter(queue: ConsumerQueue, reason: string, missing?: readonly string[]): Promise<void> {
     const { metadata } = this.#about
+    const copies = this.#parts.hold?.copies
+    // This comes first, and must succeed. Otherwise the copy could run after an operator has dropped the dead letter.
+    if (copies && metadata) await this.#invocation.beforeResponse(() => copies.withdraw(metadata))
     const now = this.#parts.clock.now()
     const attributes = deadLetterAttributes({ reason, missing, metadata, receipt: this.#receipt, now })
     return this.#invocation.beforeResponse((signal) =>

@@ -285,6 +285,27 @@ export const MUTANTS: readonly Mutant[] = [
     killedBy: 'test/consumer/hold-in-any-order.unit.test.ts',
   },
   {
+    without: "withdrawing a held event's copy before it becomes a dead letter",
+    file: 'lib/consumer/unhandled.ts',
+    text: 'if (copies && metadata) await',
+    instead: 'if (copies && metadata && false) await',
+    killedBy: 'test/consumer/drain.int.test.ts',
+  },
+  {
+    without: "ending a held event's copy before SQS can make a dead letter",
+    file: 'lib/consumer/hold-schedule.ts',
+    text: 'Math.min(receivesLeft, MAX_GRACE_SECONDS)',
+    instead: 'MAX_GRACE_SECONDS',
+    killedBy: 'test/consumer/hold-schedule.unit.test.ts',
+  },
+  {
+    without: "giving up on a held event before the queue's limits",
+    file: 'lib/consumer/hold-schedule.ts',
+    text: 'hasRetry || age >= deadlineSeconds',
+    instead: 'hasRetry && age >= deadlineSeconds',
+    killedBy: 'test/consumer/hold-schedule.unit.test.ts',
+  },
+  {
     without: 'keeping the account number out of a report',
     file: 'lib/cli/accept/report.ts',
     text: ".replaceAll(account, 'ACCOUNT')",

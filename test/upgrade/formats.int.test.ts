@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs'
+import { SQSClient } from '@aws-sdk/client-sqs'
 import { PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { mockClient } from 'aws-sdk-client-mock'
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import * as current from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
@@ -23,6 +25,8 @@ interface Recording {
   readonly inProgress: Item
   /** Since format 3: the rows of 5 euros from a writer that converts them to cents, and of 500 cents as text. */
   readonly transformed?: readonly Item[]
+  /** Since format 3: the inbox of a consumer with `hold` that has handled `rows` but the last, and holds version 3. */
+  readonly holding?: readonly Item[]
 }
 
 const NOW = 4_000_000_000_000
@@ -32,6 +36,9 @@ const succeeded = { batchItemFailures: [] }
 
 capturedOutput()
 const engine = useDynamoDbEngine()
+const sqs = mockClient(SQSClient)
+sqs.onAnyCommand().resolves({})
+afterAll(() => sqs.restore())
 const first = await releaseCode('0.1.0')
 const second = await releaseCode('0.2.0')
 const recording = (format: number): Recording =>
@@ -85,6 +92,31 @@ const mailer = (release: Release, { tableName, client }: EngineTable, effect: ()
     events: [release.on(changed(release), effect)],
   })
 
+const ledger = (release: Release, { tableName, client }: EngineTable, handled: unknown[] = []) =>
+  release.createConsumer({
+    name: 'ledger',
+    allEventsOf: 'Thing',
+    inbox: { effects: 'transaction', tableName, client },
+    hold: {
+      start: 'first',
+      queueUrl: 'queue',
+      deadLetterQueueUrl: 'dead',
+      deadlineSeconds: 900,
+      retrySeconds: 10,
+    },
+    events: [
+      release.on(changed(release), ({ aggregateVersion }, _tx) => void handled.push(aggregateVersion)),
+    ],
+  })
+
+async function recordHolding(rows: readonly Item[]): Promise<Item[]> {
+  const table = await engine.table()
+  await ledger(current, table)(batchOf([...rows.slice(0, -1), ...(await write(current, [3]))]), context)
+  // The others are ordinary records of handled events.
+  const stored = (await items(table)).filter((item) => !('obHandledAt' in item))
+  return stored.toSorted((a, b) => String(a['sk']).localeCompare(String(b['sk'])))
+}
+
 async function record(release: Release): Promise<Recording> {
   const rows = await write(release, [1, 1, 2])
   const table = await engine.table()
@@ -98,7 +130,7 @@ async function record(release: Release): Promise<Recording> {
     paid(release, inCents).create({ aggregateId: 'a', data: { total: 5 } }),
     paid(release, z.string().transform(Number)).create({ aggregateId: 'a', data: { total: '500' } }),
   ])
-  return { rows, mixed, inProgress, transformed }
+  return { rows, mixed, inProgress, transformed, holding: await recordHolding(rows) }
 }
 
 /** Hides the IDs, hashes, times and random suffixes that differ in each run. */
@@ -168,6 +200,36 @@ describe.each([
     for (const release of [after, after, before])
       expect(await mailer(release, table, effect)(batch, context)).toEqual(succeeded)
     expect(effect).toHaveBeenCalledOnce()
+  })
+})
+
+describe("the recording of a held event's copy", () => {
+  const { rows, holding = [] } = recording(3)
+  const held = sqsEvent(
+    holding.flatMap(({ obHeldBody }) => (obHeldBody ? [JSON.parse(String(obHeldBody))] : [])),
+  )
+
+  async function restored(): Promise<EngineTable> {
+    const table = await engine.table()
+    for (const Item of holding) await table.client.send(new PutCommand({ TableName: table.tableName, Item }))
+    return table
+  }
+
+  it.each([first, second])('is handled once if a rollback comes after it has run: %#', async (release) => {
+    const [table, handled] = [await restored(), []]
+    await ledger(current, table, handled)(batchOf(rows.slice(-1)), context)
+    expect(handled).toEqual([2, 3])
+    expect(await ledger(release, table, handled)(held, context)).toEqual(succeeded)
+    expect(handled).toEqual([2, 3])
+  })
+
+  it.each([first, second])('is ignored after a rollback, and after the next upgrade: %#', async (release) => {
+    const [table, handled] = [await restored(), []]
+    await ledger(release, table, handled)(batchOf(rows.slice(-1)), context)
+    expect(handled).toEqual([2])
+    expect(await ledger(release, table, handled)(held, context)).toEqual(succeeded)
+    await ledger(current, table, handled)(batchOf(await write(current, [4])), context)
+    expect(handled).toEqual([2, 3, 4])
   })
 })
 

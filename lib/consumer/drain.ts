@@ -1,0 +1,57 @@
+import type { ConsumerReport } from './consumer-report.js'
+import type { HeldCopies, HeldCopy } from './held-copies.js'
+import type { Invocation } from './invocation.js'
+import { type Message, type Metadata, readMessage } from './message.js'
+import { type Position, positionOf } from './order.js'
+import type { Handled } from './transactional-inbox.js'
+
+interface DrainParts {
+  readonly copies: HeldCopies
+  readonly report: ConsumerReport
+  readonly invocation: Invocation
+  /** Runs an event through the inbox, as if its message had arrived. */
+  readonly handle: (message: Message, attempt: number, signal: AbortSignal) => Promise<Handled | undefined>
+}
+
+/**
+ * Handles the copies of an aggregate's held events in order, until one is missing or time runs short. Returns the IDs
+ * of the events that it handled.
+ *
+ * It never throws. Every event still has its message, so a failure only means that the event waits for that.
+ */
+export async function drain(aggregate: Metadata, parts: DrainParts): Promise<string[]> {
+  const { copies, report, invocation } = parts
+  const handled: string[] = []
+  let position: Position | undefined
+  try {
+    while (invocation.hasTimeForEvent()) {
+      const copy = await invocation.beforeResponse(() => copies.next(aggregate, position))
+      if (copy === undefined || !invocation.hasTimeForEvent()) break
+      const metadata = await handleCopy(copy, parts)
+      if (metadata === undefined) break
+      handled.push(metadata.eventId)
+      position = positionOf(metadata)
+    }
+  } catch (error) {
+    report.copyFailed(error, { metadata: aggregate })
+  }
+  return handled
+}
+
+/** Returns undefined if the event failed, or if another invocation was faster. That one then continues. */
+async function handleCopy(
+  { body, attempt }: HeldCopy,
+  { copies, report, invocation, handle }: DrainParts,
+): Promise<Metadata | undefined> {
+  const message = readMessage(body)
+  const { metadata } = message
+  try {
+    const outcome = await invocation.runEvent((signal) => handle(message, attempt, signal))
+    return outcome?.kind === 'handled' ? metadata : undefined
+  } catch (error) {
+    report.leftToItsMessage(error, { metadata })
+    // Otherwise every held message behind it would try it again, regardless of its backoff.
+    await invocation.beforeResponse(() => copies.withdraw(metadata))
+    return undefined
+  }
+}

@@ -1,0 +1,117 @@
+import { createHash } from 'node:crypto'
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { type CommitOptions, commit } from '../outbox/commit.js'
+import { Transaction } from '../outbox/transaction.js'
+import { InboxStore, type InboxTable, inboxKey, readItems } from './inbox-store.js'
+import type { Metadata, QueueRecord } from './message.js'
+import { type Place, type Position, placesAfter, positionOf } from './order.js'
+
+/** A held message, as the inbox table has it. */
+export interface HeldCopy {
+  readonly eventId: string
+  readonly body: string
+  /** How often SQS had delivered the message when the copy was written. */
+  readonly attempt: number
+  /** Milliseconds since the epoch. The message may be a dead letter after that, so the copy no longer counts. */
+  readonly validUntil: number
+}
+
+/** How long a copy counts, in milliseconds since the epoch. */
+export interface Validity {
+  /** A stored copy that lasts this long is not written again. */
+  readonly atLeast: number
+  readonly atMost: number
+}
+
+interface HeldCopiesOptions extends Pick<CommitOptions, 'clock' | 'random'> {
+  readonly client: DynamoDBDocumentClient
+  readonly consumer: string
+  readonly table: InboxTable
+}
+
+const ATTRIBUTE = {
+  eventId: 'obHeldEventId',
+  body: 'obHeldBody',
+  attempt: 'obHeldAttempt',
+  validUntil: 'obHeldUntil',
+} as const
+
+/** An item holds 400 KB, including its keys and names. A larger message has no copy, and waits for its next check. */
+const BODY_MAX_BYTES = 390_000
+
+/**
+ * Copies of held messages, stored by their place in the aggregate's history. They only save time: the message in the
+ * queue stays the durable one. All methods throw the SDK's errors.
+ *
+ * It only reads in batches and puts in transactions, because a consumer's role may be allowed nothing else.
+ */
+export class HeldCopies {
+  readonly #options: HeldCopiesOptions
+
+  constructor(options: HeldCopiesOptions) {
+    this.#options = options
+  }
+
+  async keep(metadata: Metadata, { body }: QueueRecord, attempt: number, validity: Validity): Promise<void> {
+    const place = positionOf(metadata)
+    // A middleware may have parsed the body.
+    const text = typeof body === 'string' ? body : JSON.stringify(body)
+    if (place === undefined || Buffer.byteLength(text) > BODY_MAX_BYTES) return
+    const stored = attempt === 1 ? undefined : await this.#read(metadata, [place])
+    if (stored?.eventId === metadata.eventId && stored.validUntil >= validity.atLeast) return
+    await this.#put(metadata, place, validity.atMost, {
+      [ATTRIBUTE.eventId]: metadata.eventId,
+      [ATTRIBUTE.body]: text,
+      [ATTRIBUTE.attempt]: attempt,
+      [ATTRIBUTE.validUntil]: validity.atMost,
+    })
+  }
+
+  /** Returns the copy that follows a position, or the aggregate's stored position if none is given. */
+  async next(aggregate: Metadata, after?: Position): Promise<HeldCopy | undefined> {
+    const { client, consumer, table } = this.#options
+    const position = after ?? (await new InboxStore(client, consumer, table).position(aggregate))
+    return position === undefined ? undefined : this.#read(aggregate, placesAfter(position))
+  }
+
+  /** Replaces the event's copy with an empty item, so that only its message can run it. */
+  async withdraw(metadata: Metadata): Promise<void> {
+    const place = positionOf(metadata)
+    if (place === undefined) return
+    const stored = await this.#read(metadata, [place])
+    if (stored?.eventId === metadata.eventId) await this.#put(metadata, place, this.#options.clock.now(), {})
+  }
+
+  async #read(aggregate: Metadata, places: readonly Place[]): Promise<HeldCopy | undefined> {
+    const { client, table, clock } = this.#options
+    const keys = places.map((place) => this.#key(aggregate, place))
+    // TTL deletes days late, so the time is checked here.
+    const item = (await readItems(client, table, keys)).find(
+      (found) => Number(found?.[ATTRIBUTE.validUntil]) > clock.now(),
+    )
+    if (item === undefined) return undefined
+    return {
+      eventId: String(item[ATTRIBUTE.eventId]),
+      body: String(item[ATTRIBUTE.body]),
+      attempt: Number(item[ATTRIBUTE.attempt]),
+      validUntil: Number(item[ATTRIBUTE.validUntil]),
+    }
+  }
+
+  #put(aggregate: Metadata, place: Place, expiresAt: number, attributes: object): Promise<void> {
+    const { table } = this.#options
+    const tx = new Transaction(table.tableName)
+    const expiry = { [table.ttlAttribute]: Math.ceil(expiresAt / 1000) }
+    tx.put({ Item: { ...this.#key(aggregate, place), ...attributes, ...expiry } })
+    return commit(tx, [], { ...this.#options, ...table })
+  }
+
+  /** The aggregate is hashed, because its ID alone can fill a key. */
+  #key({ aggregateType, aggregateId }: Metadata, { version, index }: Place): Record<string, string> {
+    const { consumer, table } = this.#options
+    const hash = createHash('sha256')
+      .update(JSON.stringify([aggregateType, aggregateId]))
+      .digest('hex')
+    return inboxKey(consumer, `HELD#${hash}#${version}.${index}`, table.keys)
+  }
+}

@@ -1,0 +1,69 @@
+import { HOLD_SLOWDOWN } from '../limits.js'
+import type { Validity } from './held-copies.js'
+import type { Receipt } from './message.js'
+import { isLastReceive, MAX_WAIT_SECONDS, type QueueLimits, secondsLeftToWait } from './retry.js'
+
+export interface HoldSchedule {
+  /**
+   * Counted from the first receive, or from the aggregate's last move if that is later. Time in the queue before the
+   * first receive does not count: the consumer may have been stopped.
+   */
+  readonly deadlineSeconds: number
+  readonly retrySeconds: number
+}
+
+/** What is known about a message that came too early. */
+export interface Waiting {
+  readonly receipt: Receipt
+  /** Infinity if the aggregate has no recorded move. */
+  readonly secondsSinceMove: number
+  /** Undefined if SQS was not asked, or did not tell. */
+  readonly limits: QueueLimits | undefined
+  readonly hasRetry: boolean
+}
+
+/** Returns the seconds until the message is checked again, or undefined to give up. */
+export function holdWait(
+  { deadlineSeconds, retrySeconds }: HoldSchedule,
+  { receipt, secondsSinceMove, limits, hasRetry }: Waiting,
+): number | undefined {
+  const age = receipt.secondsSinceFirstReceive
+  if (Math.min(age, secondsSinceMove) >= deadlineSeconds) return undefined
+  // Without `retry`, a message always gets its whole deadline.
+  const mayEnd = hasRetry || age >= deadlineSeconds
+  if (mayEnd && limits !== undefined && isLastReceive(limits, receipt)) return undefined
+  const slowed = hasRetry ? age / HOLD_SLOWDOWN : 0
+  const stretched = limits !== undefined && secondsSinceMove < age ? stretchedWait(limits, receipt) : 0
+  return Math.max(retrySeconds, Math.ceil(Math.min(Math.max(slowed, stretched), MAX_WAIT_SECONDS)))
+}
+
+/**
+ * `maxReceiveCount` only covers one deadline, but each move of the aggregate starts a new one. So the waits grow by the
+ * factor that makes the remaining receives last for the queue's retention.
+ */
+function stretchedWait(limits: QueueLimits, receipt: Receipt): number {
+  const age = Math.max(1, receipt.secondsSinceFirstReceive)
+  const end = age + Math.max(0, secondsLeftToWait(limits, receipt))
+  return age * ((end / age) ** (1 / Math.max(1, limits.maxReceiveCount - receipt.attempt)) - 1)
+}
+
+/** Without a redrive policy, a queue allows any number of receives. */
+const MAX_GRACE_SECONDS = 15 * 60
+
+/**
+ * SQS can make a dead letter without telling the consumer, so a copy must end before that can happen. The message is
+ * hidden for its wait. After that, each remaining receive hides it for at least a second.
+ */
+export function copyValidity(
+  { deadlineSeconds, retrySeconds }: HoldSchedule,
+  { receipt, limits }: Waiting,
+  waitSeconds: number,
+  now: number,
+): Validity {
+  // The queue of a consumer with `hold` must allow at least enough receives for one deadline.
+  const receives = limits?.maxReceiveCount ?? Math.floor(deadlineSeconds / Math.max(1, retrySeconds))
+  const receivesLeft = Math.max(0, receives - receipt.attempt)
+  const grace = Math.min(receivesLeft, MAX_GRACE_SECONDS) * 1000
+  const visibleAt = now + waitSeconds * 1000
+  return { atLeast: visibleAt + grace / 2, atMost: visibleAt + grace }
+}

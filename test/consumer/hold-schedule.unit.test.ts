@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest'
+import { copyValidity, holdWait } from '../../lib/consumer/hold-schedule.js'
+import { DAY } from './retry-variables.js'
+
+const SCHEDULE = { deadlineSeconds: 91 * 60, retrySeconds: 10 }
+const limits = { maxReceiveCount: 551, retentionSeconds: 14 * DAY }
+
+const receipt = (attempt: number, age: number) => ({
+  attempt,
+  firstReceivedAt: 0,
+  secondsSinceFirstReceive: age,
+  secondsSinceSent: age,
+})
+
+/** Follows a message until it is given up, while its aggregate advances every second until `movesUntil`. */
+function follow(movesUntil: number, queue = limits, hasRetry = false) {
+  const waits: number[] = []
+  for (let age = 0; ; ) {
+    const secondsSinceMove = Math.max(1, age - movesUntil)
+    const waiting = { receipt: receipt(waits.length + 1, age), secondsSinceMove, limits: queue, hasRetry }
+    const wait = holdWait(SCHEDULE, waiting)
+    if (wait === undefined || age > queue.retentionSeconds) return { age, waits, receives: waits.length + 1 }
+    waits.push(wait)
+    age += wait
+  }
+}
+
+it('checks every `retryAfter` until the deadline if the aggregate stands still', () => {
+  const { age, waits } = follow(Number.NEGATIVE_INFINITY)
+  expect(new Set(waits)).toEqual(new Set([10]))
+  expect(age).toBe(SCHEDULE.deadlineSeconds)
+})
+
+it('counts the deadline from the last move', () => {
+  const { age } = follow(DAY)
+  expect(age).toBeGreaterThanOrEqual(DAY + SCHEDULE.deadlineSeconds)
+  expect(age).toBeLessThan(1.02 * (DAY + SCHEDULE.deadlineSeconds))
+})
+
+it.each([
+  [limits, false],
+  [limits, true],
+  [{ maxReceiveCount: 551, retentionSeconds: DAY }, false],
+  [{ maxReceiveCount: 95, retentionSeconds: 4 * DAY }, false],
+])(
+  'outlasts an advancing aggregate for most of the retention, but gives up before SQS: %j',
+  (queue, hasRetry) => {
+    const { age, receives } = follow(Number.POSITIVE_INFINITY, queue, hasRetry)
+    expect(receives).toBeLessThanOrEqual(queue.maxReceiveCount)
+    expect(age).toBeGreaterThanOrEqual(0.89 * queue.retentionSeconds)
+    expect(age).toBeLessThan(queue.retentionSeconds)
+  },
+)
+
+it('ends a copy when its message reappears, if the next receive makes it a dead letter', () => {
+  const waiting = { receipt: receipt(551, 60), secondsSinceMove: 1, limits, hasRetry: false }
+  expect(copyValidity(SCHEDULE, waiting, 10, 0).atMost).toBe(10_000)
+})
