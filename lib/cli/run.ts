@@ -14,6 +14,7 @@ import { redriveCommand } from './redrive/command.js'
 import { refuseRepeatedFlags } from './repeated-flags.js'
 import { replayCommand } from './replay/command.js'
 import { showCommand } from './show/command.js'
+import { skipCommand } from './skip/command.js'
 import { statusCommand } from './status/command.js'
 import { takeoverCommand } from './takeover/command.js'
 import { EXIT_CODE, type ExitCode, escapingTerminal, type Terminal } from './terminal.js'
@@ -44,6 +45,7 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
     historyCommand(terminal, ended),
     redriveCommand(terminal, ended),
     dropCommand(terminal, ended),
+    skipCommand(terminal, ended),
     orphansCommand(terminal, ended),
     takeoverCommand(terminal, ended),
     doctorCommand(terminal, ended),

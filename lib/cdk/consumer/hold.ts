@@ -12,7 +12,8 @@ import { type ConsumerRetrySettings, retrySeconds, retryTries } from './retry.js
 /** How long an early event waits for the missing events of its aggregate. */
 export interface HoldProps {
   /**
-   * How long an event waits before it becomes a dead letter for you to inspect, from 1 second to `retention`. Synth
+   * How long an event waits before it becomes a dead letter for you to inspect, from 1 second to `retention`. It
+   * starts again whenever the aggregate advances. Synth
    * warns if it ends before the sweeper picks up an event that the relay gave up on. A short `retention` or
    * `retryAfter` shortens the default, but not below 15 minutes. With `retry`, the default is longer by
    * `retry.giveUpAfter` plus `retry.backoffCap`, so that an event outwaits an earlier one that keeps failing.

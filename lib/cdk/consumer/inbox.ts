@@ -234,19 +234,28 @@ export function grantInbox(handler: IGrantable, inbox: GrantedInbox): void {
 
 /** Grants the permissions for `effects: 'transaction'`. The user must grant the handler's own writes. */
 function grantTransactional(handler: IGrantable, { table, consumerName }: GrantedInbox): void {
-  const keys = onlyKeys([`${INBOX_PREFIX}${consumerName}#*`, `${ORDER_PREFIX}${consumerName}#*`])
-  Grant.addToPrincipal({
-    grantee: handler,
+  grantItems(handler, table, [`${INBOX_PREFIX}${consumerName}#*`, `${ORDER_PREFIX}${consumerName}#*`])
+}
+
+/** Allows reading and moving the aggregates' positions. They hold no payloads. @throws when the grantee has no policy */
+export function grantSkip(grantee: IGrantable, { table, consumerName }: GrantedInbox): Grant {
+  const grant = grantItems(grantee, table, [`${ORDER_PREFIX}${consumerName}#*`])
+  grant.assertSuccess()
+  grantTableKey(grantee, table)
+  return grant
+}
+
+function grantItems(grantee: IGrantable, table: ITable, patterns: string[]): Grant {
+  const keys = onlyKeys(patterns)
+  const resourceArns = [table.tableArn]
+  return Grant.addToPrincipal({
+    grantee,
     actions: ['dynamodb:PutItem'],
-    resourceArns: [table.tableArn],
+    resourceArns,
     conditions: { ...keys, ...IN_TRANSACTION },
-  })
-  Grant.addToPrincipal({
-    grantee: handler,
-    actions: ['dynamodb:BatchGetItem'],
-    resourceArns: [table.tableArn],
-    conditions: keys,
-  })
+  }).combine(
+    Grant.addToPrincipal({ grantee, actions: ['dynamodb:BatchGetItem'], resourceArns, conditions: keys }),
+  )
 }
 
 /** The permissions for `effects: 'outside'`. */

@@ -34,7 +34,7 @@ import {
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
 import { claimHandler, consumerEnvironment } from './handler.js'
 import { holdWarnings } from './hold.js'
-import { grantInbox, inboxTable, validateUniqueInboxName } from './inbox.js'
+import { grantInbox, grantSkip, inboxTable, validateUniqueInboxName } from './inbox.js'
 import { createKeeper } from './keeper.js'
 import { consumerMapping, consumerQueues, validateFinalQueue } from './queues.js'
 import { consumerPattern, consumerRule, validatePattern } from './rule.js'
@@ -157,12 +157,27 @@ export class OutboxConsumer extends ConsumerMetrics {
 
   /**
    * Lets an operator list, redrive and drop this consumer's dead letters. The role can then read their payloads and
-   * delete them. It needs `outbox.grantOperate(role)` as well.
+   * delete them. It can also read the inbox, for `outbox history`. It needs `outbox.grantOperate(role)` as well.
    *
    * @throws when the grantee has no policy
    */
   grantOperate(grantee: IGrantable): Grant {
     return grantOperateConsumer(grantee, this)
+  }
+
+  /**
+   * Lets an operator move an aggregate past a gap with `outbox skip`. The role can then change this consumer's position
+   * for any aggregate. It needs `grantOperate` of the outbox and of this consumer as well.
+   *
+   * @throws when the consumer has no inbox, or the grantee has no policy
+   */
+  grantSkip(grantee: IGrantable): Grant {
+    const { inboxTable: table, consumerName } = this
+    if (table === undefined)
+      throw invalidConfiguration(this, [
+        'Expected `inbox` for `grantSkip`: without one, a consumer never waits for a gap.',
+      ])
+    return grantSkip(grantee, { table, consumerName })
   }
 
   #allConsumers(): OutboxConsumer[] {

@@ -3,7 +3,7 @@
 
 import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { EffectRecords } from '../../consumer/effect-records.js'
-import { type InboxTable, inboxKey } from '../../consumer/inbox-store.js'
+import { INBOX_ATTRIBUTE, type InboxTable, inboxKey } from '../../consumer/inbox-store.js'
 import { systemClock } from '../../util/clock.js'
 import { mapConcurrently } from '../../util/collections.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -92,7 +92,7 @@ export function readInbox(
     const { Item } = await documents.send(
       new GetCommand({ TableName: inbox.tableName, Key, ConsistentRead: true }),
     )
-    if (Item !== undefined) return { kind: 'handled', at: Item['obHandledAt'] }
+    if (Item !== undefined) return { kind: 'handled', at: Item[INBOX_ATTRIBUTE.handledAt] }
     const effect = await new EffectRecords(dynamodb, name, inbox).read(eventId)
     if (effect === undefined) return { kind: 'absent' }
     return effect.status === 'COMPLETED'
