@@ -5,6 +5,7 @@ import { customBus } from './custom-bus.js'
 import { dailyLoop } from './daily-loop.js'
 import { delay } from './delay.js'
 import { drain } from './drain.js'
+import { hold } from './hold.js'
 import { money } from './money.js'
 import { relay } from './relay.js'
 import type { Figure } from './report/figure.js'
@@ -28,4 +29,5 @@ export const PARTS: Readonly<
   money: (_, shared) => money(shared),
   delay,
   drain,
+  hold,
 }
