@@ -158,7 +158,7 @@ export class HandlerRun {
     await this.#cloud.clock.advance(KEEPER_INTERVAL.toMilliseconds())
     await this.#runKeepers(false)
     await this.#cloud.clock.advance(BETWEEN_NIGHTS)
-    this.#say('The queues are empty, and eight days pass')
+    this.#say('Eight days pass')
   }
 
   /** Ends the faults and redrives everything. What dies again must then outlast the dead-letter queue's 14 days. */
@@ -174,12 +174,14 @@ export class HandlerRun {
   /** Waits until no row is pending and no consumer has a message. The verdict counts what is left as lost. */
   async #settle(): Promise<void> {
     const queueUrls = CONSUMERS.map((name) => this.#cloud.physicalId(pathsOf(name).queue))
+    let depths: readonly number[] = []
     for (let minutes = 0; minutes < PATIENCE_MINUTES; minutes += STEP_MINUTES) {
       await this.#pass(STEP_MINUTES)
-      const depths = await Promise.all(queueUrls.map((url) => this.#operator.depth(url)))
+      depths = await Promise.all(queueUrls.map((url) => this.#operator.depth(url)))
       if (depths.every((depth) => depth === 0) && !(await this.#operator.seesPendingRow())) return
     }
-    this.#say(`Given up after ${PATIENCE_MINUTES} min of the cloud's time`)
+    const left = CONSUMERS.map((name, place) => `${name} ${depths[place]}`).join(', ')
+    this.#say(`Given up after ${PATIENCE_MINUTES} min of the cloud's time. Messages left: ${left}`)
   }
 
   async #pass(minutes: number): Promise<void> {
