@@ -3,8 +3,8 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { type CommitOptions, commit } from '../outbox/commit.js'
 import { Transaction } from '../outbox/transaction.js'
 import { InboxStore, type InboxTable, inboxKey, readItems } from './inbox-store.js'
-import type { Metadata, QueueRecord } from './message.js'
-import { type Place, type Position, placesAfter, positionOf } from './order.js'
+import { type Metadata, type QueueRecord, readMessage } from './message.js'
+import { eventOrder, type Place, type Position, placesAfter, positionOf } from './order.js'
 
 /** A held message, as the inbox table has it. */
 export interface HeldCopy {
@@ -71,7 +71,10 @@ export class HeldCopies {
   async next(aggregate: Metadata, after?: Position): Promise<HeldCopy | undefined> {
     const { client, consumer, table } = this.#options
     const position = after ?? (await new InboxStore(client, consumer, table).position(aggregate))
-    return position === undefined ? undefined : this.#read(aggregate, placesAfter(position))
+    const copy = position && (await this.#read(aggregate, placesAfter(position)))
+    // While the rest of a transaction is missing, an event of the following transaction can be at one of these places.
+    const found = copy && positionOf(readMessage(copy.body).metadata)
+    return found && eventOrder(position, found) === 'next' ? copy : undefined
   }
 
   /** Replaces the event's copy with an empty item, so that only its message can run it. */

@@ -204,6 +204,18 @@ describe('the deadline', () => {
     expect(deadLetters()).toBe(1)
   })
 
+  it("ends although a later transaction's event has a copy at the missing event's index", async () => {
+    const desk = await holding()
+    const inTransaction = (version: number, eventIndex: number) =>
+      sqsEvent([eventBridgeEvent(payment('o', version), { eventIndex, eventCount: 2 + version })])
+    const last = message(3)
+    await desk.handler(inTransaction(1, 0))
+    pass(600)
+    await desk.handler(inTransaction(2, 1))
+    expect(await desk.handler(last)).toEqual(done)
+    expect({ dead: deadLetters(), told: desk.told }).toEqual({ dead: 1, told: ['1.0 first'] })
+  })
+
   it('does not end while the next event has a copy', async () => {
     const desk = await holding()
     const last = message(9)

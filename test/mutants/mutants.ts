@@ -292,6 +292,13 @@ export const MUTANTS: readonly Mutant[] = [
     killedBy: 'test/consumer/drain.int.test.ts',
   },
   {
+    without: "checking that a held event's copy really comes next",
+    file: 'lib/consumer/held-copies.ts',
+    text: "found && eventOrder(position, found) === 'next'",
+    instead: 'found',
+    killedBy: 'test/consumer/drain.int.test.ts',
+  },
+  {
     without: "ending a held event's copy before SQS can make a dead letter",
     file: 'lib/consumer/hold-schedule.ts',
     text: 'Math.min(receivesLeft, MAX_GRACE_SECONDS)',
