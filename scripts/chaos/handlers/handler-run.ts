@@ -35,8 +35,8 @@ const FAULT_SHARE = 0.03
 /** A crash loop takes dozens of cold starts, which would be most of a shorter run. */
 const FEWEST_EVENTS_FOR_A_CRASH_LOOP = 40
 
-/** How long to wait for the queues to empty, in simulated time. */
-const PATIENCE_MINUTES = 600
+/** How long to wait for the queues to empty, in simulated time. A held message can be hidden for up to 11 hours. */
+const PATIENCE_MINUTES = 900
 const STEP_MINUTES = 2
 
 type Say = (line: string) => void
@@ -53,6 +53,8 @@ export class HandlerRun {
   readonly #writers: Writers
   readonly #operator: Operator
   readonly #load: Load
+  /** One line for each time that the queues did not empty. */
+  readonly #stuck: string[] = []
 
   constructor({ cloud, outputs }: ChaosCloud, options: ChaosOptions, say: Say) {
     this.#cloud = cloud
@@ -97,11 +99,12 @@ export class HandlerRun {
       for (const name of CONSUMERS)
         observations[name] = await this.#watched[name].observations(this.#operator, this.#dependencies[name])
       this.#say(`The handlers' part took ${Math.round((Date.now() - began) / 1_000)} s`)
-      return judgeHandlers(
+      const { result, faults } = judgeHandlers(
         this.#committed,
         observations as Record<ConsumerName, ConsumerObservations>,
         this.#options.events,
       )
+      return { result, faults: [...faults, ...this.#stuck] }
     } finally {
       this.#operator.close()
     }
@@ -171,7 +174,7 @@ export class HandlerRun {
     await this.#endNight()
   }
 
-  /** Waits until no row is pending and no consumer has a message. The verdict counts what is left as lost. */
+  /** Waits until no row is pending and no consumer has a message. The run fails if that takes too long. */
   async #settle(): Promise<void> {
     const queueUrls = CONSUMERS.map((name) => this.#cloud.physicalId(pathsOf(name).queue))
     let depths: readonly number[] = []
@@ -181,7 +184,7 @@ export class HandlerRun {
       if (depths.every((depth) => depth === 0) && !(await this.#operator.seesPendingRow())) return
     }
     const left = CONSUMERS.map((name, place) => `${name} ${depths[place]}`).join(', ')
-    this.#say(`Given up after ${PATIENCE_MINUTES} min of the cloud's time. Messages left: ${left}`)
+    this.#stuck.push(`Work was left after ${PATIENCE_MINUTES} min of the cloud's time. Messages: ${left}`)
   }
 
   async #pass(minutes: number): Promise<void> {
