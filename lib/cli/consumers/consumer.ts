@@ -22,6 +22,7 @@ export interface Consumer {
   readonly bucket?: string
   /** The inbox that its construct gave it, if any. */
   readonly inbox?: InboxTable
+  readonly hasHold?: boolean
 }
 
 /** Follows a consumer's queue to its dead-letter queue and its function. @throws CliError, the SDK's error */
@@ -51,7 +52,7 @@ async function describeHandler(
   { lambda }: AwsClients,
   name: string,
   EventSourceArn: string,
-): Promise<Pick<Consumer, 'mappingState' | 'bucket' | 'inbox'>> {
+): Promise<Pick<Consumer, 'mappingState' | 'bucket' | 'inbox' | 'hasHold'>> {
   const { EventSourceMappings = [] } = await lambda.send(
     new ListEventSourceMappingsCommand({ EventSourceArn }),
   )
@@ -64,6 +65,7 @@ async function describeHandler(
     const hasInbox = functionVariable(fn, ENVIRONMENT.inboxTtlSeconds) !== undefined
     return {
       mappingState: State,
+      hasHold: functionVariable(fn, ENVIRONMENT.holdDeadlineSeconds) !== undefined,
       bucket: functionVariable(fn, ENVIRONMENT.consumerDeadLetterBucket),
       inbox: hasInbox ? inboxTable({ effects: 'transaction' }, fn.Environment?.Variables ?? {}) : undefined,
     }

@@ -2,6 +2,7 @@ import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { type Aggregate, InboxStore } from '../../consumer/inbox-store.js'
 import { missingBefore, type Place, type Position } from '../../consumer/order.js'
+import { TRANSACTION_MAX_ACTIONS } from '../../limits.js'
 import { systemClock } from '../../util/clock.js'
 import type { AwsClients } from '../aws/clients.js'
 import { withOutbox } from '../aws/with-outbox.js'
@@ -31,24 +32,22 @@ export function skip(aggregate: Aggregate, options: SkipOptions, terminal: Termi
 
 async function move(
   { documents }: AwsClients,
-  { name, inbox }: Consumer,
+  { name, inbox, hasHold }: Consumer,
   aggregate: Aggregate,
   options: SkipOptions,
   terminal: Terminal,
 ): Promise<ExitCode> {
-  if (inbox === undefined) throw new CliError(`${name} has no inbox, so it does not wait for missing events`)
+  if (inbox === undefined || hasHold !== true)
+    throw new CliError(`${name} has no \`hold\`, so it does not wait for missing events`)
   const { to } = options
   const store = new InboxStore(documents, name, inbox)
   const from = await store.position(aggregate)
   const label = `${aggregate.aggregateType}/${aggregate.aggregateId}`
-  const missing =
-    from === undefined
-      ? [`everything before ${placeText(to)}`]
-      : missingBefore(from, { ...to, count: from.count }, { kind: 'here' })
+  const missing = skippedEvents(from, to)
   const state =
     from === undefined
       ? `${name} has handled no event of ${label}. If you expected some, check the spelling.`
-      : `${name} has handled ${label} up to ${placeText(from)}.`
+      : `${name} has handled or skipped ${label} up to ${positionText(from)}.`
   if (missing.length === 0) throw new CliError(`${state} Nothing is missing before ${placeText(to)}`)
   terminal.error(printable(state))
 
@@ -71,11 +70,22 @@ async function move(
   return EXIT_CODE.done
 }
 
-/** A position that the event follows directly, whatever the size of its transaction. */
-function positionBefore({ version, index }: Place): Position {
+/** Describes what lies between the aggregate's position and the event. */
+export function skippedEvents(from: Position | undefined, to: Place): string[] {
+  if (from === undefined) return to.version + to.index === 0 ? [] : [`everything before ${placeText(to)}`]
+  // The size of the event's transaction is unknown, so it does not count as the rest of the current one.
+  return missingBefore(from, { ...to, count: Number.POSITIVE_INFINITY }, { kind: 'here' })
+}
+
+/** A position that the event follows directly, and that no skipped event can move, whatever the transactions' sizes. */
+export function positionBefore({ version, index }: Place): Position {
   return index === 0
-    ? { version: version - 1, index, count: 1 }
+    ? { version: version - 1, index: TRANSACTION_MAX_ACTIONS - 1, count: TRANSACTION_MAX_ACTIONS }
     : { version, index: index - 1, count: index + 1 }
+}
+
+function positionText({ version, index, count }: Position): string {
+  return index === count - 1 ? `version ${version}` : `event ${index} of version ${version}`
 }
 
 function placeText({ version, index }: Place): string {

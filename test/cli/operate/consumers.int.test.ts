@@ -172,6 +172,13 @@ describe('a FIFO consumer with `retry` in another stack', () => {
     ])
   })
 
+  it('cannot skip events without `hold`', async () => {
+    expect(await outbox('skip Thing/a --consumer Mail --to 5 --yes')).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('Mail has no `hold`'),
+    })
+  })
+
   it('is a problem for doctor while its mapping is disabled', async () => {
     const lambda = new LambdaClient(cloud.clientConfig)
     onTestFinished(() => lambda.destroy())
