@@ -46,7 +46,7 @@ describe('a grant', () => {
 
   it("of a test's own template does not count, nor that of a test's function", () => {
     const own = grant({ stackName: 'Shop', holder: 'Role' })
-    const writer = grant({ stackName: 'Shop', holder: 'Shop/Writer/ServiceRole' })
+    const writer = grant({ stackName: 'Shop', holder: 'Shop/Writer/ServiceRole', action: 'dynamodb:PutItem' })
     expect(reviewGrants([own, writer], {}).grants).toBe(0)
   })
 
