@@ -41,6 +41,10 @@ walk(fixture, DELIVERY, {
       await step('aws sqs get-queue-attributes --queue-url <DeadLetterQueue> --attribute-names QueueArn'),
     ).toMatch(/"QueueArn": "arn:aws:sqs:/)
     await step(`aws logs tail <RelayLogs> --since 1h --filter-pattern '{ $.level = "ERROR" }'`)
+    const [asked] = await write('asked')
+    await cloud.clock.advance('5s')
+    const names = { 'Type/id': `${asked?.aggregateType}/${asked?.aggregateId}` }
+    expect(await step('outbox history <Type/id> --stack <stack>', { names })).toContain(asked?.eventId)
   },
 
   'oldest-pending-age': async (step) => {
