@@ -92,7 +92,7 @@ describe('an app with a second copy of aws-cdk-lib', () => {
     expect(actual).toEqual(expected)
   })
 
-  it('is told what its table lacks', () => {
+  it('gets an error that names what its table lacks', () => {
     const stack = newStack(secondCdk)
     new TransactionalOutbox(stack, 'Outbox', {
       table: newTable(secondCdk, stack, { globalSecondaryIndexes: [] }),

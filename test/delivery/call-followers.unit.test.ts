@@ -70,13 +70,13 @@ describe('an entry that fails for a moment in the call in which an earlier one o
   it.each([
     ['an internal failure', INTERNAL],
     ['a throttle', THROTTLED],
-  ])('goes along with it after %s, for sent again it would pass it', async (_, failure) => {
+  ])('waits with it after %s, because a retry would overtake it', async (_, failure) => {
     const { kinds, destination } = await deliver(makeRows('aab'), { answer: refusesA1(failure) })
     expect(kinds).toEqual({ a1: 'record', a2: 'along', b1: 'published' })
     expect(destination.accepted.map(idOf)).toEqual(['b1'])
   })
 
-  it('is sent again by whoever keeps no order', async () => {
+  it('is sent again if the caller keeps no order', async () => {
     const answer = refusesA1(INTERNAL)
     const { kinds } = await deliver(makeRows('aab'), { answer }, { followers: 'sent' })
     expect(kinds).toEqual({ a1: 'record', a2: 'published', b1: 'published' })
