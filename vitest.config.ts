@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from 'vitest/config'
 import { goOffline, LOOPBACK_ONLY } from './scripts/offline/environment.js'
-import { LongestFirst } from './test/longest-first.js'
-import { needsOwnProcess, testFiles } from './test/support/test-files.js'
+import { LongestFirst } from './test/support/runner/longest-first.js'
+import { needsOwnProcess, testFiles } from './test/support/runner/test-files.js'
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
@@ -96,7 +96,10 @@ const config: ViteUserConfig = defineConfig({
       // The CDK's template validation takes seconds to load its WebAssembly engine. test/deployment runs it instead.
       CDK_VALIDATION: 'false',
     },
-    setupFiles: ['test/leave-nothing-behind.ts', ...(isUneven ? ['test/uneven-latency.ts'] : [])],
+    setupFiles: [
+      'test/support/runner/leave-nothing-behind.ts',
+      ...(isUneven ? ['test/support/runner/uneven-latency.ts'] : []),
+    ],
     // .ci/run adds up the results of its runs.
     reporters: results === undefined ? ['default'] : ['default', ['json', { outputFile: results }]],
     projects: [

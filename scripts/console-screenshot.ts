@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { LocalCloud } from 'serverless-outbox/local'
 import { startConsole } from '../local/console/start-console.js'
-import { startBrowser } from '../test/console/start-browser.js'
+import { startBrowser } from '../test/support/browser.js'
 
 /** Regenerates docs/console.png, which shows the example during an outage. Run `npm run synth` first. */
 const path = fileURLToPath(new URL('../docs/console.png', import.meta.url))

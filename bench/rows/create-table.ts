@@ -1,5 +1,5 @@
 import { CreateTableCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { tableInput } from '../../test/store/table-input.js'
+import { tableInput } from '../../test/support/table-input.js'
 
 /** Creates the table as the construct does, with a stream of new images. Returns the stream's ARN. */
 export async function createTable(client: DynamoDBClient, tableName: string): Promise<string> {

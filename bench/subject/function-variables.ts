@@ -1,5 +1,5 @@
 import { ENVIRONMENT } from '../../lib/environment.js'
-import { SWEEPER_VARIABLES } from '../../test/sweeper/sweeper-environment.js'
+import { SWEEPER_VARIABLES } from '../../test/support/delivery/variables.js'
 import { EVENT_BUS_ARN, SOURCE, TABLE_NAME } from '../rows/names.js'
 
 interface Deployment {

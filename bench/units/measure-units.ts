@@ -1,7 +1,7 @@
 import { marshall } from '@aws-sdk/util-dynamodb'
 import { itemBytes } from '../../lib/store/item-bytes.js'
 import { chunk } from '../../lib/util/collections.js'
-import { streamRecord } from '../../test/relay/stream-records.js'
+import { streamRecord } from '../../test/support/delivery/rows.js'
 import type { BenchRun } from '../bench-run.js'
 import { fillTable } from '../rows/fill-table.js'
 import type { Row } from '../rows/new-rows.js'

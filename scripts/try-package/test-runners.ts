@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { codeBlocks } from '../../test/docs/code-blocks.js'
+import { codeBlocks } from '../../test/support/docs/pages.js'
 import { npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
 
 export const TESTING_PAGE = 'docs/testing.md'

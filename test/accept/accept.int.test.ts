@@ -29,7 +29,7 @@ import { awsTarget, customBusObstacle } from '../../lib/cli/accept/target.js'
 import { interruptible } from '../../lib/cli/interrupt.js'
 import type { Terminal } from '../../lib/cli/terminal.js'
 import type { LocalCloud } from '../../local/cloud/index.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
 const ACCOUNT = '210987654321'
 const WHERE = "--region eu-west-2 --profile 'r&d'"

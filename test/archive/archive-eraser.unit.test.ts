@@ -4,9 +4,9 @@ import { gzipSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
 import { ArchiveEraser } from '../../lib/archive/archive-eraser.js'
 import { ArchiveSource } from '../../lib/replay/archive-source.js'
-import { archived, packed } from '../replay/archived.js'
-import { HOUR, readAll, WaitingWorld } from '../replay/waiting-world.js'
-import { checkOut, RELEASES } from '../upgrade/earlier-releases.js'
+import { archived, packed } from '../support/archive/objects.js'
+import { HOUR, readAll, WaitingWorld } from '../support/archive/waiting-rows.js'
+import { checkOut, RELEASES } from '../support/earlier-releases.js'
 import { VersionedBucket } from './versioned-bucket.js'
 
 const key = (name: string, hour = '09'): string => `Shop/date=2026-11-30/hour=${hour}/${name}.ndjson.gz`

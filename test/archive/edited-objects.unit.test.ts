@@ -2,8 +2,8 @@ import { gzipSync } from 'node:zlib'
 import { expect, it, vi } from 'vitest'
 import { archiveObjects } from '../../lib/archive/read-archive.js'
 import { ArchiveSource } from '../../lib/replay/archive-source.js'
-import { archived, packed } from '../replay/archived.js'
-import { storedArchive } from '../replay/stored-archive.js'
+import { archived, packed } from '../support/archive/objects.js'
+import { storedArchive } from '../support/archive/stored-archive.js'
 
 const PLACE = { bucket: 'bucket', outboxName: 'Shop' }
 const HOUR = 'Shop/date=2026-11-30/hour=09/'

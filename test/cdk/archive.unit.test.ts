@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { compilePattern } from '../../local/cloud/events/pattern/event-pattern.js'
-import { messageOf, outboxFixture, resource, variables } from './fixture.js'
+import { messageOf, outboxFixture, resource, variables } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'

@@ -4,8 +4,8 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction } from './consumer/consumer-fixture.js'
-import { messageOf, outboxFixture, resource, variables, warningsOf } from './fixture.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { messageOf, outboxFixture, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 const env = { account: '111122223333', region: 'eu-west-1' }
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`

@@ -6,7 +6,7 @@ import { type CfnEventSourceMapping, CfnFunction } from 'aws-cdk-lib/aws-lambda'
 import type { CfnQueue } from 'aws-cdk-lib/aws-sqs'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { outboxFixture, override, resource, variables, warningsOf } from './fixture.js'
+import { outboxFixture, override, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 it('a permissions boundary reaches every role of the outbox', () => {
   const { stack, outbox, template } = outboxFixture({ archive: true })

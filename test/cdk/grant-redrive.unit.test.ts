@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { outboxFixture } from './fixture.js'
+import { outboxFixture } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator, TABLE } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'

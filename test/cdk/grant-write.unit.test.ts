@@ -8,7 +8,7 @@ import type { Construct } from 'constructs'
 import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { parseWriterEnvironment } from '../../lib/environment.js'
-import { messageOf, outboxFixture, variables } from './fixture.js'
+import { messageOf, outboxFixture, variables } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator, TABLE } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'

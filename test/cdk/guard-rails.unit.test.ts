@@ -13,7 +13,7 @@ import {
 } from '../../lib/cdk/sweeper.js'
 import { RETRY_BUDGET, SETTLE_RESERVE } from '../../lib/relay/relay.js'
 import { sweepTimes } from '../../lib/sweeper/sweeper.js'
-import { messageOf, outboxFixture } from './fixture.js'
+import { messageOf, outboxFixture } from '../support/cdk/outbox-stack.js'
 
 const REFUSED: readonly (readonly [TransactionalOutboxProps, string])[] = [
   [

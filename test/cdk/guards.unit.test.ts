@@ -14,7 +14,7 @@ import {
 } from 'aws-cdk-lib/aws-iam'
 import { OUTBOX_INDEX, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, outboxFixture } from './fixture.js'
+import { messageOf, outboxFixture } from '../support/cdk/outbox-stack.js'
 
 const policiesOf = (template: ReturnType<ReturnType<typeof outboxFixture>['template']>) =>
   Object.values(template.findResources('AWS::Events::EventBusPolicy')).map(({ Properties }) => Properties)

@@ -1,7 +1,7 @@
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { expect, it } from 'vitest'
-import { outboxFixture, resource } from './fixture.js'
+import { outboxFixture, resource } from '../support/cdk/outbox-stack.js'
 
 it("lets an operator read the function behind a consumer's alias, which is how a stack lists it", () => {
   const { stack, outbox, template } = outboxFixture({ customEventBus: true })

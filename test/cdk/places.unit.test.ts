@@ -5,8 +5,8 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { OUTBOX_INDEX, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, type FewProps, handlerFunction } from './consumer/consumer-fixture.js'
-import { messageOf, outboxFixture } from './fixture.js'
+import { consumerFixture, type FewProps, handlerFunction } from '../support/cdk/consumer-stack.js'
+import { messageOf, outboxFixture } from '../support/cdk/outbox-stack.js'
 
 const HERE = { account: '111122223333', region: 'eu-west-1' }
 const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }

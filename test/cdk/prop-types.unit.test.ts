@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { consumerFixture } from './consumer/consumer-fixture.js'
-import { outboxFixture } from './fixture.js'
+import { consumerFixture } from '../support/cdk/consumer-stack.js'
+import { outboxFixture } from '../support/cdk/outbox-stack.js'
 
 const refusal = (text: string): Error =>
   expect.objectContaining({ code: 'INVALID_CONFIGURATION', message: expect.stringContaining(text) })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { outboxFixture, resource } from './fixture.js'
+import { outboxFixture, resource } from '../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxDeadLetterQueue', 'OutboxRedriveQueue', 'OutboxRelayFailureQueue']
 

@@ -1,7 +1,7 @@
 import { RetentionDays } from 'aws-cdk-lib/aws-logs'
 import { describe, expect, it } from 'vitest'
 import { parseRedriveEnvironment } from '../../lib/environment.js'
-import { outboxFixture, resource, variables, variablesRead } from './fixture.js'
+import { outboxFixture, resource, variables, variablesRead } from '../support/cdk/outbox-stack.js'
 
 const FUNCTION = 'AWS::Lambda::Function'
 const LOGS = 'AWS::Logs::LogGroup'

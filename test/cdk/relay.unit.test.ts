@@ -3,7 +3,7 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { RetentionDays } from 'aws-cdk-lib/aws-logs'
 import { describe, expect, it } from 'vitest'
 import { parseRelayEnvironment } from '../../lib/environment.js'
-import { outboxFixture, resource, variables, variablesRead } from './fixture.js'
+import { outboxFixture, resource, variables, variablesRead } from '../support/cdk/outbox-stack.js'
 
 const FUNCTION = 'AWS::Lambda::Function'
 const MAPPING = 'AWS::Lambda::EventSourceMapping'

@@ -1,8 +1,8 @@
 import { Duration } from 'aws-cdk-lib'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, handlerFunction } from './consumer/consumer-fixture.js'
-import { outboxFixture, resource, variables, warningsOf } from './fixture.js'
+import { consumerFixture, handlerFunction } from '../support/cdk/consumer-stack.js'
+import { outboxFixture, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 describe('changing a props object for the next construct does not change', () => {
   it('an outbox', () => {

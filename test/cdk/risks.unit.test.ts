@@ -7,7 +7,7 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { EventSourceMapping, StartingPosition } from 'aws-cdk-lib/aws-lambda'
 import { OUTBOX_INDEX, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { outboxFixture } from './fixture.js'
+import { outboxFixture } from '../support/cdk/outbox-stack.js'
 
 const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
 

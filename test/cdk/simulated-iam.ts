@@ -1,6 +1,6 @@
 import { type EvaluationResult, runSimulation } from '@cloud-copilot/iam-simulate'
 import type { Template } from 'aws-cdk-lib/assertions'
-import { resource } from './fixture.js'
+import { resource } from '../support/cdk/outbox-stack.js'
 
 const ACCOUNT = '111122223333'
 

@@ -2,7 +2,7 @@ import { Duration } from 'aws-cdk-lib'
 import { RetentionDays } from 'aws-cdk-lib/aws-logs'
 import { describe, expect, it } from 'vitest'
 import { parseSweeperEnvironment } from '../../lib/environment.js'
-import { outboxFixture, resource, variables, variablesRead } from './fixture.js'
+import { outboxFixture, resource, variables, variablesRead } from '../support/cdk/outbox-stack.js'
 
 const FUNCTION = 'AWS::Lambda::Function'
 const SCHEDULE = 'AWS::Scheduler::Schedule'

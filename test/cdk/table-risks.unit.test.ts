@@ -14,8 +14,8 @@ import {
 import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture } from './consumer/consumer-fixture.js'
-import { outboxFixture, override, warningsOf } from './fixture.js'
+import { consumerFixture } from '../support/cdk/consumer-stack.js'
+import { outboxFixture, override, warningsOf } from '../support/cdk/outbox-stack.js'
 
 const { STRING, NUMBER } = AttributeType
 const pk = { name: 'pk', type: STRING }

@@ -3,7 +3,7 @@ import { Role } from 'aws-cdk-lib/aws-iam'
 import { Alias, Code, Function as LambdaFunction, Runtime, SingletonFunction } from 'aws-cdk-lib/aws-lambda'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { outboxFixture, variables, warningsOf } from './fixture.js'
+import { outboxFixture, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 const singleton = (stack: Stack, id = 'Seed', environment = {}) =>
   new SingletonFunction(stack, id, {

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { bucketArgument, countArgument, regionArgument, uuidArgument } from '../../lib/cli/arguments.js'
-import { runHere } from './operate/run-here.js'
+import { runHere } from '../support/cli/run-cli.js'
 
 afterEach(() => vi.unstubAllEnvs())
 

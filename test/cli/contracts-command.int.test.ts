@@ -4,8 +4,8 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { type ContractsWorkspace, contractsWorkspace } from './contracts-workspace.js'
-import { runHere } from './operate/run-here.js'
+import { type ContractsWorkspace, contractsWorkspace } from '../support/cli/contracts-project.js'
+import { runHere } from '../support/cli/run-cli.js'
 
 const execute = promisify(execFile)
 

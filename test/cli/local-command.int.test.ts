@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { readRunningCloud } from '../../lib/cli/local/running-cloud.js'
-import { enginesOf, isRunning } from '../local/processes.js'
-import { QUEUES, TABLE } from '../local/templates.js'
-import { writeAssembly } from '../local/write-assembly.js'
+import { QUEUES, TABLE } from '../support/local/templates.js'
+import { writeAssembly } from '../support/local/write-assembly.js'
+import { enginesOf, isRunning } from '../support/processes.js'
 
 interface Started {
   readonly child: ChildProcess

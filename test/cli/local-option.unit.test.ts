@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runHere } from './operate/run-here.js'
+import { runHere } from '../support/cli/run-cli.js'
 
 const ID = '01900000-0000-7000-8000-000000000000'
 const OTHER_ID = '01900000-0000-7000-8000-000000000001'

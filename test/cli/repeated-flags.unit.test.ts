@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runHere } from './operate/run-here.js'
+import { runHere } from '../support/cli/run-cli.js'
 
 /** Every flag that takes a value, as `--help` lists them, with the words that lead to its command. */
 async function flagsOf(path: readonly string[]): Promise<{ args: string[]; isRepeatable: boolean }[]> {

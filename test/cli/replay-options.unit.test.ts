@@ -11,8 +11,8 @@ import { bytesText } from '../../lib/cli/text.js'
 import { timeArgument } from '../../lib/cli/time-argument.js'
 import { NO_PROGRESS, type ReplayPlan, type ReplayRecord } from '../../lib/replay/replay-plan.js'
 import { assertResumable } from '../../lib/replay/replay-records.js'
-import { archived, packed } from '../replay/archived.js'
-import { storedArchive } from '../replay/stored-archive.js'
+import { archived, packed } from '../support/archive/objects.js'
+import { storedArchive } from '../support/archive/stored-archive.js'
 
 const NOW = Date.parse('2026-11-30T12:00:00.000Z')
 const SINCE = '2026-11-30T09:00:00.000Z'

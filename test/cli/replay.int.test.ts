@@ -14,10 +14,9 @@ import { NO_PROGRESS } from '../../lib/replay/replay-plan.js'
 import { EVENTS_PER_CHECKPOINT } from '../../lib/replay/replay-run.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { type Clock, systemClock } from '../../lib/util/clock.js'
-import { archived, packed } from '../replay/archived.js'
-import { outboxProcess } from '../replay/outbox-process.js'
-import { type ReplayCloud, replayCloud } from '../replay/replay-cloud.js'
-import { runOutbox } from './operate/run-outbox.js'
+import { archived, packed } from '../support/archive/objects.js'
+import { outboxProcess, runOutbox } from '../support/cli/run-cli.js'
+import { type ReplayCloud, replayCloud } from './replay-cloud.js'
 
 vi.setConfig({ testTimeout: 60_000 })
 

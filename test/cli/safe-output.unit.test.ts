@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { overviewLines } from '../../lib/cli/local/overview.js'
 import { escapingTerminal } from '../../lib/cli/terminal.js'
 import { jsonText, printable } from '../../lib/cli/text.js'
-import { runHere } from './operate/run-here.js'
+import { runHere } from '../support/cli/run-cli.js'
 
 it('escapes invisible characters without changing the value of JSON', () => {
   const value = { text: 'a\u202eb\u2066c\u200bd\u{e0041}' }

@@ -4,8 +4,8 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it, onTestFinished } from 'vitest'
 import { startConsole } from '../../local/console/start-console.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { startBrowser } from './start-browser.js'
+import { startBrowser } from '../support/browser.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
 it('shows the queues of an app without an outbox, and invokes its function', async () => {
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })

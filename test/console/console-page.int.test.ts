@@ -6,8 +6,8 @@ import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { type RunningConsole, startConsole } from '../../local/console/start-console.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { startBrowser } from './start-browser.js'
+import { startBrowser } from '../support/browser.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
 // A person with a browser before the example: each test goes on where the one before ended.
 

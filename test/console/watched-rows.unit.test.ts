@@ -6,7 +6,7 @@ import type { AwsClients } from '../../lib/cli/aws/clients.js'
 import type { OutboxResources } from '../../lib/cli/aws/find-outbox.js'
 import { Journeys } from '../../local/console/watch/journeys.js'
 import { OpenRows, WatchedRows } from '../../local/console/watch/watched-rows.js'
-import { found } from '../support/wire-items.js'
+import { found } from '../support/delivery/rows.js'
 
 const key = { partition: 'OUTBOX#Order#1', sort: 'event' }
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))

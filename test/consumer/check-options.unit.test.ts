@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createConsumer, on } from '../../lib/index.js'
+import { orderPaid } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
-import { orderPaid } from './order-events.js'
 
 const events = [on(orderPaid, () => undefined)]
 

@@ -8,7 +8,7 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { type ConsumerProps, OutboxConsumer } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
 const SOURCE = 'orders'
 const MARK = 'received '

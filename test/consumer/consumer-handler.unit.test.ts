@@ -1,7 +1,7 @@
 import { createConsumerWithoutInbox, on } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterEach, expect, it, vi } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 afterEach(() => vi.unstubAllEnvs())

@@ -1,9 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { type ConsumerOptions, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes, orderPaid } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
-import { orderPaid } from './order-events.js'
 
 const subscription = on(orderPaid, () => undefined)
 const valid = { name: 'c', events: [subscription] }

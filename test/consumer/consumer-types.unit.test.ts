@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
-import { orderCancelled, orderPaid } from './order-events.js'
+import { orderCancelled, orderPaid } from '../support/events.js'
 
 // The compiler checks these lines: where it finds nothing wrong, `@ts-expect-error` itself is the error.
 const inbox = { effects: 'transaction', tableName: 't' } as const

@@ -4,8 +4,8 @@ import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
 import { defineEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
-import { orderCancelled, orderPaid, payment } from './order-events.js'
+import { orderCancelled, orderPaid, payment } from '../support/events.js'
+import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
 

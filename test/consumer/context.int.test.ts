@@ -4,10 +4,10 @@ import { createConsumer } from '../../lib/consumer/create-consumer.js'
 import { hmacContextSigner } from '../../lib/event/context.js'
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { orderDesk } from './inbox-desk.js'
-import { orderCancelled, orderPaid, payment } from './order-events.js'
+import { orderCancelled, orderPaid, payment } from '../support/events.js'
+import { orderDesk } from '../support/order-consumer.js'
+import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
 const engine = useDynamoDbEngine()

@@ -9,10 +9,10 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, 
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { PermanentError } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { orderDesk } from './inbox-desk.js'
-import { payment } from './order-events.js'
+import { payment } from '../support/events.js'
+import { orderDesk } from '../support/order-consumer.js'
+import { capturedOutput } from '../support/output.js'
 import { DAY, stubRetryVariables } from './retry-variables.js'
 
 const output = capturedOutput()

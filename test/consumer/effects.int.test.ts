@@ -7,8 +7,8 @@ import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
-import { type OutboxCloud, startOutboxCloud } from '../guarantees/outbox-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { type OutboxCloud, startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
 // The whole way: the writer's transaction, the relay, EventBridge's rule, the queue, the mapping, the function, its inbox.

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createConsumer, on } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
+import { orderPaid, payment } from '../support/events.js'
+import { capturedOutput } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
-import { orderPaid, payment } from './order-events.js'
 
 const output = capturedOutput()
 afterEach(() => vi.unstubAllEnvs())

@@ -4,9 +4,9 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createConsumer, on, type PlainConsumerOptions } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { rawClient } from '../outbox/mocked-outbox.js'
-import { capturedOutput } from '../support/captured-output.js'
-import { orderPaid, payment } from './order-events.js'
+import { orderPaid, payment } from '../support/events.js'
+import { rawClient } from '../support/mocked-outbox.js'
+import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
 const sqs = mockClient(SQSClient)

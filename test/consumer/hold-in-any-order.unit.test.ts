@@ -1,7 +1,7 @@
 import { on } from 'serverless-outbox'
 import { type RecordedEvent, recordConsumer, recordOutbox } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 
 /** Commits transactions with events of these versions. Each event's text is its place in the history. */
 async function history(transactions: number[][]): Promise<readonly RecordedEvent[]> {

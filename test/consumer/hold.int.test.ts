@@ -4,10 +4,10 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vites
 import { type HoldSettings, on } from '../../lib/consumer/consumer-options.js'
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { orderDesk } from './inbox-desk.js'
-import { orderMoved, orderPaid, payment } from './order-events.js'
+import { orderMoved, orderPaid, payment } from '../support/events.js'
+import { orderDesk } from '../support/order-consumer.js'
+import { capturedOutput } from '../support/output.js'
 import { DAY, stubRetryVariables } from './retry-variables.js'
 
 // The queues are mocked here; the whole is in test/consumer.

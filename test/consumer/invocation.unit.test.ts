@@ -11,7 +11,7 @@ import {
 } from '../../lib/index.js'
 import { silentTelemetry } from '../../lib/telemetry/sink.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
-import { orderPaid, payment } from './order-events.js'
+import { orderPaid, payment } from '../support/events.js'
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })

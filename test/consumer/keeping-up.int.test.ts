@@ -3,9 +3,9 @@ import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
 import { chunk } from '../../lib/util/collections.js'
-import { runHere } from '../cli/operate/run-here.js'
-import { startOutboxCloud } from '../guarantees/outbox-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { runHere } from '../support/cli/run-cli.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
 it('a reversed backlog needs no wait for each event, and an operator can skip its gap and follow a restart', async () => {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { orderDesk } from './inbox-desk.js'
-import { payment } from './order-events.js'
+import { payment } from '../support/events.js'
+import { orderDesk } from '../support/order-consumer.js'
+import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
 const engine = useDynamoDbEngine()

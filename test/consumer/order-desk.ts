@@ -1,5 +1,5 @@
 import { type ConsumedEvent, createConsumer, on, PermanentError } from 'serverless-outbox'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 
 type Transaction = Parameters<NonNullable<Parameters<typeof on>[1]>>[1]
 

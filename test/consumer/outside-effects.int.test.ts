@@ -3,9 +3,9 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { LAYOUTS, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { orderPaid, payment } from './order-events.js'
+import { orderPaid, payment } from '../support/events.js'
+import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
 const engine = useDynamoDbEngine()

@@ -13,7 +13,7 @@ import { OutboxConsumer } from '../../lib/cdk/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
 import { LocalCloud } from '../../local/cloud/index.js'
-import { payment } from './order-events.js'
+import { payment } from '../support/events.js'
 
 const HANDLER = `
 import { createConsumer } from './lib/index.js'

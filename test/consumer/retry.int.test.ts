@@ -12,8 +12,8 @@ import type { ConsumerRetryProps, TransactionalOutbox } from 'serverless-outbox/
 import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../guarantees/outbox-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
 const KINDS = {

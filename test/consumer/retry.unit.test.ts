@@ -10,9 +10,9 @@ import {
   RetryLaterError,
 } from '../../lib/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
+import { orderCancelled, orderPaid, payment } from '../support/events.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { orderCancelled, orderPaid, payment } from './order-events.js'
+import { capturedOutput } from '../support/output.js'
 import { batch, failures } from './received-batch.js'
 import { DAY, stubRetryVariables } from './retry-variables.js'
 

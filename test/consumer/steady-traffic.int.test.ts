@@ -3,10 +3,10 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { orderDesk } from './inbox-desk.js'
-import { payment } from './order-events.js'
+import { payment } from '../support/events.js'
+import { orderDesk } from '../support/order-consumer.js'
+import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
 const engine = useDynamoDbEngine()

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { Keeper, MAX_LEFT_IN_QUEUE } from '../../lib/dead-letter/keeper.js'
 import type { KeptLetter } from '../../lib/dead-letter/kept-letter.js'
+import { RecordingSink } from '../support/delivery/recording-sink.js'
 import { FakeClock, START } from '../support/fake-clock.js'
-import { RecordingSink } from '../support/recording-sink.js'
 
 const DAY = 24 * 60 * 60_000
 

@@ -3,7 +3,7 @@ import { type FauxqsServer, startFauxqs } from 'fauxqs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { notice } from '../../lib/dead-letter/notice.js'
 import { DeadLetterQueue } from '../../lib/dead-letter/send-notices.js'
-import { aDeath } from './a-death.js'
+import { aDeath } from '../support/delivery/dead-letters.js'
 
 // The emulator refuses the characters and the sizes that SQS refuses, and, unlike SQS, those beyond U+FFFF: they
 // are in the unit test of the notice.

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { jsonDepth, notice } from '../../lib/dead-letter/notice.js'
-import { aDeath } from './a-death.js'
+import { aDeath } from '../support/delivery/dead-letters.js'
 
 const TABLE = { tableName: 'shop-table' }
 const MIB = 1024 * 1024

@@ -4,10 +4,9 @@ import type { Context } from 'aws-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
-import { makeRow, outboxItem } from '../support/make-row.js'
-import { found } from '../support/wire-items.js'
+import { deadItem, noticeOf, sqsEvent } from '../support/delivery/dead-letters.js'
+import { found, makeRow, outboxItem } from '../support/delivery/rows.js'
 import { REDRIVE_VARIABLES } from './redrive-environment.js'
-import { deadItem, noticeOf, sqsEvent } from './redrive-messages.js'
 
 const SECRET = 'SECRET-PAYLOAD-4711'
 const OUTPUT: string[] = []

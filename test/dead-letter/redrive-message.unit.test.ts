@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { notice } from '../../lib/dead-letter/notice.js'
 import { readRedriveMessage } from '../../lib/dead-letter/redrive-message.js'
-import { aDeath } from './a-death.js'
+import { aDeath } from '../support/delivery/dead-letters.js'
 
 const TABLE = { tableName: 'shop-table', keys: { partitionKey: 'pk', sortKey: 'sk' } }
 const NO_SORT_KEY = { tableName: 'shop-table', keys: { partitionKey: 'pk' } }

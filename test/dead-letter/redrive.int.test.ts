@@ -6,12 +6,11 @@ import { readRow } from '../../lib/delivery/pending-row.js'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { keyAttributes, type RowKey, rowKey } from '../../lib/store/row.js'
+import { aDeath, DIED_AT, deadItem, sqsEvent } from '../support/delivery/dead-letters.js'
+import { RecordingSink } from '../support/delivery/recording-sink.js'
+import { outboxItem } from '../support/delivery/rows.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { outboxItem } from '../support/make-row.js'
-import { RecordingSink } from '../support/recording-sink.js'
-import { aDeath } from './a-death.js'
-import { DIED_AT, deadItem, sqsEvent } from './redrive-messages.js'
 
 // AWS behaviour relied on: a PartiQL UPDATE whose WHERE does not hold, or that finds no item, changes nothing.
 const engine = useDynamoDbEngine()

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { Redrive } from '../../lib/dead-letter/redrive.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
+import { DIED_AT, deadItem, noticeOf, sqsEvent, sqsRecord } from '../support/delivery/dead-letters.js'
+import { MemoryStore } from '../support/delivery/memory-store.js'
+import { RecordingSink } from '../support/delivery/recording-sink.js'
+import { makeRow, outboxItem } from '../support/delivery/rows.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { makeRow, outboxItem } from '../support/make-row.js'
-import { MemoryStore } from '../support/memory-store.js'
-import { RecordingSink } from '../support/recording-sink.js'
-import { DIED_AT, deadItem, noticeOf, sqsEvent, sqsRecord } from './redrive-messages.js'
 
 const NONE = { batchItemFailures: [] }
 const failures = (...ids: string[]) => ({

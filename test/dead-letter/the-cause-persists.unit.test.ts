@@ -1,10 +1,10 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { expect, it } from 'vitest'
 import { Redrive } from '../../lib/dead-letter/redrive.js'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/scripted-destination.js'
-import { HOUR, keyOf, MINUTE, type SweeperWorld, sweeperWorld } from '../sweeper/sweeper-world.js'
-import { sqsEvent } from './redrive-messages.js'
+import { sqsEvent } from '../support/delivery/dead-letters.js'
+import { idOf } from '../support/delivery/rows.js'
+import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/delivery/scripted-destination.js'
+import { HOUR, keyOf, MINUTE, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
 
 const NONE = { batchItemFailures: [] }
 

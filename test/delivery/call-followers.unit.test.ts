@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { idOf, makeRows } from '../support/make-row.js'
+import { deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRows } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   answered,
@@ -11,8 +12,7 @@ import {
   REFUSED,
   type Script,
   THROTTLED,
-} from '../support/scripted-destination.js'
-import { deliver } from './deliver.js'
+} from '../support/delivery/scripted-destination.js'
 
 describe('the later events of an aggregate', () => {
   it.each([

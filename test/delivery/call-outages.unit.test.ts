@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { makeRows } from '../support/make-row.js'
-import { outages, play } from '../support/outages.js'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
+import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
+import { outages, play } from '../support/delivery/outages.js'
+import { makeRows } from '../support/delivery/rows.js'
 
 // At most ten rows, so that they share one lane and its requests are the only ones.
 const deliveries = fc.record({

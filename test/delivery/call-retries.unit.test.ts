@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest'
+import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRows } from '../support/delivery/rows.js'
+import {
+  ACCEPTED,
+  answered,
+  BUSY,
+  each,
+  INTERNAL,
+  UNKNOWN,
+} from '../support/delivery/scripted-destination.js'
 import { START } from '../support/fake-clock.js'
-import { idOf, makeRows } from '../support/make-row.js'
-import { ACCEPTED, answered, BUSY, each, INTERNAL, UNKNOWN } from '../support/scripted-destination.js'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
 
 describe.each([
   ['an internal error', INTERNAL, 'isolated'],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Delivery } from '../../lib/delivery/delivery.js'
-import { FakeClock, START } from '../support/fake-clock.js'
-import { idOf, makeRows } from '../support/make-row.js'
+import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRows } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   answered,
@@ -10,8 +10,8 @@ import {
   ScriptedDestination,
   TOO_LARGE,
   UNAVAILABLE,
-} from '../support/scripted-destination.js'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
+} from '../support/delivery/scripted-destination.js'
+import { FakeClock, START } from '../support/fake-clock.js'
 
 describe('a call that is refused as a whole', () => {
   it('is halved until the one at fault is alone; all others pass', async () => {

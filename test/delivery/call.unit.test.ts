@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { FakeClock } from '../support/fake-clock.js'
-import { idOf, makeRows } from '../support/make-row.js'
+import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRows } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   DENIED,
@@ -9,8 +9,8 @@ import {
   THROTTLED,
   UNAVAILABLE,
   untilProbe,
-} from '../support/scripted-destination.js'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
+} from '../support/delivery/scripted-destination.js'
+import { FakeClock } from '../support/fake-clock.js'
 
 const ENTRY_DENIED = { kind: 'denied', error: DENIED } as const
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { START } from '../support/fake-clock.js'
-import { idOf, makeRow, makeRows } from '../support/make-row.js'
+import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRow, makeRows } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   answered,
@@ -10,8 +10,8 @@ import {
   REFUSED,
   THROTTLED,
   UNAVAILABLE,
-} from '../support/scripted-destination.js'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
+} from '../support/delivery/scripted-destination.js'
+import { START } from '../support/fake-clock.js'
 
 const accept = each(() => ACCEPTED)
 

@@ -5,8 +5,8 @@ import type { Outcome } from '../../lib/delivery/outcome.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
 import type { RowChange } from '../../lib/store/outbox-store.js'
 import { fenceTime } from '../../lib/store/row.js'
+import { makeRow, makeRows } from '../support/delivery/rows.js'
 import { START } from '../support/fake-clock.js'
-import { makeRow, makeRows } from '../support/make-row.js'
 
 const ERROR = { code: 'InvalidArgument', message: 'Not this one' }
 const RECORD: Outcome = { kind: 'record', error: ERROR }

@@ -7,8 +7,8 @@ import type {
   SendError,
   SendResult,
 } from '../../lib/destination/event-destination.js'
-import { START } from '../support/fake-clock.js'
-import { idOf, makeRow, makeRows } from '../support/make-row.js'
+import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRow, makeRows } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   answered,
@@ -20,8 +20,8 @@ import {
   THROTTLED,
   TOO_LARGE,
   UNAVAILABLE,
-} from '../support/scripted-destination.js'
-import { CALL_TIMEOUT, deliver } from './deliver.js'
+} from '../support/delivery/scripted-destination.js'
+import { START } from '../support/fake-clock.js'
 
 const entryResults = fc.constantFrom<EntryResult>(
   ACCEPTED,

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest'
 import { type CallLimits, type Lane, packLanes, takeCall } from '../../lib/delivery/delivery.js'
 import { aggregateOfRow, type PendingRow } from '../../lib/delivery/pending-row.js'
 import { entryBytes } from '../../lib/event/detail.js'
-import { idOf, makeRow, makeRows } from '../support/make-row.js'
-import { ACCEPTED, each } from '../support/scripted-destination.js'
-import { deliver } from './deliver.js'
+import { deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRow, makeRows } from '../support/delivery/rows.js'
+import { ACCEPTED, each } from '../support/delivery/scripted-destination.js'
 
 const MAX_BYTES = 1_000
 

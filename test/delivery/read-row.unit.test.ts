@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { readRow } from '../../lib/delivery/pending-row.js'
-import { makeRow, outboxItem } from '../support/make-row.js'
+import { makeRow, outboxItem } from '../support/delivery/rows.js'
 
 const KEY = { partition: 'OUTBOX#thing#a#b', sort: 'e1' }
 

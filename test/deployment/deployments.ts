@@ -7,7 +7,7 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { OrdersStack } from '../../examples/orders/orders-stack.js'
-import { handlerFunction } from '../cdk/consumer/consumer-fixture.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
 
 /** What people deploy, each as an app with one stack, for the checks that every template must pass. */
 export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {

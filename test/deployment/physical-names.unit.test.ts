@@ -2,7 +2,7 @@ import { App, Stack } from 'aws-cdk-lib'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { handlerFunction } from '../cdk/consumer/consumer-fixture.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { synthesise } from './synthesise.js'
 
 const IS_NAME = /^(\w*Name|StatementId)$/

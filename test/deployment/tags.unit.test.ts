@@ -5,7 +5,7 @@ import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { handlerFunction } from '../cdk/consumer/consumer-fixture.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
 
 const TAG = { Key: 'team', Value: 'orders' }
 

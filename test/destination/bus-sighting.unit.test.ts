@@ -1,6 +1,13 @@
 import { DescribeEventBusCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
-import { awsError, BUS, CALL_TIMEOUT, EVENT, type EventBridgeFixture, eventBridge } from './event-bridge.js'
+import {
+  awsError,
+  BUS,
+  CALL_TIMEOUT,
+  EVENT,
+  type EventBridgeFixture,
+  eventBridge,
+} from '../support/delivery/event-bridge.js'
 
 const MINUTE = 60_000
 

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { BUS_CALLS } from '../../lib/aws/function-clients.js'
 import { EventBridgeDestination } from '../../lib/destination/event-bridge-destination.js'
 import { systemClock } from '../../lib/util/clock.js'
-import { EVENT } from './event-bridge.js'
+import { EVENT } from '../support/delivery/event-bridge.js'
 
 const CALL_TIMEOUT = 50
 

@@ -1,6 +1,6 @@
 import { DescribeEventBusCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { expect, it } from 'vitest'
-import { awsError, EVENT, eventBridge } from './event-bridge.js'
+import { awsError, EVENT, eventBridge } from '../support/delivery/event-bridge.js'
 
 // "accepted by a bus seen to exist within the last minute": a clock that is set back makes an old sighting young.
 it('looks at the bus again when the clock was set back since the last look', async () => {

@@ -1,6 +1,6 @@
 import { DescribeEventBusCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
-import { awsError, BUS, EVENT, eventBridge } from './event-bridge.js'
+import { awsError, BUS, EVENT, eventBridge } from '../support/delivery/event-bridge.js'
 
 describe('a call to EventBridge', () => {
   it('carries each event exactly as it was written', async () => {

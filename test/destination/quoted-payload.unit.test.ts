@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { classifyCallError, classifyEntry } from '../../lib/destination/event-bridge-errors.js'
-import { awsError } from './event-bridge.js'
+import { awsError } from '../support/delivery/event-bridge.js'
 
 it('reads an error that quotes a whole event in reasonable time', () => {
   const message = `Unexpected: ${"Value '".repeat(55_000)}`

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
-import { codeBlocks } from './code-blocks.js'
+import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
 import { compileBlocks } from './compile-blocks.js'
-import { WRITTEN_PAGES } from './written-pages.js'
 
 const WRONG = 'test/docs/wrong-page.md'
 

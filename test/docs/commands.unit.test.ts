@@ -1,9 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { codeBlocks } from './code-blocks.js'
+import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
+import { shellCommands } from '../support/docs/shell.js'
 import { runnerOf } from './runner-of.js'
-import { shellCommands } from './shell-commands.js'
-import { WRITTEN_PAGES } from './written-pages.js'
 
 const WRONG = 'test/docs/wrong-page.md'
 

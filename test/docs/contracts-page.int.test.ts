@@ -1,10 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { contractsWorkspace } from '../cli/contracts-workspace.js'
-import { shellWords } from '../operations/shell-words.js'
-import { codeBlocks } from './code-blocks.js'
+import { contractsWorkspace } from '../support/cli/contracts-project.js'
+import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
+import { shellCommands, shellWords } from '../support/docs/shell.js'
 import { runnerOf } from './runner-of.js'
-import { shellCommands } from './shell-commands.js'
-import { WRITTEN_PAGES } from './written-pages.js'
 
 it('the commands for contracts write them, check them, and name what breaks', async () => {
   const { event, contracts, remove } = await contractsWorkspace()

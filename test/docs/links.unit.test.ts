@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { PAGES } from '../support/docs/pages.js'
 import { markdownPage } from './markdown-page.js'
-import { PAGES } from './pages.js'
 
 /** What a page names of the repository, and is not there. */
 function deadLinks(path: string): string[] {

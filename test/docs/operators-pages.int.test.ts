@@ -2,12 +2,11 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { run } from '../../lib/cli/run.js'
-import { shellWords } from '../operations/shell-words.js'
+import { WRITTEN_PAGES } from '../support/docs/pages.js'
+import { type ShellCommand, shellCommands, shellWords } from '../support/docs/shell.js'
 import { type PageCloud, pageCloud } from './page-cloud.js'
 import { runnerOf } from './runner-of.js'
-import { type ShellCommand, shellCommands } from './shell-commands.js'
 import { findShown } from './shown-output.js'
-import { WRITTEN_PAGES } from './written-pages.js'
 
 /** Printed only if the command takes five seconds, as it can on a busy machine. */
 const TAKEOVER_PROGRESS = /^[\d,]+ rows?\n$/

@@ -10,8 +10,8 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { z } from 'zod'
 import { registerRunningCloud } from '../../lib/cli/local/running-cloud.js'
-import { archived, packed } from '../replay/archived.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { archived, packed } from '../support/archive/objects.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
 export interface PageCloud {
   readonly cloud: LocalCloud

@@ -3,7 +3,7 @@ import { defineEvent, Outbox } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { codeBlocks } from './code-blocks.js'
+import { codeBlocks } from '../support/docs/pages.js'
 
 const orderPaid = defineEvent('OrderPaid', {
   version: 1,

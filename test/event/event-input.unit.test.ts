@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 function create(input: Record<string, unknown>): ReturnType<typeof anythingGoes.create> {

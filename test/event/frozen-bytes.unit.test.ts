@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { detailText } from '../../lib/event/detail.js'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes } from '../support/events.js'
 
 const only = { eventIndex: 0, eventCount: 1 }
 

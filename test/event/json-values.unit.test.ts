@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 function create(data: unknown): { readonly dataText: string } {

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { dataSchema } from '../../lib/contracts/data-schema.js'
 import { createConsumer, defineEvent, type OutboxEvent, on, type Upcast } from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
+import { capturedOutput } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 const output = capturedOutput()

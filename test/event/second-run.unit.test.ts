@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { hashOf, readSecondRun } from '../../lib/event/second-run.js'
 import { defineEvent } from '../../lib/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
-import { toCents, toIso } from './transforms.js'
+import { toCents, toIso } from '../support/transforms.js'
 
 const create = (schema: StandardSchemaV1, data: unknown) =>
   defineEvent('Paid', { version: 1, aggregateType: 'Order', schema }).create({ aggregateId: '1', data })

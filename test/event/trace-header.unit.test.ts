@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { wellFormedTraceHeader } from '../../lib/event/trace.js'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 
 const root = 'Root=1-5759e988-bd862e3fe1be46a994272793'
 

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { createConsumer, defineEvent, type EventDefinition, on } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
+import { capturedOutput } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
-import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from './transforms.js'
+import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from '../support/transforms.js'
 
 const output = capturedOutput()
 const warnings = () => output().match(/"WARN"/g)?.length ?? 0

@@ -6,7 +6,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { App } from 'aws-cdk-lib'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
 export interface ExampleCloud {
   readonly cloud: LocalCloud

@@ -6,8 +6,8 @@ import { defineEvent } from 'serverless-outbox'
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { HEARTBEAT } from '../../lib/telemetry/names.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 
 const HANDLER = `export const handler = async ({ Records }) =>
   Records.forEach(({ body }) => console.log('got <' + JSON.parse(body)['detail-type'] + '>'))`

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { expect, it } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 it('writes nothing and publishes nothing when a condition fails', async () => {
   const fixture = await startOutboxCloud()

@@ -1,10 +1,9 @@
 import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, Billing, ProjectionType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { expect, it } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
-import { untilSettled } from './until-settled.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 const STRING = AttributeType.STRING
 const NUMBER = AttributeType.NUMBER

@@ -1,9 +1,9 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { Outbox } from 'serverless-outbox'
 import { expect, it } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 // A replica of a global table has the rows of all Regions in its stream; only the Region of the writer publishes.
 it('leaves rows of another Region to that Region', async () => {

@@ -1,10 +1,9 @@
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
-import { untilSettled } from './until-settled.js'
 
 // Round by round: three good events and one that can never be sent; the relay dies before or after its nth call.
 it('the relay killed before and after each of its calls loses nothing', { timeout: 180_000 }, async () => {

@@ -1,10 +1,9 @@
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { ConnectionReset } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
-import { untilSettled } from './until-settled.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 it('sends the notice of a death whose answer was lost, or at least counts it as owed', async () => {
   const fixture = await startOutboxCloud()

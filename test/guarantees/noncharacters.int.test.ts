@@ -1,8 +1,8 @@
 import { Ledger } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 
 // U+FFFE and U+FFFF are legal in JSON and in DynamoDB, and SQS refuses a message that holds one.
 it.each(['\ufffe', '\uffff'])(

@@ -3,10 +3,9 @@ import { AttributeType, Billing, ProjectionType, StreamViewType, TableV2 } from 
 import { defineEvent } from 'serverless-outbox'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
-import { untilSettled } from './until-settled.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 const IDS = [
   '#',

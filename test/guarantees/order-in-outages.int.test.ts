@@ -1,7 +1,7 @@
 import { AwsError, ConnectionReset } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
 
 /** An answer of BatchGetItem on the wire. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
 
 it('sends the events of an aggregate in the order of its versions', async () => {

@@ -1,10 +1,9 @@
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { type OutboxCloud, startOutboxCloud } from './outbox-cloud.js'
-import { untilSettled } from './until-settled.js'
+import { type OutboxCloud, startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 const AGGREGATES = 10
 const POISON = 'this is no JSON, and cannot be sent'

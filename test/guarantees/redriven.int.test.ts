@@ -1,9 +1,9 @@
 import { ReceiveMessageCommand, SendMessageCommand, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
 import { UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { type OutboxCloud, startOutboxCloud } from './outbox-cloud.js'
+import { type OutboxCloud, startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 // A sweep asks the table some 160 times, and an hour has many.
 vi.setConfig({ testTimeout: 240_000 })

@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
-import { untilSettled } from './until-settled.js'
 
 it('delivers an event again, with the same id and bytes, when the relay dies after PutEvents', async () => {
   const fixture = await startOutboxCloud()

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 
 // AWS counts PutEvents by a formula of its own and refuses a call of 1 MB or more for all its entries.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html#eb-putevent-size

@@ -1,8 +1,8 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { readRows } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
 
 // A sweep asks the table some 160 times, and an hour has many.

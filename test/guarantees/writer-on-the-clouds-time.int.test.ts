@@ -2,8 +2,8 @@ import { Duration } from 'aws-cdk-lib'
 import { Outbox } from 'serverless-outbox'
 import { jsonResponse } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
-import { startOutboxCloud } from './outbox-cloud.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 
 it("a writer may take the local cloud's time: what it writes bears it, and its retries wait by it", async () => {
   // The schedule catches up on every sweep that the jump skips.

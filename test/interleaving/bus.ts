@@ -5,8 +5,8 @@ import {
   ResourceNotFoundException,
 } from '@aws-sdk/client-eventbridge'
 import { HEARTBEAT } from '../../lib/telemetry/names.js'
-import { awsError } from '../destination/event-bridge.js'
-import { INVARIANT } from '../model/invariants.js'
+import { awsError } from '../support/delivery/event-bridge.js'
+import { INVARIANT } from '../support/invariants.js'
 import type { Circumstances } from './calls.js'
 import type { EventRecord } from './event-record.js'
 import { idOf, type Ledger } from './ledger.js'

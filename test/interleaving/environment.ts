@@ -7,7 +7,7 @@ import { EventBridgeDestination } from '../../lib/destination/event-bridge-desti
 import { LambdaRelayMapping } from '../../lib/sweeper/grace.js'
 import type { TelemetrySink } from '../../lib/telemetry/sink.js'
 import type { Clock } from '../../lib/util/clock.js'
-import { awsError, BUS, CALL_TIMEOUT } from '../destination/event-bridge.js'
+import { awsError, BUS, CALL_TIMEOUT } from '../support/delivery/event-bridge.js'
 import { answeringClient } from './answering-client.js'
 import type { ArchiveModel } from './archive-model.js'
 import type { Bus } from './bus.js'

@@ -1,4 +1,4 @@
-import type { Invariant } from '../model/invariants.js'
+import type { Invariant } from '../support/invariants.js'
 
 /** What must not happen beside the model's invariants. */
 export const FINDING = {

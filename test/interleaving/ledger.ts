@@ -1,7 +1,7 @@
 import type { PutEventsRequestEntry } from '@aws-sdk/client-eventbridge'
 import { ATTRIBUTE } from '../../lib/store/layout.js'
 import { keyText, type RowKey, rowIdentity } from '../../lib/store/row.js'
-import { INVARIANT } from '../model/invariants.js'
+import { INVARIANT } from '../support/invariants.js'
 import { type EventRecord, type Item, nameOfDeath } from './event-record.js'
 import { FINDING, type Findings } from './findings.js'
 import { overtaken } from './overtaken.js'

@@ -1,6 +1,6 @@
 import type { SQSEvent } from 'aws-lambda'
-import { sqsRecord } from '../dead-letter/redrive-messages.js'
-import { awsError } from '../destination/event-bridge.js'
+import { sqsRecord } from '../support/delivery/dead-letters.js'
+import { awsError } from '../support/delivery/event-bridge.js'
 import type { Ledger } from './ledger.js'
 
 interface Message {

@@ -1,6 +1,6 @@
 import { ATTRIBUTE } from '../../lib/store/layout.js'
 import { fenceTime } from '../../lib/store/row.js'
-import { INVARIANT } from '../model/invariants.js'
+import { INVARIANT } from '../support/invariants.js'
 import { type EventRecord, type Item, nameOfDeath } from './event-record.js'
 import { FINDING, type Finding, type Findings } from './findings.js'
 import type { Worker } from './worker.js'

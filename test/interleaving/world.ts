@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent, SQSBatchResponse, SQSEvent } from 'aws-lambda'
-import { streamRecord } from '../relay/stream-records.js'
+import { streamRecord } from '../support/delivery/rows.js'
 import { ArchiveModel } from './archive-model.js'
 import { Bus, POISONS } from './bus.js'
 import { Calls, type Fault, type PendingCall } from './calls.js'

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { emulatedOperations } from '../../local/cloud/emulated-operations.js'
 import { isElementwise, PERMISSIONS } from '../../local/cloud/iam/requests/permissions.js'
 import { LocalCloud } from '../../local/cloud/index.js'
-import { type WrittenAssembly, writeAssembly } from './write-assembly.js'
+import { type WrittenAssembly, writeAssembly } from '../support/local/write-assembly.js'
 
 type Sdk = Readonly<Record<string, unknown>>
 type CommandClass = new (input: object) => unknown

@@ -1,10 +1,10 @@
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../local/cloud/index.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { startCloud } from './start-cloud.js'
-import { QUEUES } from './templates.js'
-import { writeAssembly } from './write-assembly.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startCloud } from '../support/local/start-cloud.js'
+import { QUEUES } from '../support/local/templates.js'
+import { writeAssembly } from '../support/local/write-assembly.js'
 
 const put = (cloud: LocalCloud, type: string): Promise<unknown> =>
   new EventBridgeClient(cloud.clientConfig).send(

@@ -3,9 +3,9 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import type { BusEvent, LocalCloud } from '../../local/cloud/index.js'
+import { startCloud } from '../support/local/start-cloud.js'
+import { QUEUES, TABLE } from '../support/local/templates.js'
 import { functionResource } from './lambda/lambda-resources.js'
-import { startCloud } from './start-cloud.js'
-import { QUEUES, TABLE } from './templates.js'
 
 const put = (cloud: LocalCloud, type: string): Promise<unknown> =>
   new EventBridgeClient(cloud.clientConfig).send(

@@ -1,13 +1,13 @@
 import type { Worker } from 'node:worker_threads'
 import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { administratorRoles } from './administrator-roles.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { administratorRoles } from '../support/local/administrator-roles.js'
+import { TABLE } from '../support/local/templates.js'
+import { type WrittenAssembly, writeAssembly } from '../support/local/write-assembly.js'
+import { enginesOf } from '../support/processes.js'
 import { collectGarbage, heldBytes } from './collect-garbage.js'
 import { ASSETS, FUNCTION, queues } from './events/fixture/target-resources.js'
-import { enginesOf } from './processes.js'
-import { TABLE } from './templates.js'
-import { type WrittenAssembly, writeAssembly } from './write-assembly.js'
 
 const mapping = (source: unknown, more: object): unknown => ({
   Type: 'AWS::Lambda::EventSourceMapping',

@@ -4,9 +4,9 @@ import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../local/cloud/index.js'
 import { runnerOf } from '../docs/runner-of.js'
-import { shellCommands } from '../docs/shell-commands.js'
-import { WRITTEN_PAGES } from '../docs/written-pages.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { WRITTEN_PAGES } from '../support/docs/pages.js'
+import { shellCommands } from '../support/docs/shell.js'
 
 /** The example app as `npm run synth` wrote it. */
 const ASSEMBLY = 'cdk.out'

@@ -4,11 +4,10 @@ import { build } from 'esbuild'
 import { defineEvent, Outbox } from 'serverless-outbox'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import * as z from 'zod'
-import { operateCloud } from '../cli/operate/operate-cloud.js'
-import { runInShop } from '../cli/operate/run-here.js'
-import { editRow } from '../support/edit-row.js'
-import { readRows } from '../support/read-rows.js'
-import { checkOut } from '../upgrade/earlier-releases.js'
+import { operateCloud } from '../support/cli/cli-cloud.js'
+import { runInShop } from '../support/cli/run-cli.js'
+import { editRow, readRows } from '../support/cloud/rows.js'
+import { checkOut } from '../support/earlier-releases.js'
 
 const release = checkOut('0.2.0', ['lib', 'lambdas'])
 afterAll(() => rmSync(release, { recursive: true }))

@@ -1,7 +1,7 @@
+import { INVARIANT, type Invariant } from '../support/invariants.js'
 import { canonical } from './canonical.js'
 import { modelConfig, type Settings } from './config.js'
 import { EdgeList } from './edge-list.js'
-import { INVARIANT, type Invariant } from './invariants.js'
 import { Model } from './model.js'
 import { moves } from './moves.js'
 import { StateStore } from './state-store.js'

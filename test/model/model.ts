@@ -1,6 +1,6 @@
+import { INVARIANT, type Invariant } from '../support/invariants.js'
 import { type AbstractStep, abstractStep, type StepValues } from './abstract-step.js'
 import type { Fault, ModelConfig, StepName } from './config.js'
-import { INVARIANT, type Invariant } from './invariants.js'
 import { at, HELD, Layout, ROW, type State, WORKER, WORLD } from './layout.js'
 import { AGE, BLAME, BUS, OWNER, PHASE, STATUS, STEP, THERE } from './vocabulary.js'
 

@@ -1,6 +1,6 @@
 import type { RowAttribute, Transition } from '../../lib/store/transitions.js'
+import { INVARIANT, type Invariant } from '../support/invariants.js'
 import { type Fault, ONE_EVENT, type Settings, STEPS, type StepName, TWO_EVENTS } from './config.js'
-import { INVARIANT, type Invariant } from './invariants.js'
 
 type Transitions = Readonly<Record<StepName, Transition>>
 

@@ -1,4 +1,4 @@
-import { INVARIANT } from './invariants.js'
+import { INVARIANT } from '../support/invariants.js'
 import { at, ROW, type State, WORLD } from './layout.js'
 import type { Model } from './model.js'
 import type { Emit } from './move.js'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { settlements } from '../../lib/delivery/next-step.js'
 import type { Outcome } from '../../lib/delivery/outcome.js'
-import { makeRow } from '../support/make-row.js'
+import { makeRow } from '../support/delivery/rows.js'
 import { abstractStep } from './abstract-step.js'
 import { SETTLING, STEP_OF_OUTCOME } from './settling.js'
 import { STEP } from './vocabulary.js'

@@ -10,12 +10,17 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import type { OutboxEvent } from 'serverless-outbox'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
-import { REDRIVE, RELAY, SWEEPER } from '../guarantees/faults/functions.js'
-import { killCaller } from '../guarantees/faults/kill-caller.js'
-import { moveNotices } from '../guarantees/faults/move-notices.js'
-import { type OutboxCloud, startOutboxCloud } from '../guarantees/outbox-cloud.js'
-import { editRow } from '../support/edit-row.js'
-import { thingHappened } from '../support/thing-happened.js'
+import {
+  killCaller,
+  type OutboxCloud,
+  REDRIVE,
+  RELAY,
+  SWEEPER,
+  startOutboxCloud,
+} from '../support/cloud/outbox-cloud.js'
+import { moveNotices } from '../support/cloud/queues.js'
+import { editRow } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 // Sweep by sweep through an hour.
 vi.setConfig({ testTimeout: 240_000 })

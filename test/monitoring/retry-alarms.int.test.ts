@@ -8,12 +8,12 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
 import { keptKey } from '../../lib/dead-letter/kept-letter.js'
-import { startOutboxCloud } from '../guarantees/outbox-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
 
 const HANDLER = `
   import { createConsumer, on, PermanentError } from '../../lib/index.js'
-  import { thingHappened } from '../support/thing-happened.js'
+  import { thingHappened } from '../support/events.js'
   export const handler = createConsumer({
     events: [
       on(thingHappened, ({ data }) => {

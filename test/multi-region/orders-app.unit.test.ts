@@ -9,7 +9,7 @@ import {
 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf } from '../cdk/fixture.js'
+import { messageOf } from '../support/cdk/outbox-stack.js'
 import { ordersApp, REGIONS } from './orders-app.js'
 
 const ACCOUNT = '111122223333'

@@ -6,10 +6,10 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { handlerBundle } from '../../scripts/handler-bundle.js'
-import { runHere } from '../cli/operate/run-here.js'
-import { startOutboxCloud } from '../guarantees/outbox-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { inSpan, startSdk } from './sdk.js'
+import { runHere } from '../support/cli/run-cli.js'
+import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
+import { inSpan, startSdk } from '../support/opentelemetry.js'
 
 afterAll(startSdk().stop)
 

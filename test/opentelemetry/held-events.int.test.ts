@@ -3,11 +3,11 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { orderDesk } from '../consumer/inbox-desk.js'
-import { orderPaid } from '../consumer/order-events.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { type Sdk, startSdk } from './sdk.js'
+import { orderPaid } from '../support/events.js'
+import { type Sdk, startSdk } from '../support/opentelemetry.js'
+import { orderDesk } from '../support/order-consumer.js'
+import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
 const engine = useDynamoDbEngine()

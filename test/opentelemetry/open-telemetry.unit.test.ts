@@ -5,10 +5,9 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type ConsumedEvent, createConsumerWithoutInbox, on, PermanentError } from '../../lib/index.js'
 import { type OpenTelemetryOptions, openTelemetry } from '../../lib/opentelemetry/index.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { orderMoved } from '../consumer/order-events.js'
-import { capturedOutput } from '../support/captured-output.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { inSpan, type Sdk, startSdk } from './sdk.js'
+import { orderMoved, thingHappened } from '../support/events.js'
+import { inSpan, type Sdk, startSdk } from '../support/opentelemetry.js'
+import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
 let sdk: Sdk

@@ -1,8 +1,8 @@
 import { NoopSpanProcessor, type ReadableSpan } from '@opentelemetry/sdk-trace-base'
 import { createConsumerWithoutInbox, deliveryOf, on, PermanentError } from '../../lib/index.js'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { startSdk } from './sdk.js'
+import { thingHappened } from '../support/events.js'
+import { startSdk } from '../support/opentelemetry.js'
 
 // A function that logs its spans. Its handler fails once, then gives up, and succeeds from then on.
 

@@ -1,9 +1,9 @@
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
-import { type AlarmProperties, alarmsOf, monitoredFixture } from '../cdk/monitoring/alarm-fixture.js'
+import { type AlarmProperties, alarmsOf, monitoredFixture } from '../support/cdk/monitored-stack.js'
+import { readRunbook } from '../support/docs/runbook.js'
 import { DEAD_LETTERS, DELIVERY, PROCEDURES, SWEEPS } from './parts.js'
-import { readRunbook } from './runbook.js'
 import { slug } from './slug.js'
 
 const sections = readRunbook()

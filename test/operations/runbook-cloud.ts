@@ -18,9 +18,9 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, vi } from 'vitest'
 import { systemClock } from '../../lib/util/clock.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { type Row, readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { type Row, readRows } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 const CONSUMER = 'Shop/IdleHandler'
 

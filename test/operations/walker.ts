@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
-import { runHere } from '../cli/operate/run-here.js'
-import type { Ran } from '../cli/operate/run-outbox.js'
+import type { Ran } from '../support/cli/run-cli.js'
+import { runHere } from '../support/cli/run-cli.js'
+import { readRunbook } from '../support/docs/runbook.js'
+import { shellWords } from '../support/docs/shell.js'
 import { AwsCli, type StandIns } from './aws-cli.js'
 import { logTail } from './log-tail.js'
 import { placeholders } from './placeholders.js'
-import { readRunbook } from './runbook.js'
 import type { RunbookCloud } from './runbook-cloud.js'
-import { shellWords } from './shell-words.js'
 
 export interface StepOptions {
   /** What stands in angle brackets, beside the names of the stack. */

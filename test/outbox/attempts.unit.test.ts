@@ -3,9 +3,9 @@ import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, mayHaveCommitted, OutboxError, type Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { emittedWarnings } from '../support/emitted-warnings.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { canceled, mockedOutbox } from './mocked-outbox.js'
+import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
+import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 const paid = defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({}) })

@@ -2,8 +2,8 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { marshall } from '@aws-sdk/util-dynamodb'
 import { describe, expect, it } from 'vitest'
 import type { Transaction } from '../../lib/outbox/transaction.js'
-import { anythingGoes } from '../support/any-schema.js'
-import { canceled, type MockedOutbox, mockedOutbox, rawClient } from './mocked-outbox.js'
+import { anythingGoes } from '../support/events.js'
+import { canceled, type MockedOutbox, mockedOutbox, rawClient } from '../support/mocked-outbox.js'
 
 /** Four actions, then an event: reasons come in this order. */
 function work(tx: Transaction): string {

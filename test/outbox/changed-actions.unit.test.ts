@@ -2,9 +2,9 @@ import { DynamoDBDocumentClient, NumberValue, TransactWriteCommand } from '@aws-
 import { describe, expect, it } from 'vitest'
 import { on, type Transaction } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../consumer/order-events.js'
-import { emittedWarnings } from '../support/emitted-warnings.js'
-import { canceled, mockedOutbox, rawClient } from './mocked-outbox.js'
+import { orderPaid, payment } from '../support/events.js'
+import { canceled, mockedOutbox, rawClient } from '../support/mocked-outbox.js'
+import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 const keyOf = (pk: string) => ({ pk, sk: 'A' })

@@ -3,7 +3,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Outbox } from '../../lib/outbox/outbox.js'
 import type { OutboxOptions } from '../../lib/outbox/outbox-options.js'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes } from '../support/events.js'
 
 const credentials = { accessKeyId: 'test', secretAccessKey: 'test' }
 

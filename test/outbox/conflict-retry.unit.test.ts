@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { anythingGoes } from '../support/any-schema.js'
-import { canceled, mockedOutbox } from './mocked-outbox.js'
+import { anythingGoes } from '../support/events.js'
+import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
 
 const conflict = canceled('None', 'TransactionConflict')
 const inProgress = Object.assign(new Error('in progress'), { name: 'TransactionInProgressException' })

@@ -2,7 +2,7 @@ import { expect, expectTypeOf, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, type OutboxEvent } from '../../lib/event/define-event.js'
 import type { UnitOfWork } from '../../lib/outbox/transaction.js'
-import { canceled, mockedOutbox } from './mocked-outbox.js'
+import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
 
 const schema = z.object({ total: z.number() })
 const orderPaid = defineEvent('OrderPaid', { version: 1, aggregateType: 'Order', schema })

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { KeyNames } from '../../lib/environment.js'
 import type { Transaction } from '../../lib/outbox/transaction.js'
-import { anythingGoes } from '../support/any-schema.js'
-import { canceled, mockedOutbox } from './mocked-outbox.js'
+import { anythingGoes } from '../support/events.js'
+import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
 
 const noSortKey: KeyNames = { partitionKey: 'id' }
 const condition = { ConditionExpression: 'attribute_exists(pk)' }

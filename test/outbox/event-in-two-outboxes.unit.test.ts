@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { payment } from '../consumer/order-events.js'
-import { emittedWarnings } from '../support/emitted-warnings.js'
+import { payment } from '../support/events.js'
+import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 const warned = [expect.stringMatching(/^OUTBOX_EVENT_IN_TWO_OUTBOXES: .*`OrderPaid`.*`shop`.*`audit`/)]

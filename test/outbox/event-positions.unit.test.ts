@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { payment } from '../consumer/order-events.js'
+import { payment } from '../support/events.js'
 
 it.each<[string, (number | undefined)[], string[]]>([
   ['a reminder after an event with a version', [1, undefined], ['0 of 1', '0 of 1']],

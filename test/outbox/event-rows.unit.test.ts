@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, type OutboxEvent } from '../../lib/event/define-event.js'
 import type { TransactItem } from '../../lib/outbox/transaction.js'
-import { anythingGoes } from '../support/any-schema.js'
-import { mockedOutbox } from './mocked-outbox.js'
+import { anythingGoes } from '../support/events.js'
+import { mockedOutbox } from '../support/mocked-outbox.js'
 
 const orderPlaced = defineEvent('OrderPlaced', { version: 1, aggregateType: 'Order', schema: z.any() })
 

@@ -4,8 +4,8 @@ import { entryBytes } from '../../lib/event/detail.js'
 import { Outbox } from '../../lib/outbox/outbox.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { rowKey } from '../../lib/store/row.js'
-import { anythingGoes } from '../support/any-schema.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { anythingGoes } from '../support/events.js'
 
 const engine = useDynamoDbEngine()
 

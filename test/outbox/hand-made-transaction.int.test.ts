@@ -1,8 +1,8 @@
 import { PutCommand, ScanCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
 import { Outbox } from '../../lib/outbox/outbox.js'
-import { anythingGoes } from '../support/any-schema.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { anythingGoes } from '../support/events.js'
 
 const engine = useDynamoDbEngine()
 

@@ -3,10 +3,9 @@ import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { createConsumer, defineEvent, mayHaveCommitted, on, type Transaction } from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/captured-output.js'
-import { emittedWarnings } from '../support/emitted-warnings.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { canceled, mockedOutbox } from './mocked-outbox.js'
+import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 
 capturedOutput()
 const warnings = emittedWarnings()

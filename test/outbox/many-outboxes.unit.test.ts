@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { recordOutbox } from 'serverless-outbox/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 
 const happened = (text: string) => thingHappened.create({ aggregateId: '1', data: { text } })
 

@@ -3,7 +3,7 @@ import { DynamoDBClient, type DynamoDBClientConfig, DynamoDBServiceException } f
 import { describe, expect, it } from 'vitest'
 import { mayHaveCommitted, Outbox, OutboxError } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { payment } from '../consumer/order-events.js'
+import { payment } from '../support/events.js'
 
 const response = (statusCode: number, body: object) => () => ({
   response: { statusCode, headers: {}, body: Readable.from([Buffer.from(JSON.stringify(body))]) },

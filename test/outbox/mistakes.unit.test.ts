@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, type Transaction } from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../consumer/order-events.js'
+import { orderPaid, payment } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 const keys = { partitionKey: 'pk', sortKey: 'sk' }

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { type Outbox, on } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../consumer/order-events.js'
-import { emittedWarnings } from '../support/emitted-warnings.js'
+import { orderPaid, payment } from '../support/events.js'
+import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 const nested = [expect.stringMatching(/^OUTBOX_NESTED_TRANSACTION: .*`tx\.publish`/)]

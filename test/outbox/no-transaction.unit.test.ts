@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Outbox } from '../../lib/outbox/outbox.js'
 import type { Transaction } from '../../lib/outbox/transaction.js'
-import { anythingGoes } from '../support/any-schema.js'
-import { mockedOutbox } from './mocked-outbox.js'
+import { anythingGoes } from '../support/events.js'
+import { mockedOutbox } from '../support/mocked-outbox.js'
 
 const event = anythingGoes.create({ aggregateId: '1', data: {} })
 const ended = {

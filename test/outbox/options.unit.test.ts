@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ENVIRONMENT, parseRelayEnvironment, parseWriterEnvironment } from '../../lib/environment.js'
 import { Outbox } from '../../lib/outbox/outbox.js'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes } from '../support/events.js'
+import { rawClient } from '../support/mocked-outbox.js'
 import { thrownBy } from '../support/thrown-by.js'
-import { rawClient } from './mocked-outbox.js'
 
 const valid = { tableName: 'orders', source: 'shop', client: rawClient() }
 

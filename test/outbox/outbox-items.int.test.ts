@@ -13,8 +13,8 @@ import { ReplayRecords } from '../../lib/replay/replay-records.js'
 import * as layout from '../../lib/store/layout.js'
 import { systemClock } from '../../lib/util/clock.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { thingHappened } from '../support/thing-happened.js'
-import { recordedReleases } from '../upgrade/rows/recorded-releases.js'
+import { recordedReleases } from '../support/earlier-releases.js'
+import { thingHappened } from '../support/events.js'
 
 const engine = useDynamoDbEngine()
 

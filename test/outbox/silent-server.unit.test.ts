@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, it, vi } from 'vitest'
 import { createConsumer, Outbox, on } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../consumer/order-events.js'
+import { orderPaid, payment } from '../support/events.js'
 
 /** The bodies of the requests, by the table or queue that they name. The first one for each `hangs-…` is never finished. */
 const requests = new Map<string, string[]>()

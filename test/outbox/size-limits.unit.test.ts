@@ -1,8 +1,8 @@
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
-import { anythingGoes } from '../support/any-schema.js'
-import { mockedOutbox, rawClient } from './mocked-outbox.js'
+import { anythingGoes } from '../support/events.js'
+import { mockedOutbox, rawClient } from '../support/mocked-outbox.js'
 
 /** Bytes that EventBridge counts besides the text: https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html#eb-putevent-size */
 async function bytesBesideText(): Promise<number> {

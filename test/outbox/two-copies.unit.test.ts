@@ -6,8 +6,8 @@ import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { on } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../consumer/order-events.js'
-import { emittedWarnings } from '../support/emitted-warnings.js'
+import { orderPaid, payment } from '../support/events.js'
+import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 let directory: string

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { emittedWarnings } from '../support/emitted-warnings.js'
+import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 const Key = { pk: 'A', sk: 'A' }

@@ -1,7 +1,7 @@
 import { Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { afterEach, expect, it, vi } from 'vitest'
-import { consumerFixture } from '../cdk/consumer/consumer-fixture.js'
+import { consumerFixture } from '../support/cdk/consumer-stack.js'
 
 // In aws-cdk-lib 2.261, every new table reports a deprecation, unless the variable says `quiet`.
 const reported = vi.hoisted((): string[] => [])

@@ -10,7 +10,7 @@ import { Worker } from 'node:worker_threads'
 import { expect, it, onTestFinished } from 'vitest'
 import { LOOPBACK_ONLY } from '../../scripts/offline/environment.js'
 
-// Every test file fails if it tries to contact an outside host: see test/leave-nothing-behind.ts.
+// Every test file fails if it tries to contact an outside host: see test/support/runner/leave-nothing-behind.ts.
 const run = promisify(execFile)
 const newFolder = (): Promise<string> => mkdtemp(join(tmpdir(), 'offline-'))
 

@@ -7,7 +7,7 @@ import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import { ajvSchema } from '../../examples/recipes/json-schema/ajv-schema.js'
 import { basketCheckedOut } from '../../examples/recipes/json-schema/events.js'
-import { runHere } from '../cli/operate/run-here.js'
+import { runHere } from '../support/cli/run-cli.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 const data = { customerId: 'c-1', lines: [{ sku: 'tea', quantity: 2 }], coupon: null }

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
-import { codeBlocks } from '../docs/code-blocks.js'
-import { PAGES } from '../docs/pages.js'
+import { codeBlocks, PAGES } from '../support/docs/pages.js'
 
 const SOURCE_LINK = /\]\(([^)]+\.(?:ts|yml))\)/g
 const INDENTS = ['', '  ', '    ']

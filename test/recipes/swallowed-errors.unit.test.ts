@@ -2,7 +2,7 @@ import { Hono, type MiddlewareHandler } from 'hono'
 import type { Outbox } from 'serverless-outbox'
 import { recordOutbox } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 
 /** Sends a request to a route that enqueues an event and then throws. */
 async function failingRequest(middleware: (outbox: Outbox) => MiddlewareHandler) {

@@ -1,5 +1,5 @@
 import { handler as service } from '../../examples/recipes/http/service.js'
-import { inSpan, startSdk } from '../opentelemetry/sdk.js'
+import { inSpan, startSdk } from '../support/opentelemetry.js'
 
 startSdk()
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { handlerBundle } from '../../scripts/handler-bundle.js'
-import { RELAY_VARIABLES } from './relay-environment.js'
+import { RELAY_VARIABLES } from '../support/delivery/variables.js'
 
 let directory: string
 let bundle: string

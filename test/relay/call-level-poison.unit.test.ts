@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { SendResult } from '../../lib/destination/event-destination.js'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, answered, type Script, UNAVAILABLE } from '../support/scripted-destination.js'
-import { NONE, relayWorld } from './relay-world.js'
+import { NONE, relayWorld } from '../support/delivery/relay.js'
+import { idOf } from '../support/delivery/rows.js'
+import { ACCEPTED, answered, type Script, UNAVAILABLE } from '../support/delivery/scripted-destination.js'
 
 // Isolation: "One bad event delays no event of another aggregate." Here one event makes each call that holds it end
 // with a server error, a reset or a time-out, while the bus takes everything else, heartbeats included.

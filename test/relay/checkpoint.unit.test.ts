@@ -2,8 +2,8 @@ import type { DynamoDBRecord } from 'aws-lambda'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RETRY_BUDGET, relayTimes, SETTLE_RESERVE } from '../../lib/relay/relay.js'
-import { START } from '../support/fake-clock.js'
-import { idOf } from '../support/make-row.js'
+import { from, keyOf, NONE, relayWorld } from '../support/delivery/relay.js'
+import { idOf } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   DENIED,
@@ -13,8 +13,8 @@ import {
   REFUSED,
   THROTTLED,
   UNAVAILABLE,
-} from '../support/scripted-destination.js'
-import { from, keyOf, NONE, relayWorld } from './relay-world.js'
+} from '../support/delivery/scripted-destination.js'
+import { START } from '../support/fake-clock.js'
 
 describe('the answer names the first record that must come again', () => {
   it('in the order of the batch: sequence numbers are texts of different lengths', async () => {

@@ -1,8 +1,8 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, each, MALFORMED } from '../support/scripted-destination.js'
-import { from, NONE, relayWorld } from './relay-world.js'
+import { from, NONE, relayWorld } from '../support/delivery/relay.js'
+import { idOf } from '../support/delivery/rows.js'
+import { ACCEPTED, each, MALFORMED } from '../support/delivery/scripted-destination.js'
 
 describe('a rejected event', () => {
   it('dies with its whole history, then its notice goes out; the others pass', async () => {

@@ -2,9 +2,9 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { marshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
-import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/scripted-destination.js'
-import { NONE, relayWorld } from './relay-world.js'
-import type { Image } from './stream-records.js'
+import { NONE, relayWorld } from '../support/delivery/relay.js'
+import type { Image } from '../support/delivery/rows.js'
+import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/delivery/scripted-destination.js'
 
 /** The record of a row that is there, with a part of the image forged: whoever may invoke the function can send it. */
 function forge(record: DynamoDBRecord | undefined, image: Readonly<Record<string, unknown>>): DynamoDBRecord {

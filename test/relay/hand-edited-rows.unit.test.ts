@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../lib/store/row.js'
-import { outboxItem } from '../support/make-row.js'
-import { ACCEPTED, each, REFUSED } from '../support/scripted-destination.js'
-import { keyOf, NONE, relayWorld } from './relay-world.js'
+import { keyOf, NONE, relayWorld } from '../support/delivery/relay.js'
+import { outboxItem } from '../support/delivery/rows.js'
+import { ACCEPTED, each, REFUSED } from '../support/delivery/scripted-destination.js'
 
 const noticed = (world: ReturnType<typeof relayWorld>): boolean =>
   Object.keys(world.sink.counts).length > 0 || world.sink.lines.length > 0

@@ -1,7 +1,7 @@
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../lib/store/row.js'
-import { keyOf, relayWorld } from './relay-world.js'
+import { keyOf, relayWorld } from '../support/delivery/relay.js'
 
 const edit = (record: DynamoDBRecord | undefined, image: Record<string, unknown>): DynamoDBRecord => ({
   ...record,

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, DENIED, each, THROTTLED, UNAVAILABLE } from '../support/scripted-destination.js'
-import { from, NONE, relayWorld } from './relay-world.js'
+import { from, NONE, relayWorld } from '../support/delivery/relay.js'
+import { idOf } from '../support/delivery/rows.js'
+import { ACCEPTED, DENIED, each, THROTTLED, UNAVAILABLE } from '../support/delivery/scripted-destination.js'
 
 const AGGREGATES = [...'abcdefghijklmnopqrst']
 /** 600 events: 30 of each aggregate, taking turns. */

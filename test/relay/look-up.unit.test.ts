@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { fenceTime } from '../../lib/store/row.js'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, each, REFUSED } from '../support/scripted-destination.js'
-import { from, keyOf, NONE, relayWorld } from './relay-world.js'
+import { from, keyOf, NONE, relayWorld } from '../support/delivery/relay.js'
+import { idOf } from '../support/delivery/rows.js'
+import { ACCEPTED, each, REFUSED } from '../support/delivery/scripted-destination.js'
 
 type World = ReturnType<typeof relayWorld>
 

@@ -3,9 +3,8 @@ import { unmarshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
 import { readRecord } from '../../lib/relay/triage.js'
-import { idOf, outboxItem } from '../support/make-row.js'
-import { NONE, relayWorld } from './relay-world.js'
-import { type Image, streamRecord } from './stream-records.js'
+import { NONE, relayWorld } from '../support/delivery/relay.js'
+import { type Image, idOf, outboxItem, streamRecord } from '../support/delivery/rows.js'
 
 const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
 

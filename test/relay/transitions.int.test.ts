@@ -5,10 +5,9 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
-import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { FakeClock } from '../support/fake-clock.js'
-import { idOf, outboxItem } from '../support/make-row.js'
-import { RecordingSink } from '../support/recording-sink.js'
+import { RecordingSink } from '../support/delivery/recording-sink.js'
+import { keyOf, NONE, relayBetween } from '../support/delivery/relay.js'
+import { idOf, outboxItem, streamRecord } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   each,
@@ -17,9 +16,9 @@ import {
   REFUSED,
   type Script,
   ScriptedDestination,
-} from '../support/scripted-destination.js'
-import { keyOf, NONE, relayBetween } from './relay-world.js'
-import { streamRecord } from './stream-records.js'
+} from '../support/delivery/scripted-destination.js'
+import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { FakeClock } from '../support/fake-clock.js'
 
 // Relies on AWS's behaviour that a PartiQL UPDATE whose WHERE does not hold answers ConditionalCheckFailed, creates
 // nothing, and that a row without its `obShard` is not in the index. The engine is a real one; the stream is not.

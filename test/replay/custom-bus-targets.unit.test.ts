@@ -7,8 +7,8 @@ import { onCurrentBus } from '../../lib/cli/replay/plan.js'
 import { safeId } from '../../lib/destination/custom-bus-ids.js'
 import { customBusTarget, queueTarget, readDeduplicationId } from '../../lib/replay/targets.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
-import { BUS } from '../destination/event-bridge.js'
-import { archived } from './archived.js'
+import { archived } from '../support/archive/objects.js'
+import { BUS } from '../support/delivery/event-bridge.js'
 
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 const replayId = '01a22e27-a471-73ce-8a3b-03d025c6e7b7'

@@ -13,7 +13,7 @@ import { runEventBridge } from '../../lib/cli/replay/send.js'
 import { eventBridgeArchive } from '../../lib/replay/event-bridge-replay.js'
 import { NO_PROGRESS, type ReplayRecord } from '../../lib/replay/replay-plan.js'
 import { ReplayRecords } from '../../lib/replay/replay-records.js'
-import { awsError, BUS } from '../destination/event-bridge.js'
+import { awsError, BUS } from '../support/delivery/event-bridge.js'
 import { FakeClock } from '../support/fake-clock.js'
 
 const ARCHIVE = 'arn:aws:events:eu-west-1:111122223333:archive/all'

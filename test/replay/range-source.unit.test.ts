@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { SourceItem } from '../../lib/replay/source.js'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
-import { HOUR, MINUTE, readAll, shown, WaitingWorld } from './waiting-world.js'
+import { HOUR, MINUTE, readAll, shown, WaitingWorld } from '../support/archive/waiting-rows.js'
 
 const iso = (time: number): string => new Date(time).toISOString()
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ReplayCallOptions, replayCall, type SendOutcome } from '../../lib/replay/replay-call.js'
-import { FakeClock, START } from '../support/fake-clock.js'
-import { outages, play } from '../support/outages.js'
+import { archived } from '../support/archive/objects.js'
+import { outages, play } from '../support/delivery/outages.js'
 import {
   ACCEPTED,
   CALL_REFUSED,
@@ -13,8 +13,8 @@ import {
   THROTTLED,
   TOO_LARGE,
   UNAVAILABLE,
-} from '../support/scripted-destination.js'
-import { archived } from './archived.js'
+} from '../support/delivery/scripted-destination.js'
+import { FakeClock, START } from '../support/fake-clock.js'
 import { each, ScriptedTarget, type TargetScript } from './scripted-target.js'
 
 const EVENTS = ['a', 'b', 'c'].map((id) => archived(id))

@@ -1,5 +1,5 @@
 import { createConsumer, on } from 'serverless-outbox'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 
 /** Says what it handled, and whether it came as a replay. */
 export const handler = createConsumer({

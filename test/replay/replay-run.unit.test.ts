@@ -15,7 +15,7 @@ import {
   TIME_PER_CHECKPOINT,
 } from '../../lib/replay/replay-run.js'
 import type { ReplaySource, SourceItem } from '../../lib/replay/source.js'
-import { FakeClock } from '../support/fake-clock.js'
+import { archived } from '../support/archive/objects.js'
 import {
   ACCEPTED,
   DENIED,
@@ -23,8 +23,8 @@ import {
   MALFORMED,
   REFUSED,
   UNAVAILABLE,
-} from '../support/scripted-destination.js'
-import { archived } from './archived.js'
+} from '../support/delivery/scripted-destination.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { each, ScriptedTarget, type TargetScript } from './scripted-target.js'
 
 /** Its position is its place in the list. */

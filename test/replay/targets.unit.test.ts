@@ -8,9 +8,9 @@ import { ReplayRun } from '../../lib/replay/replay-run.js'
 import { busTarget, queueTarget } from '../../lib/replay/targets.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { HEARTBEAT } from '../../lib/telemetry/names.js'
-import { awsError, BUS } from '../destination/event-bridge.js'
+import { archived } from '../support/archive/objects.js'
+import { awsError, BUS } from '../support/delivery/event-bridge.js'
 import { FakeClock, START } from '../support/fake-clock.js'
-import { archived } from './archived.js'
 
 const TRACE = 'Root=1-67f2a4b1-0123456789abcdef01234567;Parent=0123456789abcdef;Sampled=1'
 const METADATA = {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { Recovery } from '../../lib/replay/undelivered.js'
+import { archived } from '../support/archive/objects.js'
+import { ACCEPTED, DENIED, MALFORMED } from '../support/delivery/scripted-destination.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { ACCEPTED, DENIED, MALFORMED } from '../support/scripted-destination.js'
-import { archived } from './archived.js'
 import { each, ScriptedTarget, type TargetScript } from './scripted-target.js'
 
 /** The first letter of an ID is its aggregate. An ID that ends in `?` cannot be found. */

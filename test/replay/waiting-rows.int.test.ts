@@ -6,10 +6,10 @@ import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../lib/store/owner-index.js'
 import { keyAttributes, newFence, rowKey, shardKey, shardOf } from '../../lib/store/row.js'
 import { chunk } from '../../lib/util/collections.js'
+import { storedArchive } from '../support/archive/stored-archive.js'
+import { HOUR, idAt, shown } from '../support/archive/waiting-rows.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { storedArchive } from './stored-archive.js'
-import { HOUR, idAt, shown } from './waiting-world.js'
 
 const engine = useDynamoDbEngine()
 const clock = new FakeClock()

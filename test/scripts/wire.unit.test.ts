@@ -12,8 +12,8 @@ import {
   noticedEvent,
   sentEvents,
 } from '../../scripts/chaos/wire.js'
-import { aDeath } from '../dead-letter/a-death.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { aDeath } from '../support/delivery/dead-letters.js'
+import { thingHappened } from '../support/events.js'
 
 // The witness reads what the product writes: when that changes, it must be told here, not by a bound that is too wide.
 

@@ -14,13 +14,13 @@ import { build } from 'esbuild'
 import { Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
-import { override } from '../cdk/fixture.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { override } from '../support/cdk/outbox-stack.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { thingHappened } from '../support/events.js'
 
 const HANDLER = `
   import { createConsumer, on } from '../../lib/index.js'
-  import { thingHappened } from '../support/thing-happened.js'
+  import { thingHappened } from '../support/events.js'
   export const handler = createConsumer({
     events: [
       on(thingHappened, ({ data }) => {

@@ -14,10 +14,9 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
-import { editRow } from '../support/edit-row.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { editRow, readRows } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 interface KeyStatement {
   readonly Principal: { readonly Service?: unknown; readonly AWS?: unknown }

@@ -29,8 +29,8 @@ import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, describe, expect, it } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../lib/dead-letter/notice.js'
 import { HEARTBEAT } from '../../lib/telemetry/names.js'
-import { operateCloud } from '../cli/operate/operate-cloud.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { operateCloud } from '../support/cli/cli-cloud.js'
+import { thingHappened } from '../support/events.js'
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-forged-'))
 await writeFile(join(code, 'index.mjs'), 'export const handler = () => undefined')

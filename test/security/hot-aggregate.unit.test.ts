@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { deliver } from '../delivery/deliver.js'
-import { idOf, makeRow } from '../support/make-row.js'
-import { ACCEPTED, each } from '../support/scripted-destination.js'
+import { deliver } from '../support/delivery/deliver.js'
+import { idOf, makeRow } from '../support/delivery/rows.js'
+import { ACCEPTED, each } from '../support/delivery/scripted-destination.js'
 
 it('an aggregate that floods a batch holds up no other: theirs are sent beside its first calls', async () => {
   const hot = Array.from({ length: 90 }, (_, index) => makeRow({ aggregateId: 'hot', id: `hot-${index}` }))

@@ -5,7 +5,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { OutboxStore, type RowChange } from '../../lib/store/outbox-store.js'
 import { keyText } from '../../lib/store/row.js'
-import { found } from '../support/wire-items.js'
+import { found } from '../support/delivery/rows.js'
 
 const dynamodb = mockClient(DynamoDBDocumentClient)
 const store = new OutboxStore(DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'eu-west-1' })), {

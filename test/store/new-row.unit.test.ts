@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { detailText } from '../../lib/event/detail.js'
 import { newRow, type RowOrigin } from '../../lib/store/row.js'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes } from '../support/events.js'
 
 const only = { eventIndex: 0, eventCount: 1 }
 const origin: RowOrigin = {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { readWithRetries } from '../../lib/store/read-with-retries.js'
 import { keyText, type RowKey } from '../../lib/store/row.js'
+import { MemoryStore } from '../support/delivery/memory-store.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { MemoryStore } from '../support/memory-store.js'
 
 const KEYS: readonly RowKey[] = ['a', 'b', 'c'].map((sort) => ({ partition: 'OUTBOX#thing#1', sort }))
 

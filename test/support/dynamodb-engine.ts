@@ -15,7 +15,7 @@ import type { KeyNames } from '../../lib/environment.js'
 import type { TableLayout } from '../../lib/store/transition-writes.js'
 import type { DynamoDbEngine } from '../../local/cloud/dynamodb/dynamodb-engine.js'
 import { startDynamoDbEngine } from '../../local/cloud/dynamodb/engine.js'
-import { tableInput } from '../store/table-input.js'
+import { tableInput } from './table-input.js'
 
 /** The kinds of table that rows must live in. */
 export const LAYOUTS = {

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { keyText } from '../../lib/store/row.js'
 import { ArchiveRound } from '../../lib/sweeper/archiver.js'
 import { METRIC } from '../../lib/telemetry/names.js'
+import { outboxItem } from '../support/delivery/rows.js'
+import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
-import { outboxItem } from '../support/make-row.js'
 import { MemoryArchive } from './memory-archive.js'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from './sweeper-world.js'
 
 const published = { obStatus: 'PUBLISHED', obPublishedAt: '2026-11-30T12:00:01.000Z' }
 /** In which the rows of `write` occurred. */

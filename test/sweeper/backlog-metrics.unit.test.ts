@@ -2,8 +2,8 @@ import { uuidv7obj, V7Generator } from 'uuidv7'
 import { describe, expect, it } from 'vitest'
 import { eventTime } from '../../lib/event/event-time.js'
 import { shardOf } from '../../lib/store/row.js'
+import { HOUR, idsOf, MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
-import { HOUR, idsOf, MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
 
 /** The id of an event that was made so many milliseconds after the start. */
 function idAt(offset: number): string {

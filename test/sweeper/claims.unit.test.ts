@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { shardKey, shardOf } from '../../lib/store/row.js'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, answered, each, MALFORMED, REFUSED, UNAVAILABLE } from '../support/scripted-destination.js'
-import { keyOf, MINUTE, SWEEP_TIMEOUT, sweeperWorld } from './sweeper-world.js'
+import { idOf } from '../support/delivery/rows.js'
+import {
+  ACCEPTED,
+  answered,
+  each,
+  MALFORMED,
+  REFUSED,
+  UNAVAILABLE,
+} from '../support/delivery/scripted-destination.js'
+import { keyOf, MINUTE, SWEEP_TIMEOUT, sweeperWorld } from '../support/delivery/sweeper.js'
 
 const context = { getRemainingTimeInMillis: () => SWEEP_TIMEOUT }
 const shardOfA = shardKey('R', 'eu-west-1', shardOf('thing', 'a'))

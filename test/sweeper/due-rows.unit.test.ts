@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { shardKey, shardOf } from '../../lib/store/row.js'
-import { HOUR, idsOf, MINUTE, sweeperWorld } from './sweeper-world.js'
+import { HOUR, idsOf, MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
 
 /** A row in each shard. */
 const EVERYWHERE = onePerShard()

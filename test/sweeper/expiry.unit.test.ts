@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from './sweeper-world.js'
 
 const published = { obStatus: 'PUBLISHED', obPublishedAt: 'then' }
 

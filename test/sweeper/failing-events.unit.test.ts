@@ -1,10 +1,10 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import type { EntryResult } from '../../lib/destination/event-destination.js'
+import { idOf } from '../support/delivery/rows.js'
+import { ACCEPTED, each, INTERNAL, REFUSED } from '../support/delivery/scripted-destination.js'
+import { HOUR, MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, each, INTERNAL, REFUSED } from '../support/scripted-destination.js'
-import { HOUR, MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
 
 const DENIED: EntryResult = {
   kind: 'denied',

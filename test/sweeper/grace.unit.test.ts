@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { METRIC } from '../../lib/telemetry/names.js'
-import { MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
+import { MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
 
 /** A world with a row that only the short grace lets the sweeper take. */
 function stoppedWorld() {

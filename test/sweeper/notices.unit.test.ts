@@ -1,6 +1,6 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { HOUR, MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
+import { HOUR, MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
 
 const dead = {
   obStatus: 'DEAD',

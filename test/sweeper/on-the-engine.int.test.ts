@@ -9,10 +9,8 @@ import type { Owner } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../lib/store/owner-index.js'
 import { Sweeper } from '../../lib/sweeper/sweeper.js'
-import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { FakeClock } from '../support/fake-clock.js'
-import { idOf, outboxItem } from '../support/make-row.js'
-import { RecordingSink } from '../support/recording-sink.js'
+import { RecordingSink } from '../support/delivery/recording-sink.js'
+import { idOf, outboxItem } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   each,
@@ -21,8 +19,10 @@ import {
   REFUSED,
   type Script,
   ScriptedDestination,
-} from '../support/scripted-destination.js'
-import { HOUR, idsOf, keyOf, MINUTE, SWEEP_TIMEOUT } from './sweeper-world.js'
+} from '../support/delivery/scripted-destination.js'
+import { HOUR, idsOf, keyOf, MINUTE, SWEEP_TIMEOUT } from '../support/delivery/sweeper.js'
+import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { FakeClock } from '../support/fake-clock.js'
 
 // Relies on AWS's behaviour that a PartiQL UPDATE whose WHERE does not hold answers ConditionalCheckFailed and changes
 // nothing, that a BatchGetItem with ConsistentRead shows every write that was answered, and that REMOVE of an

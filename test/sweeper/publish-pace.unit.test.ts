@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { PublishPace } from '../../lib/delivery/publish-pace.js'
+import { HOUR, idsOf, MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
 import { FakeClock, START } from '../support/fake-clock.js'
-import { HOUR, idsOf, MINUTE, sweeperWorld } from './sweeper-world.js'
 
 describe('the rate of publishing', () => {
   it('is kept by the clock, in bursts of a second’s worth', async () => {

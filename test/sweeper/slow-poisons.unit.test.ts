@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
-import { relayWorld } from '../relay/relay-world.js'
-import { idOf } from '../support/make-row.js'
-import { ACCEPTED, answered, UNAVAILABLE } from '../support/scripted-destination.js'
-import { MINUTE, SECOND, sweeperWorld } from './sweeper-world.js'
+import { relayWorld } from '../support/delivery/relay.js'
+import { idOf } from '../support/delivery/rows.js'
+import { ACCEPTED, answered, UNAVAILABLE } from '../support/delivery/scripted-destination.js'
+import { MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
 
 // Events that let each call with them end with a time-out, after as long as a call may last, while the bus takes
 // everything else. They fill a good part of a sweep or an invocation, and must not fill each of them for good.

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { idOf } from '../support/make-row.js'
-import { MINUTE, sweeperWorld } from './sweeper-world.js'
+import { idOf } from '../support/delivery/rows.js'
+import { MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
 
 describe('a row whose claims lapsed three times', () => {
   it('goes last and alone, and is never dead for it', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { idsOf, MINUTE, sweeperWorld } from './sweeper-world.js'
+import { idsOf, MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
 
 const throttled = (): Error => Object.assign(new Error('slow down'), { name: 'ThrottlingException' })
 

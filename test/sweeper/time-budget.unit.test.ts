@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { sweepTimes } from '../../lib/sweeper/sweeper.js'
+import { HOUR, idsOf, MINUTE, SECOND, SWEEP_TIMEOUT, sweeperWorld } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
-import { HOUR, idsOf, MINUTE, SECOND, SWEEP_TIMEOUT, sweeperWorld } from './sweeper-world.js'
 
 describe('a sweep that has too much to do', () => {
   it('stops claiming in time, marks what it sent, and leaves the rest unclaimed', async () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { ChangeResult, RowChange } from '../../lib/store/outbox-store.js'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from './sweeper-world.js'
+import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
 
 /** A row fills its item: DynamoDB refuses each step that makes it larger, now and for ever. */
 function refuseClaims(world: SweeperWorld, isFull: (id: string) => boolean): void {

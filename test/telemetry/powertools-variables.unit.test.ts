@@ -5,8 +5,8 @@ import { createConsumer, on } from '../../lib/index.js'
 import { METRIC, METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
 import { PowertoolsSink } from '../../lib/telemetry/powertools-sink.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../consumer/order-events.js'
-import { capturedOutput } from '../support/captured-output.js'
+import { orderPaid, payment } from '../support/events.js'
+import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
 afterEach(() => vi.unstubAllEnvs())

@@ -1,6 +1,6 @@
 import { eventBridgeEvent, recordOutbox } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
-import { thingHappened } from '../support/thing-happened.js'
+import { thingHappened } from '../support/events.js'
 
 it('can give the second event of a version the metadata that a real transaction gives it', async () => {
   const input = { aggregateId: 'a', aggregateVersion: 2, correlationId: 'c', data: { text: '' } }

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { on, type TransactionalConsumerOptions } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { orderCancelled, orderPaid, payment } from '../consumer/order-events.js'
+import { orderCancelled, orderPaid, payment } from '../support/events.js'
 
 const shipping = {
   inbox: { effects: 'transaction' },

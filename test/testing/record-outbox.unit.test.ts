@@ -2,7 +2,7 @@ import { NumberValue } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { OutboxError } from '../../lib/errors.js'
 import { recordOutbox } from '../../lib/testing/index.js'
-import { anythingGoes } from '../support/any-schema.js'
+import { anythingGoes } from '../support/events.js'
 
 const thing = (aggregateId: string, data: unknown = { n: 1 }) => anythingGoes.create({ aggregateId, data })
 

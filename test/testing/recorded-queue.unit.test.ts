@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { on, PermanentError, RetryLaterError } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../consumer/order-events.js'
+import { orderPaid, payment } from '../support/events.js'
 
 describe.each(['transaction', 'outside'] as const)("a recorded consumer with the inbox '%s'", (effects) => {
   const event = payment('a')

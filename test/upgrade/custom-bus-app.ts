@@ -10,9 +10,9 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 import type { DeployOptions, LocalCloud, ResourceChange } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
 import { sentMessages } from '../../local/cloud/recording/spy-log.js'
-import { startEnforcedCloud } from '../support/enforced-cloud.js'
-import { readRows } from '../support/read-rows.js'
-import { thingHappened } from '../support/thing-happened.js'
+import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { readRows } from '../support/cloud/rows.js'
+import { thingHappened } from '../support/events.js'
 
 const SOURCE = 'shop'
 

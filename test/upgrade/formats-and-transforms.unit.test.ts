@@ -4,9 +4,9 @@ import { z } from 'zod'
 import { detailSchema } from '../../lib/contracts/detail-schema.js'
 import * as current from '../../lib/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
-import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from '../event/transforms.js'
-import { capturedOutput } from '../support/captured-output.js'
-import { releaseCode } from './earlier-releases.js'
+import { releaseCode } from '../support/earlier-releases.js'
+import { capturedOutput } from '../support/output.js'
+import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from '../support/transforms.js'
 
 // Every writer's schema meets every consumer's, with and without `upcast`, across the releases.
 

@@ -13,9 +13,9 @@ import { LateTries } from '../../lib/consumer/late-tries.js'
 import * as current from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
 import { systemClock } from '../../lib/util/clock.js'
-import { capturedOutput } from '../support/captured-output.js'
 import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { checkOut, releaseCode } from './earlier-releases.js'
+import { checkOut, releaseCode } from '../support/earlier-releases.js'
+import { capturedOutput } from '../support/output.js'
 
 // docs/data-model.md lists what each format changes. Each format's recording comes from the code that introduced it.
 // Today's code must work with all of them, and each release with today's.

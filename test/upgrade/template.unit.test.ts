@@ -2,7 +2,7 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { describe, expect, it } from 'vitest'
 import { recordTemplate } from '../../scripts/record-release/record-template.js'
 import { recordedStack } from '../../scripts/record-release/recorded-stack.js'
-import { RELEASES, recorded } from './earlier-releases.js'
+import { RELEASES, recorded } from '../support/earlier-releases.js'
 import { upgradeHarm } from './template/upgrade-harm.js'
 
 type Resources = Record<

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { packageManifest } from '../../lib/util/package-manifest.js'
-import { RELEASES } from './earlier-releases.js'
+import { RELEASES } from '../support/earlier-releases.js'
 
 it('every release in the changelog is recorded, so later code is tested against it', () => {
   const changelog = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8')

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { readRunningCloud } from '../../lib/cli/local/running-cloud.js'
 import type { ConsoleState } from '../../local/console/console-state.js'
-import { isRunning } from '../local/processes.js'
+import { isRunning } from '../support/processes.js'
 import { Project } from './project.js'
 
 const PATIENCE = { timeout: 50_000, interval: 20 }

@@ -2,8 +2,8 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Table } from 'aws-cdk-lib/aws-dynamodb'
 import { expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
+import { consumerFixture, handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { documentedProps } from '../documented-props.js'
-import { consumerFixture, handlerFunction } from './consumer-fixture.js'
 
 const { documented, interfaces, optional } = documentedProps(
   new URL('../../../lib/cdk/consumer/', import.meta.url),

@@ -8,8 +8,8 @@ import {
   inboxTable,
   reportsItemFailures,
 } from '../../../lib/consumer/check-options.js'
-import { resource, variables, variablesRead } from '../fixture.js'
-import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
+import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { resource, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
 const told = (props: FewProps | ((stack: Stack) => FewProps) = {}) =>
   variables(consumerFixture(props).template(), 'Handler')

@@ -1,8 +1,13 @@
 import { Annotations, Aspects, CfnParameter, Duration } from 'aws-cdk-lib'
 import { CfnFunction, type FunctionProps } from 'aws-cdk-lib/aws-lambda'
 import { describe, expect, it } from 'vitest'
-import { override, resource, variables, warningsOf } from '../fixture.js'
-import { type ConsumerFixture, consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
+import {
+  type ConsumerFixture,
+  consumerFixture,
+  type FewProps,
+  handlerFunction,
+} from '../../support/cdk/consumer-stack.js'
+import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 function withHandler(handler: Partial<FunctionProps>, props: FewProps = {}): ConsumerFixture {
   return consumerFixture((stack) => ({ handler: handlerFunction(stack, 'Handler', handler), ...props }))

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { messageOf } from '../fixture.js'
+import { consumerFixture, type FewProps } from '../../support/cdk/consumer-stack.js'
+import { messageOf } from '../../support/cdk/outbox-stack.js'
 import { type Attempt, simulator } from '../simulated-iam.js'
-import { consumerFixture, type FewProps } from './consumer-fixture.js'
 
 const INBOX = 'arn:aws:dynamodb:eu-west-1:111122223333:table/inbox'
 const ORDERS = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'

@@ -5,8 +5,13 @@ import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { isOutboxError } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf } from '../fixture.js'
-import { consumerElsewhere, consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
+import {
+  consumerElsewhere,
+  consumerFixture,
+  type FewProps,
+  handlerFunction,
+} from '../../support/cdk/consumer-stack.js'
+import { messageOf } from '../../support/cdk/outbox-stack.js'
 
 const HEAD = "OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- "
 const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }

@@ -1,8 +1,8 @@
 import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, MultiRegionConsistency, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { messageOf, resource } from '../fixture.js'
-import { consumerFixture, type FewProps } from './consumer-fixture.js'
+import { consumerFixture, type FewProps } from '../../support/cdk/consumer-stack.js'
+import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
 
 const STRING = AttributeType.STRING
 const pk = { name: 'pk', type: STRING }

@@ -4,8 +4,8 @@ import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { expect, it } from 'vitest'
 import { parseKeeperEnvironment } from '../../../lib/environment.js'
-import { outboxFixture, resource, variables, variablesRead } from '../fixture.js'
-import { consumerFixture, handlerFunction } from './consumer-fixture.js'
+import { consumerFixture, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { outboxFixture, resource, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
 const forever = consumerFixture({ retry: true }).template()
 const limited = consumerFixture((stack) => ({

@@ -9,8 +9,8 @@ import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
-import { messageOf, resource, variables, warningsOf } from '../fixture.js'
-import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
+import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { messageOf, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 type Changes = Partial<Record<'queue' | 'dead' | 'mapping' | 'rule' | 'target' | 'consumer', FewProps>> & {
   readonly withoutMapping?: true

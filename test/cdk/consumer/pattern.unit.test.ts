@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { REPLAY_MARK } from '../../../lib/store/layout.js'
 import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
-import { resource } from '../fixture.js'
-import { consumerFixture, type FewProps } from './consumer-fixture.js'
+import { consumerFixture, type FewProps } from '../../support/cdk/consumer-stack.js'
+import { resource } from '../../support/cdk/outbox-stack.js'
 
 /** As EventBridge sends it. */
 const EVENT = {

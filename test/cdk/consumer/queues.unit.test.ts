@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
-import { resource } from '../fixture.js'
-import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
+import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { resource } from '../../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxShippingQueue', 'OutboxShippingDeadLetterQueue', 'OutboxShippingUndeliveredQueue']
 const DAY = 24 * 60 * 60

@@ -2,9 +2,9 @@ import { Duration, Token } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
 import { HOLD_SLOWDOWN } from '../../../lib/limits.js'
-import { messageOf, override, resource, variables, warningsOf } from '../fixture.js'
+import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { messageOf, override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { simulator } from '../simulated-iam.js'
-import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
 
 const DAY = 24 * 60 * 60
 const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }

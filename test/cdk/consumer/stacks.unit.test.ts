@@ -3,8 +3,8 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { override, resource } from '../fixture.js'
-import { consumerElsewhere, handlerFunction } from './consumer-fixture.js'
+import { consumerElsewhere, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { override, resource } from '../../support/cdk/outbox-stack.js'
 
 interface TwoStacks {
   readonly app: App

@@ -3,8 +3,8 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus, Match } from 'aws-cdk-lib/aws-events'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { outboxFixture, resource, warningsOf } from '../fixture.js'
-import { consumerFixture, type FewProps, handlerFunction } from './consumer-fixture.js'
+import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { outboxFixture, resource, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`

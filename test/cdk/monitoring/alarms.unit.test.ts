@@ -6,8 +6,8 @@ import type { MonitoringProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { kebabCase } from '../../../lib/cdk/monitoring/outbox-monitoring.js'
 import { HEARTBEAT, METRIC } from '../../../lib/telemetry/names.js'
-import { outboxFixture, resource } from '../fixture.js'
-import { alarmsOf, monitoredFixture } from './alarm-fixture.js'
+import { alarmsOf, monitoredFixture } from '../../support/cdk/monitored-stack.js'
+import { outboxFixture, resource } from '../../support/cdk/outbox-stack.js'
 
 const { outbox, consumer, template } = monitoredFixture(
   (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),

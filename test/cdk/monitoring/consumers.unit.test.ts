@@ -3,9 +3,9 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { type ITopic, Topic } from 'aws-cdk-lib/aws-sns'
 import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { handlerFunction } from '../consumer/consumer-fixture.js'
-import { outboxFixture } from '../fixture.js'
-import { alarmsOf } from './alarm-fixture.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { alarmsOf } from '../../support/cdk/monitored-stack.js'
+import { outboxFixture } from '../../support/cdk/outbox-stack.js'
 
 const ALARM = 'AWS::CloudWatch::Alarm'
 const OF_OUTBOX = 19

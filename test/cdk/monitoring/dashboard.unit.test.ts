@@ -3,8 +3,8 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, METRIC } from '../../../lib/telemetry/names.js'
-import { handlerFunction } from '../consumer/consumer-fixture.js'
-import { monitoredFixture } from './alarm-fixture.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { monitoredFixture } from '../../support/cdk/monitored-stack.js'
 
 interface Widget {
   readonly type: string

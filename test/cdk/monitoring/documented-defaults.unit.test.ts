@@ -1,8 +1,8 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it } from 'vitest'
 import { monitoringSettings } from '../../../lib/cdk/monitoring/monitoring-props.js'
+import { outboxFixture } from '../../support/cdk/outbox-stack.js'
 import { documentedProps } from '../documented-props.js'
-import { outboxFixture } from '../fixture.js'
 
 const { documented, interfaces, optional } = documentedProps(
   new URL('../../../lib/cdk/monitoring/', import.meta.url),

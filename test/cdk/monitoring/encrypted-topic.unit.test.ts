@@ -3,7 +3,7 @@ import { Annotations as Found, Match } from 'aws-cdk-lib/assertions'
 import { Alias, type IKey, Key } from 'aws-cdk-lib/aws-kms'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { expect, it } from 'vitest'
-import { outboxFixture } from '../fixture.js'
+import { outboxFixture } from '../../support/cdk/outbox-stack.js'
 
 const fixture = (masterKey: (stack: Stack) => IKey | undefined) =>
   outboxFixture((stack) => ({

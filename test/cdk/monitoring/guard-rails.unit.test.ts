@@ -3,7 +3,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import { isOutboxError } from 'serverless-outbox'
 import { type MonitoringProps, OutboxMonitoring, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, outboxFixture } from '../fixture.js'
+import { messageOf, outboxFixture } from '../../support/cdk/outbox-stack.js'
 
 const REFUSED: readonly (readonly [TransactionalOutboxProps, string])[] = [
   [

@@ -3,8 +3,8 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { outboxFixture } from '../fixture.js'
-import { alarmsOf } from './alarm-fixture.js'
+import { alarmsOf } from '../../support/cdk/monitored-stack.js'
+import { outboxFixture } from '../../support/cdk/outbox-stack.js'
 
 const ACCOUNT = '111122223333'
 const HERE = { env: { account: ACCOUNT, region: 'eu-west-1' } }

@@ -1,7 +1,7 @@
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { describe, expect, it } from 'vitest'
-import { readRunbook } from '../../operations/runbook.js'
-import { alarmsOf, monitoredFixture } from './alarm-fixture.js'
+import { alarmsOf, monitoredFixture } from '../../support/cdk/monitored-stack.js'
+import { readRunbook } from '../../support/docs/runbook.js'
 
 /** The text below each heading of an alarm, which is an anchor as it is. */
 const paragraphs = new Map(

@@ -4,8 +4,8 @@ import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { CfnTopic, CfnTopicInlinePolicy, CfnTopicPolicy, Topic, TopicPolicy } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction } from '../consumer/consumer-fixture.js'
-import { warningsOf } from '../fixture.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const env = { account: '111122223333', region: 'eu-west-1' }
 const BUDGETS = {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runHere } from '../operate/run-here.js'
+import { runHere } from '../../support/cli/run-cli.js'
 
 it.each([
   ['--table T --bus B --dead-letter-queue Q', '--table does not work with erase'],

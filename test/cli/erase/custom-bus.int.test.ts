@@ -1,10 +1,9 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { untilSettled } from '../../guarantees/until-settled.js'
-import { readRows } from '../../support/read-rows.js'
-import { operateCloud } from '../operate/operate-cloud.js'
-import { runInShop } from '../operate/run-here.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { runInShop } from '../../support/cli/run-cli.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()

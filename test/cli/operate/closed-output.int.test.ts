@@ -3,9 +3,8 @@ import { once } from 'node:events'
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { afterAll, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { untilSettled } from '../../guarantees/until-settled.js'
-import { readRows } from '../../support/read-rows.js'
-import { operateCloud } from './operate-cloud.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
 
 const EVENTS = 10
 

@@ -24,11 +24,10 @@ import { EffectRecords } from '../../../lib/consumer/effect-records.js'
 import { InboxStore } from '../../../lib/consumer/inbox-store.js'
 import type { Metadata } from '../../../lib/consumer/message.js'
 import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-letter.js'
-import { untilSettled } from '../../guarantees/until-settled.js'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { operateCloud } from './operate-cloud.js'
-import { runHere } from './run-here.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { runHere } from '../../support/cli/run-cli.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-consumers-'))
 await writeFile(

@@ -5,7 +5,7 @@ import { awsClients } from '../../../lib/cli/aws/clients.js'
 import { doctorContextOf } from '../../../lib/cli/doctor/context.js'
 import { CHECKS, examine } from '../../../lib/cli/doctor/doctor.js'
 import { ENVIRONMENT, MIGRATION_BUS_VARIABLE } from '../../../lib/environment.js'
-import { awsError, BUS } from '../../destination/event-bridge.js'
+import { awsError, BUS } from '../../support/delivery/event-bridge.js'
 
 const CUSTOM = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 const LISTENING = {

@@ -10,10 +10,9 @@ import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { afterAll, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { newFence } from '../../../lib/store/row.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { runHere, runOutbox } from '../../support/cli/run-cli.js'
 import { masked } from './masked.js'
-import { operateCloud } from './operate-cloud.js'
-import { runHere } from './run-here.js'
-import { runOutbox } from './run-outbox.js'
 
 const HOUR = 60 * 60_000
 

@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { untilSettled } from '../../guarantees/until-settled.js'
-import { readRows } from '../../support/read-rows.js'
-import { operateCloud } from './operate-cloud.js'
-import { runHere } from './run-here.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { runHere } from '../../support/cli/run-cli.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { findsAggregatesWithSlashes } from './slashes.js'
 
 // A table without a sort key: the event's id is the end of its partition key.

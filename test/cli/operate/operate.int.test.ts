@@ -3,13 +3,10 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { afterAll, describe, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { newFence, shardOf } from '../../../lib/store/row.js'
-import { untilSettled } from '../../guarantees/until-settled.js'
-import { editRow } from '../../support/edit-row.js'
-import { readRows } from '../../support/read-rows.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { type Ran, runHere, runOutbox } from '../../support/cli/run-cli.js'
+import { editRow, readRows, untilSettled } from '../../support/cloud/rows.js'
 import { masked } from './masked.js'
-import { operateCloud } from './operate-cloud.js'
-import { runHere } from './run-here.js'
-import { type Ran, runOutbox } from './run-outbox.js'
 
 const DAY = 24 * 60 * 60_000
 

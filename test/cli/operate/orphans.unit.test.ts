@@ -13,8 +13,8 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../lib/dead-letter/notice.js'
-import { found } from '../../support/wire-items.js'
-import { runHere } from './run-here.js'
+import { runHere } from '../../support/cli/run-cli.js'
+import { found } from '../../support/delivery/rows.js'
 
 const TIME = '2026-03-01T12:00:00.000Z'
 const FLAGS = [

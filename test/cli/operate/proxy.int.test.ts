@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { awsTarget } from '../../../lib/cli/accept/target.js'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
 import { bypassesProxy } from '../../../lib/cli/aws/connection.js'
-import { runHere } from './run-here.js'
+import { runHere } from '../../support/cli/run-cli.js'
 
 /** No such host can exist, so only a proxy can take a request for it. */
 const ENDPOINT = 'https://aws.invalid'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { readRows } from '../../../lib/cli/rows/read-rows.js'
+import { MemoryStore } from '../../support/delivery/memory-store.js'
 import { FakeClock } from '../../support/fake-clock.js'
-import { MemoryStore } from '../../support/memory-store.js'
 
 const KEYS = Array.from({ length: 100 }, (_, index) => ({ partition: 'OUTBOX#thing#1', sort: `e${index}` }))
 

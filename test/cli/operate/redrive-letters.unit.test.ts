@@ -18,8 +18,8 @@ import type { RedriveOptions } from '../../../lib/cli/redrive/command.js'
 import { redriveLetters } from '../../../lib/cli/redrive/redrive-letters.js'
 import { showLetter } from '../../../lib/cli/show/show-letter.js'
 import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-letter.js'
+import { thingHappened } from '../../support/events.js'
 import { FakeClock, START } from '../../support/fake-clock.js'
-import { thingHappened } from '../../support/thing-happened.js'
 
 const DAY = 86_400_000
 

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
 import type { RedriveOptions } from '../../../lib/cli/redrive/command.js'
 import { runRedrive } from '../../../lib/cli/redrive/redrive.js'
-import { found } from '../../support/wire-items.js'
+import { found } from '../../support/delivery/rows.js'
 
 const OUTBOX = {
   name: 'shop',

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { type Selection, selectRows } from '../../../lib/cli/rows/select-rows.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
-import { found } from '../../support/wire-items.js'
+import { found } from '../../support/delivery/rows.js'
 
 const TABLE = { tableName: 'table', keys: { partitionKey: 'pk', sortKey: 'sk' }, ttlAttribute: 'expiresAt' }
 

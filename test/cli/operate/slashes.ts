@@ -2,8 +2,8 @@ import { defineEvent, Outbox } from 'serverless-outbox'
 import { expect } from 'vitest'
 import { z } from 'zod'
 import type { KeyNames } from '../../../lib/environment.js'
-import type { OperateCloud } from './operate-cloud.js'
-import { runHere } from './run-here.js'
+import type { OperateCloud } from '../../support/cli/cli-cloud.js'
+import { runHere } from '../../support/cli/run-cli.js'
 
 /** `--aggregate` takes what `outbox list` prints, wherever the slashes are. */
 export async function findsAggregatesWithSlashes(

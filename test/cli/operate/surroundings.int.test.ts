@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runOutbox } from './run-outbox.js'
+import { runOutbox } from '../../support/cli/run-cli.js'
 
 // What the SDK itself does where something is missing around the program.
 const KEYS = { AWS_ACCESS_KEY_ID: 'any', AWS_SECRET_ACCESS_KEY: 'any' }

@@ -10,7 +10,7 @@ import { takeOverRows } from '../../../lib/cli/takeover/take-over-rows.js'
 import { runTakeover } from '../../../lib/cli/takeover/takeover.js'
 import { fenceTime } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
-import { found } from '../../support/wire-items.js'
+import { found } from '../../support/delivery/rows.js'
 
 const OUTBOX = {
   name: 'shop',

@@ -5,11 +5,10 @@ import { AwsError } from 'serverless-outbox/local'
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../lib/dead-letter/notice.js'
-import { untilSettled } from '../../guarantees/until-settled.js'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { operateCloud } from './operate-cloud.js'
-import { runHere } from './run-here.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { runHere } from '../../support/cli/run-cli.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 
 const fixture = await operateCloud()
 const { cloud, folder, documents, queues, tableName, deadLetterQueueUrl } = fixture

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { run } from '../../../lib/cli/run.js'
 import { newFence } from '../../../lib/store/row.js'
-import { archived, packed } from '../../replay/archived.js'
-import { operateCloud } from './operate-cloud.js'
-import { runHere } from './run-here.js'
+import { archived, packed } from '../../support/archive/objects.js'
+import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { runHere } from '../../support/cli/run-cli.js'
 
 const HOUR = 60 * 60_000
 /** More than the entries of the index that the doctor looks at one by one. */

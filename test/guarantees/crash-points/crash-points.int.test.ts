@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import type { BusEvent } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../outbox-cloud.js'
+import { startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { published } from '../published.js'
 import { Crasher } from './crasher.js'
 import { Scenario } from './scenario.js'

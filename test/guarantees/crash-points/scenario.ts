@@ -1,9 +1,9 @@
 import { GetQueueAttributesCommand, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
 import { QueryCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { AwsError } from 'serverless-outbox/local'
-import type { Row } from '../../support/read-rows.js'
-import { RELAY } from '../faults/functions.js'
-import type { OutboxCloud } from '../outbox-cloud.js'
+import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { RELAY } from '../../support/cloud/outbox-cloud.js'
+import type { Row } from '../../support/cloud/rows.js'
 import type { Writing } from './writer.js'
 
 /** What stands before the JSON of a detail that nobody can send. */

@@ -1,5 +1,5 @@
 import { Outbox } from 'serverless-outbox'
-import { thingHappened } from '../../support/thing-happened.js'
+import { thingHappened } from '../../support/events.js'
 
 /** One event of a transaction. */
 export interface Writing {

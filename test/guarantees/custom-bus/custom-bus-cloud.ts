@@ -2,8 +2,8 @@ import { fileURLToPath } from 'node:url'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
-import { thingHappened } from '../../support/thing-happened.js'
-import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
+import { type OutboxCloud, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../../support/events.js'
 
 export const PUT_EVENTS = { service: 'eventsv2', operation: 'PutEvents' } as const
 

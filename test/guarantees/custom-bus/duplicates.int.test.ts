@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { RELAY, SWEEPER } from '../faults/functions.js'
-import { killCaller } from '../faults/kill-caller.js'
+import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { killCaller, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
+import { readRows } from '../../support/cloud/rows.js'
 import { writeDue } from '../faults/write-due.js'
-import type { OutboxCloud } from '../outbox-cloud.js'
 import { published } from '../published.js'
 import { PUT_EVENTS, startCustomBusCloud } from './custom-bus-cloud.js'
 

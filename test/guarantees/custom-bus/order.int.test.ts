@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { RELAY, SWEEPER } from '../faults/functions.js'
+import { RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
+import { readRows } from '../../support/cloud/rows.js'
 import { PUT_EVENTS, startCustomBusCloud } from './custom-bus-cloud.js'
 
 const THROTTLE = {

@@ -1,13 +1,16 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
+import {
+  type OutboxCloud,
+  REDRIVE,
+  RELAY,
+  SWEEPER,
+  startOutboxCloud,
+} from '../../support/cloud/outbox-cloud.js'
+import { moveNotices, receiveBodies } from '../../support/cloud/queues.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
-import { untilSettled } from '../until-settled.js'
-import { REDRIVE, RELAY, SWEEPER } from './functions.js'
-import { moveNotices } from './move-notices.js'
-import { receiveBodies } from './receive-bodies.js'
 import { startWithDeadLetter } from './start-with-dead-letter.js'
 
 vi.setConfig({ testTimeout: 240_000 })

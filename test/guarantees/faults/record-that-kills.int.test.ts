@@ -1,12 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { startOutboxCloud } from '../outbox-cloud.js'
+import { killCaller, RELAY, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { readRows } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
 import { entriesOf } from './entries-of.js'
-import { RELAY, SWEEPER } from './functions.js'
-import { killCaller } from './kill-caller.js'
 import { writeDue } from './write-due.js'
 
 vi.setConfig({ testTimeout: 240_000 })

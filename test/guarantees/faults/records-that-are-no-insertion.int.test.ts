@@ -1,11 +1,9 @@
 import { DeleteCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { startOutboxCloud } from '../outbox-cloud.js'
+import { RELAY, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
-import { untilSettled } from '../until-settled.js'
-import { RELAY } from './functions.js'
 
 const streams = { shuffle: false, delayedTransactions: 0 }
 

@@ -1,11 +1,9 @@
 import type { OutboxEvent } from 'serverless-outbox'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloudOptions } from 'serverless-outbox/local'
-import { editRow } from '../../support/edit-row.js'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
-import { untilSettled } from '../until-settled.js'
+import { type OutboxCloud, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { editRow, readRows, untilSettled } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 
 export interface DeadLetterCloud extends OutboxCloud {
   readonly event: OutboxEvent

@@ -1,11 +1,9 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { startOutboxCloud } from '../outbox-cloud.js'
+import { killCaller, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
 import { entriesOf } from './entries-of.js'
-import { SWEEPER } from './functions.js'
-import { killCaller } from './kill-caller.js'
 import { isClaim, isMark } from './statements.js'
 import { writeDue } from './write-due.js'
 

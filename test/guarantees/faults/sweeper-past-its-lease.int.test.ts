@@ -2,11 +2,10 @@ import { LambdaClient, UpdateFunctionConfigurationCommand } from '@aws-sdk/clien
 import { Duration } from 'aws-cdk-lib'
 import type { ApiCall } from 'serverless-outbox/local'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
+import { type OutboxCloud, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
 import { entriesOf } from './entries-of.js'
-import { SWEEPER } from './functions.js'
 import { isClaim } from './statements.js'
 import { writeDue } from './write-due.js'
 

@@ -1,6 +1,6 @@
 import type { OutboxEvent } from 'serverless-outbox'
-import { thingHappened } from '../../support/thing-happened.js'
-import type { OutboxCloud } from '../outbox-cloud.js'
+import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../../support/events.js'
 
 /** Commits one event for each aggregate that the relay leaves to the sweeper: scheduled, and due a minute later. */
 export async function writeDue(

@@ -3,9 +3,8 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { Ledger, type LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
-import { readRows } from '../../support/read-rows.js'
-import { untilSettled } from '../until-settled.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
 
 // The example's order service writes as a function with its own role. Placing an order is one call: the transaction.
 const WRITER = 'Orders/OrdersApi'

@@ -2,11 +2,10 @@ import { createHash, randomUUID } from 'node:crypto'
 import { DynamoDBClient, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { editRow } from '../../support/edit-row.js'
-import { readRows } from '../../support/read-rows.js'
-import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
+import { type OutboxCloud, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { moveNotices } from '../../support/cloud/queues.js'
+import { editRow, readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
-import { moveNotices } from './move-notices.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 

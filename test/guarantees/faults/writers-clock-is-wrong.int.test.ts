@@ -1,11 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
+import { type OutboxCloud, RELAY, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { readRows } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
-import { RELAY } from './functions.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 

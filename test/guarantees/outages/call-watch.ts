@@ -1,5 +1,5 @@
 import type { RecordedCall } from 'serverless-outbox/local'
-import type { OutboxCloud } from '../outbox-cloud.js'
+import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { sentEventIds } from './sent-event-ids.js'
 
 /** Counts while it happens: what the cloud remembers of its calls is bounded, and a long outage has more. */

@@ -1,6 +1,6 @@
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
-import { thingHappened } from '../../support/thing-happened.js'
-import type { OutboxCloud } from '../outbox-cloud.js'
+import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../../support/events.js'
 
 export interface Written {
   readonly eventId: string

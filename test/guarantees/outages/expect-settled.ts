@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import { type Row, readRows } from '../../support/read-rows.js'
+import { type Row, readRows } from '../../support/cloud/rows.js'
 import type { WatchedCloud } from './watched-cloud.js'
 
 export interface SettledOptions {

@@ -1,9 +1,8 @@
 import { AwsError } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { startOutboxCloud } from '../outbox-cloud.js'
-import { untilSettled } from '../until-settled.js'
+import { startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { thingHappened } from '../../support/events.js'
 
 // PutEvents to a bus that does not exist answers success and drops the events:
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html

@@ -1,7 +1,7 @@
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../../support/read-rows.js'
+import { readRows } from '../../support/cloud/rows.js'
 import { arrivalDelay } from './arrival-delay.js'
 import { expectWritesWentOn } from './expect-settled.js'
 import { startWatchedCloud } from './watched-cloud.js'

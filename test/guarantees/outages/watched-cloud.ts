@@ -1,7 +1,7 @@
 import type { Stack } from 'aws-cdk-lib'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloudOptions } from 'serverless-outbox/local'
-import { type OutboxCloud, startOutboxCloud } from '../outbox-cloud.js'
+import { type OutboxCloud, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { CallWatch } from './call-watch.js'
 import { EventWriter } from './event-writer.js'
 

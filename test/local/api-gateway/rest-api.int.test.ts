@@ -6,7 +6,7 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { newAddressLines, overview, overviewLines } from '../../../lib/cli/local/overview.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 import { logLineOf } from '../lambda/lambda-resources.js'
 import { call, echoFunction, eventOf, returning, synthesise } from './api-fixture.js'
 

@@ -6,7 +6,7 @@ import { selectStacks } from '../../../local/cloud/assembly/select-stacks.js'
 import { NotEmulated } from '../../../local/cloud/core/errors.js'
 import type { ResourceProvider, ResourceToProvision } from '../../../local/cloud/core/resource-provider.js'
 import { type StandIn, StandIns } from '../../../local/cloud/stand-ins/stand-ins.js'
-import { type AssemblyFixture, writeAssembly } from '../write-assembly.js'
+import { type AssemblyFixture, writeAssembly } from '../../support/local/write-assembly.js'
 
 export interface Deployed {
   readonly stacks: readonly RunningStack[]

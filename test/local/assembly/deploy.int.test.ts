@@ -7,10 +7,10 @@ import { Scheduler } from '@aws-sdk/client-scheduler'
 import { SQS } from '@aws-sdk/client-sqs'
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { QUEUES, TABLE } from '../../support/local/templates.js'
+import { writeAssembly } from '../../support/local/write-assembly.js'
 import { queues, serviceRole } from '../events/fixture/target-resources.js'
-import { QUEUES, TABLE } from '../templates.js'
-import { writeAssembly } from '../write-assembly.js'
 
 /** Logs stream records, answers as a custom resource, or waits ten minutes if asked to. */
 const code = (version: string): Record<string, string> => ({

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { readCloudAssembly } from '../../../local/cloud/assembly/cloud-assembly.js'
 import { dependencyOrder } from '../../../local/cloud/assembly/resource-order.js'
-import { writeAssembly } from '../write-assembly.js'
+import { writeAssembly } from '../../support/local/write-assembly.js'
 import { deploy, idsOf, one, thing } from './deploy-stacks.js'
 
 describe('the order of resources', () => {

@@ -3,7 +3,7 @@ import { S3 } from '@aws-sdk/client-s3'
 import { zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 
 const QUEUE = { Type: 'AWS::SQS::Queue' }
 const Bucket = 'assets'

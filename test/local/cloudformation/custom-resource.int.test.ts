@@ -3,8 +3,8 @@ import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { functionResource, logLineOf } from '../lambda/lambda-resources.js'
-import { startCloud } from '../start-cloud.js'
 
 /** What the CDK wraps around the handlers of its own custom resources. */
 const CDK_ENTRY = join(

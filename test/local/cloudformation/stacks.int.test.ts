@@ -12,8 +12,8 @@ import {
 } from '@aws-sdk/client-cloudformation'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
-import { writeAssembly } from '../write-assembly.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { writeAssembly } from '../../support/local/write-assembly.js'
 
 const TOPIC = { Type: 'AWS::SNS::Topic' }
 const SHOP = {

@@ -11,7 +11,7 @@ import {
 import { AwsQueryProtocol } from '@aws-sdk/core/protocols'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 
 const TOPIC = { Type: 'AWS::SNS::Topic', Properties: { TopicName: 'bell' } }
 const DIMENSIONS = [{ Name: 'Shop', Value: 'north' }]

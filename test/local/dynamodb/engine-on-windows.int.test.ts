@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { startDynoxide } from '../../../local/cloud/dynamodb/engine.js'
-import { isRunning } from '../processes.js'
+import { isRunning } from '../../support/processes.js'
 
 /** Writes down its own process ID and its parent's, instead of being a database. */
 const PROGRAM = `#!/bin/sh

@@ -4,10 +4,10 @@ import { createInterface } from 'node:readline'
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { enginesOf, isRunning } from '../processes.js'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES, TABLE } from '../templates.js'
-import { writeAssembly } from '../write-assembly.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES, TABLE } from '../../support/local/templates.js'
+import { writeAssembly } from '../../support/local/write-assembly.js'
+import { enginesOf, isRunning } from '../../support/processes.js'
 
 /** The engine of the package, even when the tests run on another one. */
 const ownEngine = { dynamodbEndpoint: '' }

@@ -6,8 +6,8 @@ import {
   PutItemCommand,
 } from '@aws-sdk/client-dynamodb'
 import { expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
-import { TABLE } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { TABLE } from '../../support/local/templates.js'
 
 const item = (sk: string) => ({ pk: { S: 'a' }, sk: { S: sk }, stock: { N: '1' } })
 const ALL_OLD = { ReturnValuesOnConditionCheckFailure: 'ALL_OLD' } as const

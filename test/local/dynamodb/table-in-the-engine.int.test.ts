@@ -17,8 +17,8 @@ import {
 } from '@aws-sdk/client-dynamodb-streams'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
-import { TABLE } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { TABLE } from '../../support/local/templates.js'
 
 const key = { pk: { S: 'a' }, sk: { S: '1' } }
 

@@ -7,8 +7,8 @@ import {
 } from '@aws-sdk/client-eventbridgev2'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Ledger } from '../../../local/cloud/index.js'
+import { writeAssembly } from '../../support/local/write-assembly.js'
 import { CODE } from '../iam/function-with-role.js'
-import { writeAssembly } from '../write-assembly.js'
 import {
   arrived,
   bodies,

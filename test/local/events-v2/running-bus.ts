@@ -9,9 +9,9 @@ import {
 import { afterAll, afterEach, beforeAll, onTestFinished } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import { sentMessages } from '../../../local/cloud/recording/spy-log.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { type WrittenAssembly, writeAssembly } from '../../support/local/write-assembly.js'
 import { CODE } from '../iam/function-with-role.js'
-import { type WrittenAssembly, writeAssembly } from '../write-assembly.js'
 import { BY_GROUP, RESOURCES, sourceFilter } from './template.js'
 
 let assembly: WrittenAssembly

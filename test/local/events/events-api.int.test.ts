@@ -21,7 +21,7 @@ import {
 } from '@aws-sdk/client-eventbridge'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 
 let cloud: LocalCloud
 let client: EventBridgeClient

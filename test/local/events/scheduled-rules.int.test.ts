@@ -10,7 +10,7 @@ import {
   RemoveTargetsCommand,
 } from '@aws-sdk/client-eventbridge'
 import { expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { receiveMessages } from './fixture/receive-messages.js'
 import { queues } from './fixture/target-resources.js'
 

@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
 import { AwsError, type LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { receiveMessages } from './fixture/receive-messages.js'
 import { ASSETS, FUNCTION, queues, serviceRole } from './fixture/target-resources.js'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { details, once, putEvents } from './put-events.js'
 
 describe('a connection', () => {

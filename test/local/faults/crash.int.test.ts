@@ -1,9 +1,9 @@
 import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES } from '../../support/local/templates.js'
 import { functionResource } from '../lambda/lambda-resources.js'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES } from '../templates.js'
 import { CALLING_FUNCTION } from './calling-function.js'
 
 function startCalling(Timeout = 60): Promise<LocalCloud> {

@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-eventbridge'
 import { DeleteQueueCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { details, entry, putEvents } from './put-events.js'
 
 describe('what is deleted', () => {

@@ -1,7 +1,7 @@
 import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES } from '../../support/local/templates.js'
 import { once, putEvents, queued } from './put-events.js'
 
 describe('an outage', () => {

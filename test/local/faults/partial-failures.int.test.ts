@@ -9,8 +9,8 @@ import {
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { SendMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES, TABLE } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES, TABLE } from '../../support/local/templates.js'
 import { details, entry, once, putEvents, queued } from './put-events.js'
 
 describe('some entries fail', () => {

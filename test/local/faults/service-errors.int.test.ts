@@ -5,8 +5,8 @@ import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import type { FaultKind, LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES, TABLE } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES, TABLE } from '../../support/local/templates.js'
 import { putEvents } from './put-events.js'
 
 type OwnError = readonly [service: string, name: string, httpStatusCode: number]

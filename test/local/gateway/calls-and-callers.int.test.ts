@@ -17,8 +17,8 @@ import {
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import { AwsError, ConnectionReset, jsonResponse } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES } from '../../support/local/templates.js'
 
 const BUCKET = { Type: 'AWS::S3::Bucket' }
 const once = { maxAttempts: 1 }

@@ -9,7 +9,7 @@ import { SendMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClientConfig, LocalCloud } from '../../../local/cloud/index.js'
-import { TABLE } from '../templates.js'
+import { TABLE } from '../../support/local/templates.js'
 import { type RoleCloud, startRoleCloud } from './role-clouds.js'
 
 let shop: RoleCloud

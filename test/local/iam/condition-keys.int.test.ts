@@ -8,7 +8,7 @@ import {
   TransactWriteItemsCommand,
 } from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { TABLE } from '../templates.js'
+import { TABLE } from '../../support/local/templates.js'
 import { outcome, type RoleCloud, type Statement, startRoleCloud } from './role-clouds.js'
 
 const TABLE_ARN = { 'Fn::GetAtt': ['Table', 'Arn'] }

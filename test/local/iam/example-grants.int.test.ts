@@ -1,7 +1,7 @@
 import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AwsError, type Caller, type LocalCloud, type RecordedCall } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 
 // What the example may do and the other tests do not make it do.
 

@@ -6,7 +6,7 @@ import {
   type PutEventsResultEntry,
 } from '@aws-sdk/client-eventbridge'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { TABLE } from '../templates.js'
+import { TABLE } from '../../support/local/templates.js'
 import { type RoleCloud, type Statement, startRoleCloud } from './role-clouds.js'
 
 const TABLE_ARN = { 'Fn::GetAtt': ['Table', 'Arn'] }

@@ -1,6 +1,6 @@
 import type { LocalCloud, LocalCloudOptions } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
-import { writeAssembly } from '../write-assembly.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { writeAssembly } from '../../support/local/write-assembly.js'
 import { CODE, functionOf, trust } from './function-with-role.js'
 
 export type Statement = Readonly<Record<string, unknown>>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { CODE, functionOf, trust } from './function-with-role.js'
 
 const arn = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })

@@ -23,7 +23,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Outbox } from '../../../lib/index.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 import { outcome } from './role-clouds.js'
 
 let cloud: LocalCloud

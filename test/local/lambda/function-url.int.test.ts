@@ -5,7 +5,7 @@ import {
   type FunctionUrlServer,
   startFunctionUrl,
 } from '../../../local/cloud/lambda/function-url/function-url-server.js'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { createFunction, type FixtureOptions, type FunctionFixture } from './function-fixture.js'
 import { functionResource } from './lambda-resources.js'
 

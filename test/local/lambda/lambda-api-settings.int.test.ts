@@ -17,7 +17,7 @@ import {
 } from '@aws-sdk/client-lambda'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { functionResource, logLineOf } from './lambda-resources.js'
 
 const ASSETS = {

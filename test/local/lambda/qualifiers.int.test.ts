@@ -1,6 +1,6 @@
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { functionResource } from './lambda-resources.js'
 
 const ASSETS = { echo: { 'index.mjs': 'export const handler = async () => "done"' } }

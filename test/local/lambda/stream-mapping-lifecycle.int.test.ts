@@ -9,9 +9,9 @@ import {
 } from '@aws-sdk/client-lambda'
 import { describe, expect, it } from 'vitest'
 import type { StreamOptions } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { TABLE } from '../../support/local/templates.js'
 import { type TableWorld, tableWorld } from '../streams/table-world.js'
-import { TABLE } from '../templates.js'
 import { functionResource } from './lambda-resources.js'
 
 const SOURCE = `

@@ -8,8 +8,8 @@ import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-l
 import { DeleteMessageCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
-import { TABLE } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { TABLE } from '../../support/local/templates.js'
 
 type Json = Readonly<Record<string, unknown>>
 

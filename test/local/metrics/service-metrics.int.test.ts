@@ -16,9 +16,9 @@ import {
 } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES, TABLE } from '../../support/local/templates.js'
 import { functionResource } from '../lambda/lambda-resources.js'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES, TABLE } from '../templates.js'
 
 const MINUTE = 60_000
 

@@ -14,7 +14,7 @@ import {
 } from '@aws-sdk/client-scheduler'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
+import { startCloud } from '../../support/local/start-cloud.js'
 
 const ROLE = 'arn:aws:iam::000000000000:role/scheduler'
 const QUEUE = 'arn:aws:sqs:us-east-1:000000000000:q'

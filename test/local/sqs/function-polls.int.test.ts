@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES } from '../../support/local/templates.js'
 import { functionResource } from '../lambda/lambda-resources.js'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES } from '../templates.js'
 
 /** Receives once, by plain HTTP: an asset has no packages. */
 const POLLING = `

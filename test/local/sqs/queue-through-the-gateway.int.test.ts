@@ -11,8 +11,8 @@ import {
   SQSClient,
 } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { startCloud } from '../start-cloud.js'
-import { QUEUES } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { QUEUES } from '../../support/local/templates.js'
 
 describe('a queue of the template', () => {
   it('is reached by the URL that Ref gives, on the gateway', async () => {

@@ -5,8 +5,8 @@ import {
   StartMessageMoveTaskCommand,
 } from '@aws-sdk/client-sqs'
 import { expect, it } from 'vitest'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { functionResource } from '../lambda/lambda-resources.js'
-import { startCloud } from '../start-cloud.js'
 
 /** Fails on the first two days. */
 const CONSUMER = `

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { Outbox } from '../../../lib/index.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import { startConsole } from '../../../local/console/start-console.js'
-import { startBrowser } from '../../console/start-browser.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
-import { thingHappened } from '../../support/thing-happened.js'
+import { startBrowser } from '../../support/browser.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { thingHappened } from '../../support/events.js'
 import { synthGrownApp } from './grown-app.js'
 
 const HERE = 'eu-west-1:111122223333'

@@ -10,10 +10,10 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { TransactionalOutbox } from '../../../lib/cdk/index.js'
 import { Outbox } from '../../../lib/index.js'
 import type { LocalCloud, LocalCloudOptions } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/enforced-cloud.js'
-import { thingHappened } from '../../support/thing-happened.js'
-import { startCloud } from '../start-cloud.js'
-import { type StackFixture, writeAssembly } from '../write-assembly.js'
+import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { thingHappened } from '../../support/events.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { type StackFixture, writeAssembly } from '../../support/local/write-assembly.js'
 
 const BUS = { Type: 'AWS::Events::EventBus', Properties: { Name: 'company' } }
 const ruleOn = (EventBusName: string): unknown => ({

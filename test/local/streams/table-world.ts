@@ -7,8 +7,8 @@ import {
   GetShardIteratorCommand,
 } from '@aws-sdk/client-dynamodb-streams'
 import type { LocalCloud, StreamOptions } from '../../../local/cloud/index.js'
-import { startCloud } from '../start-cloud.js'
-import { TABLE } from '../templates.js'
+import { startCloud } from '../../support/local/start-cloud.js'
+import { TABLE } from '../../support/local/templates.js'
 
 export interface TableWorld {
   readonly cloud: LocalCloud

@@ -1,7 +1,7 @@
 import { AssumeRoleCommand, GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { describe, expect, it } from 'vitest'
+import { startCloud } from '../../support/local/start-cloud.js'
 import { functionResource } from '../lambda/lambda-resources.js'
-import { startCloud } from '../start-cloud.js'
 
 const ASSETS = {
   who: {

@@ -1,6 +1,6 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { checkOut } from '../earlier-releases.js'
+import { checkOut } from '../../support/earlier-releases.js'
 import { EXCEPTIONS } from './exceptions.js'
 
 /**

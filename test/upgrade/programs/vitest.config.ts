@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from 'vitest/config'
 import main from '../../../vitest.config.js'
-import { needsOwnProcess, testFiles } from '../../support/test-files.js'
-import { RELEASES } from '../earlier-releases.js'
+import { RELEASES } from '../../support/earlier-releases.js'
+import { needsOwnProcess, testFiles } from '../../support/runner/test-files.js'
 import { checkOutPrograms } from './check-out-programs.js'
 
 /** The tests of the public API and of the examples. Early releases have the consumer's tests in `inbox`. */
@@ -23,7 +23,7 @@ function projects(version: string): TestProjectInlineConfiguration[] {
     root,
     provide: { releaseFolder: root },
     env: main.test?.env,
-    setupFiles: [here('../../leave-nothing-behind.ts')],
+    setupFiles: [here('../../support/runner/leave-nothing-behind.ts')],
     // Node loads the build itself, as it does from a user's node_modules.
     server: { deps: { external: [here('../../../dist/')] } },
     maxWorkers: 2,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { recordRows } from '../../../scripts/record-release/record-rows.js'
 import type { RecordedRows } from '../../../scripts/record-release/recorded-rows.js'
-import { recordedReleases } from './recorded-releases.js'
+import { recordedReleases } from '../../support/earlier-releases.js'
 
 /** What a row, its notices and its line consist of, whatever the ids and times in them are. */
 function layoutOf({ region, source, tables }: RecordedRows): unknown {

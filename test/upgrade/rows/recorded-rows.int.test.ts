@@ -10,10 +10,10 @@ import {
   ROW_STATES,
   type RowState,
 } from '../../../scripts/record-release/recorded-rows.js'
-import { archivedObjects } from '../../archive/archived-objects.js'
-import { runHere } from '../../cli/operate/run-here.js'
-import { receiveBodies } from '../../guarantees/faults/receive-bodies.js'
-import { recordedReleases } from './recorded-releases.js'
+import { archivedObjects } from '../../support/archive/objects.js'
+import { runHere } from '../../support/cli/run-cli.js'
+import { receiveBodies } from '../../support/cloud/queues.js'
+import { recordedReleases } from '../../support/earlier-releases.js'
 import { OF_A_LATER_RELEASE, rowNow, rowOfLaterRelease, text } from './row-now.js'
 import { type UpgradedOutbox, upgradeCloud } from './upgrade-cloud.js'
 

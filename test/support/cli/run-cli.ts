@@ -1,0 +1,74 @@
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { text } from 'node:stream/consumers'
+import type { LocalCloud } from 'serverless-outbox/local'
+import { onTestFinished } from 'vitest'
+import { run } from '../../../lib/cli/run.js'
+import { OFFLINE_VARIABLES } from '../../../scripts/offline/environment.js'
+
+export interface Ran {
+  readonly code: number
+  readonly out: string
+  readonly error: string
+}
+
+/** No credentials, Region or outbox of whoever runs the tests. */
+const FOREIGN = /^(AWS_|OUTBOX_|DYNAMODB_ENDPOINT)/
+
+/** Runs the program itself, without a terminal. */
+export function runOutbox(
+  args: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+): Promise<Ran> {
+  const own = Object.entries(process.env).filter(([name]) => !FOREIGN.test(name))
+  return new Promise((resolve) => {
+    execFile(
+      process.execPath,
+      ['--import', 'tsx', 'bin/outbox.ts', ...args],
+      { env: { ...Object.fromEntries(own), NODE_NO_WARNINGS: '1', ...OFFLINE_VARIABLES, ...environment } },
+      (failure, out, error) => {
+        const code = failure === null ? 0 : typeof failure.code === 'number' ? failure.code : -1
+        resolve({ code, out, error })
+      },
+    )
+  })
+}
+
+/** Runs a command in this process: a program of its own takes seconds to start. */
+export async function runHere(
+  args: readonly string[],
+  ask?: (question: string) => Promise<string>,
+): Promise<Ran> {
+  const out: string[] = []
+  const error: string[] = []
+  const code = await run(args, {
+    out: (line) => void out.push(`${line}\n`),
+    error: (line) => void error.push(`${line}\n`),
+    ...(ask === undefined ? {} : { ask }),
+  })
+  return { code, out: out.join(''), error: error.join('') }
+}
+
+/** Runs a command in this process, against the stack `Shop` of a local cloud. */
+export function runInShop({ endpoint, region }: LocalCloud, args: readonly string[]): Promise<Ran> {
+  return runHere([...args, '--stack', 'Shop', '--endpoint-url', endpoint, '--region', region])
+}
+
+export interface OutboxProcess {
+  readonly child: ChildProcess
+  readonly ended: Promise<{ readonly code: number | null; readonly out: string; readonly error: string }>
+}
+
+/** The program itself, to be interrupted or killed. */
+export function outboxProcess(args: readonly string[]): OutboxProcess {
+  const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '' },
+  })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const [out, error] = [text(child.stdout), text(child.stderr)]
+  return {
+    child,
+    ended: once(child, 'close').then(async ([code]) => ({ code, out: await out, error: await error })),
+  }
+}

@@ -1,0 +1,70 @@
+import { Delivery, type DeliveryResult } from '../../../lib/delivery/delivery.js'
+import type { Followers } from '../../../lib/delivery/outcome.js'
+import type { PendingRow } from '../../../lib/delivery/pending-row.js'
+import { FakeClock } from '../fake-clock.js'
+import { idOf } from './rows.js'
+import { type Script, ScriptedDestination } from './scripted-destination.js'
+
+export const CALL_TIMEOUT = 5_000
+
+export interface Run extends DeliveryResult {
+  readonly destination: ScriptedDestination
+  readonly clock: FakeClock
+  /** Each request in turn: the IDs of a call's events, or `probe`. */
+  readonly requests: readonly string[]
+  /** Each row's outcome by its event's id. */
+  readonly kinds: Readonly<Record<string, string>>
+}
+
+export interface RunOptions {
+  readonly strictOrder?: boolean
+  readonly followers?: Followers
+  readonly clock?: FakeClock
+  /** Milliseconds from the start. */
+  readonly retryFor?: number
+  /** Milliseconds from the start. */
+  readonly sendFor?: number
+}
+
+/** Delivers the rows to a destination that answers as the script says. */
+export async function deliver(
+  rows: readonly PendingRow[],
+  script: Script,
+  {
+    strictOrder = false,
+    followers,
+    clock = new FakeClock(),
+    retryFor = 20_000,
+    sendFor = 50_000,
+  }: RunOptions = {},
+): Promise<Run> {
+  const requests: string[] = []
+  const destination = new ScriptedDestination(clock, {
+    ...script,
+    answer: (events, tries) => {
+      requests.push(events.map(idOf).join(' '))
+      return script.answer(events, tries)
+    },
+    probe: () => {
+      requests.push('probe')
+      return script.probe?.()
+    },
+  })
+  const delivery = new Delivery({
+    destination,
+    clock,
+    random: () => 0.5,
+    strictOrder,
+    followers,
+    callTimeout: CALL_TIMEOUT,
+  })
+  const start = clock.now()
+  const result = await delivery.deliver(rows, {
+    retryUntil: start + retryFor,
+    sendUntil: start + sendFor,
+  })
+  const kinds = Object.fromEntries(
+    [...result.outcomes].map(([row, { kind }]) => [row.identity.eventId, kind]),
+  )
+  return { ...result, destination, clock, requests, kinds }
+}

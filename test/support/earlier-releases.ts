@@ -1,0 +1,56 @@
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { build } from 'esbuild'
+import type * as Package from '../../lib/index.js'
+import type { RecordedRows } from '../../scripts/record-release/recorded-rows.js'
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const RECORDINGS = join(ROOT, 'test/upgrade/releases')
+
+/** The versions that `scripts/record-release.ts` has recorded, oldest first. */
+export const RELEASES: readonly string[] = readdirSync(RECORDINGS).sort((a, b) =>
+  a.localeCompare(b, 'en', { numeric: true }),
+)
+
+/** Returns the text of a file that was recorded for a release. */
+export function recorded(version: string, file: string): string {
+  return readFileSync(join(RECORDINGS, version, file), 'utf8')
+}
+
+/**
+ * Copies a release's files from the repository's history into a new folder, and returns the folder. The caller deletes
+ * it. A shallow clone lacks the commit: run `git fetch --unshallow`.
+ */
+export function checkOut(version: string, paths: readonly string[]): string {
+  // Inside the project, so that the code finds its dependencies.
+  mkdirSync(join(ROOT, 'build'), { recursive: true })
+  const folder = mkdtempSync(join(ROOT, `build/release-${version}-`))
+  const commit = recorded(version, 'commit.txt').trim()
+  execFileSync('git', ['archive', '--output', join(folder, 'files.tar'), commit, ...paths], { cwd: ROOT })
+  execFileSync('tar', ['-xf', 'files.tar'], { cwd: folder })
+  return folder
+}
+
+/** Loads a release's writer and consumer code. */
+export async function releaseCode(version: string): Promise<typeof Package> {
+  const folder = checkOut(version, ['lib'])
+  try {
+    const outfile = join(folder, 'index.mjs')
+    const entryPoints = [join(folder, 'lib/index.ts')]
+    await build({ entryPoints, outfile, bundle: true, packages: 'external', format: 'esm', platform: 'node' })
+    return await import(pathToFileURL(outfile).href)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+export interface Release extends RecordedRows {
+  readonly version: string
+}
+
+/** What every release left in users' tables, queues and buckets, oldest first. */
+export function recordedReleases(): readonly Release[] {
+  return RELEASES.map((version) => ({ version, ...JSON.parse(recorded(version, 'rows.json')) }))
+}
