@@ -163,10 +163,10 @@ export class ChaosRun {
     if (this.#isRepaired || notices.size < POISON_EVENTS) return
     this.#isRepaired = true
     for (const row of this.#broken) {
-      await this.#operator.mend(row.key, row.detail)
+      await this.#operator.repair(row.key, row.detail)
       this.#witness.mended(row.key.sk, row.detail)
     }
-    this.#failing.mend()
+    this.#failing.repair()
     this.#killer.release(this.#plan.redriveKills)
     await this.#operator.redriveAll()
     this.#say('The causes are repaired, the dead letters are redriven')

@@ -7,7 +7,7 @@ type Entry = Readonly<Record<string, unknown>>
 /** How long EventBridge fails on a stubborn event. Milliseconds. */
 const STUBBORN_FOR = 3 * 60_000
 
-/** Makes EventBridge fail individual events: `refused` ones until `mend` is called, and `stubborn` ones for a while. */
+/** Makes EventBridge fail individual events: `refused` ones until `repair` is called, and `stubborn` ones for a while. */
 export class FailingEntries {
   readonly #now: () => number
   readonly #firstSeen = new Map<string, number>()
@@ -18,7 +18,7 @@ export class FailingEntries {
   }
 
   /** EventBridge accepts the refused events from now on. */
-  mend(): void {
+  repair(): void {
     this.#isMended = true
   }
 

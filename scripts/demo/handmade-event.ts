@@ -50,7 +50,7 @@ export class HandmadeEvent {
 
   /** Puts the brace back. */
   async repair(): Promise<void> {
-    if (this.#row !== undefined) await this.#operator.mend(this.#row, this.#intended)
+    if (this.#row !== undefined) await this.#operator.repair(this.#row, this.#intended)
   }
 
   /** How often it arrived. */

@@ -62,7 +62,7 @@ export class Operator {
   }
 
   /** Replaces a row's detail with the correct one. */
-  async mend({ pk, sk }: Item, detail: string): Promise<void> {
+  async repair({ pk, sk }: Item, detail: string): Promise<void> {
     await this.#documents.send(
       new UpdateCommand({
         TableName: this.#outputs.TableName,

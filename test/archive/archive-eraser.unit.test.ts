@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { ArchiveEraser } from '../../lib/archive/archive-eraser.js'
 import { ArchiveSource } from '../../lib/replay/archive-source.js'
 import { archived, packed } from '../support/archive/objects.js'
-import { HOUR, readAll, WaitingWorld } from '../support/archive/waiting-rows.js'
+import { ArchivingOutbox, HOUR, readAll } from '../support/archive/waiting-rows.js'
 import { checkOut, RELEASES } from '../support/earlier-releases.js'
 import { VersionedBucket } from './versioned-bucket.js'
 
@@ -169,7 +169,7 @@ it('makes a replay that resumes in a rewritten object skip no event', async () =
 })
 
 it("keeps a rewritten object's events before newer ones in a replay", async () => {
-  const world = new WaitingWorld()
+  const world = new ArchivingOutbox()
   const old = world.add({ occurred: -3 * HOUR })
   world.clock.advance(-2 * HOUR)
   world.archiveRows([old])

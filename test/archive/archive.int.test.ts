@@ -4,7 +4,7 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { METRIC } from '../../lib/telemetry/names.js'
 import { archivedObjects } from '../support/archive/objects.js'
-import { killCaller, type OutboxCloud, startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { killCaller, type OutboxCloudSetup, setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { editRow, readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { documentedTable } from './athena-table.js'
@@ -14,7 +14,7 @@ vi.setConfig({ testTimeout: 240_000 })
 
 const EVENTS = 40
 
-interface ArchivingCloud extends OutboxCloud {
+interface ArchivingCloud extends OutboxCloudSetup {
   readonly s3: S3Client
   readonly bucket: string
   readonly outboxName: string
@@ -24,7 +24,7 @@ interface ArchivingCloud extends OutboxCloud {
 
 /** An outbox with an archive and published events. */
 async function startArchivingCloud(): Promise<ArchivingCloud> {
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     () => ({ archive: true, retention: Duration.hours(25), sweeper: { interval: Duration.hours(1) } }),
     {},
     {},

@@ -7,14 +7,14 @@ import { describe, expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { compilePattern } from '../../local/cloud/events/pattern/event-pattern.js'
-import { messageOf, outboxFixture, resource, variables } from '../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack, variables } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'
 const ARCHIVE = 'arn:aws:s3:::archive'
 
 describe('an archive of the outbox’s own', () => {
-  const { outbox, template: synth } = outboxFixture({ archive: true })
+  const { outbox, template: synth } = setUpOutboxStack({ archive: true })
   const template = synth()
   const prefix = `${ARCHIVE}/${outbox.outboxName}/`
   const { Properties, DeletionPolicy, UpdateReplacePolicy } = resource(
@@ -102,15 +102,17 @@ describe('an archive of the outbox’s own', () => {
   })
 
   it('needs time in each sweep', () => {
-    const run = () => outboxFixture({ archive: true, sweeper: { timeout: Duration.seconds(45) } })
+    const run = () => setUpOutboxStack({ archive: true, sweeper: { timeout: Duration.seconds(45) } })
     expect(messageOf(run)).toContain('8 s for the archive')
-    expect(() => outboxFixture({ archive: true, sweeper: { timeout: Duration.seconds(52) } })).not.toThrow()
+    expect(() =>
+      setUpOutboxStack({ archive: true, sweeper: { timeout: Duration.seconds(52) } }),
+    ).not.toThrow()
   })
 })
 
 describe('a bucket of yours', () => {
   it('gets the grants, those on its key included', () => {
-    const { template } = outboxFixture((stack) => ({
+    const { template } = setUpOutboxStack((stack) => ({
       archive: new Bucket(stack, 'Mine', { encryptionKey: new Key(stack, 'Key') }),
     }))
     expect(Object.keys(template().findResources('AWS::S3::Bucket'))).toHaveLength(1)
@@ -120,7 +122,7 @@ describe('a bucket of yours', () => {
   })
 
   it('of another account is told to the sweeper with its account', () => {
-    const { template } = outboxFixture((stack) => ({
+    const { template } = setUpOutboxStack((stack) => ({
       archive: Bucket.fromBucketAttributes(stack, 'Mine', { bucketName: 'mine', account: '444455556666' }),
     }))
     expect(variables(template(), 'OutboxSweeper')).toMatchObject({
@@ -133,7 +135,7 @@ describe('a bucket of yours', () => {
 it.each([{}, { archive: false }])(
   'without an archive there is no bucket, and no right to delete: %j',
   async (props) => {
-    const template = outboxFixture(props).template()
+    const template = setUpOutboxStack(props).template()
     template.resourceCountIs('AWS::S3::Bucket', 0)
     expect(variables(template, 'OutboxSweeper')).not.toHaveProperty(ENVIRONMENT.archiveBucket)
     const sweeper = simulator(template, 'OutboxSweeperRoleDefaultPolicy')
@@ -142,7 +144,7 @@ it.each([{}, { archive: false }])(
 )
 
 describe('EventBridge’s own archive', () => {
-  const { outbox, template } = outboxFixture({
+  const { outbox, template } = setUpOutboxStack({
     source: 'orders',
     eventArchive: { retention: Duration.days(30) },
   })
@@ -166,7 +168,7 @@ describe('EventBridge’s own archive', () => {
   })
 
   it('can be replayed by an operator, which needs a permission on the bus, too', () => {
-    const { stack, outbox, template } = outboxFixture({ eventArchive: {} })
+    const { stack, outbox, template } = setUpOutboxStack({ eventArchive: {} })
     outbox.grantOperate(new Role(stack, 'Operator', { assumedBy: new AccountRootPrincipal() }))
     const Resource = { 'Fn::GetAtt': [Match.stringLikeRegexp('^OutboxEventBus'), 'Arn'] }
     template().hasResourceProperties('AWS::IAM::Policy', {
@@ -180,13 +182,13 @@ describe('EventBridge’s own archive', () => {
     [Duration.hours(36), 'to be whole days, got `129600` seconds'],
     [Duration.days(0), 'to be at least 86400 seconds'],
   ])('is kept for whole days: %s', (retention, message) => {
-    expect(messageOf(() => outboxFixture({ eventArchive: { retention } }))).toContain(message)
+    expect(messageOf(() => setUpOutboxStack({ eventArchive: { retention } }))).toContain(message)
   })
 
   it('is not there unless asked for, and keeps for ever unless told', () => {
-    outboxFixture().template().resourceCountIs('AWS::Events::Archive', 0)
+    setUpOutboxStack().template().resourceCountIs('AWS::Events::Archive', 0)
     const { Properties: ofDefault } = resource(
-      outboxFixture({ eventArchive: {} }).template(),
+      setUpOutboxStack({ eventArchive: {} }).template(),
       'AWS::Events::Archive',
       'OutboxEventArchive',
     )
@@ -197,7 +199,7 @@ describe('EventBridge’s own archive', () => {
 
 describe('`keepArchiveFor`', () => {
   const rules = (days: number) => {
-    const template = outboxFixture({ archive: true, keepArchiveFor: Duration.days(days) }).template()
+    const template = setUpOutboxStack({ archive: true, keepArchiveFor: Duration.days(days) }).template()
     return resource(template, 'AWS::S3::Bucket', 'OutboxArchive').Properties['LifecycleConfiguration']
   }
   const expiry = (ExpirationInDays: number) => ({
@@ -212,9 +214,11 @@ describe('`keepArchiveFor`', () => {
 
   it('needs whole days, and a bucket that the outbox creates', () => {
     const keepArchiveFor = Duration.hours(36)
-    expect(() => outboxFixture({ archive: true, keepArchiveFor })).toThrow(
+    expect(() => setUpOutboxStack({ archive: true, keepArchiveFor })).toThrow(
       '`keepArchiveFor` to be whole days',
     )
-    expect(() => outboxFixture({ keepArchiveFor })).toThrow('Expected `archive: true` with `keepArchiveFor`')
+    expect(() => setUpOutboxStack({ keepArchiveFor })).toThrow(
+      'Expected `archive: true` with `keepArchiveFor`',
+    )
   })
 })

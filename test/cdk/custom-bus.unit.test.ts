@@ -5,14 +5,14 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
-import { messageOf, outboxFixture, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 const env = { account: '111122223333', region: 'eu-west-1' }
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 
 describe('a migration', () => {
   function step(props: TransactionalOutboxProps) {
-    const { stack, outbox, template } = outboxFixture(props)
+    const { stack, outbox, template } = setUpOutboxStack(props)
     outbox.addConsumer('Plain', { events: ['OrderPaid'], handler: handlerFunction(stack, 'One') })
     outbox.addConsumer('Ordered', {
       events: ['OrderPaid'],
@@ -84,7 +84,7 @@ describe('a migration', () => {
 })
 
 it('uses an existing bus with its key, and leaves its policy alone', () => {
-  const { outbox, template } = outboxFixture((stack) => ({
+  const { outbox, template } = setUpOutboxStack((stack) => ({
     customEventBus: { eventBusArn, encryptionKey: new Key(stack, 'BusKey') },
   }))
   expect(() => outbox.guardEventBus()).toThrow("would replace its owner's")
@@ -98,7 +98,7 @@ it('uses an existing bus with its key, and leaves its policy alone', () => {
 
 describe('two outboxes on one bus', () => {
   function withSecond(source: string) {
-    const { stack, outbox, template } = outboxFixture({ source: 'orders', customEventBus: true })
+    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders', customEventBus: true })
     new TransactionalOutbox(stack, 'Second', {
       source,
       customEventBus: outbox.customEventBus,
@@ -123,7 +123,7 @@ describe('two outboxes on one bus', () => {
 })
 
 it('calls the plain host name from a VPC', () => {
-  const made = outboxFixture((stack) => ({ customEventBus: true, vpc: new Vpc(stack, 'Vpc') })).template()
+  const made = setUpOutboxStack((stack) => ({ customEventBus: true, vpc: new Vpc(stack, 'Vpc') })).template()
   for (const fn of ['OutboxRelay', 'OutboxSweeper'])
     expect(variables(made, fn)['AWS_ACCOUNT_ID_ENDPOINT_MODE']).toBe('disabled')
 })
@@ -143,18 +143,18 @@ it.each<[object, string]>([
   [{ customEventBus: { eventBusArn: 'shop' } }, 'event-busv2/NAME/ID'],
   [{ customEventBus: { eventBusArn: eventBusArn.replace('eu-west', 'us-east') } }, 'got one in us-east-1'],
 ])('rejects %j', (props, message) => {
-  expect(messageOf(() => outboxFixture(props, { env }))).toContain(message)
+  expect(messageOf(() => setUpOutboxStack(props, { env }))).toContain(message)
 })
 
 it('rejects one kind of bus in the place of the other, and both without a migration', () => {
-  expect(() => outboxFixture((stack) => ({ customEventBus: new EventBus(stack, 'Bus') }))).toThrow(
+  expect(() => setUpOutboxStack((stack) => ({ customEventBus: new EventBus(stack, 'Bus') }))).toThrow(
     'Pass it as `eventBus`',
   )
   expect(() =>
-    outboxFixture((stack) => ({ eventBus: EventBus.fromEventBusArn(stack, 'Bus', eventBusArn) })),
+    setUpOutboxStack((stack) => ({ eventBus: EventBus.fromEventBusArn(stack, 'Bus', eventBusArn) })),
   ).toThrow('Pass it as `customEventBus')
   expect(() =>
-    outboxFixture((stack) => ({ customEventBus: true, eventBus: new EventBus(stack, 'Bus') })),
+    setUpOutboxStack((stack) => ({ customEventBus: true, eventBus: new EventBus(stack, 'Bus') })),
   ).toThrow("start with `migration: 'listen'`")
 })
 
@@ -162,13 +162,13 @@ it.each([
   ['customBusRegion', true, { ...env, region: 'eu-west-2' }],
   ['foreignBus', { eventBusArn }, { ...env, account: '444455556666' }],
 ])('warns: %s', (id, customEventBus, place) => {
-  expect(warningsOf(outboxFixture({ customEventBus }, { env: place }).stack)).toEqual([
+  expect(warningsOf(setUpOutboxStack({ customEventBus }, { env: place }).stack)).toEqual([
     expect.stringContaining(id),
   ])
 })
 
 it('keeps the guard on a shared classic bus during a migration, and warns about what does not move', () => {
-  const { stack, outbox, template } = outboxFixture((scope) => ({
+  const { stack, outbox, template } = setUpOutboxStack((scope) => ({
     eventBus: EventBus.fromEventBusName(scope, 'Shared', 'company'),
     customEventBus: { eventBusArn },
     migration: 'publish',
@@ -183,6 +183,8 @@ it('keeps the guard on a shared classic bus during a migration, and warns about 
 it.each([[[]], [{ retention: null }], [{ eventBusArn, kmsKey: {} }], [{ eventBusArn: `${eventBusArn}\n` }]])(
   'rejects the bus %j',
   (bus) => {
-    expect(() => outboxFixture(() => ({ customEventBus: bus as never }))).toThrow(/Expected `customEventBus/)
+    expect(() => setUpOutboxStack(() => ({ customEventBus: bus as never }))).toThrow(
+      /Expected `customEventBus/,
+    )
   },
 )

@@ -6,10 +6,10 @@ import { type CfnEventSourceMapping, CfnFunction } from 'aws-cdk-lib/aws-lambda'
 import type { CfnQueue } from 'aws-cdk-lib/aws-sqs'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { outboxFixture, override, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
+import { override, resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 it('a permissions boundary reaches every role of the outbox', () => {
-  const { stack, outbox, template } = outboxFixture({ archive: true })
+  const { stack, outbox, template } = setUpOutboxStack({ archive: true })
   PermissionsBoundary.of(outbox).apply(ManagedPolicy.fromManagedPolicyName(stack, 'Boundary', 'limits'))
   const roles = Object.values(template().findResources('AWS::IAM::Role'))
   // Relay, sweeper, redrive, schedule.
@@ -19,7 +19,7 @@ it('a permissions boundary reaches every role of the outbox', () => {
 })
 
 it('tags reach what holds data, and what runs', () => {
-  const { outbox, template } = outboxFixture()
+  const { outbox, template } = setUpOutboxStack()
   Tags.of(outbox).add('cost-centre', '42')
   const tag = { Key: 'cost-centre', Value: '42' }
   const synthesised = template()
@@ -31,7 +31,7 @@ it('tags reach what holds data, and what runs', () => {
 })
 
 it('an aspect changes what it visits', () => {
-  const { outbox, template } = outboxFixture()
+  const { outbox, template } = setUpOutboxStack()
   Aspects.of(outbox).add({
     visit: (node) => {
       if (node instanceof CfnFunction) node.tracingConfig = { mode: 'Active' }
@@ -41,7 +41,7 @@ it('an aspect changes what it visits', () => {
 })
 
 it('a property that no prop is for can be overridden, of every part', () => {
-  const { outbox, template } = outboxFixture()
+  const { outbox, template } = setUpOutboxStack()
   const mapping = outbox.relayMapping.node.defaultChild as CfnEventSourceMapping
   mapping.addPropertyOverride('MaximumRetryAttempts', 1000)
   const queue = outbox.deadLetterQueue.node.defaultChild as CfnQueue
@@ -56,7 +56,7 @@ it('a property that no prop is for can be overridden, of every part', () => {
 })
 
 it('defaults follow the overrides that they depend on', () => {
-  const { outbox, template } = outboxFixture()
+  const { outbox, template } = setUpOutboxStack()
   override(outbox.relayFunction, 'Timeout', 600)
   override(outbox.relayMapping, 'MaximumRecordAgeInSeconds', 7200)
   override(outbox.sweeperFunction, 'Timeout', 300)
@@ -81,13 +81,13 @@ it.each([
   ['relayMapping', 'MaximumRecordAgeInSeconds', -1, '`relay.maxRecordAge`'],
   ['relayMapping', 'ParallelizationFactor', 2, 'in any order'],
 ] as const)('%s with %s overridden to %s is a warning', (part, property, value, text) => {
-  const { stack, outbox } = outboxFixture()
+  const { stack, outbox } = setUpOutboxStack()
   override(outbox[part], property, value)
   expect(warningsOf(stack)).toContainEqual(expect.stringContaining(text))
 })
 
 it('a table of the app is checked with its overrides', () => {
-  const { stack, outbox } = outboxFixture((scope) => ({
+  const { stack, outbox } = setUpOutboxStack((scope) => ({
     table: new TableV2(scope, 'Orders', {
       partitionKey: { name: 'pk', type: AttributeType.STRING },
       sortKey: { name: 'sk', type: AttributeType.STRING },

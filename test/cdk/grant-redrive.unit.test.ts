@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { outboxFixture } from '../support/cdk/outbox-stack.js'
+import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator, TABLE } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'
@@ -8,7 +8,7 @@ const BUS = 'arn:aws:events:eu-west-1:111122223333:event-bus/orders'
 const DEAD_LETTERS = 'arn:aws:sqs:eu-west-1:111122223333:dead-letters'
 const REDRIVE = 'arn:aws:sqs:eu-west-1:111122223333:redrive'
 
-const redrive = simulator(outboxFixture().template(), 'OutboxRedriveRoleDefaultPolicy')
+const redrive = simulator(setUpOutboxStack().template(), 'OutboxRedriveRoleDefaultPolicy')
 
 describe('the redrive function may', () => {
   it.each<Attempt>([

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { outboxFixture, resource } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator, TABLE } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'
@@ -12,7 +12,7 @@ const REDRIVE = 'arn:aws:sqs:eu-west-1:111122223333:redrive'
 const MAPPING = 'arn:aws:lambda:eu-west-1:111122223333:event-source-mapping:mapping-of-the-relay'
 const SWEEPER = 'arn:aws:lambda:eu-west-1:111122223333:function:sweeper'
 
-const template = outboxFixture().template()
+const template = setUpOutboxStack().template()
 const sweeper = simulator(template, 'OutboxSweeperRoleDefaultPolicy')
 
 describe('the sweeper may', () => {

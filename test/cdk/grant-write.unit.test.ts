@@ -8,7 +8,7 @@ import type { Construct } from 'constructs'
 import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { parseWriterEnvironment } from '../../lib/environment.js'
-import { messageOf, outboxFixture, variables } from '../support/cdk/outbox-stack.js'
+import { messageOf, setUpOutboxStack, variables } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator, TABLE } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'
@@ -26,14 +26,14 @@ function writerFunction(scope: Construct, id = 'Writer'): LambdaFunction {
 
 /** Only grantWrite. */
 const granted = (() => {
-  const { stack, outbox, template } = outboxFixture()
+  const { stack, outbox, template } = setUpOutboxStack()
   outbox.grantWrite(writerFunction(stack))
   return simulator(template(), 'WriterServiceRoleDefaultPolicy')
 })()
 
 /** A service that was given all rights on its table, before or after: the denials must hold against them. */
 const powerful = (() => {
-  const { stack, outbox, template } = outboxFixture()
+  const { stack, outbox, template } = setUpOutboxStack()
   const fn = writerFunction(stack)
   outbox.table.grantFullAccess(fn)
   outbox.grantWrite(fn)
@@ -129,7 +129,7 @@ describe('the denials leave a service its own items', () => {
 
 describe('the environment of a function that writes', () => {
   it('is what Outbox.fromEnvironment parses', () => {
-    const { stack, outbox, template } = outboxFixture({ source: 'orders', maxEventBytes: 200_000 })
+    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders', maxEventBytes: 200_000 })
     outbox.grantWrite(writerFunction(stack))
     expect(parseWriterEnvironment(variables(template(), 'Writer'))).toEqual({
       tableName: expect.stringContaining('OutboxTable'),
@@ -141,37 +141,37 @@ describe('the environment of a function that writes', () => {
   })
 
   it('says when the table has no sort key', () => {
-    const { stack, outbox, template } = outboxFixture({ keys: { partitionKey: 'id' } })
+    const { stack, outbox, template } = setUpOutboxStack({ keys: { partitionKey: 'id' } })
     outbox.grantWrite(writerFunction(stack))
     expect(parseWriterEnvironment(variables(template(), 'Writer')).keys).toEqual({ partitionKey: 'id' })
   })
 
   it("names the table's own TTL attribute", () => {
-    const { outbox } = outboxFixture({ ttlAttribute: 'ttl' })
+    const { outbox } = setUpOutboxStack({ ttlAttribute: 'ttl' })
     expect(parseWriterEnvironment(outbox.writerEnvironment).ttlAttribute).toBe('ttl')
   })
 
   it('is set through an alias and a version, too', () => {
-    const { stack, outbox, template } = outboxFixture({ source: 'orders' })
+    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
     const fn = writerFunction(stack)
     outbox.grantWrite(fn.addAlias('live'))
     expect(variables(template(), 'Writer')['OUTBOX_SOURCE']).toBe('orders')
   })
 
   it('defaults the source to the name of the outbox', () => {
-    const { stack, outbox, template } = outboxFixture()
+    const { stack, outbox, template } = setUpOutboxStack()
     outbox.grantWrite(writerFunction(stack))
     expect(outbox.source).toBe(outbox.outboxName)
     expect(parseWriterEnvironment(variables(template(), 'Writer')).source).toBe(outbox.outboxName)
   })
 
   it('is there for writers that are no functions', () => {
-    const { outbox } = outboxFixture({ source: 'orders' })
+    const { outbox } = setUpOutboxStack({ source: 'orders' })
     expect(parseWriterEnvironment(outbox.writerEnvironment).source).toBe('orders')
   })
 
   it('is never replaced by that of a second outbox', () => {
-    const { stack, outbox } = outboxFixture()
+    const { stack, outbox } = setUpOutboxStack()
     const second = new TransactionalOutbox(stack, 'Second')
     const fn = writerFunction(stack)
     outbox.grantWrite(fn)
@@ -183,7 +183,7 @@ describe('the environment of a function that writes', () => {
 })
 
 it('a role can be granted, too', async () => {
-  const { stack, outbox, template } = outboxFixture()
+  const { stack, outbox, template } = setUpOutboxStack()
   outbox.grantWrite(new Role(stack, 'Task', { assumedBy: new ServicePrincipal('ecs-tasks.amazonaws.com') }))
   const task = simulator(template(), 'TaskDefaultPolicy')
   expect(await task(put({ keys: [EVENT], enclosing: TRANSACTION }))).toBe('Allowed')
@@ -191,12 +191,12 @@ it('a role can be granted, too', async () => {
 })
 
 it('a grantee without a policy is an error, not a grant without its denials', () => {
-  const { outbox } = outboxFixture()
+  const { outbox } = setUpOutboxStack()
   expect(() => outbox.grantWrite(new AccountPrincipal('444455556666'))).toThrow()
 })
 
 it('the key of an encrypted table is granted to the writer and to each function of the outbox', () => {
-  const { stack, outbox, template } = outboxFixture(
+  const { stack, outbox, template } = setUpOutboxStack(
     (scope: Stack) => ({
       table: new TableV2(scope, 'Orders', {
         partitionKey: { name: 'pk', type: AttributeType.STRING },
@@ -236,7 +236,7 @@ it('a stack of its own can hold the writer', () => {
 })
 
 it('grantReadWrite adds reads by key to what grantWrite gives', async () => {
-  const { stack, outbox, template } = outboxFixture()
+  const { stack, outbox, template } = setUpOutboxStack()
   outbox.grantReadWrite(writerFunction(stack))
   const may = simulator(template(), 'WriterServiceRoleDefaultPolicy')
   for (const read of [

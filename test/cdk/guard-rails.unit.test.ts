@@ -13,7 +13,7 @@ import {
 } from '../../lib/cdk/sweeper.js'
 import { RETRY_BUDGET, SETTLE_RESERVE } from '../../lib/relay/relay.js'
 import { sweepTimes } from '../../lib/sweeper/sweeper.js'
-import { messageOf, outboxFixture } from '../support/cdk/outbox-stack.js'
+import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const REFUSED: readonly (readonly [TransactionalOutboxProps, string])[] = [
   [
@@ -170,7 +170,7 @@ const REFUSED: readonly (readonly [TransactionalOutboxProps, string])[] = [
 
 describe('a setting that would lose or delay events', () => {
   it.each(REFUSED)('%j is refused', (props, fault) => {
-    expect(messageOf(() => outboxFixture(props))).toBe(
+    expect(messageOf(() => setUpOutboxStack(props))).toBe(
       `TransactionalOutbox at 'Shop/Outbox' cannot be built:\n- ${fault}`,
     )
   })
@@ -178,7 +178,7 @@ describe('a setting that would lose or delay events', () => {
   it('is an INVALID_CONFIGURATION, with all faults in one message', () => {
     let caught: unknown
     try {
-      outboxFixture({ source: '', maxEventBytes: 0, relay: { batchSize: -1 } })
+      setUpOutboxStack({ source: '', maxEventBytes: 0, relay: { batchSize: -1 } })
     } catch (error) {
       caught = error
     }
@@ -213,7 +213,7 @@ it.each<[string, TransactionalOutboxProps]>([
     { retry: { backoffBase: Duration.minutes(1), backoffCap: Duration.minutes(1) } },
   ],
 ])('the limit itself is allowed: %s', (_, props) => {
-  expect(() => outboxFixture(props).template()).not.toThrow()
+  expect(() => setUpOutboxStack(props).template()).not.toThrow()
 })
 
 it.each([
@@ -222,7 +222,7 @@ it.each([
   [['OrderPaid', 'Größe'], '`metricsByEventType[1]` to be 1 to 128 ASCII characters, got `Größe`'],
   [[' '], '`metricsByEventType[0]`'],
 ])('types of which metrics are told by type: %j', (metricsByEventType, message) => {
-  expect(messageOf(() => outboxFixture({ metricsByEventType }))).toContain(message)
+  expect(messageOf(() => setUpOutboxStack({ metricsByEventType }))).toContain(message)
 })
 
 it('the times that constructs check are those that the relay keeps', () => {
@@ -240,7 +240,7 @@ it('the times that constructs check are those that the sweeper keeps', () => {
 
 it('a duration that only the deployment knows is refused: the relations would go unchecked', () => {
   const run = () =>
-    outboxFixture((stack) => ({
+    setUpOutboxStack((stack) => ({
       sweeper: {
         giveUpAfter: Duration.seconds(new CfnParameter(stack, 'Age', { type: 'Number' }).valueAsNumber),
       },
@@ -251,7 +251,7 @@ it('a duration that only the deployment knows is refused: the relations would go
 })
 
 it('two outboxes on one table are refused: both would publish every event', () => {
-  const { stack, outbox, template } = outboxFixture()
+  const { stack, outbox, template } = setUpOutboxStack()
   const { table } = outbox
   new TransactionalOutbox(stack, 'Second', { table })
   expect(messageOf(template)).toContain(
@@ -283,7 +283,7 @@ it.each<[string, (stack: Stack) => IKey]>([
   ],
 ])('%s is no key: it could not be granted', (_, key) => {
   const run = () =>
-    outboxFixture((stack) => ({ encryptionKey: key(stack) }), { env: { region: 'eu-west-1' } })
+    setUpOutboxStack((stack) => ({ encryptionKey: key(stack) }), { env: { region: 'eu-west-1' } })
   expect(messageOf(run)).toContain('- Expected `encryptionKey` to be a key, got an alias')
 })
 
@@ -302,7 +302,7 @@ it.each([
   ],
 ])('%s is refused', (_, tableStreamArn, fault) => {
   const run = () =>
-    outboxFixture(
+    setUpOutboxStack(
       (stack) => ({
         table: TableV2.fromTableAttributes(stack, 'Orders', { tableArn: ORDERS, tableStreamArn }),
         tableHas: { newImages: true, ownerIndex: true, timeToLive: true },
@@ -313,7 +313,7 @@ it.each([
 })
 
 it('a bus of another Region is refused: PutEvents does not reach it', () => {
-  const { template } = outboxFixture(
+  const { template } = setUpOutboxStack(
     (stack) => ({
       eventBus: EventBus.fromEventBusArn(
         stack,
@@ -330,7 +330,7 @@ it('a bus of another Region is refused: PutEvents does not reach it', () => {
 
 it('relay and sweeper may run for 30 minutes, with the default lease and grace', () => {
   const timeout = Duration.minutes(30)
-  const { template } = outboxFixture({
+  const { template } = setUpOutboxStack({
     relay: { timeout },
     sweeper: { timeout, interval: Duration.hours(1) },
   })

@@ -14,13 +14,13 @@ import {
 } from 'aws-cdk-lib/aws-iam'
 import { OUTBOX_INDEX, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, outboxFixture } from '../support/cdk/outbox-stack.js'
+import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
-const policiesOf = (template: ReturnType<ReturnType<typeof outboxFixture>['template']>) =>
+const policiesOf = (template: ReturnType<ReturnType<typeof setUpOutboxStack>['template']>) =>
   Object.values(template.findResources('AWS::Events::EventBusPolicy')).map(({ Properties }) => Properties)
 
 it('outboxes that share a bus of yours guard it with statements of different names, each once', () => {
-  const { stack, outbox, template } = outboxFixture((scope) => ({
+  const { stack, outbox, template } = setUpOutboxStack((scope) => ({
     source: 'one',
     eventBus: new EventBus(scope, 'Shared'),
   }))
@@ -31,7 +31,7 @@ it('outboxes that share a bus of yours guard it with statements of different nam
 
 it('the same outbox deployed twice, under other stack names, has other statements: they are unique in an account', () => {
   const names = ['shop-dev', 'shop-prod'].map((stackName) => {
-    const [{ StatementId }] = policiesOf(outboxFixture({}, { stackName }).template())
+    const [{ StatementId }] = policiesOf(setUpOutboxStack({}, { stackName }).template())
     return StatementId as string
   })
   expect(new Set(names).size).toBe(2)
@@ -39,7 +39,7 @@ it('the same outbox deployed twice, under other stack names, has other statement
 })
 
 it('a bus of another account cannot be guarded from here', () => {
-  const { outbox } = outboxFixture(
+  const { outbox } = setUpOutboxStack(
     (scope) => ({
       eventBus: EventBus.fromEventBusArn(
         scope,
@@ -56,7 +56,7 @@ it('a bus of another account cannot be guarded from here', () => {
 
 it('a bus of an account that may be another is guarded only once that is known', () => {
   const guarded = (stackProps?: StackProps) => {
-    const { outbox } = outboxFixture(
+    const { outbox } = setUpOutboxStack(
       (scope) => ({
         eventBus: EventBus.fromEventBusArn(
           scope,
@@ -73,12 +73,12 @@ it('a bus of an account that may be another is guarded only once that is known',
 })
 
 it('another outbox of the same source on a guarded bus is refused: its events would wait for ever', () => {
-  const { stack, outbox, template } = outboxFixture({ source: 'orders' })
+  const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
   new TransactionalOutbox(stack, 'Second', { source: 'orders', eventBus: outbox.eventBus })
   expect(messageOf(template)).toContain(
     "[Shop/Second] Expected `source` to differ from the source of the outbox at 'Shop/Outbox', got `orders` twice: their shared bus only accepts that source from the other outbox. Give each its own `source`.",
   )
-  const other = outboxFixture({ source: 'orders' })
+  const other = setUpOutboxStack({ source: 'orders' })
   new TransactionalOutbox(other.stack, 'Second', { source: 'payments', eventBus: other.outbox.eventBus })
   expect(other.template).not.toThrow()
 })
@@ -105,7 +105,7 @@ describe('a table of yours', () => {
 
   it('is guarded when it is asked for, once', () => {
     const statements = (times: number): unknown[] => {
-      const { outbox, template } = outboxFixture((stack) => ({ table: shopTable(stack) }))
+      const { outbox, template } = setUpOutboxStack((stack) => ({ table: shopTable(stack) }))
       for (let time = 0; time < times; time += 1) outbox.guardTable()
       const [table] = Object.values(template().findResources('AWS::DynamoDB::GlobalTable'))
       return table?.['Properties'].Replicas[0].ResourcePolicy?.PolicyDocument.Statement ?? []
@@ -127,7 +127,7 @@ describe('a table of yours', () => {
       }),
     ],
   ])('%s has a policy that cannot name the functions', (_, props) => {
-    expect(messageOf(() => outboxFixture(props).outbox.guardTable())).toContain(
+    expect(messageOf(() => setUpOutboxStack(props).outbox.guardTable())).toContain(
       "- Expected `table` to be created in the outbox's stack 'Shop' so that it can be guarded",
     )
   })
@@ -155,7 +155,7 @@ describe("a replica of the outbox's own table", () => {
 
 describe('who may operate', () => {
   const warnings = (grantee: (stack: Stack) => IGrantable): string[] => {
-    const { stack, outbox } = outboxFixture()
+    const { stack, outbox } = setUpOutboxStack()
     outbox.grantOperate(grantee(stack))
     return Found.fromStack(stack)
       .findWarning('*', Match.stringLikeRegexp('tagOperator'))
@@ -182,14 +182,14 @@ describe('who may operate', () => {
   })
 
   it('cannot be one without a policy: nothing would be granted', () => {
-    const { outbox } = outboxFixture()
+    const { outbox } = setUpOutboxStack()
     const role = new ArnPrincipal('arn:aws:iam::111122223333:role/Operator')
     expect(messageOf(() => outbox.grantOperate(role))).toContain('could not be added')
   })
 })
 
 it("the outbox's own bus refuses what is not TLS", () => {
-  outboxFixture()
+  setUpOutboxStack()
     .template()
     .hasResourceProperties('AWS::Events::EventBusPolicy', {
       Statement: Match.objectLike({
@@ -206,7 +206,7 @@ describe('every guard spares', () => {
     ["roles of AWS's services: DynamoDB gives a replica up whose role is denied", ':role/aws-service-role/*'],
     ['people of Identity Center', ':role/aws-reserved/sso.amazonaws.com/*'],
   ])('%s', (_, spared) => {
-    const text = JSON.stringify(outboxFixture({ archive: true }).template().toJSON())
+    const text = JSON.stringify(setUpOutboxStack({ archive: true }).template().toJSON())
     const guards = text.match(/"ArnNotLike"/g) ?? []
     // Two of the table, one of the bus, two queues, the bucket.
     expect(guards).toHaveLength(6)
@@ -228,7 +228,7 @@ describe('statements of one bus are deployed one after the other', () => {
   }
 
   it('those of several outboxes and your own, but not those of another bus', () => {
-    const { stack, outbox, template } = outboxFixture()
+    const { stack, outbox, template } = setUpOutboxStack()
     const eventBus = EventBus.fromEventBusName(stack, 'ByName', outbox.outboxName)
     new TransactionalOutbox(stack, 'Other', { eventBus }).guardEventBus()
     new TransactionalOutbox(stack, 'Apart')
@@ -252,7 +252,7 @@ describe('statements of one bus are deployed one after the other', () => {
   })
 
   it('in the order that the app has set, so that there is no cycle', () => {
-    const { stack, outbox, template } = outboxFixture((scope) => ({
+    const { stack, outbox, template } = setUpOutboxStack((scope) => ({
       eventBus: new EventBus(scope, 'Shared'),
     }))
     const other = new TransactionalOutbox(stack, 'Other', { eventBus: outbox.eventBus })

@@ -2,7 +2,7 @@ import type { Stack } from 'aws-cdk-lib'
 import { Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { TableFeatures } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, outboxFixture, resource } from '../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const ALL: TableFeatures = { ownerIndex: true, timeToLive: true, newImages: true }
 const ARN = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'
@@ -22,7 +22,7 @@ describe('an imported table that has all', () => {
         TableV2.fromTableAttributes(stack, 'Orders', { tableArn: ARN, tableStreamArn: STREAM }),
     ],
   ])('%s gets a mapping of its stream and no second table', (_, importTable) => {
-    const template = outboxFixture((stack) => ({ table: importTable(stack), tableHas: ALL })).template()
+    const template = setUpOutboxStack((stack) => ({ table: importTable(stack), tableHas: ALL })).template()
     template.resourceCountIs('AWS::DynamoDB::GlobalTable', 0)
     expect(
       resource(template, 'AWS::Lambda::EventSourceMapping', 'OutboxRelayMapping').Properties[
@@ -57,14 +57,14 @@ describe('what it lacks fails synth with the commands that add it', () => {
   Then set \`tableHas.ownerIndex: true\`.`,
     ],
   ])('%s', (_, tableHas, message) => {
-    expect(messageOf(() => outboxFixture((stack) => ({ table: imported(stack), tableHas })))).toBe(
+    expect(messageOf(() => setUpOutboxStack((stack) => ({ table: imported(stack), tableHas })))).toBe(
       HEAD + message,
     )
   })
 
   it('the stream ARN, when the table has a stream but was imported without it', () => {
     const run = () =>
-      outboxFixture((stack) => ({ table: Table.fromTableName(stack, 'Orders', 'orders'), tableHas: ALL }))
+      setUpOutboxStack((stack) => ({ table: Table.fromTableName(stack, 'Orders', 'orders'), tableHas: ALL }))
     expect(messageOf(run)).toBe(
       `${HEAD}The table must be imported with \`tableStreamArn\`, by \`Table.fromTableAttributes\`. This prints it:
     aws dynamodb describe-table --table-name orders --query Table.LatestStreamArn --output text`,
@@ -72,7 +72,7 @@ describe('what it lacks fails synth with the commands that add it', () => {
   })
 
   it('all at once, when nothing is said', () => {
-    const message = messageOf(() => outboxFixture((stack) => ({ table: imported(stack) })))
+    const message = messageOf(() => setUpOutboxStack((stack) => ({ table: imported(stack) })))
     expect(message.match(/^ {4}aws dynamodb [a-z-]+/gm)).toEqual([
       '    aws dynamodb update-table',
       '    aws dynamodb describe-table',
@@ -83,7 +83,7 @@ describe('what it lacks fails synth with the commands that add it', () => {
 
   it("with the table's Region where it is known, and the outbox's TTL attribute", () => {
     const run = () =>
-      outboxFixture(
+      setUpOutboxStack(
         (stack) => ({ table: imported(stack), tableHas: { ...ALL, timeToLive: false }, ttlAttribute: 'ttl' }),
         { env: { region: 'eu-west-1' } },
       )
@@ -95,7 +95,7 @@ describe('what it lacks fails synth with the commands that add it', () => {
 
 describe('`tableStreamArn` on the outbox', () => {
   const withStream = (tableStreamArn: string) =>
-    outboxFixture((stack) => ({ table: imported(stack), tableHas: ALL, tableStreamArn }))
+    setUpOutboxStack((stack) => ({ table: imported(stack), tableHas: ALL, tableStreamArn }))
 
   it("replaces the table's stream in the mapping and in the relay's permissions", () => {
     const newer = `${ARN}/stream/2026-02-02T00:00:00.000`

@@ -1,12 +1,12 @@
 import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
-import { outboxFixture } from '../support/cdk/outbox-stack.js'
+import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
-const { outbox } = outboxFixture()
+const { outbox } = setUpOutboxStack()
 
 it('of one type of events have its name as a second dimension', () => {
-  const { stack, outbox } = outboxFixture({ metricsByEventType: ['OrderPaid'] })
+  const { stack, outbox } = setUpOutboxStack({ metricsByEventType: ['OrderPaid'] })
   const metric = outbox.metricOfType('OrderPaid', METRIC.publishLatency, { period: Duration.minutes(1) })
   expect(stack.resolve(metric.toMetricConfig().metricStat)).toMatchObject({
     metricName: METRIC.publishLatency,
@@ -69,6 +69,6 @@ describe('metrics', () => {
 })
 
 it('the name is unique in the account and stays as long as the construct does', () => {
-  expect(outbox.outboxName).toBe(outboxFixture().outbox.outboxName)
+  expect(outbox.outboxName).toBe(setUpOutboxStack().outbox.outboxName)
   expect(outbox.outboxName).toMatch(/^Shop-Outbox-[0-9A-F]{8}$/)
 })

@@ -1,10 +1,10 @@
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { expect, it } from 'vitest'
-import { outboxFixture, resource } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 it("lets an operator read the function behind a consumer's alias, which is how a stack lists it", () => {
-  const { stack, outbox, template } = outboxFixture({ customEventBus: true })
+  const { stack, outbox, template } = setUpOutboxStack({ customEventBus: true })
   const fn = new LambdaFunction(stack, 'Handler', {
     runtime: Runtime.NODEJS_24_X,
     handler: 'index.handler',

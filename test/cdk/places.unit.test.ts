@@ -5,8 +5,8 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { OUTBOX_INDEX, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, type FewProps, handlerFunction } from '../support/cdk/consumer-stack.js'
-import { messageOf, outboxFixture } from '../support/cdk/outbox-stack.js'
+import { type FewProps, handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const HERE = { account: '111122223333', region: 'eu-west-1' }
 const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }
@@ -81,7 +81,7 @@ const OF_THE_OUTBOX: readonly (readonly [
 ]
 
 it.each(OF_THE_OUTBOX)('%s is refused', (_, props, fault) => {
-  const run = () => outboxFixture(props, { env: HERE, crossRegionReferences: true })
+  const run = () => setUpOutboxStack(props, { env: HERE, crossRegionReferences: true })
   expect(messageOf(run)).toContain(
     `TransactionalOutbox at 'Shop/Outbox' cannot be built:\n- Expected ${fault}`,
   )
@@ -90,7 +90,7 @@ it.each(OF_THE_OUTBOX)('%s is refused', (_, props, fault) => {
 it('a bucket of another account takes the archive: only its Region must be that of the outbox', () => {
   const archive = (stack: Stack) =>
     Bucket.fromBucketAttributes(stack, 'Archive', { bucketName: 'archive', ...OTHER_ACCOUNT })
-  expect(outboxFixture((stack) => ({ archive: archive(stack) }), { env: HERE }).template).not.toThrow()
+  expect(setUpOutboxStack((stack) => ({ archive: archive(stack) }), { env: HERE }).template).not.toThrow()
 })
 
 describe('of a consumer', () => {
@@ -113,7 +113,7 @@ describe('of a consumer', () => {
       '`encryptionKey` to be in eu-west-1, the Region of its stack, got one in us-east-1.',
     ],
   ])('%s is refused', (_, props, fault) => {
-    expect(messageOf(() => consumerFixture(props, { env: HERE }))).toContain(
+    expect(messageOf(() => setUpConsumerStack(props, { env: HERE }))).toContain(
       `OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- Expected ${fault}`,
     )
   })

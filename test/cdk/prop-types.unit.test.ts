@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { consumerFixture } from '../support/cdk/consumer-stack.js'
-import { outboxFixture } from '../support/cdk/outbox-stack.js'
+import { setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const refusal = (text: string): Error =>
   expect.objectContaining({ code: 'INVALID_CONFIGURATION', message: expect.stringContaining(text) })
@@ -17,7 +17,7 @@ it.each<[object, string]>([
   [{ metricsByEventType: 'OrderPaid' }, '`metricsByEventType` to be an array'],
   [{ source: 'shop\ud83d' }, '`source` to be valid Unicode'],
 ])('an outbox with %j names the prop', (props, text) => {
-  expect(() => outboxFixture(props)).toThrow(refusal(text))
+  expect(() => setUpOutboxStack(props)).toThrow(refusal(text))
 })
 
 it.each<[Record<string, unknown>, string]>([
@@ -28,9 +28,9 @@ it.each<[Record<string, unknown>, string]>([
   [{ events: 'OrderPaid' }, '`events` to be an array'],
   [{ events: [undefined] }, '`events[0]` to be an event type or a definition'],
 ])('a consumer with %j names the prop', (props, text) => {
-  expect(() => consumerFixture(props)).toThrow(refusal(text))
+  expect(() => setUpConsumerStack(props)).toThrow(refusal(text))
 })
 
 it('a source may contain a whole emoji', () => {
-  expect(outboxFixture({ source: 'shop🛒' }).outbox.source).toBe('shop🛒')
+  expect(setUpOutboxStack({ source: 'shop🛒' }).outbox.source).toBe('shop🛒')
 })

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { outboxFixture, resource } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxDeadLetterQueue', 'OutboxRedriveQueue', 'OutboxRelayFailureQueue']
 
 describe.each(QUEUES)('%s', (id) => {
-  const template = outboxFixture().template()
+  const template = setUpOutboxStack().template()
 
   it('keeps messages as long as SQS can, encrypted', () => {
     expect(resource(template, 'AWS::SQS::Queue', id).Properties).toMatchObject({
@@ -29,14 +29,14 @@ describe.each(QUEUES)('%s', (id) => {
 })
 
 it.each(QUEUES.slice(1))('%s takes no dead letters of other queues: they come past its policy', (id) => {
-  expect(resource(outboxFixture().template(), 'AWS::SQS::Queue', id).Properties).toMatchObject({
+  expect(resource(setUpOutboxStack().template(), 'AWS::SQS::Queue', id).Properties).toMatchObject({
     RedriveAllowPolicy: { redrivePermission: 'denyAll' },
   })
 })
 
 it('notices can be redriven: an SQS queue names their queue as its dead-letter queue', () => {
   const { RedrivePolicy, VisibilityTimeout } = resource(
-    outboxFixture().template(),
+    setUpOutboxStack().template(),
     'AWS::SQS::Queue',
     'OutboxRedriveQueue',
   ).Properties
@@ -48,7 +48,7 @@ it('notices can be redriven: an SQS queue names their queue as its dead-letter q
 })
 
 it('a redrive has time for six tries before its message shows again', () => {
-  const template = outboxFixture().template()
+  const template = setUpOutboxStack().template()
   const { VisibilityTimeout } = resource(template, 'AWS::SQS::Queue', 'OutboxRedriveQueue').Properties
   const { Timeout } = resource(template, 'AWS::Lambda::Function', 'OutboxRedrive').Properties
   expect(VisibilityTimeout).toBeGreaterThanOrEqual(6 * Number(Timeout))

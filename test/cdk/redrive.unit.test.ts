@@ -1,13 +1,13 @@
 import { RetentionDays } from 'aws-cdk-lib/aws-logs'
 import { describe, expect, it } from 'vitest'
 import { parseRedriveEnvironment } from '../../lib/environment.js'
-import { outboxFixture, resource, variables, variablesRead } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack, variables, variablesRead } from '../support/cdk/outbox-stack.js'
 
 const FUNCTION = 'AWS::Lambda::Function'
 const LOGS = 'AWS::Logs::LogGroup'
 
 describe('by default', () => {
-  const { outbox, template: synthesise } = outboxFixture()
+  const { outbox, template: synthesise } = setUpOutboxStack()
   const template = synthesise()
 
   it('the function is what the design says', () => {
@@ -47,7 +47,7 @@ describe('by default', () => {
 })
 
 it('it is told the names of the keys and of the TTL attribute', () => {
-  const { template } = outboxFixture({ keys: { partitionKey: 'id' }, ttlAttribute: 'ttl' })
+  const { template } = setUpOutboxStack({ keys: { partitionKey: 'id' }, ttlAttribute: 'ttl' })
   expect(parseRedriveEnvironment(variables(template(), 'OutboxRedrive'))).toMatchObject({
     keys: { partitionKey: 'id' },
     ttlAttribute: 'ttl',
@@ -71,5 +71,5 @@ it.each([
     { RetentionInDays: 1 },
   ],
 ] as const)('redrive.%s is taken', (_, redrive, type, id, properties) => {
-  expect(resource(outboxFixture({ redrive }).template(), type, id).Properties).toMatchObject(properties)
+  expect(resource(setUpOutboxStack({ redrive }).template(), type, id).Properties).toMatchObject(properties)
 })

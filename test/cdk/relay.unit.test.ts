@@ -3,14 +3,14 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { RetentionDays } from 'aws-cdk-lib/aws-logs'
 import { describe, expect, it } from 'vitest'
 import { parseRelayEnvironment } from '../../lib/environment.js'
-import { outboxFixture, resource, variables, variablesRead } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack, variables, variablesRead } from '../support/cdk/outbox-stack.js'
 
 const FUNCTION = 'AWS::Lambda::Function'
 const MAPPING = 'AWS::Lambda::EventSourceMapping'
 const LOGS = 'AWS::Logs::LogGroup'
 
 describe('by default', () => {
-  const template = outboxFixture().template()
+  const template = setUpOutboxStack().template()
 
   it('the function is what the design says', () => {
     expect(resource(template, FUNCTION, 'OutboxRelay').Properties).toMatchObject({
@@ -53,21 +53,21 @@ it.each([
   [{ customEventBus: true }, false],
   [{ customEventBus: true, strictOrder: false }, true],
 ] as const)('bisects a batch after a crash only if order does not come first: %j', (props, bisects) => {
-  const { Properties } = resource(outboxFixture(props).template(), MAPPING, 'OutboxRelayMapping')
+  const { Properties } = resource(setUpOutboxStack(props).template(), MAPPING, 'OutboxRelayMapping')
   expect(Properties['BisectBatchOnFunctionError']).toBe(bisects)
 })
 
 describe('a relay with little memory', () => {
-  const batchSize = (fixture: ReturnType<typeof outboxFixture>) =>
+  const batchSize = (fixture: ReturnType<typeof setUpOutboxStack>) =>
     resource(fixture.template(), MAPPING, 'OutboxRelayMapping').Properties['BatchSize']
 
   it('gets batches of 100, unless a size is given', () => {
-    expect(batchSize(outboxFixture({ relay: { memorySize: 256 } }))).toBe(100)
-    expect(batchSize(outboxFixture({ relay: { memorySize: 256, batchSize: 500 } }))).toBe(500)
+    expect(batchSize(setUpOutboxStack({ relay: { memorySize: 256 } }))).toBe(100)
+    expect(batchSize(setUpOutboxStack({ relay: { memorySize: 256, batchSize: 500 } }))).toBe(500)
   })
 
   it('gets them after an override too', () => {
-    const fixture = outboxFixture()
+    const fixture = setUpOutboxStack()
     const relay = fixture.outbox.relayFunction.node.defaultChild as CfnResource
     relay.addPropertyOverride('MemorySize', 128)
     expect(batchSize(fixture)).toBe(100)
@@ -75,7 +75,7 @@ describe('a relay with little memory', () => {
 })
 
 it('only fresh rows of the own Region reach the relay', () => {
-  const template = outboxFixture({}, { env: { region: 'eu-west-1' } }).template()
+  const template = setUpOutboxStack({}, { env: { region: 'eu-west-1' } }).template()
   const { FilterCriteria } = resource(template, MAPPING, 'OutboxRelayMapping').Properties
   const [filter] = (FilterCriteria as { Filters: { Pattern: { 'Fn::Join': [string, unknown[]] } }[] }).Filters
   const parts = filter?.Pattern['Fn::Join'][1] ?? []
@@ -113,12 +113,12 @@ it.each([
   ['logRetention', { logRetention: RetentionDays.ONE_DAY }, LOGS, { RetentionInDays: 1 }],
 ] as const)('relay.%s is taken', (_, relay, type, properties) => {
   const id = { [FUNCTION]: 'OutboxRelay', [MAPPING]: 'OutboxRelayMapping', [LOGS]: 'OutboxRelayLogs' }[type]
-  expect(resource(outboxFixture({ relay }).template(), type, id).Properties).toMatchObject(properties)
+  expect(resource(setUpOutboxStack({ relay }).template(), type, id).Properties).toMatchObject(properties)
 })
 
 describe('the environment is what the relay parses', () => {
   it('by default', () => {
-    const { outbox, template } = outboxFixture()
+    const { outbox, template } = setUpOutboxStack()
     const parsed = parseRelayEnvironment(variables(template(), 'OutboxRelay'))
     expect(parsed).toEqual({
       name: outbox.outboxName,
@@ -137,7 +137,7 @@ describe('the environment is what the relay parses', () => {
   })
 
   it('with every setting', () => {
-    const { template } = outboxFixture((stack) => ({
+    const { template } = setUpOutboxStack((stack) => ({
       keys: { partitionKey: 'id' },
       ttlAttribute: 'ttl',
       retention: Duration.days(30),
@@ -158,7 +158,7 @@ describe('the environment is what the relay parses', () => {
 
   it('and nothing else', () => {
     const environment = variables(
-      outboxFixture({ archive: true, metricsByEventType: ['OrderPaid'] }).template(),
+      setUpOutboxStack({ archive: true, metricsByEventType: ['OrderPaid'] }).template(),
       'OutboxRelay',
     )
     expect(Object.keys(environment).toSorted()).toEqual(
@@ -168,8 +168,8 @@ describe('the environment is what the relay parses', () => {
 })
 
 it('an own bus is made only where none is given', () => {
-  outboxFixture().template().resourceCountIs('AWS::Events::EventBus', 1)
-  outboxFixture((stack) => ({ eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company') }))
+  setUpOutboxStack().template().resourceCountIs('AWS::Events::EventBus', 1)
+  setUpOutboxStack((stack) => ({ eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company') }))
     .template()
     .resourceCountIs('AWS::Events::EventBus', 0)
 })

@@ -1,8 +1,8 @@
 import { Duration } from 'aws-cdk-lib'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, handlerFunction } from '../support/cdk/consumer-stack.js'
-import { outboxFixture, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 describe('changing a props object for the next construct does not change', () => {
   it('an outbox', () => {
@@ -12,7 +12,7 @@ describe('changing a props object for the next construct does not change', () =>
       sweeper: { grace: Duration.hours(2), giveUpAfter: Duration.hours(1) },
       retry: { backoffCap: Duration.minutes(30) },
     }
-    const { stack, template } = outboxFixture(props)
+    const { stack, template } = setUpOutboxStack(props)
     props.retention = Duration.days(1)
     props.relay.retryAttempts = 900
     props.sweeper.grace = Duration.hours(5)
@@ -23,7 +23,7 @@ describe('changing a props object for the next construct does not change', () =>
   })
 
   it('a consumer', () => {
-    const { stack, outbox, template } = outboxFixture()
+    const { stack, outbox, template } = setUpOutboxStack()
     const props = { outbox, events: ['OrderPaid'], handler: handlerFunction(stack), maxReceiveCount: 3 }
     new OutboxConsumer(stack, 'Shipping', props)
     props.maxReceiveCount = 9
@@ -34,7 +34,7 @@ describe('changing a props object for the next construct does not change', () =>
 
   it("a consumer's hold", () => {
     const hold = { deadline: Duration.hours(2) }
-    const { template } = consumerFixture({ allEventsOf: 'Order', inbox: true, hold })
+    const { template } = setUpConsumerStack({ allEventsOf: 'Order', inbox: true, hold })
     hold.deadline = Duration.minutes(1)
     expect(variables(template(), 'Handler')).toMatchObject({ OUTBOX_HOLD_DEADLINE_SECONDS: '7200' })
   })

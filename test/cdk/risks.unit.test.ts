@@ -7,7 +7,7 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { EventSourceMapping, StartingPosition } from 'aws-cdk-lib/aws-lambda'
 import { OUTBOX_INDEX, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { outboxFixture } from '../support/cdk/outbox-stack.js'
+import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
 
@@ -48,7 +48,7 @@ const RISKS: readonly (readonly [string, (stack: Stack) => TransactionalOutboxPr
 
 describe('what may be meant, and should be known, is a warning with its name', () => {
   it.each(RISKS)('%s', (id, props, text) => {
-    const { stack, outbox } = outboxFixture(props, ENV)
+    const { stack, outbox } = setUpOutboxStack(props, ENV)
     const [warning, ...others] = Found.fromStack(stack).findWarning('*', Match.stringLikeRegexp(text.source))
     expect(warning?.id).toBe('/Shop/Outbox')
     expect(warning?.entry.data).toContain(`[ack: serverless-outbox:${id}]`)
@@ -58,7 +58,7 @@ describe('what may be meant, and should be known, is a warning with its name', (
 
   it('none by default, and none for a key of the app', () => {
     for (const props of [{}, (stack: Stack) => ({ encryptionKey: new Key(stack, 'Key') })]) {
-      const { stack } = outboxFixture(props, ENV)
+      const { stack } = setUpOutboxStack(props, ENV)
       expect(Found.fromStack(stack).findWarning('*', Match.anyValue())).toEqual([])
     }
   })
@@ -66,7 +66,7 @@ describe('what may be meant, and should be known, is a warning with its name', (
 
 describe('readers of the stream', () => {
   const read = (others: number, replicas: readonly string[] = []) => {
-    const { stack, outbox } = outboxFixture(
+    const { stack, outbox } = setUpOutboxStack(
       (scope) => ({
         table: new TableV2(scope, 'Orders', {
           partitionKey: { name: 'pk', type: AttributeType.STRING },

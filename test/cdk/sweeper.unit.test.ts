@@ -2,14 +2,14 @@ import { Duration } from 'aws-cdk-lib'
 import { RetentionDays } from 'aws-cdk-lib/aws-logs'
 import { describe, expect, it } from 'vitest'
 import { parseSweeperEnvironment } from '../../lib/environment.js'
-import { outboxFixture, resource, variables, variablesRead } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack, variables, variablesRead } from '../support/cdk/outbox-stack.js'
 
 const FUNCTION = 'AWS::Lambda::Function'
 const SCHEDULE = 'AWS::Scheduler::Schedule'
 const LOGS = 'AWS::Logs::LogGroup'
 
 describe('by default', () => {
-  const template = outboxFixture().template()
+  const template = setUpOutboxStack().template()
 
   it('the function is what the design says', () => {
     const { Properties } = resource(template, FUNCTION, 'OutboxSweeper')
@@ -81,12 +81,12 @@ it.each([
     { RetentionInDays: 1 },
   ],
 ] as const)('sweeper.%s is taken', (_, sweeper, type, id, properties) => {
-  expect(resource(outboxFixture({ sweeper }).template(), type, id).Properties).toMatchObject(properties)
+  expect(resource(setUpOutboxStack({ sweeper }).template(), type, id).Properties).toMatchObject(properties)
 })
 
 describe('the environment is what the sweeper parses', () => {
   it('by default', () => {
-    const { outbox, template } = outboxFixture()
+    const { outbox, template } = setUpOutboxStack()
     expect(parseSweeperEnvironment(variables(template(), 'OutboxSweeper'))).toEqual({
       name: outbox.outboxName,
       tableName: expect.stringContaining('OutboxTable'),
@@ -110,7 +110,7 @@ describe('the environment is what the sweeper parses', () => {
   })
 
   it('with every setting', () => {
-    const { template } = outboxFixture({
+    const { template } = setUpOutboxStack({
       keys: { partitionKey: 'id' },
       ttlAttribute: 'ttl',
       retention: Duration.days(30),
@@ -141,7 +141,7 @@ describe('the environment is what the sweeper parses', () => {
 
   it('and nothing else', () => {
     const environment = variables(
-      outboxFixture({
+      setUpOutboxStack({
         archive: true,
         metricsByEventType: ['OrderPaid'],
         sweeper: { maxPublishRate: 1 },
@@ -158,7 +158,7 @@ describe('the environment is what the sweeper parses', () => {
   })
 
   it('the relay is told the same, where both read it', () => {
-    const template = outboxFixture({ retry: { backoffCap: Duration.minutes(20) } }).template()
+    const template = setUpOutboxStack({ retry: { backoffCap: Duration.minutes(20) } }).template()
     expect(variables(template, 'OutboxSweeper')).toMatchObject(variables(template, 'OutboxRelay'))
   })
 })

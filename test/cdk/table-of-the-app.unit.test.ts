@@ -2,7 +2,7 @@ import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, ProjectionType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, outboxFixture, resource } from '../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const STRING = AttributeType.STRING
 const pk = { name: 'pk', type: STRING }
@@ -17,7 +17,7 @@ const good = {
 
 describe('a table of this app that has all', () => {
   it('TableV2, with the images in another form and other indexes', () => {
-    const { template } = outboxFixture((stack) => ({
+    const { template } = setUpOutboxStack((stack) => ({
       table: new TableV2(stack, 'Orders', {
         ...good,
         dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES,
@@ -32,7 +32,7 @@ describe('a table of this app that has all', () => {
 
   it('Table, with the index added after the outbox was made', () => {
     let table: Table | undefined
-    const { template } = outboxFixture((stack) => {
+    const { template } = setUpOutboxStack((stack) => {
       table = new Table(stack, 'Orders', {
         partitionKey: pk,
         sortKey: sk,
@@ -128,7 +128,7 @@ describe('what it lacks fails synth with the line of the app that adds it', () =
       "The table's key attribute `sk` must be a string (`S`), but it is `N`. The outbox needs another table.",
     ],
   ])('%s', (_, makeTable, fault) => {
-    const message = messageOf(() => outboxFixture((stack) => ({ table: makeTable(stack) })).template())
+    const message = messageOf(() => setUpOutboxStack((stack) => ({ table: makeTable(stack) })).template())
     expect(message).toContain('Shop/Outbox')
     expect(message).toContain(fault)
     // Nothing else is wrong with it.
@@ -138,7 +138,7 @@ describe('what it lacks fails synth with the line of the app that adds it', () =
   it('all at once', () => {
     const partitionKey = { name: 'id', type: AttributeType.NUMBER }
     const message = messageOf(() =>
-      outboxFixture((stack) => ({ table: new Table(stack, 'Orders', { partitionKey }) })).template(),
+      setUpOutboxStack((stack) => ({ table: new Table(stack, 'Orders', { partitionKey }) })).template(),
     )
     for (const fault of ['keys are `id` alone', 'must be a string', 'a stream', 'time to live', 'the index'])
       expect(message).toContain(fault)

@@ -14,8 +14,8 @@ import {
 import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture } from '../support/cdk/consumer-stack.js'
-import { outboxFixture, override, warningsOf } from '../support/cdk/outbox-stack.js'
+import { setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { override, setUpOutboxStack, warningsOf } from '../support/cdk/outbox-stack.js'
 
 const { STRING, NUMBER } = AttributeType
 const pk = { name: 'pk', type: STRING }
@@ -39,7 +39,7 @@ function tableV2(stack: Stack, props: Partial<TablePropsV2> = {}, index = {}) {
 }
 
 const warnings = (make: (stack: Stack) => ITable) =>
-  warningsOf(outboxFixture((stack) => ({ table: make(stack) }), ENV).stack)
+  warningsOf(setUpOutboxStack((stack) => ({ table: make(stack) }), ENV).stack)
 
 const upTo = (maxCapacity: number) => Capacity.autoscaled({ maxCapacity })
 const provisioned = (units: number) =>
@@ -60,7 +60,7 @@ describe('a table without a sort key', () => {
     ['imported', (stack) => ({ table: imported(stack), tableHas })],
     ["the outbox's own", () => ({})],
   ])('cannot keep order: %s', (_, props) => {
-    const { stack } = outboxFixture((scope) => ({ keys, ...props(scope) }), ENV)
+    const { stack } = setUpOutboxStack((scope) => ({ keys, ...props(scope) }), ENV)
     expect(warningsOf(stack)).toEqual([expect.stringMatching(/no sort key.*strictOrder.*noOrder/)])
   })
 })
@@ -165,7 +165,7 @@ describe('an index key with another type than the outbox writes', () => {
   })
 
   it("is a warning for an inbox's table", () => {
-    const { stack } = consumerFixture((scope) => ({
+    const { stack } = setUpConsumerStack((scope) => ({
       inbox: { table: tableV2(scope, { globalSecondaryIndexes: [byExpiry(STRING)] }) },
     }))
     expect(warningsOf(stack)).toEqual([
@@ -190,14 +190,14 @@ describe('too many readers of the stream', () => {
     new CfnPipe(stack, id, { source: tableStreamArn, target: 'arn:target', roleArn: 'arn:role' })
 
   it('counts pipes, also in other stacks', () => {
-    const { stack, outbox } = outboxFixture({}, ENV)
+    const { stack, outbox } = setUpOutboxStack({}, ENV)
     pipe(stack, 'Search', outbox.table)
     pipe(new Stack(stack.node.root as Stack, 'Reports', ENV), 'Totals', outbox.table)
     expect(warningsOf(stack)).toEqual([expect.stringMatching(/Shop\/Search, Reports\/Totals.*streamReaders/)])
   })
 
   it('allows only the relay on a Table with replicas', () => {
-    const { stack, outbox } = outboxFixture(
+    const { stack, outbox } = setUpOutboxStack(
       (scope) => ({
         table: table(scope, {
           ...ON_DEMAND,

@@ -1,6 +1,6 @@
 import { RemovalPolicies } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
-import { outboxFixture, resource } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 describe('the table that the outbox makes', () => {
   it.each([
@@ -32,12 +32,12 @@ describe('the table that the outbox makes', () => {
       },
     ],
   ])('%s', (_, properties) => {
-    outboxFixture().template().hasResourceProperties('AWS::DynamoDB::GlobalTable', properties)
+    setUpOutboxStack().template().hasResourceProperties('AWS::DynamoDB::GlobalTable', properties)
   })
 
   it('can be restored to any point in time', () => {
     const { Replicas } = resource(
-      outboxFixture().template(),
+      setUpOutboxStack().template(),
       'AWS::DynamoDB::GlobalTable',
       'OutboxTable',
     ).Properties
@@ -47,7 +47,7 @@ describe('the table that the outbox makes', () => {
   })
 
   it('takes key and TTL names, and no sort key', () => {
-    const template = outboxFixture({ keys: { partitionKey: 'id' }, ttlAttribute: 'ttl' }).template()
+    const template = setUpOutboxStack({ keys: { partitionKey: 'id' }, ttlAttribute: 'ttl' }).template()
     template.hasResourceProperties('AWS::DynamoDB::GlobalTable', {
       KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }],
       TimeToLiveSpecification: { AttributeName: 'ttl', Enabled: true },
@@ -60,14 +60,14 @@ describe('what holds data', () => {
     ['AWS::DynamoDB::GlobalTable', 'OutboxTable'],
     ['AWS::SQS::Queue', 'OutboxDeadLetterQueue'],
   ])('%s %s is kept when the stack is deleted or the resource replaced', (type, id) => {
-    expect(resource(outboxFixture().template(), type, id)).toMatchObject({
+    expect(resource(setUpOutboxStack().template(), type, id)).toMatchObject({
       DeletionPolicy: 'Retain',
       UpdateReplacePolicy: 'Retain',
     })
   })
 
   it('goes with the stack where its owner says so', () => {
-    const { outbox, template } = outboxFixture()
+    const { outbox, template } = setUpOutboxStack()
     RemovalPolicies.of(outbox).destroy()
     expect(resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxTable')).toMatchObject({
       DeletionPolicy: 'Delete',
@@ -77,7 +77,7 @@ describe('what holds data', () => {
 
 // EventBridge has no bus without a name; the CDK makes one of stack name and path.
 it('no resource has a physical name', () => {
-  const { Resources } = outboxFixture().template().toJSON() as {
+  const { Resources } = setUpOutboxStack().template().toJSON() as {
     Resources: Record<string, { Type: string; Properties?: Record<string, unknown> }>
   }
   const names = Object.values(Resources)

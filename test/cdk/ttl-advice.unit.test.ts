@@ -2,8 +2,8 @@ import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, handlerFunction } from '../support/cdk/consumer-stack.js'
-import { messageOf, outboxFixture } from '../support/cdk/outbox-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 const appTable = (stack: Stack, timeToLiveAttribute?: string) =>
   new TableV2(stack, 'Orders', {
@@ -23,18 +23,18 @@ const importedTable = (stack: Stack) =>
 const tableHas = { ownerIndex: true, newImages: true }
 
 describe.each([
-  ["the outbox's table", (names) => outboxFixture((stack) => ({ table: appTable(stack), ...names }))],
+  ["the outbox's table", (names) => setUpOutboxStack((stack) => ({ table: appTable(stack), ...names }))],
   [
     "the outbox's imported table",
-    (names) => outboxFixture((stack) => ({ table: importedTable(stack), tableHas, ...names })),
+    (names) => setUpOutboxStack((stack) => ({ table: importedTable(stack), tableHas, ...names })),
   ],
   [
     "an inbox's table",
-    (names) => consumerFixture((stack) => ({ inbox: { table: appTable(stack), ...names } })),
+    (names) => setUpConsumerStack((stack) => ({ inbox: { table: appTable(stack), ...names } })),
   ],
   [
     "an inbox's imported table",
-    (names) => consumerFixture((stack) => ({ inbox: { table: importedTable(stack), ...names } })),
+    (names) => setUpConsumerStack((stack) => ({ inbox: { table: importedTable(stack), ...names } })),
   ],
 ] satisfies [string, (names: { ttlAttribute?: string }) => unknown][])('%s has no TTL', (_, fixture) => {
   it("synth proposes a name that the user's items don't have", () => {
@@ -53,7 +53,7 @@ describe.each([
 
 it('accepts the proposed name for an outbox and an inbox on one table', () => {
   const ttlAttribute = 'obExpiresAt'
-  const { outbox, template } = outboxFixture((stack) => ({
+  const { outbox, template } = setUpOutboxStack((stack) => ({
     table: appTable(stack, ttlAttribute),
     ttlAttribute,
   }))

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { bucketArgument, countArgument, regionArgument, uuidArgument } from '../../lib/cli/arguments.js'
-import { runHere } from '../support/cli/run-cli.js'
+import { runCli } from '../support/cli/run-cli.js'
 
 afterEach(() => vi.unstubAllEnvs())
 
@@ -27,7 +27,7 @@ it.each([
   [['replay', '--since', '2026-11-30 09:00'], 'no time zone'],
   [['local', '--console-port', '65536'], 'from 0 to 65535'],
 ])('refuses %j, and names the cause', async (args, message) => {
-  expect(await runHere([...args, '--help'])).toMatchObject({
+  expect(await runCli([...args, '--help'])).toMatchObject({
     code: 2,
     error: expect.stringContaining(message),
   })
@@ -39,12 +39,12 @@ it.each([
   [['replay', '--from', 'Archive\r']],
   [['local', '--console-port', '0', '--seed', ' 7']],
 ])('accepts %j', async (args) => {
-  expect(await runHere([...args, '--help'])).toMatchObject({ code: 0 })
+  expect(await runCli([...args, '--help'])).toMatchObject({ code: 0 })
 })
 
 it('refuses an endpoint without a scheme in the environment', async () => {
   vi.stubEnv('AWS_ENDPOINT_URL', '127.0.0.1:9')
-  expect(await runHere(['status', '--table', 'table', '--region', 'us-east-1'])).toEqual({
+  expect(await runCli(['status', '--table', 'table', '--region', 'us-east-1'])).toEqual({
     code: 1,
     out: '',
     error: 'Expected AWS_ENDPOINT_URL to start with http:// or https://, got 127.0.0.1:9\n',

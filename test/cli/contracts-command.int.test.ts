@@ -4,13 +4,13 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { type ContractsWorkspace, contractsWorkspace } from '../support/cli/contracts-project.js'
-import { runHere } from '../support/cli/run-cli.js'
+import { type ContractsSetup, setUpContracts } from '../support/cli/contracts-project.js'
+import { runCli } from '../support/cli/run-cli.js'
 
 const execute = promisify(execFile)
 
-async function workspace(): Promise<ContractsWorkspace> {
-  const made = await contractsWorkspace()
+async function workspace(): Promise<ContractsSetup> {
+  const made = await setUpContracts()
   onTestFinished(made.remove)
   return made
 }
@@ -33,13 +33,13 @@ describe('outbox contracts', () => {
     await contracts(await event('OrderPaid', 1, PAID))
     const lookAlike = join(folder, 'contracts ')
     const args = ['contracts', await event('OrderPaid', 1, 'z.object({})'), '--out', lookAlike]
-    expect(await runHere(args)).toMatchObject({
+    expect(await runCli(args)).toMatchObject({
       code: 1,
       error: expect.stringContaining('Did you mean --out'),
     })
     expect(existsSync(lookAlike)).toBe(false)
     await mkdir(lookAlike)
-    expect(await runHere(args)).toMatchObject({ code: 0 })
+    expect(await runCli(args)).toMatchObject({ code: 0 })
   })
 
   it('writes a schema and types per version, an index, and nothing when nothing changed', async () => {
@@ -233,7 +233,7 @@ describe('outbox contracts', () => {
     expect(error).toContain('Nothing was written')
   })
 
-  it.each<[string, (made: ContractsWorkspace) => Promise<string>, string]>([
+  it.each<[string, (made: ContractsSetup) => Promise<string>, string]>([
     [
       'there is no module',
       async () => '/nowhere/events.ts',

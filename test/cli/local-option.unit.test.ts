@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runHere } from '../support/cli/run-cli.js'
+import { runCli } from '../support/cli/run-cli.js'
 
 const ID = '01900000-0000-7000-8000-000000000000'
 const OTHER_ID = '01900000-0000-7000-8000-000000000001'
@@ -15,7 +15,7 @@ it.each([
   [['orphans', 'send'], ID, [OTHER_ID]],
   [['redrive'], ID, [OTHER_ID]],
 ])('%j says that --local took %s as its folder', async (before, value, after) => {
-  expect(await runHere([...before, '--local', value, ...after])).toMatchObject({
+  expect(await runCli([...before, '--local', value, ...after])).toMatchObject({
     code: 2,
     error: expect.stringMatching(new RegExp(`--local took ${value} as its folder.*before --local`)),
   })
@@ -26,7 +26,7 @@ it.each([
   ['the command has no argument', ['status', '--local', 'other.out', '--wrong']],
   ['--local has no value', ['history', '--local']],
 ])('a usage error does not blame --local when %s', async (_, args) => {
-  const { code, error } = await runHere(args)
+  const { code, error } = await runCli(args)
   expect(code).toBe(2)
   expect(error).not.toContain('--local took')
 })

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { runHere } from '../support/cli/run-cli.js'
+import { runCli } from '../support/cli/run-cli.js'
 
 /** Every flag that takes a value, as `--help` lists them, with the words that lead to its command. */
 async function flagsOf(path: readonly string[]): Promise<{ args: string[]; isRepeatable: boolean }[]> {
-  const { out } = await runHere([...path, '--help'])
+  const { out } = await runCli([...path, '--help'])
   const [options = '', commands = ''] = out.split(/^Commands:$/m)
   const flags = options.split(/^ {2}(?=-)/m).flatMap((entry) => {
     const [, flag] = /^(?:-\w, )?(--[\w-]+) [<[]/.exec(entry) ?? []
@@ -34,7 +34,7 @@ it('refuses a second value for every flag that is not repeatable', async () => {
     const flag = args.at(-1) ?? ''
     const [first, second] = valuesOf(args[0] ?? '', flag)
     // `--help` comes last, so that no command runs if the repetition goes unnoticed.
-    expect(await runHere([...args, first, flag, second, '--help']), args.join(' ')).toMatchObject({
+    expect(await runCli([...args, first, flag, second, '--help']), args.join(' ')).toMatchObject({
       code: 2,
       error: expect.stringContaining(`${flag} takes one value, got ${first} and ${second}`),
     })
@@ -52,5 +52,5 @@ it.each([
   [['local', '-c', 'a=1', '-c', 'a=2'], 2],
   [['replay', '--context', 'a=1', '--context', 'a=2'], 2],
 ])('%j exits with %i', async (args, code) => {
-  expect(await runHere([...args, '--help'])).toMatchObject({ code })
+  expect(await runCli([...args, '--help'])).toMatchObject({ code })
 })

@@ -15,7 +15,7 @@ import { EVENTS_PER_CHECKPOINT } from '../../lib/replay/replay-run.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { type Clock, systemClock } from '../../lib/util/clock.js'
 import { archived, packed } from '../support/archive/objects.js'
-import { outboxProcess, runOutbox } from '../support/cli/run-cli.js'
+import { runCliProcess, startCliProcess } from '../support/cli/run-cli.js'
 import { type ReplayCloud, replayCloud } from './replay-cloud.js'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -23,7 +23,7 @@ vi.setConfig({ testTimeout: 60_000 })
 const world: ReplayCloud = await replayCloud()
 const { cloud, folder, documents, outboxName, tableName, busArn, publish, archive, replayed, handled } = world
 
-interface Ran {
+interface CliResult {
   readonly code: number
   readonly out: string
   readonly error: string
@@ -34,7 +34,7 @@ async function inProcess(
   options: ReplayOptions,
   command: (options: ReplayOptions, terminal: Terminal) => Promise<number> = (all, terminal) =>
     replay(all, terminal, systemClock),
-): Promise<Ran> {
+): Promise<CliResult> {
   const out: string[] = []
   const error: string[] = []
   const code = await command(
@@ -83,7 +83,15 @@ describe('a replay of rows', () => {
     const events = await publish('rows', 3)
     const before = cloud.events().filter(({ envelope }) => envelope['source'] === 'shop')
 
-    const ran = await runOutbox(['replay', '--local', folder, '--aggregate', 'Thing/rows', '--yes', '--json'])
+    const ran = await runCliProcess([
+      'replay',
+      '--local',
+      folder,
+      '--aggregate',
+      'Thing/rows',
+      '--yes',
+      '--json',
+    ])
     await cloud.quiet()
 
     expect(ran).toMatchObject({ code: 0 })
@@ -192,7 +200,7 @@ describe('a replay of a range that is not in the archive yet', () => {
       ...(await publish('since-b')),
       ...(await publish('since-a')),
     ]
-    const ran = await runOutbox([
+    const ran = await runCliProcess([
       'replay',
       '--local',
       folder,
@@ -479,7 +487,7 @@ describe('a replay that ends too early', () => {
       '20',
       '--yes',
     ]
-    const { child, ended } = outboxProcess(['replay', ...args])
+    const { child, ended } = startCliProcess(['replay', ...args])
     const stop = cloud.listen({
       onEvent: () => {
         if (ids(aggregateId).length >= after) child.kill(signal)

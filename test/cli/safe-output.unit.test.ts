@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { overviewLines } from '../../lib/cli/local/overview.js'
 import { escapingTerminal } from '../../lib/cli/terminal.js'
 import { jsonText, printable } from '../../lib/cli/text.js'
-import { runHere } from '../support/cli/run-cli.js'
+import { runCli } from '../support/cli/run-cli.js'
 
 it('escapes invisible characters without changing the value of JSON', () => {
   const value = { text: 'a\u202eb\u2066c\u200bd\u{e0041}' }
@@ -16,7 +16,7 @@ it('leaves emoji and other scripts as they are', () => {
 })
 
 it('escapes whatever a command prints, even if the command forgot to', async () => {
-  const { error } = await runHere(['list', '--limit', '\u001b[2J\u202e1'])
+  const { error } = await runCli(['list', '--limit', '\u001b[2J\u202e1'])
   expect(error).toContain('\\u001b[2J\\u202e1')
 })
 

@@ -185,7 +185,7 @@ it('shows a relay that is killed with its batch, and that nothing is lost', asyn
 })
 
 it('says that its counts may be old when a queue does not answer, and asks again by itself', async () => {
-  const mend = cloud.faults.inject({
+  const repair = cloud.faults.inject({
     service: 'sqs',
     operation: 'GetQueueAttributes',
     caller: 'user',
@@ -196,7 +196,7 @@ it('says that its counts may be old when a queue does not answer, and asks again
   })
   await button('Place an order').click()
   await outcome('Some counts may be out of date')
-  mend()
+  repair()
   await page.getByText('Live', { exact: true }).waitFor()
 })
 

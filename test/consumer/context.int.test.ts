@@ -6,7 +6,7 @@ import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderCancelled, orderPaid, payment } from '../support/events.js'
-import { orderDesk } from '../support/order-consumer.js'
+import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
@@ -52,8 +52,10 @@ describe('what a handler publishes', () => {
     const { Outbox } = await import('../../lib/outbox/outbox.js')
     const outbox = new Outbox({ tableName: table.tableName, source: 'desk', client: table.client })
     const { tableName, client } = table
-    const desk = orderDesk(table, { inbox: { effects: 'transaction', tableName, client, outbox } }, (_, tx) =>
-      tx.publish(cancelled()),
+    const desk = setUpOrderConsumer(
+      table,
+      { inbox: { effects: 'transaction', tableName, client, outbox } },
+      (_, tx) => tx.publish(cancelled()),
     )
     const consumed = payment('o-1', 1)
     for (const _ of [1, 2]) await desk.handler(sqsEvent([eventBridgeEvent(consumed)]))
@@ -163,7 +165,7 @@ describe('a context that is signed', () => {
   it('that is forged on an unknown type leaves no trace by which the true event would pass for handled', async () => {
     const table = await engine.table()
     const { tableName, client } = table
-    const desk = orderDesk(table, {
+    const desk = setUpOrderConsumer(table, {
       allEventsOf: 'Order',
       contextSigner: hmacContextSigner(KEY),
       inbox: { effects: 'transaction', tableName, client },

@@ -11,7 +11,7 @@ import { PermanentError } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
-import { orderDesk } from '../support/order-consumer.js'
+import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 import { DAY, stubRetryVariables } from './retry-variables.js'
 
@@ -38,10 +38,14 @@ const batch = (...events: readonly OutboxEvent[]) => sqsEvent(events.map((event)
 const message = (version: number) => batch(payment('o', version))
 const deadLetters = () => sqs.commandCalls(SendMessageCommand).length
 
-async function holding(before?: Parameters<typeof orderDesk>[2]) {
+async function holding(before?: Parameters<typeof setUpOrderConsumer>[2]) {
   const table = await engine.table()
   const onError = vi.fn()
-  const desk = orderDesk(table, { allEventsOf: 'Order', hold: { start: 'first', ...HOLD }, onError }, before)
+  const desk = setUpOrderConsumer(
+    table,
+    { allEventsOf: 'Order', hold: { start: 'first', ...HOLD }, onError },
+    before,
+  )
   /** Makes the table refuse requests that mention this text. */
   const refuse = (text: string) => {
     table.client.middlewareStack.add(
@@ -62,7 +66,7 @@ describe('held events', () => {
     const early = [4, 2, 3].map(message)
     for (const one of early) expect(await desk.handler(one)).toEqual(waits)
     expect(await desk.handler(message(1))).toEqual(done)
-    expect(desk.told).toEqual(['1 first', '2 next', '3 next', '4 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next', '3 next', '4 next'])
     for (const one of early) expect(await desk.handler(one)).toEqual(done)
     expect(await desk.payments('o')).toBe(4)
   })
@@ -77,7 +81,7 @@ describe('held events', () => {
     ] as const
     for (const [version, eventIndex, eventCount] of places)
       await desk.handler(sqsEvent([eventBridgeEvent(payment('o', version), { eventIndex, eventCount })]))
-    expect(desk.told).toEqual(['1.0 first', '1.1 next', '2.2 next', '3 next'])
+    expect(desk.seenOrder).toEqual(['1.0 first', '1.1 next', '2.2 next', '3 next'])
   })
 
   it('leave the queue at once if their own batch lets them through', async () => {
@@ -95,9 +99,9 @@ describe('held events', () => {
     const last = message(5)
     for (const one of [last, message(2), message(3)]) await desk.handler(one)
     expect(await desk.handler(message(1), { getRemainingTimeInMillis: () => left })).toEqual(done)
-    expect(desk.told).toEqual(['1 first', '2 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
     expect(await desk.handler(last)).toEqual(waits)
-    expect(desk.told).toEqual(['1 first', '2 next', '3 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next', '3 next'])
   })
 
   it('do not write their copy again at each check', async () => {
@@ -123,7 +127,7 @@ describe('a copy that fails', () => {
     for (const one of [second, third]) await desk.handler(one)
     expect(await desk.handler(message(1))).toEqual(done)
     expect(await desk.handler(third)).toEqual(waits)
-    expect(desk.told).toEqual(['1 first', '2 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
     expect(desk.onError).not.toHaveBeenCalled()
     expect(output()).not.toContain('secret')
     expect(await desk.handler(second)).toEqual(waits)
@@ -137,7 +141,7 @@ describe('a copy that fails', () => {
     expect(await desk.handler(second)).toEqual(waits)
     expect(await desk.handler(message(1))).toEqual(done)
     expect(await desk.handler(second)).toEqual(done)
-    expect(desk.told).toEqual(['1 first', '2 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
     expect(desk.onError).not.toHaveBeenCalled()
     expect(output()).toContain('could not be read or written')
   })
@@ -157,7 +161,7 @@ describe('the copy of a dead letter never runs', () => {
     const { desk, second } = await overdue()
     expect(await desk.handler(second)).toEqual(done)
     await desk.handler(message(1))
-    expect({ dead: deadLetters(), told: desk.told }).toEqual({ dead: 1, told: ['1 first'] })
+    expect({ dead: deadLetters(), told: desk.seenOrder }).toEqual({ dead: 1, told: ['1 first'] })
   })
 
   it('because a message stays in the queue until its copy is withdrawn', async () => {
@@ -176,7 +180,7 @@ describe('the copy of a dead letter never runs', () => {
     await desk.handler(batch(second))
     expect(await desk.handler(batch(payment('o', 1), second))).toEqual(done)
     await desk.handler(message(3))
-    expect({ dead: deadLetters(), told: desk.told }).toEqual({ dead: 1, told: ['1 first', '2 next'] })
+    expect({ dead: deadLetters(), told: desk.seenOrder }).toEqual({ dead: 1, told: ['1 first', '2 next'] })
   })
 
   it('if SQS has moved it after its last receive', async () => {
@@ -184,7 +188,7 @@ describe('the copy of a dead letter never runs', () => {
     await desk.handler(sqsEvent([eventBridgeEvent(payment('o', 2))], { attempt: 65 }))
     pass(10)
     await desk.handler(message(1))
-    expect(desk.told).toEqual(['1 first'])
+    expect(desk.seenOrder).toEqual(['1 first'])
   })
 })
 
@@ -213,7 +217,7 @@ describe('the deadline', () => {
     pass(600)
     await desk.handler(inTransaction(2, 1))
     expect(await desk.handler(last)).toEqual(done)
-    expect({ dead: deadLetters(), told: desk.told }).toEqual({ dead: 1, told: ['1.0 first'] })
+    expect({ dead: deadLetters(), told: desk.seenOrder }).toEqual({ dead: 1, told: ['1.0 first'] })
   })
 
   it('does not end while the next event has a copy', async () => {
@@ -225,6 +229,6 @@ describe('the deadline', () => {
     await desk.handler(message(1))
     stop()
     expect(await desk.handler(last)).toEqual(waits)
-    expect(desk.told).toEqual(['1 first', '2 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
   })
 })

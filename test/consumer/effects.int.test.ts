@@ -7,7 +7,7 @@ import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
-import { type OutboxCloud, startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
@@ -40,13 +40,13 @@ function desks(stack: Stack, outbox: TransactionalOutbox): void {
 
 type Desk = 'Desk' | 'FifoDesk' | 'HoldingDesk'
 
-const start = () => startOutboxCloud(undefined, {}, {}, desks)
+const start = () => setUpOutboxCloud(undefined, {}, {}, desks)
 
 const happened = (aggregateId: string, aggregateVersion: number, text = 'x'): OutboxEvent =>
   thingHappened.create({ aggregateId, aggregateVersion, data: { text } })
 
 async function historyOf(
-  { cloud, documents }: OutboxCloud,
+  { cloud, documents }: OutboxCloudSetup,
   desk: Desk,
   aggregateId: string,
 ): Promise<string[]> {
@@ -58,7 +58,7 @@ async function historyOf(
 }
 
 /** As EventBridge would put it into the queue. */
-async function deliver({ cloud, queues }: OutboxCloud, desk: Desk, event: OutboxEvent): Promise<void> {
+async function deliver({ cloud, queues }: OutboxCloudSetup, desk: Desk, event: OutboxEvent): Promise<void> {
   await queues.send(
     new SendMessageCommand({
       QueueUrl: cloud.physicalId(`Shop/${desk}/Queue`),
@@ -67,7 +67,7 @@ async function deliver({ cloud, queues }: OutboxCloud, desk: Desk, event: Outbox
   )
 }
 
-async function deadLetters({ cloud, queues }: OutboxCloud, desk: Desk) {
+async function deadLetters({ cloud, queues }: OutboxCloudSetup, desk: Desk) {
   const QueueUrl = cloud.physicalId(`Shop/${desk}/DeadLetterQueue`)
   const { Messages = [] } = await queues.send(
     new ReceiveMessageCommand({

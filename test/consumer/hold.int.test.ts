@@ -6,7 +6,7 @@ import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderMoved, orderPaid, payment } from '../support/events.js'
-import { orderDesk } from '../support/order-consumer.js'
+import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 import { DAY, stubRetryVariables } from './retry-variables.js'
 
@@ -29,7 +29,7 @@ const HOLD = { deadlineSeconds: 60, retrySeconds: 5, queueUrl: 'queue', deadLett
 async function holding(hold: Partial<HoldSettings> = {}) {
   const table = await engine.table()
   const { tableName, client } = table
-  return orderDesk(table, {
+  return setUpOrderConsumer(table, {
     allEventsOf: 'Order',
     inbox: { effects: 'transaction', tableName, client },
     hold: { start: 'here', ...HOLD, ...hold },
@@ -54,7 +54,7 @@ describe('an early event', () => {
     ])
     expect(await desk.handler(batch(payment('o', 2)))).toEqual(nothingFailed)
     expect(await desk.handler(message)).toEqual(nothingFailed)
-    expect(desk.told).toEqual(['1 first', '2 next', '3 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next', '3 next'])
   })
 
   it('goes to the dead-letter queue at its deadline, with what is missing', async () => {
@@ -91,7 +91,7 @@ describe('an early event', () => {
     })
     for (const message of shuffled) await desk.handler(message)
     for (const message of shuffled) await desk.handler(message)
-    expect(desk.told).toEqual(['1 first', '2 next', '3 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next', '3 next'])
     expect(sqs.commandCalls(SendMessageCommand)).toEqual([])
   })
 
@@ -168,7 +168,7 @@ describe('the first sight of an aggregate', () => {
     expect(await desk.handler(second)).toEqual(failed)
     expect(await desk.handler(batch(payment('o', 1)))).toEqual(nothingFailed)
     expect(await desk.handler(second)).toEqual(nothingFailed)
-    expect(desk.told).toEqual(['1 first', '2 next'])
+    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
   })
 })
 
@@ -178,7 +178,7 @@ it('an event of a type without a handler fills its place, without an effect', as
   await desk.handler(batch(payment('o', 1)))
   expect(await desk.handler(batch(moved))).toEqual(nothingFailed)
   expect(await desk.handler(batch(payment('o', 3)))).toEqual(nothingFailed)
-  expect(desk.told).toEqual(['1 first', '3 next'])
+  expect(desk.seenOrder).toEqual(['1 first', '3 next'])
 })
 
 it.each([
@@ -189,7 +189,7 @@ it.each([
   async (onUnknown, told) => {
     const table = await engine.table()
     const common = { allEventsOf: 'Order', hold: { start: 'first', ...HOLD }, onUnknown } as const
-    const before = orderDesk(table, { ...common, events: [on(orderMoved, () => undefined)] })
+    const before = setUpOrderConsumer(table, { ...common, events: [on(orderMoved, () => undefined)] })
     const moved = (aggregateVersion: number) =>
       orderMoved.create({ aggregateId: 'o', aggregateVersion, data: { to: 'x' } })
     const unknown = payment('o', 2)
@@ -197,10 +197,10 @@ it.each([
     for (const event of [moved(1), unknown, unknown, moved(3), payment('o')])
       expect(await before.handler(batch(event))).toEqual(nothingFailed)
 
-    const later = orderDesk(table, common)
+    const later = setUpOrderConsumer(table, common)
     const replay = sqsEvent([eventBridgeEvent(unknown, { isReplay: true })])
     for (const message of [replay, replay]) expect(await later.handler(message)).toEqual(nothingFailed)
-    expect(later.told).toEqual(told)
+    expect(later.seenOrder).toEqual(told)
   },
 )
 

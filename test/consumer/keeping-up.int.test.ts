@@ -3,8 +3,8 @@ import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
 import { chunk } from '../../lib/util/collections.js'
-import { runHere } from '../support/cli/run-cli.js'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { runCli } from '../support/cli/run-cli.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
@@ -14,7 +14,7 @@ it('a reversed backlog needs no wait for each event, and an operator can skip it
     queues,
     documents,
     outbox: writer,
-  } = await startOutboxCloud(
+  } = await setUpOutboxCloud(
     () => ({ monitoring: false }),
     {},
     {},
@@ -52,7 +52,7 @@ it('a reversed backlog needs no wait for each event, and an operator can skip it
     vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
     const place = `--stack Shop --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
-    const { code, out, error } = await runHere(`${command} ${place}`.split(' '), ask)
+    const { code, out, error } = await runCli(`${command} ${place}`.split(' '), ask)
     return `${code} ${error}${out}`
   }
   const skip = (flags: string, role?: string, ask?: () => Promise<string>) =>

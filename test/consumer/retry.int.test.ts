@@ -12,7 +12,7 @@ import type { ConsumerRetryProps, TransactionalOutbox } from 'serverless-outbox/
 import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
@@ -35,7 +35,7 @@ function addDesk(stack: Stack, outbox: TransactionalOutbox, id: Desk, retry: Con
 }
 
 async function start(customEventBus: boolean, desks: readonly Desk[], retry: ConsumerRetryProps = {}) {
-  const { cloud, outbox, documents, queues } = await startOutboxCloud(
+  const { cloud, outbox, documents, queues } = await setUpOutboxCloud(
     () => ({
       ...(customEventBus && { customEventBus }),
       sweeper: { interval: Duration.hours(1) },

@@ -5,7 +5,7 @@ import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
-import { orderDesk } from '../support/order-consumer.js'
+import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
@@ -26,7 +26,7 @@ it('with `hold`, two events a second on one aggregate never wait longer than the
   })
   const start = Date.now()
   const delays: number[] = []
-  const desk = orderDesk(
+  const desk = setUpOrderConsumer(
     await engine.table(),
     { allEventsOf: 'Order', hold: { start: 'first', ...HOLD } },
     ({ aggregateVersion = 0 }) => delays.push(Date.now() - start - aggregateVersion * 500),
@@ -52,6 +52,9 @@ it('with `hold`, two events a second on one aggregate never wait longer than the
   }
 
   expect(held).toBeGreaterThan(EVENTS / 4)
-  expect(desk.told).toEqual(['1 first', ...Array.from({ length: EVENTS - 1 }, (_, at) => `${at + 2} next`)])
+  expect(desk.seenOrder).toEqual([
+    '1 first',
+    ...Array.from({ length: EVENTS - 1 }, (_, at) => `${at + 2} next`),
+  ])
   expect(Math.max(...delays)).toBeLessThan(2000)
 })

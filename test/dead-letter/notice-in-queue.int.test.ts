@@ -3,7 +3,7 @@ import { type FauxqsServer, startFauxqs } from 'fauxqs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { notice } from '../../lib/dead-letter/notice.js'
 import { DeadLetterQueue } from '../../lib/dead-letter/send-notices.js'
-import { aDeath } from '../support/delivery/dead-letters.js'
+import { makeDeath } from '../support/delivery/dead-letters.js'
 
 // The emulator refuses the characters and the sizes that SQS refuses, and, unlike SQS, those beyond U+FFFF: they
 // are in the unit test of the notice.
@@ -27,7 +27,7 @@ afterAll(async () => {
 })
 
 async function received(item: Readonly<Record<string, unknown>>, errorCode?: string) {
-  const death = aDeath(item, errorCode === undefined ? {} : { errorCode })
+  const death = makeDeath(item, errorCode === undefined ? {} : { errorCode })
   await new DeadLetterQueue({ client, queueUrl }).send(notice(death, { tableName: 'shop-table' }))
   const { Messages } = await client.send(
     new ReceiveMessageCommand({ QueueUrl: queueUrl, MessageAttributeNames: ['All'], VisibilityTimeout: 600 }),

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { jsonDepth, notice } from '../../lib/dead-letter/notice.js'
-import { aDeath } from '../support/delivery/dead-letters.js'
+import { makeDeath } from '../support/delivery/dead-letters.js'
 
 const TABLE = { tableName: 'shop-table' }
 const MIB = 1024 * 1024
@@ -9,12 +9,12 @@ const MIB = 1024 * 1024
 // What SQS takes: https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
 const ALLOWED = /^[\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]*$/u
 
-const bodyOf = (item: Readonly<Record<string, unknown>>): string => notice(aDeath(item), TABLE).body
+const bodyOf = (item: Readonly<Record<string, unknown>>): string => notice(makeDeath(item), TABLE).body
 const detailOfSize = (bytes: number): string => JSON.stringify({ data: 'x'.repeat(bytes - 11) })
 
 describe('the notice of a dead letter', () => {
   it('tells everything about the event and where its row is', () => {
-    const { body } = notice(aDeath(), TABLE)
+    const { body } = notice(makeDeath(), TABLE)
     expect(JSON.parse(body)).toEqual({
       notice: 'outbox-dead-letter',
       version: 1,
@@ -36,7 +36,7 @@ describe('the notice of a dead letter', () => {
   })
 
   it('has what the list of messages in the console shows as attributes', () => {
-    expect(notice(aDeath(), TABLE).attributes).toEqual({
+    expect(notice(makeDeath(), TABLE).attributes).toEqual({
       eventId: 'e1',
       eventType: 'ThingHappened',
       aggregateType: 'thing',

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { notice } from '../../lib/dead-letter/notice.js'
 import { readRedriveMessage } from '../../lib/dead-letter/redrive-message.js'
-import { aDeath } from '../support/delivery/dead-letters.js'
+import { makeDeath } from '../support/delivery/dead-letters.js'
 
 const TABLE = { tableName: 'shop-table', keys: { partitionKey: 'pk', sortKey: 'sk' } }
 const NO_SORT_KEY = { tableName: 'shop-table', keys: { partitionKey: 'pk' } }
@@ -20,7 +20,7 @@ describe('a redrive is asked for by', () => {
     ['a notice whose detail was left out', { obDetail: '\u0001'.repeat(390_000) }],
     ['a notice of an edited row', { obDetail: undefined, obType: 5 }],
   ])('%s, as it was sent', (_, item) => {
-    const { body } = notice(aDeath(item), TABLE)
+    const { body } = notice(makeDeath(item), TABLE)
     expect(readRedriveMessage(body, TABLE)).toEqual({ kind: 'request', request: REQUEST })
   })
 

@@ -6,7 +6,7 @@ import { readRow } from '../../lib/delivery/pending-row.js'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { keyAttributes, type RowKey, rowKey } from '../../lib/store/row.js'
-import { aDeath, DIED_AT, deadItem, sqsEvent } from '../support/delivery/dead-letters.js'
+import { DIED_AT, deadItem, makeDeath, sqsEvent } from '../support/delivery/dead-letters.js'
 import { RecordingSink } from '../support/delivery/recording-sink.js'
 import { outboxItem } from '../support/delivery/rows.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
@@ -41,7 +41,7 @@ const get = async (table: EngineTable, key: RowKey): Promise<Record<string, unkn
 async function noticeFrom(table: EngineTable, key: RowKey, diedAt: string = DIED_AT): Promise<string> {
   const row = readRow({ ...(await get(table, key)) }, key)
   if (row === undefined) throw new TypeError('There is no such row')
-  return notice(aDeath({}, { row, diedAt }), table).body
+  return notice(makeDeath({}, { row, diedAt }), table).body
 }
 
 /** A worker of its own; two of them share nothing but the table. */

@@ -2,7 +2,7 @@ import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { DeadLetterQueue, sendNotices } from '../../lib/dead-letter/send-notices.js'
-import { aDeath } from '../support/delivery/dead-letters.js'
+import { makeDeath } from '../support/delivery/dead-letters.js'
 import { MemoryStore } from '../support/delivery/memory-store.js'
 import { RecordingSink } from '../support/delivery/recording-sink.js'
 import { makeRow, outboxItem } from '../support/delivery/rows.js'
@@ -20,7 +20,7 @@ function world(ids: readonly string[]) {
     const row = makeRow({ aggregateId: 'a', id })
     const item = { ...outboxItem('a', id), obStatus: 'DEAD', obShard: `N${row.shard.slice(1)}` }
     store.put(row.key, { ...item, obDiedAt: DIED_AT })
-    return aDeath({}, { row, diedAt: DIED_AT })
+    return makeDeath({}, { row, diedAt: DIED_AT })
   })
   const send = (time = 10_000): Promise<number> =>
     sendNotices(deaths, {

@@ -4,11 +4,11 @@ import { Redrive } from '../../lib/dead-letter/redrive.js'
 import { sqsEvent } from '../support/delivery/dead-letters.js'
 import { idOf } from '../support/delivery/rows.js'
 import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/delivery/scripted-destination.js'
-import { HOUR, keyOf, MINUTE, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, keyOf, MINUTE, type SweeperSetup, setUpSweeper } from '../support/delivery/sweeper.js'
 
 const NONE = { batchItemFailures: [] }
 
-function redriveOf({ store, sink, clock }: SweeperWorld) {
+function redriveOf({ store, sink, clock }: SweeperSetup) {
   const redrive = new Redrive({
     store,
     telemetry: sink,
@@ -20,10 +20,10 @@ function redriveOf({ store, sink, clock }: SweeperWorld) {
   return (body: string) => redrive.handle(sqsEvent([body]), { getRemainingTimeInMillis: () => 60_000 })
 }
 
-const notices = ({ sqs }: SweeperWorld): string[] =>
+const notices = ({ sqs }: SweeperSetup): string[] =>
   sqs.commandCalls(SendMessageCommand).map(({ args }) => String(args[0].input.MessageBody))
 
-async function pass(world: SweeperWorld, sweeps: number, apart = MINUTE): Promise<void> {
+async function pass(world: SweeperSetup, sweeps: number, apart = MINUTE): Promise<void> {
   for (let sweep = 0; sweep < sweeps; sweep += 1) {
     world.clock.advance(apart)
     await world.sweep()
@@ -31,7 +31,7 @@ async function pass(world: SweeperWorld, sweeps: number, apart = MINUTE): Promis
 }
 
 it('an event that is rejected again is dead again at once: one try, one more death, one more notice', async () => {
-  const world = sweeperWorld({}, { answer: each(() => MALFORMED) })
+  const world = setUpSweeper({}, { answer: each(() => MALFORMED) })
   const redrive = redriveOf(world)
   world.write('R', ['a1'], 0)
   await pass(world, 1)
@@ -49,7 +49,7 @@ it('an event that is rejected again is dead again at once: one try, one more dea
 })
 
 it('the notices of its earlier deaths do nothing any more', async () => {
-  const world = sweeperWorld({}, { answer: each(() => MALFORMED) })
+  const world = setUpSweeper({}, { answer: each(() => MALFORMED) })
   const redrive = redriveOf(world)
   world.write('R', ['a1'], 0)
   await pass(world, 1)
@@ -61,7 +61,7 @@ it('the notices of its earlier deaths do nothing any more', async () => {
 })
 
 it('an event that fails while others pass backs off again, and is given up as late as the first time', async () => {
-  const world = sweeperWorld(
+  const world = setUpSweeper(
     { backoff: { base: MINUTE, cap: 2 * HOUR } },
     { answer: each((event) => (idOf(event) === 'a1' ? REFUSED : ACCEPTED)) },
   )
@@ -98,7 +98,7 @@ it('an event that fails while others pass backs off again, and is given up as la
 }, 60_000)
 
 it('once the cause is repaired, the redrive delivers', async () => {
-  const world = sweeperWorld({}, { answer: each(() => MALFORMED) })
+  const world = setUpSweeper({}, { answer: each(() => MALFORMED) })
   const redrive = redriveOf(world)
   world.write('R', ['a1'], 0)
   await pass(world, 1)

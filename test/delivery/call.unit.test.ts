@@ -8,7 +8,7 @@ import {
   REFUSED,
   THROTTLED,
   UNAVAILABLE,
-  untilProbe,
+  untilHealthCheck,
 } from '../support/delivery/scripted-destination.js'
 import { FakeClock } from '../support/fake-clock.js'
 
@@ -41,7 +41,7 @@ describe.each([
   })
 
   it('is published if an outage ended just before the probe', async () => {
-    const { kinds, retried, requests } = await deliver(makeRows('a'), untilProbe(onlyA))
+    const { kinds, retried, requests } = await deliver(makeRows('a'), untilHealthCheck(onlyA))
     expect([kinds, retried]).toEqual([{ a1: 'published' }, 1])
     expect(requests).toEqual(['a1', 'probe', 'a1'])
   })
@@ -81,7 +81,7 @@ describe('a lone event whose call gets no response', () => {
   })
 
   it('keeps its place in the order if the outage ended just before the probe', async () => {
-    const script = { ...silent, ...untilProbe(silent.answer) }
+    const script = { ...silent, ...untilHealthCheck(silent.answer) }
     const { destination } = await deliver(makeRows('aa'), script, { strictOrder: true })
     expect(destination.accepted.map(idOf)).toEqual(['a1', 'a2'])
   })

@@ -5,18 +5,18 @@ import {
   BUS,
   CALL_TIMEOUT,
   EVENT,
-  type EventBridgeFixture,
-  eventBridge,
+  type EventBridgeSetup,
+  setUpEventBridge,
 } from '../support/delivery/event-bridge.js'
 
 const MINUTE = 60_000
 
 /** What the client was asked, in order. */
-const asked = ({ client }: EventBridgeFixture): string[] =>
+const asked = ({ client }: EventBridgeSetup): string[] =>
   client.calls().map(({ args: [command] }) => command.constructor.name.replace(/Command$/, ''))
 
-function withAcceptingBus(): EventBridgeFixture {
-  const fixture = eventBridge()
+function withAcceptingBus(): EventBridgeSetup {
+  const fixture = setUpEventBridge()
   fixture.client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
   return fixture
 }

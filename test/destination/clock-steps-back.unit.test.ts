@@ -1,10 +1,10 @@
 import { DescribeEventBusCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { expect, it } from 'vitest'
-import { awsError, EVENT, eventBridge } from '../support/delivery/event-bridge.js'
+import { awsError, EVENT, setUpEventBridge } from '../support/delivery/event-bridge.js'
 
 // "accepted by a bus seen to exist within the last minute": a clock that is set back makes an old sighting young.
 it('looks at the bus again when the clock was set back since the last look', async () => {
-  const { destination, client, clock } = eventBridge()
+  const { destination, client, clock } = setUpEventBridge()
   client.on(DescribeEventBusCommand).resolves({})
   client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
   await destination.send([EVENT])

@@ -1,10 +1,10 @@
 import { DescribeEventBusCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
-import { awsError, BUS, EVENT, eventBridge } from '../support/delivery/event-bridge.js'
+import { awsError, BUS, EVENT, setUpEventBridge } from '../support/delivery/event-bridge.js'
 
 describe('a call to EventBridge', () => {
   it('carries each event exactly as it was written', async () => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }, { EventId: '2' }] })
     const plain = {
       id: 'e2',
@@ -44,7 +44,7 @@ describe('a call to EventBridge', () => {
   })
 
   it('is read entry by entry, in order', async () => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({
       FailedEntryCount: 2,
       Entries: [
@@ -63,7 +63,7 @@ describe('a call to EventBridge', () => {
     [[], ['internal', 'internal']],
     [undefined, ['internal', 'internal']],
   ])('whose answer lacks entries proves nothing about those: %j', async (Entries, kinds) => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({ FailedEntryCount: 0, Entries })
     expect(await destination.send([EVENT, EVENT])).toMatchObject({
       kind: 'answered',
@@ -72,7 +72,7 @@ describe('a call to EventBridge', () => {
   })
 
   it('that fails as a whole is an answer, too: nothing is thrown', async () => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client
       .on(PutEventsCommand)
       .rejectsOnce(awsError('InternalException', 500))
@@ -84,7 +84,7 @@ describe('a call to EventBridge', () => {
   })
 
   it('states the limits of EventBridge', () => {
-    const { destination } = eventBridge()
+    const { destination } = setUpEventBridge()
     expect([destination.maxEntries, destination.maxBytes]).toEqual([10, 1_000_000])
     // 14 bytes for the time; bus name and trace header do not count.
     const letters = {
@@ -100,7 +100,7 @@ describe('a call to EventBridge', () => {
 
 describe('the probe', () => {
   it('sends the heartbeat event and is content when it is accepted', async () => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
     expect(await destination.probe()).toBeUndefined()
     expect(client.commandCalls(PutEventsCommand).map(({ args }) => args[0].input)).toEqual([
@@ -123,19 +123,19 @@ describe('the probe', () => {
     [{ Entries: [] }, 'NoAnswer'],
     [{}, 'NoAnswer'],
   ])('says what is wrong when the answer is %j', async (answer, code) => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves(answer)
     expect(await destination.probe()).toMatchObject({ code })
   })
 
   it('says what is wrong when the call fails', async () => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).rejects(awsError('AccessDeniedException', 403))
     expect(await destination.probe()).toEqual({ code: 'AccessDeniedException', message: 'Because' })
   })
 
   it('sends nothing when the bus is missing', async () => {
-    const { destination, client } = eventBridge()
+    const { destination, client } = setUpEventBridge()
     client.on(DescribeEventBusCommand).rejects(awsError('ResourceNotFoundException', 400))
     expect(await destination.probe()).toMatchObject({ code: 'ResourceNotFoundException' })
     expect(client.commandCalls(PutEventsCommand)).toEqual([])

@@ -1,11 +1,11 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { contractsWorkspace } from '../support/cli/contracts-project.js'
+import { setUpContracts } from '../support/cli/contracts-project.js'
 import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
 import { shellCommands, shellWords } from '../support/docs/shell.js'
 import { runnerOf } from './runner-of.js'
 
 it('the commands for contracts write them, check them, and name what breaks', async () => {
-  const { event, contracts, remove } = await contractsWorkspace()
+  const { event, contracts, remove } = await setUpContracts()
   onTestFinished(remove)
   const before = await event('OrderPaid', 1, 'z.object({ total: z.object({ cents: z.int() }) })')
   const commands = WRITTEN_PAGES.flatMap((page) =>

@@ -6,7 +6,7 @@ import { defineEvent } from 'serverless-outbox'
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { HEARTBEAT } from '../../lib/telemetry/names.js'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 const HANDLER = `export const handler = async ({ Records }) =>
@@ -29,7 +29,7 @@ it.each([
     onTestFinished(() => rm(code, { recursive: true }))
     await writeFile(join(code, 'index.mjs'), HANDLER)
     const { source } = HEARTBEAT
-    const { cloud, outbox } = await startOutboxCloud(
+    const { cloud, outbox } = await setUpOutboxCloud(
       () => ({ ...bus, source }),
       { source },
       {},

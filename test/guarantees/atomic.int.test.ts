@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
 it('writes nothing and publishes nothing when a condition fails', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { outbox, ledger } = fixture
   const aggregateId = randomUUID()
   const refused = thingHappened.create({ aggregateId, data: { text: 'refused' } })
@@ -38,7 +38,7 @@ it('writes nothing and publishes nothing when a condition fails', async () => {
 })
 
 it('publishes nothing of a transaction whose function throws', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { outbox, cloud } = fixture
   await expect(
     outbox.transact((tx) => {

@@ -1,7 +1,7 @@
 import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, Billing, ProjectionType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
@@ -38,7 +38,7 @@ it.each([
   { title: 'without a sort key', sortKey: undefined },
 ])('works on an existing table $title, with indexes on status, time and source', async ({ sortKey }) => {
   const keys = { partitionKey: 'hk', sortKey }
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     (stack) => ({ table: existingTable(stack, sortKey), keys, ttlAttribute: 'deleteAfter' }),
     { keys },
   )

@@ -1,13 +1,13 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { Outbox } from 'serverless-outbox'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
 // A replica of a global table has the rows of all Regions in its stream; only the Region of the writer publishes.
 it('leaves rows of another Region to that Region', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, ledger, tableName } = fixture
   const client = new DynamoDBClient({ ...cloud.clientConfig, region: 'eu-west-1' })
   const elsewhere = new Outbox({ tableName, source: 'guarantees', client })

@@ -1,13 +1,13 @@
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
 
 // Round by round: three good events and one that can never be sent; the relay dies before or after its nth call.
 it('the relay killed before and after each of its calls loses nothing', { timeout: 180_000 }, async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, ledger, documents, relay } = fixture
   let plan: { readonly operation: string; readonly nth: number; readonly after: boolean } | undefined
   let seen = 0

@@ -1,14 +1,14 @@
 import { Ledger } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 // U+FFFE and U+FFFF are legal in JSON and in DynamoDB, and SQS refuses a message that holds one.
 it.each(['\ufffe', '\uffff'])(
   'an event with %j in its data arrives in a queue behind a rule',
   async (text) => {
-    const { outbox, ledger } = await startOutboxCloud()
+    const { outbox, ledger } = await setUpOutboxCloud()
     const event = thingHappened.create({ aggregateId: '1', data: { text } })
     await outbox.transact((tx) => tx.publish(event))
     ledger.acknowledge(event.eventId)

@@ -3,7 +3,7 @@ import { AttributeType, Billing, ProjectionType, StreamViewType, TableV2 } from 
 import { defineEvent } from 'serverless-outbox'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
@@ -34,7 +34,7 @@ it.each([
   ['hash.key', undefined],
 ])('odd aggregate ids, keys %s %s', async (partitionKey, sortKey) => {
   const keys = { partitionKey, sortKey }
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     (stack) =>
       sortKey !== undefined
         ? {}
@@ -81,7 +81,7 @@ it.each([
 })
 
 it('rows deleted, written anew and changed before and while the relay looks: nothing uncommitted goes out, nothing blocks', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, documents, tableName, ledger } = fixture
   const event = thingHappened.create({ aggregateId: 'a', data: { text: 'gone' } })
   const twice = thingHappened.create({ aggregateId: 'a', data: { text: 'twice' } })

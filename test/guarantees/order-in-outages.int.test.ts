@@ -1,6 +1,6 @@
 import { AwsError, ConnectionReset } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
 
@@ -18,7 +18,7 @@ it.each([11])('seed %i: outages reverse nothing', { timeout: 120_000 }, async (s
     state = (state * 1664525 + 1013904223) % 2 ** 32
     return state / 2 ** 32
   }
-  const { cloud, outbox, ledger, relay } = await startOutboxCloud(
+  const { cloud, outbox, ledger, relay } = await setUpOutboxCloud(
     () => ({ relay: { batchSize: 15 } }),
     {},
     { streams: { shuffle: false, delayedTransactions: 0 } },

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
 
@@ -7,7 +7,7 @@ it('sends the events of an aggregate in the order of its versions', async () => 
   // The order of the stream is what the relay keeps: here it is that of the commits, which AWS does not promise for
   // transactions.
   const streams = { shuffle: false, delayedTransactions: 0 }
-  const { cloud, outbox, ledger } = await startOutboxCloud(undefined, {}, { streams })
+  const { cloud, outbox, ledger } = await setUpOutboxCloud(undefined, {}, { streams })
   const aggregates = ['a', 'b', 'c']
   const expected = new Map<string, string[]>(aggregates.map((id) => [id, []]))
   for (let version = 0; version < 12; version += 1) {

@@ -1,7 +1,7 @@
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
-import { type OutboxCloud, startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
@@ -9,7 +9,7 @@ const AGGREGATES = 10
 const POISON = 'this is no JSON, and cannot be sent'
 
 it('delivers every good event and makes each poisoned one a dead letter with its whole event', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, ledger, documents, deadLetterQueueUrl } = fixture
   const poisoned: string[] = []
   for (let aggregate = 0; aggregate < AGGREGATES; aggregate += 1) {
@@ -65,7 +65,7 @@ interface NoticeBody {
   readonly event: { readonly eventId: string; readonly detail: string }
 }
 
-async function receiveNotices({ queues }: OutboxCloud, QueueUrl: string): Promise<NoticeBody[]> {
+async function receiveNotices({ queues }: OutboxCloudSetup, QueueUrl: string): Promise<NoticeBody[]> {
   const notices: NoticeBody[] = []
   while (true) {
     const { Messages = [] } = await queues.send(

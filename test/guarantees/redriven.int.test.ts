@@ -1,7 +1,7 @@
 import { ReceiveMessageCommand, SendMessageCommand, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
 import { UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it, vi } from 'vitest'
-import { type OutboxCloud, startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
@@ -9,8 +9,8 @@ import { thingHappened } from '../support/events.js'
 vi.setConfig({ testTimeout: 240_000 })
 
 /** A dead letter whose notice is in the queue, made by a row that somebody broke before the relay saw it. */
-async function startWithDeadLetter(): Promise<OutboxCloud & { readonly mend: () => Promise<void> }> {
-  const fixture = await startOutboxCloud()
+async function startWithDeadLetter(): Promise<OutboxCloudSetup & { readonly repair: () => Promise<void> }> {
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, ledger, documents, tableName, relay } = fixture
   // The relay cannot tell anybody: the sweeper has to.
   cloud.faults.inject({
@@ -30,7 +30,7 @@ async function startWithDeadLetter(): Promise<OutboxCloud & { readonly mend: () 
   await cloud.clock.advance('15m')
   return {
     ...fixture,
-    mend: async () => {
+    repair: async () => {
       await documents.send(
         new UpdateCommand({
           TableName: tableName,
@@ -43,18 +43,18 @@ async function startWithDeadLetter(): Promise<OutboxCloud & { readonly mend: () 
   }
 }
 
-function arnOf({ cloud }: OutboxCloud, queueUrl: string): string {
+function arnOf({ cloud }: OutboxCloudSetup, queueUrl: string): string {
   return `arn:aws:sqs:${cloud.region}:${cloud.accountId}:${queueUrl.slice(queueUrl.lastIndexOf('/') + 1)}`
 }
 
 it('a dead letter that is mended and moved to the redrive queue is delivered', async () => {
   const fixture = await startWithDeadLetter()
-  const { cloud, queues, ledger, deadLetterQueueUrl, redriveQueueUrl, mend } = fixture
+  const { cloud, queues, ledger, deadLetterQueueUrl, redriveQueueUrl, repair } = fixture
   const [dead] = await readRows(fixture)
   expect(dead).toMatchObject({ obStatus: 'DEAD', obDeaths: 1, obAttempts: 1 })
   expect(String(dead?.['obShard'])).toMatch(/^D#/)
 
-  await mend()
+  await repair()
   // As the console does it: back to the source is not possible, for the notice was sent to the dead-letter queue.
   await queues.send(
     new StartMessageMoveTaskCommand({
@@ -72,12 +72,12 @@ it('a dead letter that is mended and moved to the redrive queue is delivered', a
 
 it('the same notice twice is one redelivery', async () => {
   const fixture = await startWithDeadLetter()
-  const { cloud, queues, ledger, deadLetterQueueUrl, redriveQueueUrl, mend } = fixture
+  const { cloud, queues, ledger, deadLetterQueueUrl, redriveQueueUrl, repair } = fixture
   const { Messages: [notice] = [] } = await queues.send(
     new ReceiveMessageCommand({ QueueUrl: deadLetterQueueUrl, MaxNumberOfMessages: 1 }),
   )
   const MessageBody = notice?.Body ?? ''
-  await mend()
+  await repair()
   for (let times = 0; times < 2; times += 1) {
     await queues.send(new SendMessageCommand({ QueueUrl: redriveQueueUrl, MessageBody }))
     await cloud.clock.advance('10m')

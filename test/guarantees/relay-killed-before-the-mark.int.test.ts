@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
 
 it('delivers an event again, with the same id and bytes, when the relay dies after PutEvents', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, ledger, relay } = fixture
   let kills = 0
   let killed = 0
@@ -38,7 +38,7 @@ it('delivers an event again, with the same id and bytes, when the relay dies aft
 })
 
 it('repeats nothing of a rewound batch that was marked', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, ledger, relay } = fixture
   let marked: Promise<unknown> | undefined
   let kills = 0

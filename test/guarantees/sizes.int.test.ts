@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 // AWS counts PutEvents by a formula of its own and refuses a call of 1 MB or more for all its entries.
@@ -11,7 +11,7 @@ interface Entry {
 }
 
 it('delivers events from the smallest to the largest in calls below the limit', async () => {
-  const { cloud, outbox, ledger } = await startOutboxCloud()
+  const { cloud, outbox, ledger } = await setUpOutboxCloud()
   const texts = [
     'x',
     '',
@@ -47,7 +47,7 @@ it('delivers events from the smallest to the largest in calls below the limit', 
 })
 
 it('refuses an event over the limit before anything is sent', async () => {
-  const { cloud, outbox } = await startOutboxCloud()
+  const { cloud, outbox } = await setUpOutboxCloud()
   const event = thingHappened.create({ aggregateId: '1', data: { text: 'x'.repeat(390_000) } })
   await expect(
     outbox.transact((tx) => {

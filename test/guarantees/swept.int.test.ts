@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { published } from './published.js'
@@ -9,7 +9,7 @@ import { published } from './published.js'
 vi.setConfig({ testTimeout: 240_000 })
 
 it('an event that EventBridge fails on alone is handed over, and swept once it passes', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
   const { cloud, outbox, ledger } = fixture
   cloud.faults.inject({
     service: 'events',
@@ -43,7 +43,7 @@ it('an event that EventBridge fails on alone is handed over, and swept once it p
 })
 
 it('a delayed event is sent when it is due', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(10) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(10) } }))
   const { cloud, outbox, ledger } = fixture
   const availableAt = new Date(cloud.clock.now() + 3 * 60 * 60_000)
   const event = thingHappened.create({ aggregateId: 'later', data: { text: 'later' }, availableAt })

@@ -1,6 +1,6 @@
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
@@ -17,7 +17,7 @@ it.each([
   // Its own bytes leave no room for the marks.
   { title: 'a row that fills its item', edit: { note: '' }, big: true },
 ])('$title: the other aggregates’ rows are marked, and later events come', async ({ edit, big }) => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, documents } = fixture
   const good = Array.from({ length: 10 }, (_, index) =>
     thingHappened.create({ aggregateId: `good-${index}`, data: { text: 'x' } }),

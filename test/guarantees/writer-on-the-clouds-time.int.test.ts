@@ -2,13 +2,13 @@ import { Duration } from 'aws-cdk-lib'
 import { Outbox } from 'serverless-outbox'
 import { jsonResponse } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 it("a writer may take the local cloud's time: what it writes bears it, and its retries wait by it", async () => {
   // The schedule catches up on every sweep that the jump skips.
   const sweeper = { interval: Duration.minutes(30) }
-  const { cloud, documents, tableName, ledger } = await startOutboxCloud(() => ({ sweeper }))
+  const { cloud, documents, tableName, ledger } = await setUpOutboxCloud(() => ({ sweeper }))
   cloud.clock.jump('3d')
   const outbox = new Outbox({ tableName, source: 'guarantees', client: documents, clock: cloud.clock })
   let conflicts = 0

@@ -77,7 +77,7 @@ export class Environment {
         this.line.suspend({ name: 'sleep', effect: () => undefined, wakesAt: now() + milliseconds }),
     }
     this.destination = new EventBridgeDestination({
-      client: this.#eventBridge(),
+      client: this.#setUpEventBridge(),
       eventBusArn: BUS,
       name: 'shop-outbox',
       callTimeout: CALL_TIMEOUT,
@@ -96,7 +96,7 @@ export class Environment {
     })
   }
 
-  #eventBridge(): EventBridgeClient {
+  #setUpEventBridge(): EventBridgeClient {
     const { bus, now } = this.#surroundings
     return answeringClient(EVENT_BRIDGE, {
       DescribeEventBusCommand: () =>

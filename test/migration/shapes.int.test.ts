@@ -4,7 +4,7 @@ import { build } from 'esbuild'
 import { defineEvent, Outbox } from 'serverless-outbox'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import * as z from 'zod'
-import { operateCloud } from '../support/cli/cli-cloud.js'
+import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { runInShop } from '../support/cli/run-cli.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
 import { checkOut } from '../support/earlier-releases.js'
@@ -31,7 +31,7 @@ describe.each([
   ['classic', {}],
   ['custom', { customEventBus: true }],
 ] as const)('on a %s bus, flat and bare events keep their bytes', async (_, bus) => {
-  const fixture = await operateCloud({
+  const fixture = await setUpCliCloud({
     ...bus,
     archive: true,
 

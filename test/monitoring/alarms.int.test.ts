@@ -12,11 +12,11 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
 import {
   killCaller,
-  type OutboxCloud,
+  type OutboxCloudSetup,
   REDRIVE,
   RELAY,
   SWEEPER,
-  startOutboxCloud,
+  setUpOutboxCloud,
 } from '../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../support/cloud/queues.js'
 import { editRow } from '../support/cloud/rows.js'
@@ -27,7 +27,7 @@ vi.setConfig({ testTimeout: 240_000 })
 
 const OF_CONSUMER = ['consumer-dead-letters', 'consumer-undelivered']
 
-interface MonitoredCloud extends OutboxCloud {
+interface MonitoredCloud extends OutboxCloudSetup {
   readonly undeliveredQueueUrl: string
   /** The names of the alarms of the template, without their owner's. */
   readonly ringing: () => Promise<string[]>
@@ -39,7 +39,7 @@ async function startMonitoredCloud(): Promise<MonitoredCloud> {
   const code = await mkdtemp(join(tmpdir(), 'outbox-monitoring-'))
   onTestFinished(() => rm(code, { recursive: true }))
   await writeFile(join(code, 'index.mjs'), "export const handler = () => { throw new Error('no') }")
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     (stack) => ({
       relay: { maxRecordAge: Duration.minutes(3) },
       archive: true,

@@ -8,7 +8,7 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
 import { keptKey } from '../../lib/dead-letter/kept-letter.js'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 const HANDLER = `
@@ -28,7 +28,7 @@ it('the alarms of a consumer with retry ring by the metrics that it and its keep
   onTestFinished(() => rm(code, { recursive: true }))
   const stdin = { contents: HANDLER, resolveDir: import.meta.dirname }
   await build({ stdin, outfile: join(code, 'index.cjs'), bundle: true, platform: 'node' })
-  const { cloud, outbox } = await startOutboxCloud(
+  const { cloud, outbox } = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.hours(1) } }),
     {},
     {},

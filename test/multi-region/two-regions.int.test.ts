@@ -5,7 +5,7 @@ import { App, Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import { afterAll, beforeEach, expect, it, vi } from 'vitest'
 import { systemClock } from '../../lib/util/clock.js'
-import { runHere } from '../support/cli/run-cli.js'
+import { runCli } from '../support/cli/run-cli.js'
 import { editRow, type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { ordersApp } from './orders-app.js'
@@ -109,7 +109,7 @@ async function outboxIn({ cloud, stack, region }: RegionCloud, ...args: string[]
   vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', secretAccessKey)
   const flags = ['--stack', stack, '--endpoint-url', cloud.endpoint, '--region', region]
-  const { code, out, error } = await runHere([...args, ...flags])
+  const { code, out, error } = await runCli([...args, ...flags])
   return code === 0 ? out : `exit ${code}: ${out}${error}`
 }
 

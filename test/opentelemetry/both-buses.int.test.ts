@@ -6,8 +6,8 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { handlerBundle } from '../../scripts/handler-bundle.js'
-import { runHere } from '../support/cli/run-cli.js'
-import { startOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { runCli } from '../support/cli/run-cli.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { inSpan, startSdk } from '../support/opentelemetry.js'
 
@@ -22,7 +22,7 @@ it.each([
   ['a classic bus', {}],
   ['a custom bus', { customEventBus: true }],
 ] as const)('on %s, a retry, a redrive and a replay all link to the request', async (_, bus) => {
-  const { cloud, outbox } = await startOutboxCloud(
+  const { cloud, outbox } = await setUpOutboxCloud(
     () => ({ ...bus, sweeper: { interval: Duration.hours(1) }, monitoring: false }),
     { tracing: openTelemetry() },
     {},
@@ -41,7 +41,7 @@ it.each([
   onTestFinished(() => void vi.unstubAllEnvs())
   const run = async (command: string) => {
     const flags = ['--yes', '--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-    const ran = await runHere([...command.split(' '), ...flags])
+    const ran = await runCli([...command.split(' '), ...flags])
     expect(ran.code, ran.out + ran.error).toBe(0)
     await cloud.quiet()
   }

@@ -6,7 +6,7 @@ import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderPaid } from '../support/events.js'
 import { type Sdk, startSdk } from '../support/opentelemetry.js'
-import { orderDesk } from '../support/order-consumer.js'
+import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
@@ -36,13 +36,13 @@ function message(aggregateVersion: number) {
   ])
 }
 
-async function holding(before?: Parameters<typeof orderDesk>[2]) {
+async function holding(before?: Parameters<typeof setUpOrderConsumer>[2]) {
   const options = {
     tracing: openTelemetry(),
     allEventsOf: 'Order',
     hold: { start: 'first', ...HOLD },
   } as const
-  return orderDesk(await engine.table(), options, before)
+  return setUpOrderConsumer(await engine.table(), options, before)
 }
 
 const story = () =>

@@ -23,7 +23,7 @@ const deadLetterQueue = cloud.physicalId('Shop/Outbox/DeadLetterQueue')
 const redriveQueue = cloud.physicalId('Shop/Outbox/RedriveQueue')
 
 const idOf = ({ eventId }: OutboxEvent) => ({ names: { eventId } })
-const mend = async (event: OutboxEvent) => editRow(fixture, event, { obDetail: await wholeDetail(event) })
+const repair = async (event: OutboxEvent) => editRow(fixture, event, { obDetail: await wholeDetail(event) })
 
 async function writeDead(text: string): Promise<OutboxEvent> {
   const event = await writeBroken(text)
@@ -79,7 +79,7 @@ walk(fixture, DEAD_LETTERS, {
     expect(await step('outbox show <eventId> --stack <stack>', idOf(mended))).toMatch(
       /\nerror +InvalidRow: .*/,
     )
-    await mend(mended)
+    await repair(mended)
     expect(await step('outbox redrive <eventId> --stack <stack>', idOf(mended))).toContain(
       '1 redriven, 0 skipped, 0 failed, 0 missing\n1 notice deleted',
     )
@@ -107,7 +107,7 @@ walk(fixture, DEAD_LETTERS, {
     cloud.faults.clear()
     await cloud.clock.advance('5m')
     expect(await queueLength(queues, deadLetterQueue)).toBe(1)
-    await mend(event)
+    await repair(event)
   },
 
   'redrive-errors': async (step) => {
@@ -121,7 +121,7 @@ walk(fixture, DEAD_LETTERS, {
     expect(await ringing()).toContain('redrive-errors')
     await step('aws logs tail <RedriveLogs> --since 1h')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nredrive queue +[12] messages?\n/)
-    await mend(event)
+    await repair(event)
     expect(await step('outbox redrive <eventId> --stack <stack>', idOf(event))).toContain('1 redriven')
     heal()
     await cloud.clock.advance('16m')
@@ -132,7 +132,7 @@ walk(fixture, DEAD_LETTERS, {
   'redrives-failed': async (step) => {
     const stop = cloud.faults.inject({ service: 'dynamodb', caller: REDRIVE, kind: 'server-error' })
     const event = await writeDead('throttled')
-    await mend(event)
+    await repair(event)
     await moveNotices()
     await cloud.clock.advance('6m')
     expect(await ringing()).toContain('redrives-failed')
@@ -166,7 +166,7 @@ walk(fixture, DEAD_LETTERS, {
       await step(`aws logs tail <RedriveLogs> --since 1h --filter-pattern '{ $.messageId = "*" }'`),
     ).toMatch(/A redrive message was refused\. Expected/)
     expect(await step('outbox list --stack <stack> --status dead')).toContain('Thing/edited notice')
-    await mend(event)
+    await repair(event)
     await step('outbox redrive <eventId> --stack <stack>', idOf(event))
     while ((await queueLength(queues, redriveQueue)) > 0) await cloud.clock.advance('2m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })

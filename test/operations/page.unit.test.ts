@@ -1,13 +1,13 @@
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
-import { type AlarmProperties, alarmsOf, monitoredFixture } from '../support/cdk/monitored-stack.js'
+import { type AlarmProperties, alarmsOf, setUpMonitoredStack } from '../support/cdk/monitored-stack.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import { DEAD_LETTERS, DELIVERY, PROCEDURES, SWEEPS } from './parts.js'
 import { slug } from './slug.js'
 
 const sections = readRunbook()
-const template = monitoredFixture(
+const template = setUpMonitoredStack(
   (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),
   {
     env: { region: 'eu-west-1' },

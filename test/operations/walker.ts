@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { Ran } from '../support/cli/run-cli.js'
-import { runHere } from '../support/cli/run-cli.js'
+import type { CliResult } from '../support/cli/run-cli.js'
+import { runCli } from '../support/cli/run-cli.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import { shellWords } from '../support/docs/shell.js'
 import { AwsCli, type StandIns } from './aws-cli.js'
@@ -70,7 +70,7 @@ async function type(
   const [program, ...words] = shellWords(await placeholders(fixture, command, names))
   const ran =
     program === 'outbox'
-      ? await runOutbox(fixture, words)
+      ? await runCliProcess(fixture, words)
       : await runAws(fixture, words, standIns, linesBefore)
   expect({ command, code: ran.code, error: ran.code === code ? '' : ran.error }).toEqual({
     command,
@@ -81,14 +81,14 @@ async function type(
 }
 
 /** With the credentials of somebody in the environment, as on AWS; they say yes when they are asked. */
-async function runOutbox({ cloud }: RunbookCloud, words: readonly string[]): Promise<Ran> {
+async function runCliProcess({ cloud }: RunbookCloud, words: readonly string[]): Promise<CliResult> {
   const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
   Object.assign(process.env, {
     AWS_REGION: cloud.region,
     AWS_ACCESS_KEY_ID: accessKeyId,
     AWS_SECRET_ACCESS_KEY: secretAccessKey,
   })
-  return runHere([...words, '--endpoint-url', cloud.endpoint], async () => 'y')
+  return runCli([...words, '--endpoint-url', cloud.endpoint], async () => 'y')
 }
 
 async function runAws(
@@ -96,7 +96,7 @@ async function runAws(
   [service = '', operation = '', ...flags]: readonly string[],
   standIns: StandIns,
   linesBefore: ReadonlyMap<string, number>,
-): Promise<Ran> {
+): Promise<CliResult> {
   if (service === 'logs' && operation === 'tail')
     return { code: 0, out: logTail(cloud, flags, linesBefore), error: '' }
   try {

@@ -3,14 +3,14 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { Outbox } from 'serverless-outbox'
 import { afterAll, describe, expect, it } from 'vitest'
-import { operateCloud } from '../support/cli/cli-cloud.js'
+import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { documentClientWriter } from './document-client-writer.js'
 import { electroDbWriter } from './electrodb-writer.js'
 import { lowLevelWriter } from './low-level-writer.js'
 import { orderPlaced } from './order-placed.js'
 import { toolboxWriter } from './toolbox-writer.js'
 
-const { cloud, documents, tableName } = await operateCloud()
+const { cloud, documents, tableName } = await setUpCliCloud()
 const client = new DynamoDBClient(cloud.clientConfig)
 afterAll(() => client.destroy())
 const outbox = new Outbox({ tableName, source: 'shop', client: documents })

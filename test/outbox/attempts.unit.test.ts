@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { defineEvent, mayHaveCommitted, OutboxError, type Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
+import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
@@ -23,7 +23,7 @@ function paying() {
 
 describe('with `attempts`, work runs again', () => {
   it('after a failed condition, with a new transaction and a growing, random wait', async () => {
-    const { outbox, dynamodb, requests, waits } = mockedOutbox()
+    const { outbox, dynamodb, requests, waits } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejectsOnce(overtaken()).rejectsOnce(overtaken()).resolves({})
     const work = paying()
     expect(await outbox.transact(work, { attempts: 3 })).toBe(3)
@@ -41,7 +41,7 @@ describe('with `attempts`, work runs again', () => {
     ['CONDITION_FAILED', overtaken],
     ['CONFLICT', () => canceled('TransactionConflict', 'None')],
   ])('until the last attempt, whose %s is thrown', async (code, error) => {
-    const { outbox, dynamodb } = mockedOutbox()
+    const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(error())
     const work = paying()
     await expect(outbox.transact(work, { attempts: 4 })).rejects.toMatchObject({
@@ -52,7 +52,7 @@ describe('with `attempts`, work runs again', () => {
   })
 
   it('and may then decide to throw', async () => {
-    const { outbox, dynamodb } = mockedOutbox()
+    const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(overtaken())
     const refusal = new Error('already paid')
     const work = vi.fn().mockImplementationOnce(paying()).mockRejectedValue(refusal)
@@ -71,7 +71,7 @@ describe('with `attempts`, work runs again', () => {
 
 describe('work does not run again', () => {
   it('after a commit that may have happened, even if a condition then fails', async () => {
-    const { outbox, dynamodb } = mockedOutbox()
+    const { outbox, dynamodb } = setUpOutbox()
     const inProgress = Object.assign(new Error('still running'), { name: 'TransactionInProgressException' })
     dynamodb.on(TransactWriteCommand).rejectsOnce(inProgress).rejectsOnce(overtaken()).resolves({})
     const work = paying()
@@ -88,7 +88,7 @@ describe('work does not run again', () => {
     ['throttling', canceled('ThrottlingError', 'None')],
     ['a timeout', new Error('no response')],
   ])('after %s', async (_, error) => {
-    const { outbox, dynamodb } = mockedOutbox()
+    const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(error)
     const work = paying()
     await expect(outbox.transact(work, { attempts: 5 })).rejects.toThrow()
@@ -96,7 +96,7 @@ describe('work does not run again', () => {
   })
 
   it('after a failed condition in a transaction of its own', async () => {
-    const { outbox, dynamodb } = mockedOutbox()
+    const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(overtaken())
     const work = vi.fn(() => outbox.transact(paying()))
     await expect(outbox.transact(work, { attempts: 5 })).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
@@ -104,7 +104,7 @@ describe('work does not run again', () => {
   })
 
   it('by default, and the commit is the only call', async () => {
-    const { outbox, dynamodb } = mockedOutbox()
+    const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(overtaken())
     await expect(outbox.transact(paying())).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
     expect(dynamodb.calls()).toHaveLength(1)

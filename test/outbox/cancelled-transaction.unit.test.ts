@@ -3,7 +3,7 @@ import { marshall } from '@aws-sdk/util-dynamodb'
 import { describe, expect, it } from 'vitest'
 import type { Transaction } from '../../lib/outbox/transaction.js'
 import { anythingGoes } from '../support/events.js'
-import { canceled, type MockedOutbox, mockedOutbox, rawClient } from '../support/mocked-outbox.js'
+import { canceled, type OutboxSetup, rawClient, setUpOutbox } from '../support/mocked-outbox.js'
 
 /** Four actions, then an event: reasons come in this order. */
 function work(tx: Transaction): string {
@@ -15,8 +15,8 @@ function work(tx: Transaction): string {
   return 'done'
 }
 
-function failing(error: unknown, options?: Parameters<typeof mockedOutbox>[0]): MockedOutbox {
-  const mocked = mockedOutbox(options)
+function failing(error: unknown, options?: Parameters<typeof setUpOutbox>[0]): OutboxSetup {
+  const mocked = setUpOutbox(options)
   mocked.dynamodb.rejects(error as Error)
   return mocked
 }
@@ -65,7 +65,7 @@ describe('a failed condition', () => {
   })
 
   it('asks for the old item in every action', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     await outbox.transact(work)
     const actions =
       requests()[0]
@@ -94,7 +94,7 @@ describe('a failed condition', () => {
       },
       { relation: 'before', toMiddleware: 'serializerMiddleware', name: 'refuse' },
     )
-    const { outbox } = mockedOutbox({ client })
+    const { outbox } = setUpOutbox({ client })
     await expect(outbox.transact((tx) => tx.delete({ Key: { pk: 'a', sk: 'b' } }))).rejects.toMatchObject({
       details: { item: { n: '12345678901234567890.5' } },
     })
@@ -145,7 +145,7 @@ describe('another reason', () => {
     expect(requests()).toHaveLength(tries)
   })
 
-  it('that no time mends stops the tries, also beside one that time would mend', async () => {
+  it('that no time mends stops the tries, also beside one that time would repair', async () => {
     const { outbox, requests } = failing(
       canceled('ThrottlingError', 'ValidationError', 'None', 'None', 'None'),
     )

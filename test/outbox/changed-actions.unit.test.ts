@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { on, type Transaction } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
-import { canceled, mockedOutbox, rawClient } from '../support/mocked-outbox.js'
+import { canceled, rawClient, setUpOutbox } from '../support/mocked-outbox.js'
 import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
@@ -81,7 +81,7 @@ it('an item that is finished after `tx.put` commits in its final form, with one 
 })
 
 it('a change after the callback has returned is not sent, even in a retry', async () => {
-  const { outbox, dynamodb, requests } = mockedOutbox()
+  const { outbox, dynamodb, requests } = setUpOutbox()
   const values = { ':cents': -30 }
   dynamodb
     .on(TransactWriteCommand)
@@ -139,7 +139,7 @@ describe('there is no error and no warning if', () => {
       parsed: JSON.parse('{"__proto__":{"n":1}}'),
       nested: new Map([['tags', new Set(['x'])]]),
     }
-    await mockedOutbox({ client }).outbox.transact((tx) => tx.put({ Item }))
+    await setUpOutbox({ client }).outbox.transact((tx) => tx.put({ Item }))
     expect(sent).toStrictEqual([
       [{ Put: { Item, TableName: 'orders', ReturnValuesOnConditionCheckFailure: 'ALL_OLD' } }],
     ])

@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { anythingGoes } from '../support/events.js'
-import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
+import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 
 const conflict = canceled('None', 'TransactionConflict')
 const inProgress = Object.assign(new Error('in progress'), { name: 'TransactionInProgressException' })
 const event = anythingGoes.create({ aggregateId: '1', data: {} })
 
 function write(
-  outbox: ReturnType<typeof mockedOutbox>['outbox'],
+  outbox: ReturnType<typeof setUpOutbox>['outbox'],
   ran: () => void = () => undefined,
 ): Promise<string> {
   return outbox.transact((tx) => {
@@ -25,7 +25,7 @@ describe('a conflict with another transaction', () => {
     ['TransactionInProgressException', inProgress],
     ['a conflict and throttling together', canceled('ThrottlingError', 'TransactionConflict')],
   ])('passes: the same request is sent again under the same token (%s)', async (_, error) => {
-    const { outbox, dynamodb, requests, waits } = mockedOutbox()
+    const { outbox, dynamodb, requests, waits } = setUpOutbox()
     dynamodb.rejectsOnce(error).rejectsOnce(error).resolves({})
     let runs = 0
     const result = await write(outbox, () => {
@@ -42,7 +42,7 @@ describe('a conflict with another transaction', () => {
   })
 
   it('that does not pass ends as CONFLICT after six tries', async () => {
-    const { outbox, dynamodb, requests, waits } = mockedOutbox({ random: () => 0 })
+    const { outbox, dynamodb, requests, waits } = setUpOutbox({ random: () => 0 })
     dynamodb.rejects(conflict)
     await expect(write(outbox)).rejects.toMatchObject({
       code: 'CONFLICT',
@@ -57,14 +57,14 @@ describe('a conflict with another transaction', () => {
   })
 
   it('an unfinished transaction of the same token keeps the error of the SDK in the end', async () => {
-    const { outbox, dynamodb, requests } = mockedOutbox()
+    const { outbox, dynamodb, requests } = setUpOutbox()
     dynamodb.rejects(inProgress)
     await expect(write(outbox)).rejects.toBe(inProgress)
     expect(requests()).toHaveLength(6)
   })
 
   it('each operation has a token of its own', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     await write(outbox)
     await write(outbox)
     const [one, other] = requests()
@@ -74,7 +74,7 @@ describe('a conflict with another transaction', () => {
   it('the waits are spread at random between half and the whole', async () => {
     await fc.assert(
       fc.asyncProperty(fc.double({ min: 0, max: 0.999, noNaN: true }), async (random) => {
-        const { outbox, dynamodb, waits } = mockedOutbox({ random: () => random })
+        const { outbox, dynamodb, waits } = setUpOutbox({ random: () => random })
         dynamodb.rejects(conflict)
         await write(outbox).catch(() => undefined)
         expect(waits).toHaveLength(5)

@@ -2,7 +2,7 @@ import { expect, expectTypeOf, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, type OutboxEvent } from '../../lib/event/define-event.js'
 import type { UnitOfWork } from '../../lib/outbox/transaction.js'
-import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
+import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 
 const schema = z.object({ total: z.number() })
 const orderPaid = defineEvent('OrderPaid', { version: 1, aggregateType: 'Order', schema })
@@ -29,7 +29,7 @@ async function pay(order: Order, unit: UnitOfWork<OrderScope>): Promise<Order> {
 }
 
 // The adapter: the ten lines that know both.
-function orderUnit(outbox: ReturnType<typeof mockedOutbox>['outbox']): UnitOfWork<OrderScope> {
+function orderUnit(outbox: ReturnType<typeof setUpOutbox>['outbox']): UnitOfWork<OrderScope> {
   return {
     run: (work) =>
       outbox.transact((tx) =>
@@ -47,7 +47,7 @@ function orderUnit(outbox: ReturnType<typeof mockedOutbox>['outbox']): UnitOfWor
 }
 
 it('domain code changes an order and publishes its event in one transaction', async () => {
-  const { outbox, requests } = mockedOutbox()
+  const { outbox, requests } = setUpOutbox()
   const paid = await pay({ id: '1', version: 1, total: 5 }, orderUnit(outbox))
   expect(paid).toEqual({ id: '1', version: 2, total: 5 })
   expect(requests()).toHaveLength(1)
@@ -58,7 +58,7 @@ it('domain code changes an order and publishes its event in one transaction', as
 })
 
 it('domain code sees a lost race as an error of the outbox, by its code', async () => {
-  const { outbox, dynamodb } = mockedOutbox()
+  const { outbox, dynamodb } = setUpOutbox()
   dynamodb.rejects(canceled('ConditionalCheckFailed', 'None'))
   await expect(pay({ id: '1', version: 1, total: 5 }, orderUnit(outbox))).rejects.toMatchObject({
     code: 'CONDITION_FAILED',

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { KeyNames } from '../../lib/environment.js'
 import type { Transaction } from '../../lib/outbox/transaction.js'
 import { anythingGoes } from '../support/events.js'
-import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
+import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 
 const noSortKey: KeyNames = { partitionKey: 'id' }
 const condition = { ConditionExpression: 'attribute_exists(pk)' }
@@ -62,7 +62,7 @@ describe('two actions on one item', () => {
       },
     ],
   ])('are refused before anything is sent: %s', async (_, keys, work) => {
-    const { outbox, requests } = mockedOutbox({ keys })
+    const { outbox, requests } = setUpOutbox({ keys })
     await expect(outbox.transact(work)).rejects.toMatchObject({
       code: 'DUPLICATE_KEY',
       message:
@@ -73,7 +73,7 @@ describe('two actions on one item', () => {
   })
 
   it('are told from actions on items that only look alike', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     await outbox.transact((tx) => {
       tx.put({ Item: { pk: 'a', sk: 'b' } })
       tx.put({ Item: { pk: 'a', sk: 'c' } })
@@ -88,7 +88,7 @@ describe('two actions on one item', () => {
 
 describe('an event', () => {
   it('that is published twice in a transaction is refused before anything is sent', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const event = anythingGoes.create({ aggregateId: '1', data: {} })
     const other = anythingGoes.create({ aggregateId: '1', data: {} })
     await expect(outbox.transact((tx) => tx.publish(event, other, event))).rejects.toMatchObject({
@@ -100,7 +100,7 @@ describe('an event', () => {
   })
 
   it('that was committed before is refused by its condition', async () => {
-    const { outbox, dynamodb, requests } = mockedOutbox()
+    const { outbox, dynamodb, requests } = setUpOutbox()
     const event = anythingGoes.create({ aggregateId: '1', data: {} })
     const cause = canceled('None', 'ConditionalCheckFailed')
     dynamodb.rejects(cause)
@@ -134,7 +134,7 @@ describe('an event', () => {
     ['nothing', undefined],
     ['null', null],
   ])('that `create` did not make is refused: %s', async (_, event) => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const write = outbox.transact((tx) => tx.publish(event as never))
     await expect(write).rejects.toMatchObject({
       code: 'INVALID_EVENT',

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { defineEvent, type OutboxEvent } from '../../lib/event/define-event.js'
 import type { TransactItem } from '../../lib/outbox/transaction.js'
 import { anythingGoes } from '../support/events.js'
-import { mockedOutbox } from '../support/mocked-outbox.js'
+import { setUpOutbox } from '../support/mocked-outbox.js'
 
 const orderPlaced = defineEvent('OrderPlaced', { version: 1, aggregateType: 'Order', schema: z.any() })
 
@@ -42,7 +42,7 @@ const numbered = [
 
 describe('the events of a transaction', () => {
   it('are numbered per aggregate over the whole transaction, whoever adds them', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const [first, ...others] = interleaved()
     await outbox.transact((tx) => {
       tx.publish(...(first === undefined ? [] : [first]))
@@ -56,14 +56,14 @@ describe('the events of a transaction', () => {
   })
 
   it('are numbered in the same way in a batch', async () => {
-    const { outbox } = mockedOutbox()
+    const { outbox } = setUpOutbox()
     const batch = outbox.batch()
     for (const event of interleaved()) batch.add(event)
     expect(positions(await batch.items())).toEqual(numbered)
   })
 
   it('share the correlation id of the first event, unless they have their own', async () => {
-    const { outbox } = mockedOutbox()
+    const { outbox } = setUpOutbox()
     const first = anythingGoes.create({ aggregateId: '1', data: {} })
     const second = anythingGoes.create({ aggregateId: '2', data: {} })
     const own = anythingGoes.create({ aggregateId: '3', data: {}, correlationId: 'chain' })
@@ -76,7 +76,7 @@ describe('the events of a transaction', () => {
   })
 
   it('continue the chain of the first event', async () => {
-    const { outbox } = mockedOutbox()
+    const { outbox } = setUpOutbox()
     const first = anythingGoes.create({ aggregateId: '1', data: {}, correlationId: 'chain' })
     const second = anythingGoes.create({ aggregateId: '2', data: {} })
     const items = await outbox.batch().add(first, second).items()
@@ -84,7 +84,7 @@ describe('the events of a transaction', () => {
   })
 
   it('carry the time of writing as their fence, by the clock that was given', async () => {
-    const { outbox } = mockedOutbox()
+    const { outbox } = setUpOutbox()
     const [put] = await outbox
       .batch()
       .add(anythingGoes.create({ aggregateId: '1', data: {} }))
@@ -97,7 +97,7 @@ describe('the X-Ray header of the writer', () => {
   const header = 'Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1'
 
   async function traceOf(traceHeader?: () => string | undefined): Promise<unknown> {
-    const { outbox } = mockedOutbox({ traceHeader })
+    const { outbox } = setUpOutbox({ traceHeader })
     const [put] = await outbox
       .batch()
       .add(anythingGoes.create({ aggregateId: '1', data: {} }))

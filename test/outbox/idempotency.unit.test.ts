@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { createConsumer, defineEvent, mayHaveCommitted, on, type Transaction } from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { canceled, mockedOutbox } from '../support/mocked-outbox.js'
+import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 import { capturedOutput, emittedWarnings } from '../support/output.js'
 
 capturedOutput()
@@ -194,7 +194,7 @@ describe("the record counts towards a transaction's limits", () => {
 
 describe('after a failed commit', () => {
   function failing(error: Error) {
-    const mocked = mockedOutbox()
+    const mocked = setUpOutbox()
     mocked.dynamodb.on(GetCommand).resolves({})
     mocked.dynamodb.on(TransactWriteCommand).rejects(error)
     const look = mocked.dynamodb.on(TransactGetCommand)

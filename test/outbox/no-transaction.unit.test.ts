@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Outbox } from '../../lib/outbox/outbox.js'
 import type { Transaction } from '../../lib/outbox/transaction.js'
 import { anythingGoes } from '../support/events.js'
-import { mockedOutbox } from '../support/mocked-outbox.js'
+import { setUpOutbox } from '../support/mocked-outbox.js'
 
 const event = anythingGoes.create({ aggregateId: '1', data: {} })
 const ended = {
@@ -19,7 +19,7 @@ async function deepInTheCode(outbox: Outbox, levels: number): Promise<void> {
 
 describe('enqueue', () => {
   it('outside a transaction is refused, for nothing would commit the event', () => {
-    const { outbox } = mockedOutbox()
+    const { outbox } = setUpOutbox()
     expect(() => outbox.enqueue(event)).toThrow(
       expect.objectContaining({
         code: 'NO_TRANSACTION',
@@ -30,13 +30,13 @@ describe('enqueue', () => {
   })
 
   it('finds the transaction around it, however deep in asynchronous calls', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     await outbox.transact(() => deepInTheCode(outbox, 5))
     expect(requests()[0]?.items.map(({ Put }) => Put?.Item?.['sk'])).toEqual([event.eventId])
   })
 
   it('finds its own transaction where several run at once', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const ids = ['a', 'b', 'c']
     await Promise.all(
       ids.map((aggregateId) =>
@@ -52,8 +52,8 @@ describe('enqueue', () => {
   })
 
   it('does not see the transaction of another outbox', async () => {
-    const { outbox } = mockedOutbox()
-    const other = mockedOutbox()
+    const { outbox } = setUpOutbox()
+    const other = setUpOutbox()
     await expect(other.outbox.transact(() => outbox.enqueue(event))).rejects.toMatchObject({
       code: 'NO_TRANSACTION',
     })
@@ -69,14 +69,14 @@ describe('a transaction that has ended', () => {
     ['check', (tx) => tx.check({ Key: { pk: 'a', sk: 'b' }, ConditionExpression: 'attribute_exists(pk)' })],
     ['publish', (tx) => tx.publish(event)],
   ])('takes nothing more, for it would be lost: %s', async (_, use) => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const tx = await outbox.transact((transaction) => transaction)
     expect(() => use(tx)).toThrow(expect.objectContaining(ended))
     expect(requests()).toEqual([])
   })
 
   it('tells work that nobody awaited', async () => {
-    const { outbox } = mockedOutbox()
+    const { outbox } = setUpOutbox()
     const gate = deferred()
     let late: Promise<unknown> = Promise.resolve()
     await outbox.transact(() => {
@@ -88,7 +88,7 @@ describe('a transaction that has ended', () => {
   })
 
   it('by an error of the work sends nothing, and the error comes through', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const wrong = new Error('the domain says no')
     const write = outbox.transact((tx) => {
       tx.put({ Item: { pk: 'a', sk: 'b' } })
@@ -100,7 +100,7 @@ describe('a transaction that has ended', () => {
   })
 
   it('without any action sends nothing', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     expect(await outbox.transact(async () => 7)).toBe(7)
     expect(requests()).toEqual([])
   })
@@ -108,7 +108,7 @@ describe('a transaction that has ended', () => {
 
 describe('a batch whose items were taken', () => {
   it('takes no further events, for they would be in no transaction', async () => {
-    const { outbox } = mockedOutbox()
+    const { outbox } = setUpOutbox()
     const batch = outbox.batch().add(event)
     await batch.items()
     expect(() => batch.add(anythingGoes.create({ aggregateId: '1', data: {} }))).toThrow(

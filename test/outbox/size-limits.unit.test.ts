@@ -2,12 +2,12 @@ import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynam
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { anythingGoes } from '../support/events.js'
-import { mockedOutbox, rawClient } from '../support/mocked-outbox.js'
+import { rawClient, setUpOutbox } from '../support/mocked-outbox.js'
 
 /** Bytes that EventBridge counts besides the text: https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html#eb-putevent-size */
 async function bytesBesideText(): Promise<number> {
   const event = anythingGoes.create({ aggregateId: '1', data: { text: '' } })
-  const [put] = await mockedOutbox().outbox.batch().add(event).items()
+  const [put] = await setUpOutbox().outbox.batch().add(event).items()
   const row = put?.Put.Item ?? {}
   return 14 + Buffer.byteLength(`${row['obSource']}${row['obType']}${row['obDetail']}`)
 }
@@ -19,7 +19,7 @@ describe('an event', () => {
     ['three bytes a character', '€', 3],
     ['four bytes a character', '👋', 4],
   ])('of exactly the limit is sent, of one byte more refused before: %s', async (_, character, bytes) => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const room = 390_000 - (await bytesBesideText())
     const text = character.repeat(Math.floor(room / bytes)) + 'x'.repeat(room % bytes)
     await outbox.transact((tx) => tx.publish(anythingGoes.create({ aggregateId: '1', data: { text } })))
@@ -42,7 +42,7 @@ describe('an event', () => {
   })
 
   it('has the limit that was configured', async () => {
-    const { outbox } = mockedOutbox({ maxEventBytes: 1000 })
+    const { outbox } = setUpOutbox({ maxEventBytes: 1000 })
     const event = anythingGoes.create({ aggregateId: '1', data: 'x'.repeat(1000) })
     await expect(outbox.batch().add(event).items()).rejects.toMatchObject({
       code: 'EVENT_TOO_LARGE',
@@ -51,7 +51,7 @@ describe('an event', () => {
   })
 
   it('must fit into an item that still has room for its marks, whatever was configured', async () => {
-    const { outbox } = mockedOutbox({ maxEventBytes: 999_999 })
+    const { outbox } = setUpOutbox({ maxEventBytes: 999_999 })
     const event = anythingGoes.create({ aggregateId: '1', data: 'x'.repeat(408_500) })
     await expect(outbox.batch().add(event).items()).rejects.toMatchObject({
       code: 'EVENT_TOO_LARGE',
@@ -63,7 +63,7 @@ describe('an event', () => {
   })
 
   it('must have a partition key that DynamoDB takes: at most 2,048 bytes', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const room = 2048 - Buffer.byteLength('OUTBOX#Thing#')
     const publish = (aggregateId: string): Promise<void> =>
       outbox.transact((tx) => tx.publish(anythingGoes.create({ aggregateId, data: {} })))
@@ -80,7 +80,7 @@ describe('an event', () => {
 
 describe('an item of the caller', () => {
   it('of exactly 400 KB is sent, of one byte more refused', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const put = (bytes: number): Promise<void> =>
       outbox.transact((tx) => {
         tx.delete({ Key: { pk: 'a', sk: 'b' } })
@@ -103,7 +103,7 @@ it('an item is counted as the client marshalls it', async () => {
   })
   const dynamodb = mockClient(client)
   dynamodb.on(TransactWriteCommand).resolves({})
-  const { outbox } = mockedOutbox({ client })
+  const { outbox } = setUpOutbox({ client })
   const text = 'x'.repeat(409_600 - 'paskctext'.length - 1)
   const put = (item: Record<string, unknown>): Promise<void> =>
     outbox.transact((tx) => tx.put({ Item: { pk: 'a', sk: 'c', ...item } }))
@@ -114,7 +114,7 @@ it('an item is counted as the client marshalls it', async () => {
 
 describe('a transaction', () => {
   it('of more than 4 MB is refused, events included', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const write = (items: number): Promise<void> =>
       outbox.transact((tx) => {
         for (let index = 0; index < items; index += 1)
@@ -134,7 +134,7 @@ describe('a transaction', () => {
   })
 
   it('of more than 100 actions is refused, events included', async () => {
-    const { outbox, requests } = mockedOutbox()
+    const { outbox, requests } = setUpOutbox()
     const write = (actions: number): Promise<void> =>
       outbox.transact((tx) => {
         for (let index = 1; index < actions; index += 1) tx.delete({ Key: { pk: 'a', sk: String(index) } })

@@ -7,7 +7,7 @@ import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import { ajvSchema } from '../../examples/recipes/json-schema/ajv-schema.js'
 import { basketCheckedOut } from '../../examples/recipes/json-schema/events.js'
-import { runHere } from '../support/cli/run-cli.js'
+import { runCli } from '../support/cli/run-cli.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 const data = { customerId: 'c-1', lines: [{ sku: 'tea', quantity: 2 }], coupon: null }
@@ -49,8 +49,8 @@ it('`outbox contracts` writes a standard schema and types', async () => {
   const out = mkdtempSync(join(tmpdir(), 'contracts-'))
   onTestFinished(() => rmSync(out, { recursive: true }))
   const command = ['contracts', 'examples/recipes/json-schema/events.ts', '--out', out]
-  expect(await runHere(command)).toMatchObject({ code: 0 })
-  expect(await runHere([...command, '--check'])).toMatchObject({ code: 0 })
+  expect(await runCli(command)).toMatchObject({ code: 0 })
+  expect(await runCli([...command, '--check'])).toMatchObject({ code: 0 })
   const text = readFileSync(join(out, 'BasketCheckedOut.v1.schema.json'), 'utf8')
   expect(text).not.toContain('nullable')
   const accepts = new Ajv2020({ strict: false, logger: false }).compile(JSON.parse(text))

@@ -2,7 +2,7 @@ import type { DynamoDBRecord } from 'aws-lambda'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RETRY_BUDGET, relayTimes, SETTLE_RESERVE } from '../../lib/relay/relay.js'
-import { from, keyOf, NONE, relayWorld } from '../support/delivery/relay.js'
+import { from, keyOf, NONE, setUpRelay } from '../support/delivery/relay.js'
 import { idOf } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
@@ -18,7 +18,7 @@ import { START } from '../support/fake-clock.js'
 
 describe('the answer names the first record that must come again', () => {
   it('in the order of the batch: sequence numbers are texts of different lengths', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     // 7, 8, 9, 10, 11: as text, 10 is the first of the last three.
     const records = world.write(['a1', 'b1', 'c1', 'd1', 'e1'])
     expect(records.map(({ dynamodb }) => dynamodb?.SequenceNumber)).toEqual(['7', '8', '9', '10', '11'])
@@ -34,7 +34,7 @@ describe('the answer names the first record that must come again', () => {
   })
 
   it('in the order of the batch, although the events were sent in another one', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = [
       ...world.write(['a2'], { obSeq: '0000000000000002.00' }),
       ...world.write(['a1'], { obSeq: '0000000000000001.00' }),
@@ -45,7 +45,7 @@ describe('the answer names the first record that must come again', () => {
   })
 
   it('none for what was handed over, is dead, is gone or is somebody else’s', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1', 'c1', 'd1', 'e1'])
     world.store.items.delete(`${keyOf('d1').partition}\u0000d1`)
     world.answer = each((event) => {
@@ -64,7 +64,7 @@ describe('the answer names the first record that must come again', () => {
   })
 
   it('the whole batch during an outage, which is counted once', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     world.answer = () => UNAVAILABLE
     world.probe = () => DENIED
@@ -80,7 +80,7 @@ describe('the answer names the first record that must come again', () => {
 
 describe('a mark that fails', () => {
   it('is repeated within the time; nothing is sent again', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     let failures = 3
     world.store.fail(({ key }) => key.sort === 'a1' && failures-- > 0)
     expect(await world.handle(world.write(['a1', 'b1']))).toEqual(NONE)
@@ -89,7 +89,7 @@ describe('a mark that fails', () => {
   })
 
   it('brings the record again; the same environment only marks it', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     world.store.fail(({ key }) => key.sort === 'a1')
     expect(await world.handle(records)).toEqual(from(records[0]))
@@ -102,7 +102,7 @@ describe('a mark that fails', () => {
   })
 
   it('is not remembered for a row that was written anew under the key', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     world.store.fail(({ key }) => key.sort === 'a1')
     await world.handle(world.write(['a1']))
     world.store.fail(() => false)
@@ -111,7 +111,7 @@ describe('a mark that fails', () => {
   })
 
   it('costs one duplicate in a fresh environment', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1'])
     world.store.fail(() => true)
     await world.handle(records)
@@ -122,7 +122,7 @@ describe('a mark that fails', () => {
   })
 
   it('of a handover holds the record in the relay', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     world.answer = each((event) => (idOf(event) === 'b1' ? REFUSED : ACCEPTED))
     world.store.fail(({ transition }) => transition === 'handOverFailed')
@@ -149,7 +149,7 @@ describe('the time of an invocation', () => {
         fc.integer({ min: 0, max: 5_000 }),
         fc.constantFrom(UNAVAILABLE, 'refuse', 'throttle', 'accept'),
         async (remaining, lasts, what) => {
-          const world = relayWorld({ script: { answer: each(() => ACCEPTED), lasts } })
+          const world = setUpRelay({ script: { answer: each(() => ACCEPTED), lasts } })
           world.answer =
             typeof what === 'object'
               ? () => what
@@ -173,7 +173,7 @@ describe('the time of an invocation', () => {
   })
 
   it('when it is over before anything was sent, brings everything again', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records: DynamoDBRecord[] = world.write(['a1', 'b1'])
     expect(await world.handle(records, 12_999)).toEqual(from(records[0]))
     expect([world.sent(), world.sink.counts]).toEqual([[], {}])

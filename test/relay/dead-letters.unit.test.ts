@@ -1,12 +1,12 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { from, NONE, relayWorld } from '../support/delivery/relay.js'
+import { from, NONE, setUpRelay } from '../support/delivery/relay.js'
 import { idOf } from '../support/delivery/rows.js'
 import { ACCEPTED, each, MALFORMED } from '../support/delivery/scripted-destination.js'
 
 describe('a rejected event', () => {
   it('dies with its whole history, then its notice goes out; the others pass', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2', 'b1'])
     world.answer = each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED))
     world.sqs.on(SendMessageCommand).callsFake(() => {
@@ -44,7 +44,7 @@ describe('a rejected event', () => {
   })
 
   it('waits in N while the queue is down: that never holds the stream', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'], {})
     world.answer = each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED))
     world.sqs.on(SendMessageCommand).rejects(Object.assign(new Error('down'), { name: 'ServiceUnavailable' }))
@@ -54,7 +54,7 @@ describe('a rejected event', () => {
   })
 
   it('gets no notice as long as its death is not written', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1'])
     world.answer = each(() => MALFORMED)
     world.store.fail(({ transition }) => transition === 'die')
@@ -64,7 +64,7 @@ describe('a rejected event', () => {
   })
 
   it('gets no notice from a relay that lost the row to somebody else', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1'])
     world.answer = each(() => {
       world.row('a1')['obDue'] = '2026-03-01T12:30:00.000Z#claimed'
@@ -76,7 +76,7 @@ describe('a rejected event', () => {
   })
 
   it('is not sent again when its record comes again', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1'], { obDetail: 'no JSON' })
     await world.handle(records)
     expect(await world.handle(records)).toEqual(NONE)

@@ -2,7 +2,7 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { marshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
-import { NONE, relayWorld } from '../support/delivery/relay.js'
+import { NONE, setUpRelay } from '../support/delivery/relay.js'
 import type { Image } from '../support/delivery/rows.js'
 import { ACCEPTED, each, MALFORMED, REFUSED } from '../support/delivery/scripted-destination.js'
 
@@ -24,7 +24,7 @@ const FORGED = {
 
 describe('a forged record', () => {
   it('has the event sent as its row says it', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const [record] = world.write(['a1'])
     const { obSource: source, obType: type, obDetail: detail, obTime: time } = world.row('a1')
     expect(await world.handle([forge(record, FORGED)])).toEqual(NONE)
@@ -40,7 +40,7 @@ describe('a forged record', () => {
     ['a type that is too long', { obType: 'x'.repeat(1_000) }],
     ['no time', { obTime: 'yesterday' }],
   ])('with %s kills no row', async (_, image) => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const [record] = world.write(['a1'])
     expect(await world.handle([forge(record, image)])).toEqual(NONE)
     expect(world.state('a1')).toBe('PUBLISHED/-')
@@ -48,7 +48,7 @@ describe('a forged record', () => {
   })
 
   it('brings no account of its own', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const [record, other] = world.write(['a1', 'b1'])
     world.answer = each(({ detail }) => (detail.includes('a1') ? REFUSED : ACCEPTED))
     const image = { obAttempts: 50, obFailedAt: '2020-01-01T00:00:00.000Z', obDeaths: 7 }
@@ -60,7 +60,7 @@ describe('a forged record', () => {
   it.each(['P#eu-west-1#99', 'P#us-east-1#00'])(
     'under %s leaves its row in the shard of its aggregate, in its own Region',
     async (obShard) => {
-      const world = relayWorld()
+      const world = setUpRelay()
       const [record, other] = world.write(['a1', 'b1'])
       const shard = String(world.row('a1')['obShard']).slice(1)
       world.answer = each(({ detail }) => (detail.includes('a1') ? REFUSED : ACCEPTED))
@@ -71,7 +71,7 @@ describe('a forged record', () => {
   )
 
   it('has the dead letter of an event that is refused hold what the row holds', async () => {
-    const world = relayWorld({ script: { answer: each(() => MALFORMED) } })
+    const world = setUpRelay({ script: { answer: each(() => MALFORMED) } })
     const [record] = world.write(['a1'])
     await world.handle([forge(record, FORGED)])
     expect(world.state('a1')).toBe('DEAD/D')
@@ -84,7 +84,7 @@ describe('a forged record', () => {
     ['another fence', { obDue: '2026-03-01T11:00:00.000Z#forged' }],
     ['a key that is no row’s', { sk: 'a9' }],
   ])('with %s is about no row', async (_, image) => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const [record] = world.write(['a1'])
     const before = { ...world.row('a1') }
     expect(await world.handle([forge(record, image)])).toEqual(NONE)

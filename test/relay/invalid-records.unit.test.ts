@@ -1,7 +1,7 @@
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
 import { keyText } from '../../lib/store/row.js'
-import { keyOf, relayWorld } from '../support/delivery/relay.js'
+import { keyOf, setUpRelay } from '../support/delivery/relay.js'
 
 const edit = (record: DynamoDBRecord | undefined, image: Record<string, unknown>): DynamoDBRecord => ({
   ...record,
@@ -19,7 +19,7 @@ describe('its neighbour is delivered, and nothing throws, beside a record with',
     ['a sequence that is no number', { obSeq: { S: 'zzz' } }],
     ['a sequence that is no text', { obSeq: { N: '1e125' } }],
   ])('%s', async (_, image) => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const [bad, good] = world.write(['a1', 'b1'])
     const { batchItemFailures } = await world.handle([edit(bad, image), good as DynamoDBRecord])
     expect(batchItemFailures).toEqual([])
@@ -43,7 +43,7 @@ describe('its neighbour is delivered, and nothing throws, beside a row with', ()
     ['a trace of thousands', { obTrace: 'Root=1-'.repeat(5000) }],
     ['an error text with newlines', { obError: '\n\u2028'.repeat(1000) }],
   ])('%s', async (_, item) => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     Object.assign(world.store.items.get(keyText(keyOf('a1'))) ?? {}, item)
     const { batchItemFailures } = await world.handle(records)

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { from, NONE, relayWorld } from '../support/delivery/relay.js'
+import { from, NONE, setUpRelay } from '../support/delivery/relay.js'
 import { idOf } from '../support/delivery/rows.js'
 import { ACCEPTED, DENIED, each, THROTTLED, UNAVAILABLE } from '../support/delivery/scripted-destination.js'
 
@@ -10,13 +10,13 @@ const ofAggregate = (ids: string[], name: string) => ids.filter((id) => id.start
 
 describe('a large batch', () => {
   it('is sent once, with each aggregate in order', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     expect(await world.handle(world.write(IDS))).toEqual(NONE)
     for (const name of AGGREGATES) expect(ofAggregate(world.sent(), name)).toEqual(ofAggregate(IDS, name))
   })
 
   it('is marked while it is sent, so that a crash repeats only some of it', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     let mostUnmarked = 0
     world.answer = (events, tries) => {
       const unmarked = world.sent().filter((id) => world.state(id) !== 'PUBLISHED/-')
@@ -28,7 +28,7 @@ describe('a large batch', () => {
   })
 
   it('is not read to its end during an outage', async () => {
-    const world = relayWorld({ script: { answer: () => UNAVAILABLE, probe: () => DENIED } })
+    const world = setUpRelay({ script: { answer: () => UNAVAILABLE, probe: () => DENIED } })
     const read = vi.spyOn(world.store, 'read')
     const records = world.write(IDS)
     expect(await world.handle(records)).toEqual(from(records[0]))
@@ -36,7 +36,7 @@ describe('a large batch', () => {
   })
 
   it('is not read to its end while the table fails', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const read = vi.spyOn(world.store, 'read').mockRejectedValue(new Error('Throttled'))
     const records = world.write(IDS)
     expect(await world.handle(records)).toEqual(from(records[0]))
@@ -47,7 +47,7 @@ describe('a large batch', () => {
     ['throttling', { answer: each((event) => (idOf(event).startsWith('e') ? THROTTLED : ACCEPTED)) }],
     ['the end of the invocation', { answer: each(() => ACCEPTED), lasts: 2_000 }],
   ])('that is cut short by %s is finished from its checkpoint', async (_, script) => {
-    const world = relayWorld({ script })
+    const world = setUpRelay({ script })
     const records = world.write(IDS)
     const response = await world.handle(records)
     const firstUnsent = IDS.findIndex((id) => !world.sent().includes(id))

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { fenceTime } from '../../lib/store/row.js'
-import { from, keyOf, NONE, relayWorld } from '../support/delivery/relay.js'
+import { from, keyOf, NONE, setUpRelay } from '../support/delivery/relay.js'
 import { idOf } from '../support/delivery/rows.js'
 import { ACCEPTED, each, REFUSED } from '../support/delivery/scripted-destination.js'
 
-type World = ReturnType<typeof relayWorld>
+type World = ReturnType<typeof setUpRelay>
 
 /** As if somebody had moved the row on after it was written. */
 function move(world: World, id: string, item: Readonly<Record<string, unknown>>): void {
@@ -33,7 +33,7 @@ describe('only what is still the relay’s is published', () => {
     ],
     ['another Region’s relay’s', { obShard: 'P#us-east-1#00' }],
   ])('a row that is %s is done', async (_, item) => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     move(world, 'a1', item)
     const before = { ...world.row('a1') }
@@ -44,7 +44,7 @@ describe('only what is still the relay’s is published', () => {
   })
 
   it('a row that is gone is dropped and counted', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     world.store.items.delete([...world.store.items.keys()][0] ?? '')
     expect(await world.handle(records)).toEqual(NONE)
@@ -54,7 +54,7 @@ describe('only what is still the relay’s is published', () => {
   })
 
   it('a row with another fence is not the one of the record', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     move(world, 'a1', { obDue: '2026-03-01T11:59:59.000Z#another' })
     expect(await world.handle(records)).toEqual(NONE)
@@ -64,7 +64,7 @@ describe('only what is still the relay’s is published', () => {
   })
 
   it('a batch that comes again repeats nothing that was marked', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1', 'a2'])
     await world.handle(records)
     world.restart()
@@ -73,7 +73,7 @@ describe('only what is still the relay’s is published', () => {
   })
 
   it('a row that somebody takes between the look-up and the handover stays with him', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     world.answer = each((event) => {
       if (idOf(event) === 'b1') return ACCEPTED
@@ -89,7 +89,7 @@ describe('only what is still the relay’s is published', () => {
 
 describe('an event whose earlier one is with the sweeper', () => {
   it('is handed over behind it, not sent past it', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2', 'b1', 'a3'])
     own(world, 'a1', 'R', '2026-03-01T12:10:00.000Z#r')
     expect(await world.handle(records)).toEqual(NONE)
@@ -102,7 +102,7 @@ describe('an event whose earlier one is with the sweeper', () => {
   })
 
   it('falls due behind the latest of several', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2', 'a3'])
     own(world, 'a1', 'R', '2026-03-01T12:10:00.000Z#r')
     own(world, 'a2', 'R', '2026-03-01T12:05:00.000Z#r')
@@ -111,7 +111,7 @@ describe('an event whose earlier one is with the sweeper', () => {
   })
 
   it('is handed over behind one that leaves now, too', async () => {
-    const world = relayWorld({ strictOrder: true })
+    const world = setUpRelay({ strictOrder: true })
     const records = world.write(['a1', 'a2', 'a3', 'b1'])
     own(world, 'a2', 'R', '2026-03-01T11:00:00.000Z#r')
     world.answer = each((event) => (idOf(event) === 'a1' ? REFUSED : ACCEPTED))
@@ -121,7 +121,7 @@ describe('an event whose earlier one is with the sweeper', () => {
   })
 
   it('is handed over all the same when the earlier fence is no time', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2', 'b1'])
     own(world, 'a1', 'R', 'soon')
     expect(await world.handle(records)).toEqual(NONE)
@@ -129,7 +129,7 @@ describe('an event whose earlier one is with the sweeper', () => {
   })
 
   it('is sent when the earlier one was taken over by another Region, which keeps no order with this one', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2'])
     move(world, 'a1', { obShard: 'R#us-east-1#00', obDue: '2026-03-01T12:10:00.000Z#r' })
     expect(await world.handle(records)).toEqual(NONE)
@@ -138,7 +138,7 @@ describe('an event whose earlier one is with the sweeper', () => {
   })
 
   it('is sent when the earlier one is dead, published, or with people', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2', 'a3', 'a4'])
     move(world, 'a1', { obStatus: 'DEAD', obShard: 'D#eu-west-1#00' })
     move(world, 'a2', { obStatus: 'DEAD', obShard: 'N#eu-west-1#00' })
@@ -148,7 +148,7 @@ describe('an event whose earlier one is with the sweeper', () => {
   })
 
   it('is sent when it is the earlier one itself', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2'])
     own(world, 'a2', 'R', '2026-03-01T12:10:00.000Z#r')
     await world.handle(records)
@@ -158,7 +158,7 @@ describe('an event whose earlier one is with the sweeper', () => {
 
 describe('what cannot be looked up', () => {
   it('holds the whole batch, and nothing is sent', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     world.store.onLookUp = () => {
       throw Object.assign(new Error('no'), { name: 'ProvisionedThroughputExceededException' })
@@ -176,7 +176,7 @@ describe('what cannot be looked up', () => {
   })
 
   it('holds its record; other aggregates go on', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1', 'c1'])
     world.store.onLookUp = () => [keyOf('b1')]
     expect(await world.handle(records)).toEqual(from(records[1]))
@@ -186,7 +186,7 @@ describe('what cannot be looked up', () => {
   })
 
   it('holds the later events of its aggregate: they must not pass it', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'a2', 'a3', 'b1'])
     world.store.onLookUp = () => [keyOf('a2')]
     expect(await world.handle(records)).toEqual(from(records[1]))
@@ -202,7 +202,7 @@ describe('the events of one transaction, which the stream may shuffle', () => {
     `${String(version).padStart(16, '0')}.${String(index).padStart(2, '0')}`
 
   it('are sent by their sequence', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = [
       ['a3', seq(10, 0)],
       ['b1', seq(7, 0)],
@@ -215,7 +215,7 @@ describe('the events of one transaction, which the stream may shuffle', () => {
   })
 
   it('are sorted around one that has no sequence', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = [
       ...world.write(['a3'], { obSeq: seq(3, 0) }),
       ...world.write(['a1']),
@@ -228,7 +228,7 @@ describe('the events of one transaction, which the stream may shuffle', () => {
   })
 
   it('are handed over by their sequence as well', async () => {
-    const world = relayWorld({ strictOrder: true })
+    const world = setUpRelay({ strictOrder: true })
     const records = [
       ...world.write(['a2'], { obSeq: seq(2, 0) }),
       ...world.write(['a1'], { obSeq: seq(1, 0) }),

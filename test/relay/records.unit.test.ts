@@ -3,7 +3,7 @@ import { unmarshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBRecord } from 'aws-lambda'
 import { describe, expect, it } from 'vitest'
 import { readRecord } from '../../lib/relay/triage.js'
-import { NONE, relayWorld } from '../support/delivery/relay.js'
+import { NONE, setUpRelay } from '../support/delivery/relay.js'
 import { type Image, idOf, outboxItem, streamRecord } from '../support/delivery/rows.js'
 
 const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
@@ -22,7 +22,7 @@ const FOREIGN: Image = {
 
 describe('a batch of the stream', () => {
   it('is published, marked and answered with no failure', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const records = world.write(['a1', 'b1'])
     expect(await world.handle(records)).toEqual(NONE)
     expect(world.sent()).toEqual(['a1', 'b1'])
@@ -39,11 +39,11 @@ describe('a batch of the stream', () => {
   })
 
   it('that is empty is no failure', async () => {
-    expect(await relayWorld().handle([])).toEqual(NONE)
+    expect(await setUpRelay().handle([])).toEqual(NONE)
   })
 
   it('passes over what is no insertion of an outbox row, and says so', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const good = world.write(['a1', 'b1'])
     const row = { pk: 'OUTBOX#thing#z', sk: 'z1', ...outboxItem('z', 'z1') }
     const withoutImage: DynamoDBRecord = { eventName: 'INSERT', dynamodb: { SequenceNumber: '1' } }
@@ -66,7 +66,7 @@ describe('a batch of the stream', () => {
   })
 
   it('reads of a record what finds its row only, whatever stands beside that', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const [record] = world.write(['a1'])
     const image = record?.dynamodb?.NewImage
     if (record?.dynamodb === undefined || image === undefined) throw new TypeError('a record with an image')
@@ -79,7 +79,7 @@ describe('a batch of the stream', () => {
   it.each(Object.entries(FOREIGN))(
     'makes a row with `%s` as its detail a dead letter, not a crash',
     async (_, value) => {
-      const world = relayWorld()
+      const world = setUpRelay()
       const { obDetail } = unmarshall({ obDetail: value } as Record<string, AttributeValue>)
       const records = [...world.write(['a1'], { obDetail }), ...world.write(['b1'])]
       expect(await world.handle(records)).toEqual(NONE)
@@ -88,7 +88,7 @@ describe('a batch of the stream', () => {
   )
 
   it('takes the later image of a row that was deleted and written anew, and looks its key up once', async () => {
-    const world = relayWorld()
+    const world = setUpRelay()
     const [first] = world.write(['a1'], { obDue: '2026-03-01T11:00:00.000Z#1' })
     const [second, other] = world.write(['a1', 'b1'], { obDue: '2026-03-01T11:30:00.000Z#2' })
     expect(await world.handle([first, second, other].flatMap((record) => record ?? []))).toEqual(NONE)

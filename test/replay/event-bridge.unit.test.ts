@@ -37,7 +37,7 @@ const RECORD: ReplayRecord = {
 }
 
 /** EventBridge with these archives of the bus. */
-function eventBridge(...archives: readonly string[]) {
+function setUpEventBridge(...archives: readonly string[]) {
   const client = new EventBridgeClient({ region: 'eu-west-1' })
   const stub = mockClient(client)
   stub.on(ListArchivesCommand, { NextToken: undefined }).resolves({
@@ -52,7 +52,7 @@ function eventBridge(...archives: readonly string[]) {
 }
 
 function world(isInterrupted = false, change: Partial<ReplayRecord> = {}) {
-  const { client, stub } = eventBridge('all')
+  const { client, stub } = setUpEventBridge('all')
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'eu-west-1' }))
   const table = mockClient(documents)
   table.on(UpdateCommand).resolves({})
@@ -159,13 +159,13 @@ describe("a replay of EventBridge's", () => {
 
 describe("EventBridge's archive of a bus", () => {
   it('is the only one, or the one that is named', async () => {
-    expect(await eventBridgeArchive(eventBridge('all').client, BUS)).toEqual({
+    expect(await eventBridgeArchive(setUpEventBridge('all').client, BUS)).toEqual({
       name: 'all',
       arn: ARCHIVE,
       eventCount: 7,
       bytes: 700,
     })
-    expect(await eventBridgeArchive(eventBridge('all', 'some').client, BUS, 'some')).toMatchObject({
+    expect(await eventBridgeArchive(setUpEventBridge('all', 'some').client, BUS, 'some')).toMatchObject({
       name: 'some',
     })
   })
@@ -175,6 +175,6 @@ describe("EventBridge's archive of a bus", () => {
     [['all', 'some'], undefined, 'has several archives: choose one of all, some with --archive'],
     [['all', 'some'], 'none', 'has no archive none: it has all, some'],
   ])('of %j, named %s, is told', async (archives, name, message) => {
-    await expect(eventBridgeArchive(eventBridge(...archives).client, BUS, name)).rejects.toThrow(message)
+    await expect(eventBridgeArchive(setUpEventBridge(...archives).client, BUS, name)).rejects.toThrow(message)
   })
 })

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { SourceItem } from '../../lib/replay/source.js'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
-import { HOUR, MINUTE, readAll, shown, WaitingWorld } from '../support/archive/waiting-rows.js'
+import { ArchivingOutbox, HOUR, MINUTE, readAll, shown } from '../support/archive/waiting-rows.js'
 
 const iso = (time: number): string => new Date(time).toISOString()
 
 describe('the rows that wait for the archive', () => {
   it('come in the order of their publication, whatever shard they are in', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const ids = Array.from({ length: 250 }, (_, index) =>
       world.add({ aggregateId: `o-${(index * 7) % 40}`, dueIn: 48 * HOUR + index * MINUTE }),
     )
@@ -19,7 +19,7 @@ describe('the rows that wait for the archive', () => {
   })
 
   it('that were delivered together come in the order of their ids, so an aggregate keeps its own', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const random = seededRandom(1)
     const ids = Array.from({ length: 150 }, (_, index) =>
       world.add({
@@ -32,7 +32,7 @@ describe('the rows that wait for the archive', () => {
   })
 
   it('go on behind each position as if it had not stopped', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     for (let index = 0; index < 120; index += 1)
       world.add({
         aggregateId: `o-${index % 5}`,
@@ -48,7 +48,7 @@ describe('the rows that wait for the archive', () => {
   })
 
   it('are chosen by the time in their ids, with room for clocks; other ids are read', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const now = world.clock.now()
     world.add({ occurred: -3 * HOUR - 11 * MINUTE })
     const early = world.add({ occurred: -3 * HOUR - 9 * MINUTE })
@@ -63,7 +63,7 @@ describe('the rows that wait for the archive', () => {
   })
 
   it('of an aggregate, or an event, are looked for by the key', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     world.add({ aggregateId: 'o-1' })
     const other = world.add({ aggregateId: 'o-2' })
     const third = world.add({ aggregateId: 'o-2' })
@@ -74,14 +74,14 @@ describe('the rows that wait for the archive', () => {
   })
 
   it('of another Region are left to it', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     world.add({ region: 'us-east-1' })
     const own = world.add()
     expect(await readAll(world.source(false))).toEqual([own])
   })
 
   it('that were edited are told, not sent', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     world.add({ change: { obStatus: 'PENDING' } })
     world.add({ change: { obDetail: 'secret' } })
     const sound = world.add()
@@ -93,7 +93,7 @@ describe('the rows that wait for the archive', () => {
   })
 
   it('are read again when DynamoDB leaves them out, for their size or because it is throttled', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const ids = Array.from({ length: 10 }, () => world.add())
     world.throttled = 2
     world.answerKeys = 4
@@ -103,7 +103,7 @@ describe('the rows that wait for the archive', () => {
   })
 
   it('are passed over in steps that can be interrupted, where none is meant', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     for (let index = 0; index < 2_500; index += 1) world.add({ occurred: -48 * HOUR, dueIn: index })
     const since = iso(world.clock.now() - 2 * HOUR)
     const kinds: string[] = []
@@ -117,7 +117,7 @@ describe('what is archived while a replay runs', () => {
   it.each([false, true])(
     'between the page of the index and the read is not lost (both: %s)',
     async (both) => {
-      const world = new WaitingWorld()
+      const world = new ArchivingOutbox()
       const gone = world.add({ dueIn: -MINUTE })
       const left = world.add()
       world.beforeRead = () => world.archiveRows([gone], { keepIndex: true })
@@ -126,7 +126,7 @@ describe('what is archived while a replay runs', () => {
   )
 
   it.each([false, true])('before its page is read is not lost (both: %s)', async (both) => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const gone = world.add({ dueIn: -MINUTE })
     const left = world.add()
     const source = world.source(both)
@@ -136,7 +136,7 @@ describe('what is archived while a replay runs', () => {
   })
 
   it('is not told from what was there before by a clock that is wrong: then it stops, instead of finding nothing', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const old = world.add({ dueIn: -MINUTE })
     world.archiveRows([old])
     world.clock.advance(-26 * HOUR)
@@ -146,7 +146,7 @@ describe('what is archived while a replay runs', () => {
   })
 
   it('after it was read does not come twice, nor does what is archived twice', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const old = world.add({ dueIn: -2 * HOUR })
     const soon = world.add({ dueIn: -MINUTE })
     const left = world.add()
@@ -163,7 +163,7 @@ describe('what is archived while a replay runs', () => {
   })
 
   it('is looked for in the archive once more when a row was deleted later than it was archived', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const gone = world.add({ dueIn: -2 * HOUR })
     world.clock.advance(-HOUR)
     world.archiveRows([gone], { keepRows: true })
@@ -173,7 +173,7 @@ describe('what is archived while a replay runs', () => {
   })
 
   it('comes once from the archive where that is meant, and its row is gone', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const gone = world.add({ dueIn: -2 * HOUR })
     world.clock.advance(-HOUR)
     world.archiveRows([gone], { keepRows: true })
@@ -183,7 +183,7 @@ describe('what is archived while a replay runs', () => {
   })
 
   it('and what somebody deleted by hand is named', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const gone = world.add()
     world.beforeRead = () => world.rows.clear()
     const items: SourceItem[] = []
@@ -198,7 +198,7 @@ describe('what is archived while a replay runs', () => {
   })
 
   it('days after a replay was interrupted comes once, but for what was about to be archived then', async () => {
-    const world = new WaitingWorld()
+    const world = new ArchivingOutbox()
     const ids = Array.from({ length: 10 }, (_, index) => world.add({ dueIn: (10 + index) * HOUR }))
     const items: SourceItem[] = []
     for await (const item of world.source(true).read()) {
@@ -217,7 +217,7 @@ describe('what is archived while a replay runs', () => {
     'at any moment, is neither lost nor sent twice (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)
-      const world = new WaitingWorld()
+      const world = new ArchivingOutbox()
       const both = random() < 0.5
       const ids = Array.from({ length: 300 }, () =>
         world.add({
@@ -244,7 +244,7 @@ describe('what is archived while a replay runs', () => {
     'is not lost over interruptions (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)
-      const world = new WaitingWorld()
+      const world = new ArchivingOutbox()
       const both = random() < 0.5
       const ids = Array.from({ length: 200 }, () =>
         world.add({

@@ -128,7 +128,7 @@ describe('a call', () => {
     ])
   })
 
-  it('does not wait for what only a person can mend', async () => {
+  it('does not wait for what only a person can repair', async () => {
     const GONE = { code: 'ResourceNotFoundException', message: 'Event bus shop does not exist.' }
     const sent = await send({ answer: () => ({ kind: 'unavailable', error: GONE }), probe: () => GONE })
     expect(sent.outcomes).toEqual(EVENTS.map(() => ({ kind: 'stopped', error: GONE })))

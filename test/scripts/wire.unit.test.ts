@@ -12,7 +12,7 @@ import {
   noticedEvent,
   sentEvents,
 } from '../../scripts/chaos/wire.js'
-import { aDeath } from '../support/delivery/dead-letters.js'
+import { makeDeath } from '../support/delivery/dead-letters.js'
 import { thingHappened } from '../support/events.js'
 
 // The witness reads what the product writes: when that changes, it must be told here, not by a bound that is too wide.
@@ -85,7 +85,7 @@ describe('what the witness reads', () => {
   })
 
   it('a notice tells its event, and what the mapping says of records is no notice', () => {
-    const death = aDeath()
+    const death = makeDeath()
     expect(noticedEvent(notice(death, { tableName: 'Table' }).body)).toBe(death.row.identity.eventId)
     expect(noticedEvent('{"DDBStreamBatchInfo":{}}')).toBeUndefined()
   })

@@ -29,7 +29,7 @@ import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, describe, expect, it } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../lib/dead-letter/notice.js'
 import { HEARTBEAT } from '../../lib/telemetry/names.js'
-import { operateCloud } from '../support/cli/cli-cloud.js'
+import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-forged-'))
@@ -37,7 +37,7 @@ await writeFile(join(code, 'index.mjs'), 'export const handler = () => undefined
 afterAll(() => rm(code, { recursive: true }))
 
 /** Every right on everything of the account, as a service has that was given `*` in a hurry. */
-const fixture = await operateCloud({ archive: true, monitoring: false }, (stack, outbox) => {
+const fixture = await setUpCliCloud({ archive: true, monitoring: false }, (stack, outbox) => {
   const someFunction = (id: string, scope: Stack = stack): LambdaFunction =>
     new LambdaFunction(scope, id, {
       runtime: Runtime.NODEJS_24_X,
@@ -222,7 +222,7 @@ describe('a message that somebody forged for the redrive queue', () => {
     await cloud.clock.advance('3m')
     const dead = await item(key)
     expect(dead).toMatchObject({ obStatus: 'DEAD' })
-    await fixture.mend(event)
+    await fixture.repair(event)
     const whole = (await item(key))?.['obDetail']
     await redrive({ partitionKey: key.pk, sortKey: key.sk }, dead?.['obDiedAt'], {
       event: { detail: '{"forged":true}' },

@@ -19,7 +19,7 @@ export function rawClient(): DynamoDBClient {
   })
 }
 
-export interface MockedOutbox {
+export interface OutboxSetup {
   readonly outbox: Outbox
   readonly dynamodb: AwsClientStub<DynamoDBDocumentClient>
   /** The waits between the tries. Milliseconds. */
@@ -29,7 +29,7 @@ export interface MockedOutbox {
 }
 
 /** An outbox whose requests go to a mock, with a clock that does not wait and the given randomness. */
-export function mockedOutbox(options: Partial<OutboxOptions> = {}): MockedOutbox {
+export function setUpOutbox(options: Partial<OutboxOptions> = {}): OutboxSetup {
   const client = DynamoDBDocumentClient.from(rawClient())
   const dynamodb = mockClient(client)
   dynamodb.on(TransactWriteCommand).resolves({})
@@ -48,7 +48,7 @@ export function mockedOutbox(options: Partial<OutboxOptions> = {}): MockedOutbox
     random: () => 0.5,
     ...options,
   })
-  const requests: MockedOutbox['requests'] = () =>
+  const requests: OutboxSetup['requests'] = () =>
     dynamodb.commandCalls(TransactWriteCommand).map(({ args: [{ input }] }) => ({
       items: input.TransactItems ?? [],
       token: input.ClientRequestToken,

@@ -9,25 +9,25 @@ import type { Transaction } from '../../lib/outbox/transaction.js'
 import type { EngineTable } from './dynamodb-engine.js'
 import { orderCancelled, orderPaid } from './events.js'
 
-export interface OrderDesk {
+export interface OrderConsumerSetup {
   readonly handler: ConsumerHandler
   /** How often the effect of a payment was committed, by aggregate. */
   readonly payments: (aggregateId: string) => Promise<number>
   /** How often the handler was run. */
   readonly runs: () => number
-  /** What the handler was told of the order, in the order of its runs. */
-  readonly told: string[]
+  /** What the handler was seenOrder of the order, in the order of its runs. */
+  readonly seenOrder: string[]
   /** Items whose partition key begins with the prefix. */
   readonly items: (prefix: string) => Promise<Record<string, unknown>[]>
 }
 
 /** A consumer that counts payments in its own table, with a transactional inbox in the same table. */
-export function orderDesk(
+export function setUpOrderConsumer(
   table: EngineTable,
   options: Partial<TransactionalConsumerOptions> = {},
   before: (event: ConsumedEvent, tx: Transaction) => unknown = () => undefined,
-): OrderDesk {
-  const told: string[] = []
+): OrderConsumerSetup {
+  const seenOrder: string[] = []
   let runs = 0
   const { tableName, keys, ttlAttribute, client } = table
   const key = (id: string) =>
@@ -36,7 +36,9 @@ export function orderDesk(
       : { [keys.partitionKey]: `DESK#${id}`, [keys.sortKey]: 'DESK' }
   const count = async (event: ConsumedEvent, tx: Transaction) => {
     runs += 1
-    told.push(`${event.aggregateVersion}${event.eventCount > 1 ? `.${event.eventIndex}` : ''} ${event.order}`)
+    seenOrder.push(
+      `${event.aggregateVersion}${event.eventCount > 1 ? `.${event.eventIndex}` : ''} ${event.order}`,
+    )
     await before(event, tx)
     tx.update({
       TableName: tableName,
@@ -53,7 +55,7 @@ export function orderDesk(
     ...options,
   } as TransactionalConsumerOptions
   return {
-    told,
+    seenOrder,
     runs: () => runs,
     handler: createConsumer(settings),
     payments: async (aggregateId) => {

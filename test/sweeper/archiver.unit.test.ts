@@ -3,7 +3,7 @@ import { keyText } from '../../lib/store/row.js'
 import { ArchiveRound } from '../../lib/sweeper/archiver.js'
 import { METRIC } from '../../lib/telemetry/names.js'
 import { outboxItem } from '../support/delivery/rows.js'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, SECOND, type SweeperSetup, setUpSweeper } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
 import { MemoryArchive } from './memory-archive.js'
 
@@ -11,12 +11,12 @@ const published = { obStatus: 'PUBLISHED', obPublishedAt: '2026-11-30T12:00:01.0
 /** In which the rows of `write` occurred. */
 const PLACE = String(outboxItem('a', 'a1')['obTime']).slice(0, 13)
 
-function archiveWorld(): SweeperWorld & { readonly archive: MemoryArchive } {
+function archiveWorld(): SweeperSetup & { readonly archive: MemoryArchive } {
   const archive = new MemoryArchive()
-  return Object.assign(sweeperWorld({ archive }), { archive })
+  return Object.assign(setUpSweeper({ archive }), { archive })
 }
 
-function isThere(world: SweeperWorld, id: string): boolean {
+function isThere(world: SweeperSetup, id: string): boolean {
   return world.row(id)['pk'] !== undefined
 }
 

@@ -2,7 +2,7 @@ import { uuidv7obj, V7Generator } from 'uuidv7'
 import { describe, expect, it } from 'vitest'
 import { eventTime } from '../../lib/event/event-time.js'
 import { shardOf } from '../../lib/store/row.js'
-import { HOUR, idsOf, MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
 
 /** The id of an event that was made so many milliseconds after the start. */
@@ -24,7 +24,7 @@ describe('the levels', () => {
     ['all at once', Number.POSITIVE_INFINITY],
     ['shard by shard', 0],
   ])('count what waits, is scheduled, is dead, and what nobody was told of, %s', async (_, maxAtOnce) => {
-    const world = sweeperWorld({}, { probe: () => ({ code: 'Down', message: 'Down' }) })
+    const world = setUpSweeper({}, { probe: () => ({ code: 'Down', message: 'Down' }) })
     world.index.maxAtOnce = maxAtOnce
     world.write('P', ['a1', 'b1'], -MINUTE)
     world.write('R', ['c1'], MINUTE)
@@ -48,7 +48,7 @@ describe('the levels', () => {
     ['an `obShard` that is none', { obShard: 'soon' }],
     ['an `obDue` that is none', { obDue: 'soon' }],
   ])('name a row that was edited into %s: it would wait for ever', async (_, edit) => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1'], MINUTE)
     Object.assign(world.row('a1'), edit)
     await world.sweep()
@@ -57,7 +57,7 @@ describe('the levels', () => {
   })
 
   it('name it in the course of some sweeps where there are too many to be seen at once, as with an archive', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const published = { obStatus: 'PUBLISHED' }
     world.write('A', idsOf('p', 2_500), HOUR, published)
     world.write('R', ['z1'], MINUTE)
@@ -73,7 +73,7 @@ describe('the levels', () => {
   })
 
   it('are told as 0 where there is nothing', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     await world.sweep()
     expect(world.sink.levels).toEqual({
       EventsPending: 0,
@@ -85,7 +85,7 @@ describe('the levels', () => {
   })
 
   it('say when they are lower bounds', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.index.maxAtOnce = 8
     world.index.countPage = 2
     world.write('D', ['a1', 'a2', 'a3', 'a4', 'a5', 'a6', 'a7', 'a8', 'a9'], -HOUR, dead)
@@ -95,7 +95,7 @@ describe('the levels', () => {
   })
 
   it('are not told as 0 where the time ended before anything was found', async () => {
-    const world = sweeperWorld({ random: () => 0 })
+    const world = setUpSweeper({ random: () => 0 })
     world.index.maxAtOnce = 0
     world.write('R', [`${nameInShard('31')}1`], HOUR)
     world.index.onPage = () => world.clock.advance(SECOND)
@@ -104,7 +104,7 @@ describe('the levels', () => {
   })
 
   it('are lower bounds, too, when the time for counting ends', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.index.maxAtOnce = 0
     world.write('R', ['a1'], -HOUR)
     // Each page takes a second.
@@ -120,8 +120,8 @@ describe.each([
   ['all at once', Number.POSITIVE_INFINITY],
   ['shard by shard', 0],
 ])('the age of the oldest pending event, read %s', (_, maxAtOnce) => {
-  const ageOf = async (write: (world: ReturnType<typeof sweeperWorld>) => void): Promise<number> => {
-    const world = sweeperWorld({}, { probe: () => ({ code: 'Down', message: 'Down' }), lasts: 0 })
+  const ageOf = async (write: (world: ReturnType<typeof setUpSweeper>) => void): Promise<number> => {
+    const world = setUpSweeper({}, { probe: () => ({ code: 'Down', message: 'Down' }), lasts: 0 })
     world.index.maxAtOnce = maxAtOnce
     write(world)
     await world.sweep()

@@ -9,14 +9,14 @@ import {
   REFUSED,
   UNAVAILABLE,
 } from '../support/delivery/scripted-destination.js'
-import { keyOf, MINUTE, SWEEP_TIMEOUT, sweeperWorld } from '../support/delivery/sweeper.js'
+import { keyOf, MINUTE, SWEEP_TIMEOUT, setUpSweeper } from '../support/delivery/sweeper.js'
 
 const context = { getRemainingTimeInMillis: () => SWEEP_TIMEOUT }
 const shardOfA = shardKey('R', 'eu-west-1', shardOf('thing', 'a'))
 
 describe('a claim', () => {
   it('holds the row for two minutes, under a fence of its own, before anything is sent', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('P', ['a1'], -80 * MINUTE)
     world.write('S', ['a2'], -MINUTE)
     const before = ['a1', 'a2'].map((id) => world.row(id)['obDue'])
@@ -34,7 +34,7 @@ describe('a claim', () => {
   })
 
   it('is not made on what the index shows though it is gone, published, held or moved', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'a2', 'a3', 'a4'], -MINUTE)
     const entry = (id: string) => ({
       key: keyOf(id),
@@ -53,7 +53,7 @@ describe('a claim', () => {
   })
 
   it('is made once on what the index shows twice', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     const due = String(world.row('a1')['obDue'])
     world.index.stale = [{ key: keyOf('a1'), shard: shardOfA, due }]
@@ -63,7 +63,7 @@ describe('a claim', () => {
   })
 
   it('that another worker makes first is his', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'a2'], -MINUTE)
     world.store.fail(({ transition, key }) => {
       if (transition === 'claim' && key.sort === 'a1')
@@ -76,7 +76,7 @@ describe('a claim', () => {
   })
 
   it('is not made on a row that was published meanwhile', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('P', ['a1'], -80 * MINUTE)
     world.store.fail(({ transition }) => {
       if (transition === 'claim')
@@ -90,7 +90,7 @@ describe('a claim', () => {
 
 describe('two sweeps at once', () => {
   it('send each event once', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const ids = [...'abcdefgh'].flatMap((name) => [`${name}1`, `${name}2`])
     world.write('R', ids, -MINUTE)
     const other = world.another()
@@ -102,7 +102,7 @@ describe('two sweeps at once', () => {
 
 describe('a sweeper that is stalled past its lease', () => {
   it('can no longer fail, release or bury a row that another one holds', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1', 'c1'], -MINUTE)
     let stalled = false
     world.answer = each((event) => {
@@ -126,7 +126,7 @@ describe('a sweeper that is stalled past its lease', () => {
   })
 
   it('sends nothing after the lease; the one who has the rows now delivers them', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'a2'], -MINUTE)
     const other = world.another()
     let stalled = false
@@ -146,7 +146,7 @@ describe('a sweeper that is stalled past its lease', () => {
   })
 
   it('may still say that an event was delivered', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.beforeSend = async () => {
       Object.assign(world.row('a1'), { obDue: '2026-03-01T12:05:00.000Z#another' })
@@ -158,7 +158,7 @@ describe('a sweeper that is stalled past its lease', () => {
 
 describe('a row that is edited by hand', () => {
   it('into something that can never be sent is a dead letter at once, and people are told', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE, { obDetail: 'no JSON' })
     await world.sweep()
     expect([world.calls(), world.state('a1')]).toEqual([[], 'DEAD/D'])
@@ -167,7 +167,7 @@ describe('a row that is edited by hand', () => {
   })
 
   it('so that it is due but nobody can act on it is counted, and stops nobody', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE, { obStatus: 'WAITING' })
     world.write('R', ['a2'], -MINUTE)
     await world.sweep()
@@ -176,7 +176,7 @@ describe('a row that is edited by hand', () => {
   })
 
   it('and vanishes meanwhile is not made again', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.beforeSend = async () => {
       world.store.items.clear()
@@ -186,7 +186,7 @@ describe('a row that is edited by hand', () => {
   })
 
   it('whose fence is no time or lies at the end of time does not break the sweep', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], 0, { obDue: '+275760-09-13T00:00:00.000Z#x' })
     world.write('R', ['a2'], 0, { obDue: '1' })
     world.write('R', ['a3'], 0, { obDue: 'soon' })
@@ -197,7 +197,7 @@ describe('a row that is edited by hand', () => {
 
 describe('an outage', () => {
   it('at the beginning: nothing is claimed', async () => {
-    const world = sweeperWorld({}, { probe: () => ({ code: 'InternalException', message: 'Down' }) })
+    const world = setUpSweeper({}, { probe: () => ({ code: 'InternalException', message: 'Down' }) })
     world.write('R', ['a1'], -MINUTE)
     await world.sweep()
     expect([world.store.applied, world.calls()]).toEqual([[], []])
@@ -207,7 +207,7 @@ describe('an outage', () => {
 
   it('is none where only the heartbeat is not admitted: the events tell', async () => {
     const probe = () => ({ code: 'NotAuthorizedForSourceException', message: 'No' })
-    const world = sweeperWorld({}, { probe })
+    const world = setUpSweeper({}, { probe })
     world.write('S', ['a1'], -MINUTE)
     await world.sweep()
     expect(world.state('a1')).toBe('PUBLISHED/-')
@@ -216,7 +216,7 @@ describe('an outage', () => {
 
   it('in which nothing is admitted charges nobody an attempt, and ends the sweep soon', async () => {
     const denied = { code: 'AccessDeniedException', message: 'No' }
-    const world = sweeperWorld({}, { probe: () => denied, answer: () => ({ kind: 'denied', error: denied }) })
+    const world = setUpSweeper({}, { probe: () => denied, answer: () => ({ kind: 'denied', error: denied }) })
     const ids = [...'abcdefghijklmnopqrstuvwxyz'].map((name) => `${name}1`)
     world.write('R', ids, -MINUTE)
     await world.sweep()
@@ -226,7 +226,7 @@ describe('an outage', () => {
   })
 
   it('in the middle: what was claimed is released at once, in order, without a trace, and no attempt is charged', async () => {
-    const world = sweeperWorld({}, { answer: () => UNAVAILABLE })
+    const world = setUpSweeper({}, { answer: () => UNAVAILABLE })
     const ids = Array.from({ length: 12 }, (_, index) => `a${index + 10}`)
     world.write('R', ids, -MINUTE)
     let probes = 0
@@ -252,7 +252,7 @@ describe('an outage', () => {
   })
 
   it('three times in a row ends the delivery; the next sweep goes on', async () => {
-    const world = sweeperWorld({}, { answer: () => UNAVAILABLE })
+    const world = setUpSweeper({}, { answer: () => UNAVAILABLE })
     const names = [...'abcdefghijklmnopqrstuvwxyz']
     world.write(
       'R',
@@ -275,7 +275,7 @@ describe('an outage', () => {
   })
 
   it('that is over in between ends nothing', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const names = [...'abcdefghijklmnopqrstuvwxyz']
     const ids = names.map((name) => `${name}1`)
     world.write('R', ids, -MINUTE)

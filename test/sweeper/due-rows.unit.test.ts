@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { shardKey, shardOf } from '../../lib/store/row.js'
-import { HOUR, idsOf, MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
 
 /** A row in each shard. */
 const EVERYWHERE = onePerShard()
@@ -20,7 +20,7 @@ it('the rows of these tests lie in every shard', () => {
 
 describe('a sweep takes', () => {
   it('what is due of the rows that are its own, and nothing else', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -1)
     world.write('R', ['b1'], 0)
     world.write('R', ['c1'], MINUTE)
@@ -39,7 +39,7 @@ describe('a sweep takes', () => {
   })
 
   it('what the relay should long have delivered', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('P', ['a1'], -75 * MINUTE)
     world.write('P', ['b1'], -75 * MINUTE + 100)
     await world.sweep()
@@ -49,7 +49,7 @@ describe('a sweep takes', () => {
   })
 
   it('no row of people, of the archive, or of another Region', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('D', ['a1'], -HOUR, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
     world.write('R', ['b1'], -HOUR, { obShard: 'R#us-east-1#01' })
     await world.sweep()
@@ -58,14 +58,14 @@ describe('a sweep takes', () => {
   })
 
   it('rows of all shards', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', EVERYWHERE, -MINUTE)
     await world.sweep()
     expect(world.sent().sort()).toEqual([...EVERYWHERE].sort())
   })
 
   it('nothing where there is nothing, at the cost of one look at the index', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     let looks = 0
     world.index.onAll = () => {
       looks += 1
@@ -75,7 +75,7 @@ describe('a sweep takes', () => {
   })
 
   it('what lies in few shards by looking there only', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.write('D', ['b1'], -HOUR, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
     await world.sweep()
@@ -85,7 +85,7 @@ describe('a sweep takes', () => {
   })
 
   it('nothing where there is nothing of much, at the cost of a few queries a shard', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.index.maxAtOnce = -1
     await world.sweep()
     expect(world.index.asked.filter(({ before }) => before !== undefined)).toEqual([])
@@ -94,7 +94,7 @@ describe('a sweep takes', () => {
   })
 
   it('what is due though the levels could not be read', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.index.onAll = () => {
       throw new Error('no levels')
@@ -106,7 +106,7 @@ describe('a sweep takes', () => {
 
 describe('the pages of a shard', () => {
   it('begin with ten rows and double up to a hundred; nothing is asked for twice', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const ids = idsOf('a', 400)
     world.write('R', ids, -HOUR)
     await world.sweep()
@@ -119,7 +119,7 @@ describe('the pages of a shard', () => {
   })
 
   it('alternate between owners: who has many rows does not keep the others waiting', async () => {
-    const world = sweeperWorld({ random: () => 0 })
+    const world = setUpSweeper({ random: () => 0 })
     world.write('R', idsOf('a', 35), -HOUR)
     world.write('S', ['a9001'], -HOUR)
     world.write('P', ['a9002'], -2 * HOUR)
@@ -134,7 +134,7 @@ describe('the pages of a shard', () => {
     [0.4, 'a9001'],
     [0.9, 'a9002'],
   ])('begin with any owner (%d), for a sweep may come no further than one page', async (chance, first) => {
-    const world = sweeperWorld({ random: () => chance })
+    const world = setUpSweeper({ random: () => chance })
     world.write('R', idsOf('a', 35), -HOUR)
     world.write('S', ['a9001'], -HOUR)
     world.write('P', ['a9002'], -2 * HOUR)
@@ -145,7 +145,7 @@ describe('the pages of a shard', () => {
   it('begin in any shard', async () => {
     const firsts: string[] = []
     let chance = 0
-    const world = sweeperWorld({ random: () => chance })
+    const world = setUpSweeper({ random: () => chance })
     for (let minute = 0; minute < 32; minute += 1) {
       chance = minute / 32
       world.write('R', EVERYWHERE, -MINUTE)
@@ -160,7 +160,7 @@ describe('the pages of a shard', () => {
 
 describe('the events of an aggregate', () => {
   it('are sent by their sequence where all have one, else by the time in their ids', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     for (const [id, obSeq] of [
       ['a1', '2'],
       ['a2', '1'],

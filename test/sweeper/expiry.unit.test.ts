@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, SECOND, type SweeperSetup, setUpSweeper } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
 
 const published = { obStatus: 'PUBLISHED', obPublishedAt: 'then' }
 
 /** Of an index too large to be seen at once, each sweep looks at one shard, by chance. */
-async function sweepEveryShard(world: SweeperWorld): Promise<void> {
+async function sweepEveryShard(world: SweeperSetup): Promise<void> {
   for (let minute = 0; minute < 32; minute += 1) {
     await world.sweep()
     world.clock.advance(MINUTE)
@@ -14,7 +14,7 @@ async function sweepEveryShard(world: SweeperWorld): Promise<void> {
 
 describe('a published row that waits for an archive which is switched off', () => {
   it('leaves the index and gets its TTL: when it was to be archived, or now', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('A', ['a1'], HOUR, published)
     world.write('A', ['b1'], -HOUR, published)
     await sweepEveryShard(world)
@@ -26,7 +26,7 @@ describe('a published row that waits for an archive which is switched off', () =
   })
 
   it('gets it however many there are, in the time there is', async () => {
-    const world = sweeperWorld({ random: () => (((world.clock.now() - START) / MINUTE) % 32) / 32 })
+    const world = setUpSweeper({ random: () => (((world.clock.now() - START) / MINUTE) % 32) / 32 })
     world.index.maxAtOnce = -1
     const ids = idsOf('a', 60)
     world.write('A', ids, -HOUR, published)
@@ -35,7 +35,7 @@ describe('a published row that waits for an archive which is switched off', () =
   })
 
   it('is not touched when it is no published one', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('A', ['a1'], -HOUR, { obStatus: 'PENDING' })
     await sweepEveryShard(world)
     expect(world.row('a1')).not.toHaveProperty('expiresAt')

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { EntryResult } from '../../lib/destination/event-destination.js'
 import { idOf } from '../support/delivery/rows.js'
 import { ACCEPTED, each, INTERNAL, REFUSED } from '../support/delivery/scripted-destination.js'
-import { HOUR, MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
 
 const DENIED: EntryResult = {
@@ -16,7 +16,7 @@ const failing = (ids: readonly string[], failure: EntryResult) =>
 
 describe('an event that fails by itself', () => {
   it('waits twice as long each time, up to a quarter of an hour, half of it random', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1'], -MINUTE)
     world.answer = failing(['a1'], REFUSED)
     const waits: number[] = []
@@ -35,7 +35,7 @@ describe('an event that fails by itself', () => {
   })
 
   it('is given up a day after its first failure, with all that is known of it', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const obFailedAt = new Date(START - 24 * HOUR).toISOString()
     world.write('R', ['a1', 'b1'], -MINUTE, { obAttempts: 100, obFailedAt })
     world.answer = failing(['a1'], REFUSED)
@@ -65,7 +65,7 @@ describe('an event that fails by itself', () => {
     ['the time of its first failure was edited', 'yesterday'],
     ['the first failure lies in the future', new Date(START + HOUR).toISOString()],
   ])('is not given up when %s', async (_, obFailedAt) => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1'], -MINUTE, { obAttempts: 100, obFailedAt })
     world.answer = failing(['a1'], REFUSED)
     await world.sweep()
@@ -73,7 +73,7 @@ describe('an event that fails by itself', () => {
   })
 
   it('is tried once more when it is alone and the probe passes: the outage may just have ended', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.answer = each((_, tries) => (tries === 0 ? REFUSED : ACCEPTED))
     await world.sweep()
@@ -84,7 +84,7 @@ describe('an event that fails by itself', () => {
 
 describe('an event that this outbox may not send', () => {
   it('is never given up, however long the permission is missing, and no attempt is charged', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1'], -MINUTE)
     world.answer = failing(['a1'], DENIED)
     const waits: number[] = []
@@ -116,7 +116,7 @@ describe('an event that this outbox may not send', () => {
   })
 
   it('and that failed by itself a day ago is not given up for that', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const obFailedAt = new Date(START - 48 * HOUR).toISOString()
     world.write('R', ['a1', 'b1'], -MINUTE, { obAttempts: 3, obFailedAt })
     world.answer = failing(['a1'], DENIED)
@@ -127,7 +127,7 @@ describe('an event that this outbox may not send', () => {
 
 describe('an entry that always fails inside the destination', () => {
   it('is never given up, and waits longer and longer', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const obTime = new Date(START - 10 * MINUTE).toISOString()
     world.write('R', ['a1', 'b1'], -MINUTE, { obTime })
     world.answer = failing(['a1'], INTERNAL)
@@ -144,7 +144,7 @@ describe('the later events of an aggregate', () => {
     ['may not be sent', DENIED],
     ['fails inside the destination', INTERNAL],
   ])('do not wait for one that %s, or it would stop them for as long as it fails', async (_, failure) => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const ids = Array.from({ length: 15 }, (__, index) => `a${index + 10}`)
     world.write('R', [...ids, 'b1'], -MINUTE)
     world.answer = failing(['a10'], failure)

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { METRIC } from '../../lib/telemetry/names.js'
-import { MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
+import { MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
 
 /** A world with a row that only the short grace lets the sweeper take. */
 function stoppedWorld() {
-  const world = sweeperWorld()
+  const world = setUpSweeper()
   world.mapping = () => ({ isStopped: true, changedAt: 1 })
   world.write('P', ['a1'], -3 * MINUTE)
   return world

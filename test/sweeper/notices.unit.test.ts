@@ -1,6 +1,6 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { HOUR, MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
 
 const dead = {
   obStatus: 'DEAD',
@@ -13,7 +13,7 @@ const dead = {
 
 describe('a notice that is owed', () => {
   it('is sent with all that the row knows, and then no more', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('N', ['a1'], -HOUR, dead)
     await world.sweep()
     expect(world.state('a1')).toBe('DEAD/D')
@@ -32,7 +32,7 @@ describe('a notice that is owed', () => {
   })
 
   it('is left to the relay for as long as the relay may be sending it', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('N', ['a1'], -59 * SECOND, dead)
     await world.sweep()
     expect([world.state('a1'), world.sqs.calls().length]).toEqual(['DEAD/N', 0])
@@ -42,14 +42,14 @@ describe('a notice that is owed', () => {
   })
 
   it('is sent while EventBridge is down, too', async () => {
-    const world = sweeperWorld({}, { probe: () => ({ code: 'Down', message: 'Down' }) })
+    const world = setUpSweeper({}, { probe: () => ({ code: 'Down', message: 'Down' }) })
     world.write('N', ['a1'], -HOUR, dead)
     await world.sweep()
     expect(world.state('a1')).toBe('DEAD/D')
   })
 
   it('is not sent for a death that was undone, told or forgotten while the index lagged', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('N', ['a1', 'a2', 'a3'], -HOUR, dead)
     world.index.stale = ['a1', 'a2', 'a3'].map((id) => ({
       key: { partition: 'OUTBOX#thing#a', sort: id },
@@ -72,7 +72,7 @@ describe('a notice that is owed', () => {
     ],
     ['that is not dead', { obStatus: 'PENDING' }],
   ])('of a row %s cannot be sent: it is counted, not sent each minute', async (_, edit) => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('N', ['a1'], -HOUR, { ...dead, ...edit })
     world.write('N', ['a2'], -HOUR, dead)
     await world.sweep()
@@ -84,7 +84,7 @@ describe('a notice that is owed', () => {
 
 describe('an index that fails', () => {
   it('for one partition keeps no notice of the others', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const ids = [...'abcdefghijklmnopqrstuvwxyz'].map((name) => `${name}1`)
     for (const id of ids) world.write('N', [id], -HOUR, dead)
     const failing = world.row('a1')['obShard']
@@ -99,7 +99,7 @@ describe('an index that fails', () => {
   })
 
   it('for all is asked three times, not once per partition', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.index.maxAtOnce = 0
     world.write('N', ['a1'], -HOUR, dead)
     world.index.onPage = ({ shard }) => {
@@ -112,7 +112,7 @@ describe('an index that fails', () => {
 
 describe('a queue that is down', () => {
   it('ends the slice after three pages; the notices stay owed and the rows stay dead', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const names = [...'abcdefghijklmnopqrstuvwxyz']
     for (const name of names) world.write('N', [`${name}1`], -HOUR, dead)
     world.sqs.on(SendMessageCommand).rejects(Object.assign(new Error('down'), { name: 'ServiceUnavailable' }))
@@ -127,7 +127,7 @@ describe('a queue that is down', () => {
   })
 
   it('and takes one of many does not keep the others', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const ids = [...'abcdefghijklmnopqrstuvwxyz'].map((name) => `${name}1`)
     for (const id of ids) world.write('N', [id], -HOUR, dead)
     world.sqs.on(SendMessageCommand).callsFake(({ MessageBody }: { MessageBody: string }) => {
@@ -140,7 +140,7 @@ describe('a queue that is down', () => {
   })
 
   it('while an event dies: the row is dead, and the next sweep tells', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE, { obDetail: 'no JSON' })
     world.sqs.on(SendMessageCommand).rejects(new Error('down'))
     await world.sweep()

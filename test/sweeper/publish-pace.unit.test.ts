@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { PublishPace } from '../../lib/delivery/publish-pace.js'
-import { HOUR, idsOf, MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
 import { FakeClock, START } from '../support/fake-clock.js'
 
 describe('the rate of publishing', () => {
   it('is kept by the clock, in bursts of a second’s worth', async () => {
-    const world = sweeperWorld({ maxPublishRate: 5 })
+    const world = setUpSweeper({ maxPublishRate: 5 })
     const ids = idsOf('a', 40)
     world.write('R', ids, -HOUR)
     const times: number[] = []
@@ -23,7 +23,7 @@ describe('the rate of publishing', () => {
   })
 
   it('leaves to the next sweep what it has no time for', async () => {
-    const world = sweeperWorld({ maxPublishRate: 1 })
+    const world = setUpSweeper({ maxPublishRate: 1 })
     const ids = idsOf('a', 100)
     world.write('R', ids, -HOUR)
     await world.sweep()
@@ -40,7 +40,7 @@ describe('the rate of publishing', () => {
   })
 
   it('goes on after the clock was set back by an hour', async () => {
-    const world = sweeperWorld({ maxPublishRate: 5 })
+    const world = setUpSweeper({ maxPublishRate: 5 })
     world.write('R', idsOf('a', 10), -2 * HOUR)
     await world.sweep()
     world.clock.advance(-HOUR)
@@ -50,7 +50,7 @@ describe('the rate of publishing', () => {
   })
 
   it('reads nothing that it has no turn for', async () => {
-    const world = sweeperWorld({ maxPublishRate: 5 })
+    const world = setUpSweeper({ maxPublishRate: 5 })
     world.write(
       'R',
       [...'abcdefghijklmnop'].flatMap((name) => idsOf(name, 50)),

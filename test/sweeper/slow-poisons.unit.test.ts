@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
-import { relayWorld } from '../support/delivery/relay.js'
+import { setUpRelay } from '../support/delivery/relay.js'
 import { idOf } from '../support/delivery/rows.js'
 import { ACCEPTED, answered, UNAVAILABLE } from '../support/delivery/scripted-destination.js'
-import { MINUTE, SECOND, sweeperWorld } from '../support/delivery/sweeper.js'
+import { MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
 
 // Events that let each call with them end with a time-out, after as long as a call may last, while the bus takes
 // everything else. They fill a good part of a sweep or an invocation, and must not fill each of them for good.
@@ -30,7 +30,7 @@ describe.each([44, 55])('a sweep of %i s', (timeout) => {
     'delivers the neighbours of %i of them (probe %f s, levels %f s)',
     async (count, probe, levels) => {
       // Who backs off together, and comes again together, is a matter of chance.
-      const world = sweeperWorld({ random: seededRandom(1) })
+      const world = setUpSweeper({ random: seededRandom(1) })
       const all = TEN.map((name) => `${name}1`)
       const bad = all.slice(0, count)
       world.answer = (events) => {
@@ -63,7 +63,7 @@ describe.each([44, 55])('a sweep of %i s', (timeout) => {
 })
 
 it.each([1, 2, 4, 6, 10])('a relay delivers the neighbours of %i of them within minutes', async (count) => {
-  const world = relayWorld()
+  const world = setUpRelay()
   const all = [...'abcdefghij'].map((name) => `${name}1`)
   const bad = all.slice(0, count)
   world.answer = (events) => {
@@ -86,7 +86,7 @@ it.each([1, 2, 4, 6, 10])('a relay delivers the neighbours of %i of them within 
 })
 
 it('several events whose calls fail at once, with nobody else beside them, are not taken for an outage', async () => {
-  const world = sweeperWorld()
+  const world = setUpSweeper()
   world.write('R', ['a1', 'b1', 'c1'], -MINUTE)
   world.answer = () => UNAVAILABLE
   await world.sweep()
@@ -96,7 +96,7 @@ it('several events whose calls fail at once, with nobody else beside them, are n
 })
 
 it('they are, once the probe fails, too', async () => {
-  const world = sweeperWorld()
+  const world = setUpSweeper()
   world.write('R', [`${TEN[0]}1`, `${TEN[1]}1`], -MINUTE)
   world.answer = () => UNAVAILABLE
   // That of the sweep, and that at the end of the repetitions.

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { idOf } from '../support/delivery/rows.js'
-import { MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
+import { MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
 
 describe('a row whose claims lapsed three times', () => {
   it('goes last and alone, and is never dead for it', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'a2'], -MINUTE, { obClaims: 3 })
     world.write('R', ['a3', 'b1', 'b2'], -MINUTE)
     await world.sweep()
@@ -14,7 +14,7 @@ describe('a row whose claims lapsed three times', () => {
   })
 
   it('comes after the notices', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE, { obClaims: 3 })
     world.write('N', ['b1'], -5 * MINUTE, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
     world.beforeSend = async () => {
@@ -25,7 +25,7 @@ describe('a row whose claims lapsed three times', () => {
   })
 
   it('that kills the process harms nobody else for longer than its claims take to be counted', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const ids = ['a1', 'a2', 'a3', 'b1', 'c1']
     world.write('R', ids, -MINUTE)
     // A process that is killed writes nothing any more, and remembers nothing.
@@ -51,7 +51,7 @@ describe('a row whose claims lapsed three times', () => {
   })
 
   it('with more claims comes behind those with fewer: the one that kills has one more each time', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE, { obClaims: 9 })
     world.write('R', ['a2'], -MINUTE, { obClaims: 3 })
     world.write('R', ['b1'], -MINUTE, { obClaims: 4 })

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { idsOf, MINUTE, sweeperWorld } from '../support/delivery/sweeper.js'
+import { idsOf, MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
 
 const throttled = (): Error => Object.assign(new Error('slow down'), { name: 'ThrottlingException' })
 
 describe('a table in trouble', () => {
   it('that leaves keys unprocessed is asked again for those, and nothing is left out', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     const ids = idsOf('a', 10)
     world.write('R', ids, -MINUTE)
     world.store.onLookUp = (keys) => keys.slice(4)
@@ -15,7 +15,7 @@ describe('a table in trouble', () => {
   })
 
   it('that answers for no key at all ends the work on that shard, not the sweep', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1'], -MINUTE)
     world.store.onLookUp = (keys) => keys.filter(({ sort }) => sort === 'a1')
     await world.sweep()
@@ -27,7 +27,7 @@ describe('a table in trouble', () => {
   })
 
   it('whose reads are throttled is read again after a while; the page is not lost', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     let reads = 0
     world.store.onLookUp = () => {
@@ -45,7 +45,7 @@ describe('a table in trouble', () => {
   })
 
   it('whose index is throttled is asked again; the other parts of the sweep go on', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.write('N', ['b1'], -5 * MINUTE, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
     world.index.onPage = ({ shard, before }) => {
@@ -58,7 +58,7 @@ describe('a table in trouble', () => {
   })
 
   it('that takes no claim has nothing sent for it', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1'], -MINUTE)
     world.store.fail(({ transition, key }) => transition === 'claim' && key.sort === 'a1')
     await world.sweep()
@@ -68,7 +68,7 @@ describe('a table in trouble', () => {
   })
 
   it('that takes a claim at the second try costs nothing but time', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     let claims = 0
     world.store.fail(({ transition }) => {
@@ -80,7 +80,7 @@ describe('a table in trouble', () => {
   })
 
   it('that does not take the mark of an accepted event is told again later; the event is not sent again', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1', 'b1'], -MINUTE)
     world.store.fail(({ transition, key }) => transition === 'publish' && key.sort === 'a1')
     await world.sweep()
@@ -97,7 +97,7 @@ describe('a table in trouble', () => {
   })
 
   it('in an environment that knows nothing of it an unmarked event is sent once more: one per failed mark', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.store.fail(({ transition }) => transition === 'publish')
     await world.sweep()
@@ -108,7 +108,7 @@ describe('a table in trouble', () => {
   })
 
   it('whose levels cannot be read says none, and is delivered from all the same', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.index.onAll = () => {
       throw throttled()
@@ -129,7 +129,7 @@ describe('a table in trouble', () => {
   })
 
   it('whose index is refused as a whole is counted shard by shard', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], MINUTE)
     world.index.onAll = () => {
       throw throttled()

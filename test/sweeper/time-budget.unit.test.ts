@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { sweepTimes } from '../../lib/sweeper/sweeper.js'
-import { HOUR, idsOf, MINUTE, SECOND, SWEEP_TIMEOUT, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, SECOND, SWEEP_TIMEOUT, setUpSweeper } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
 
 describe('a sweep that has too much to do', () => {
   it('stops claiming in time, marks what it sent, and leaves the rest unclaimed', async () => {
-    const world = sweeperWorld({}, { lasts: SECOND })
+    const world = setUpSweeper({}, { lasts: SECOND })
     const ids = idsOf('a', 2_000)
     world.write('R', ids, -HOUR)
     const claimedAt: number[] = []
@@ -26,7 +26,7 @@ describe('a sweep that has too much to do', () => {
   })
 
   it('still sends the notices that are owed', async () => {
-    const world = sweeperWorld({}, { lasts: 4 * SECOND })
+    const world = setUpSweeper({}, { lasts: 4 * SECOND })
     world.write('R', idsOf('a', 500), -HOUR)
     world.write('N', ['b1'], -HOUR, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
     await world.sweep()
@@ -35,7 +35,7 @@ describe('a sweep that has too much to do', () => {
   })
 
   it('is gone on with by the next one', async () => {
-    const world = sweeperWorld({}, { lasts: SECOND })
+    const world = setUpSweeper({}, { lasts: SECOND })
     const ids = idsOf('a', 600)
     world.write('R', ids, -HOUR)
     for (let minute = 0; minute < 10; minute += 1) {
@@ -46,7 +46,7 @@ describe('a sweep that has too much to do', () => {
   })
 
   it('with no time at all claims nothing', async () => {
-    const world = sweeperWorld()
+    const world = setUpSweeper()
     world.write('R', ['a1'], -HOUR)
     await world.sweep(20 * SECOND)
     expect([world.sent(), world.row('a1')['obClaims']]).toEqual([[], undefined])

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import type { ChangeResult, RowChange } from '../../lib/store/outbox-store.js'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperWorld, sweeperWorld } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, SECOND, type SweeperSetup, setUpSweeper } from '../support/delivery/sweeper.js'
 
 /** A row fills its item: DynamoDB refuses each step that makes it larger, now and for ever. */
-function refuseClaims(world: SweeperWorld, isFull: (id: string) => boolean): void {
+function refuseClaims(world: SweeperSetup, isFull: (id: string) => boolean): void {
   const apply = world.store.apply.bind(world.store)
   world.store.apply = async (changes: readonly RowChange[]): Promise<ChangeResult[]> => {
     const results: ChangeResult[] = []
@@ -15,7 +15,7 @@ function refuseClaims(world: SweeperWorld, isFull: (id: string) => boolean): voi
   }
 }
 
-async function sweepFor(world: SweeperWorld, sweeps: number): Promise<void> {
+async function sweepFor(world: SweeperSetup, sweeps: number): Promise<void> {
   for (let sweep = 0; sweep < sweeps; sweep += 1) {
     await world.sweep()
     world.clock.advance(30 * SECOND)
@@ -29,7 +29,7 @@ it.each([
 ])(
   'at the rate %s, %i rows that take no claim stop no others, and are named',
   async (maxPublishRate, count) => {
-    const world = sweeperWorld({ maxPublishRate })
+    const world = setUpSweeper({ maxPublishRate })
     // One aggregate: one shard of the index, in which they come first.
     const full = idsOf('a', count)
     world.write('R', full, -HOUR)
@@ -43,7 +43,7 @@ it.each([
 )
 
 it('a suspect that takes no claim stops no other suspect', async () => {
-  const world = sweeperWorld()
+  const world = setUpSweeper()
   world.write('R', ['a1'], -HOUR, { obClaims: 3 })
   world.write('R', ['b1'], -HOUR, { obClaims: 4 })
   refuseClaims(world, (id) => id === 'a1')

@@ -2,7 +2,7 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Table } from 'aws-cdk-lib/aws-dynamodb'
 import { expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
-import { consumerFixture, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { documentedProps } from '../documented-props.js'
 
 const { documented, interfaces, optional } = documentedProps(
@@ -15,7 +15,7 @@ const settings = consumerSettings('TheId', {
   inbox: { table: Table.fromTableName(stack, 'Orders', 'orders') },
 })
 const { inbox } = settings
-const { consumer: added, outbox } = consumerFixture()
+const { consumer: added, outbox } = setUpConsumerStack()
 const { hold, maxReceiveCount: heldReceiveCount } = consumerSettings('TheId', { hold: {} })
 const { retry } = consumerSettings('TheId', { retry: true })
 

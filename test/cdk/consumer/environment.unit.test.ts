@@ -8,11 +8,11 @@ import {
   inboxTable,
   reportsItemFailures,
 } from '../../../lib/consumer/check-options.js'
-import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
 const told = (props: FewProps | ((stack: Stack) => FewProps) = {}) =>
-  variables(consumerFixture(props).template(), 'Handler')
+  variables(setUpConsumerStack(props).template(), 'Handler')
 const sharedTable = (stack: Stack) => ({
   table: Table.fromTableName(stack, 'Orders', 'orders'),
   tableHas: { timeToLive: true },
@@ -65,7 +65,7 @@ describe('the handler is told', () => {
   })
 
   it('it all, when an alias of it is invoked', () => {
-    const { template } = consumerFixture((stack) => ({ handler: handlerFunction(stack).addAlias('live') }))
+    const { template } = setUpConsumerStack((stack) => ({ handler: handlerFunction(stack).addAlias('live') }))
     expect(variables(template(), 'Handler')).toEqual({ ...itsQueue, OUTBOX_CONSUMER_NAME: 'Shipping' })
     const { FunctionName } = resource(
       template(),
@@ -76,7 +76,7 @@ describe('the handler is told', () => {
   })
 
   it('what it writes to, besides: it may be a writer, too', () => {
-    const { outbox, consumer, template } = consumerFixture()
+    const { outbox, consumer, template } = setUpConsumerStack()
     outbox.grantWrite(consumer.handler)
     expect(variables(template(), 'Handler')).toMatchObject({
       OUTBOX_CONSUMER_NAME: 'Shipping',

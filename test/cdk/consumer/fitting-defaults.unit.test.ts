@@ -2,18 +2,18 @@ import { Annotations, Aspects, CfnParameter, Duration } from 'aws-cdk-lib'
 import { CfnFunction, type FunctionProps } from 'aws-cdk-lib/aws-lambda'
 import { describe, expect, it } from 'vitest'
 import {
-  type ConsumerFixture,
-  consumerFixture,
+  type ConsumerStackSetup,
   type FewProps,
   handlerFunction,
+  setUpConsumerStack,
 } from '../../support/cdk/consumer-stack.js'
 import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 
-function withHandler(handler: Partial<FunctionProps>, props: FewProps = {}): ConsumerFixture {
-  return consumerFixture((stack) => ({ handler: handlerFunction(stack, 'Handler', handler), ...props }))
+function withHandler(handler: Partial<FunctionProps>, props: FewProps = {}): ConsumerStackSetup {
+  return setUpConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', handler), ...props }))
 }
 
-function deployed({ stack, template: synthesise }: ConsumerFixture) {
+function deployed({ stack, template: synthesise }: ConsumerStackSetup) {
   const template = synthesise()
   const queue = resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties
   const mapping = resource(template, 'AWS::Lambda::EventSourceMapping', 'OutboxShippingMapping').Properties
@@ -33,7 +33,7 @@ const warned = (text: string): unknown[] => [expect.stringContaining(text)]
 
 describe('a time-out that changes after addConsumer', () => {
   it('by an aspect changes the visibility', () => {
-    const fixture = consumerFixture()
+    const fixture = setUpConsumerStack()
     Aspects.of(fixture.consumer.handler).add({
       visit: (node) => {
         if (node instanceof CfnFunction) node.timeout = 60
@@ -43,7 +43,7 @@ describe('a time-out that changes after addConsumer', () => {
   })
 
   it('by an override does too, and so does the batching window', () => {
-    const fixture = consumerFixture()
+    const fixture = setUpConsumerStack()
     override(fixture.consumer.handler, 'Timeout', 60)
     override(fixture.consumer.mapping, 'MaximumBatchingWindowInSeconds', 5)
     expect(deployed(fixture)).toMatchObject({ visibility: 365, warnings: [] })
@@ -53,13 +53,13 @@ describe('a time-out that changes after addConsumer', () => {
     ['visibilityTimeout', Duration.seconds(100), 100],
     ['retention', Duration.minutes(10), 360],
   ])('warns when the given %s no longer fits', (prop, value, visibility) => {
-    const fixture = consumerFixture({ [prop]: value })
+    const fixture = setUpConsumerStack({ [prop]: value })
     override(fixture.consumer.handler, 'Timeout', 60)
     expect(deployed(fixture)).toMatchObject({ visibility, warnings: warned(`\`${prop}\``) })
   })
 
   it('warns when only the deployment knows it', () => {
-    const fixture = consumerFixture()
+    const fixture = setUpConsumerStack()
     const { valueAsNumber } = new CfnParameter(fixture.stack, 'Seconds', { type: 'Number' })
     override(fixture.consumer.handler, 'Timeout', valueAsNumber)
     expect(deployed(fixture)).toMatchObject({ visibility: 18, warnings: warned('`visibilityTimeout`') })
@@ -82,7 +82,7 @@ describe('reserved concurrency', () => {
   })
 
   it('that is set later counts, and the warning can be acknowledged', () => {
-    const fixture = consumerFixture()
+    const fixture = setUpConsumerStack()
     override(fixture.consumer.handler, 'ReservedConcurrentExecutions', 1)
     Annotations.of(fixture.consumer).acknowledgeWarning('serverless-outbox:reservedConcurrency')
     expect(deployed(fixture)).toMatchObject({ scaling: { MaximumConcurrency: 2 }, warnings: [] })
@@ -119,7 +119,7 @@ describe('a held event', () => {
     ['retryAfter', { hold: { retryAfter: Duration.seconds(1) } }, 995],
     ['retention', { retention: Duration.seconds(929) }, 900],
   ])('that a short %s ends earlier is a warning, not an error', (_, props, deadline) => {
-    expect(deployed(consumerFixture({ ...HELD, ...props }))).toMatchObject({
+    expect(deployed(setUpConsumerStack({ ...HELD, ...props }))).toMatchObject({
       deadline,
       warnings: expect.arrayContaining(warned('serverless-outbox:holdDeadline')),
     })

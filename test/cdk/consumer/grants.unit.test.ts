@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, type FewProps } from '../../support/cdk/consumer-stack.js'
+import { type FewProps, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { messageOf } from '../../support/cdk/outbox-stack.js'
 import { type Attempt, simulator } from '../simulated-iam.js'
 
@@ -19,7 +19,7 @@ const OTHERS = [
 ]
 
 const handler = (props: FewProps) =>
-  simulator(consumerFixture(props).template(), 'HandlerServiceRoleDefaultPolicy')
+  simulator(setUpConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
 const onInbox = (action: string, keys?: readonly string[], enclosing?: string): Attempt => ({
   action: `dynamodb:${action}`,
   resource: INBOX,
@@ -130,5 +130,5 @@ it('a handler that holds events may give them up', async () => {
 })
 
 it('the fixture has the policy that is judged', () => {
-  expect(messageOf(() => simulator(consumerFixture().template(), 'Nobody'))).toContain('0 resources')
+  expect(messageOf(() => simulator(setUpConsumerStack().template(), 'Nobody'))).toContain('0 resources')
 })

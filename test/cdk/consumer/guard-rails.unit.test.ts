@@ -7,9 +7,9 @@ import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import {
   consumerElsewhere,
-  consumerFixture,
   type FewProps,
   handlerFunction,
+  setUpConsumerStack,
 } from '../../support/cdk/consumer-stack.js'
 import { messageOf } from '../../support/cdk/outbox-stack.js'
 
@@ -191,7 +191,7 @@ const REFUSED: readonly (readonly [FewProps, string])[] = [
 
 describe('a setting that would lose, double or delay events', () => {
   it.each(REFUSED)('%j is refused', (props, fault) => {
-    const message = messageOf(() => consumerFixture(props))
+    const message = messageOf(() => setUpConsumerStack(props))
     expect(message).toContain(`${HEAD}${fault}`)
     expect(message.split('\n- ')).toHaveLength(2)
   })
@@ -199,7 +199,7 @@ describe('a setting that would lose, double or delay events', () => {
   it('is an INVALID_CONFIGURATION, with all faults in one message', () => {
     let caught: unknown
     try {
-      consumerFixture({ events: [], consumerName: '#', batchSize: 0 })
+      setUpConsumerStack({ events: [], consumerName: '#', batchSize: 0 })
     } catch (error) {
       caught = error
     }
@@ -226,27 +226,27 @@ it.each<[string, FewProps]>([
   ['hold, most tries', { ...HELD, hold: { deadline: Duration.seconds(9950) } }],
   ['hold, one try', { ...HELD, hold: { deadline: Duration.hours(1), retryAfter: Duration.hours(1) } }],
 ])('the limit itself is allowed: %s', (_, props) => {
-  expect(() => consumerFixture(props).template()).not.toThrow()
+  expect(() => setUpConsumerStack(props).template()).not.toThrow()
 })
 
 describe('the handler', () => {
   it('that is imported is refused', () => {
     const run = () =>
-      consumerFixture((stack) => ({ handler: LambdaFunction.fromFunctionName(stack, 'Imported', 'ship') }))
+      setUpConsumerStack((stack) => ({ handler: LambdaFunction.fromFunctionName(stack, 'Imported', 'ship') }))
     expect(messageOf(run)).toContain(`${HEAD}Expected \`handler\` to be a function of this app`)
   })
 
   it('of another stack is refused: neither stack could be deployed before the other', () => {
     const elsewhere = (stack: Stack) => new Stack(stack.node.root as App, 'Services')
     expect(
-      messageOf(() => consumerFixture((stack) => ({ handler: handlerFunction(elsewhere(stack)) }))),
+      messageOf(() => setUpConsumerStack((stack) => ({ handler: handlerFunction(elsewhere(stack)) }))),
     ).toBe(
       `${HEAD}Expected \`handler\` to be in the consumer's stack 'Shop', got one in 'Services'. Create the consumer there: \`addConsumer\` takes a \`scope\`.`,
     )
   })
 
   it('serves one consumer: a second one would replace its environment', () => {
-    const { outbox, consumer } = consumerFixture()
+    const { outbox, consumer } = setUpConsumerStack()
     const run = () => outbox.addConsumer('Billing', { events: ['OrderPaid'], handler: consumer.handler })
     expect(messageOf(run)).toBe(
       "OutboxConsumer at 'Shop/Outbox/Billing' cannot be built:\n- Expected `handler` to serve one consumer, got the function at 'Shop/Handler', which already serves the one at 'Shop/Outbox/Shipping'. Create a function for each; they can share their code.",
@@ -258,12 +258,12 @@ describe('the handler', () => {
       handlerFunction(stack, 'Slow', {
         timeout: Duration.seconds(new CfnParameter(stack, 'Seconds', { type: 'Number' }).valueAsNumber),
       })
-    expect(messageOf(() => consumerFixture((stack) => ({ handler: handler(stack) })))).toBe(
+    expect(messageOf(() => setUpConsumerStack((stack) => ({ handler: handler(stack) })))).toBe(
       `${HEAD}Expected \`visibilityTimeout\` to be set, because the handler's timeout is only known at deployment. Use at least six times that timeout.`,
     )
     const visibilityTimeout = Duration.minutes(6)
     expect(() =>
-      consumerFixture((stack) => ({ handler: handler(stack), visibilityTimeout })).template(),
+      setUpConsumerStack((stack) => ({ handler: handler(stack), visibilityTimeout })).template(),
     ).not.toThrow()
   })
 })
@@ -323,14 +323,14 @@ describe('the bus', () => {
 
 it('a pattern that EventBridge would refuse for its length is refused', () => {
   const data = { id: Array.from({ length: 300 }, (_, index) => `order-${index}`) }
-  expect(messageOf(() => consumerFixture({ filter: { data } }))).toMatch(
+  expect(messageOf(() => setUpConsumerStack({ filter: { data } }))).toMatch(
     /Expected the event pattern to have at most 2048 characters, got \d+\. Name fewer `events`, shorten `filter`, or make two consumers\.$/,
   )
 })
 
 describe('two consumers of one name', () => {
   it('in one inbox table are refused', () => {
-    const { stack, outbox, template } = consumerFixture((scope) => ({
+    const { stack, outbox, template } = setUpConsumerStack((scope) => ({
       inbox: {
         table: Table.fromTableName(scope, 'Imported', 'orders'),
         tableHas: { timeToLive: true },
@@ -348,7 +348,7 @@ describe('two consumers of one name', () => {
   })
 
   it('with a table each are no matter', () => {
-    const { stack, outbox, template } = consumerFixture({ inbox: true })
+    const { stack, outbox, template } = setUpConsumerStack({ inbox: true })
     const handler = handlerFunction(stack, 'Other')
     outbox.addConsumer('Billing', { consumerName: 'Shipping', events: ['OrderPaid'], handler, inbox: true })
     expect(template).not.toThrow()

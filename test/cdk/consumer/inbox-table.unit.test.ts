@@ -1,7 +1,7 @@
 import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, MultiRegionConsistency, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, type FewProps } from '../../support/cdk/consumer-stack.js'
+import { type FewProps, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
 
 const STRING = AttributeType.STRING
@@ -13,7 +13,7 @@ const shared =
   (stack: Stack): FewProps => ({ inbox: { table: table(stack), ...more } })
 
 it('a table of its own is on demand, expires its items, can be restored and stays', () => {
-  const { template, consumer } = consumerFixture({ inbox: true })
+  const { template, consumer } = setUpConsumerStack({ inbox: true })
   const { Properties, ...rest } = resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxShippingInbox')
   expect(Properties).toMatchObject({
     KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
@@ -27,7 +27,7 @@ it('a table of its own is on demand, expires its items, can be restored and stay
 })
 
 it('without an inbox there is no table', () => {
-  const { template, consumer } = consumerFixture()
+  const { template, consumer } = setUpConsumerStack()
   template().resourceCountIs('AWS::DynamoDB::GlobalTable', 1)
   expect(consumer.inboxTable).toBeUndefined()
 })
@@ -50,7 +50,7 @@ describe('a table of this app that has all', () => {
       { keys: { partitionKey: 'id' }, ttlAttribute: 'until' },
     ],
   ])('%s', (_, table, more) => {
-    const { template, consumer } = consumerFixture(shared(table, more))
+    const { template, consumer } = setUpConsumerStack(shared(table, more))
     expect(template).not.toThrow()
     expect(consumer.inboxTable?.node.id).toBe('Orders')
   })
@@ -88,7 +88,7 @@ describe('what a table of this app lacks fails synth with the line that adds it'
       "The table's key attribute `pk` must be a string (`S`), but it is `N`. The inbox needs another table.",
     ],
   ])('%s', (_, table, more, fault) => {
-    expect(messageOf(consumerFixture(shared(table, more)).template)).toContain(
+    expect(messageOf(setUpConsumerStack(shared(table, more)).template)).toContain(
       `[Shop/Outbox/Shipping] ${fault}`,
     )
   })
@@ -105,7 +105,7 @@ describe('what a table of this app lacks fails synth with the line that adds it'
         multiRegionConsistency: MultiRegionConsistency.STRONG,
         replicas: [{ region: 'us-east-2' }, { region: 'us-west-2' }],
       })
-    const run = consumerFixture(shared(table, { effects }), { env: { region: 'us-east-1' } }).template
+    const run = setUpConsumerStack(shared(table, { effects }), { env: { region: 'us-east-1' } }).template
     const attempt = expect(run)
     if (refused) attempt.toThrow('strong multi-Region consistency, which does not support TransactWriteItems')
     else attempt.not.toThrow()
@@ -117,12 +117,12 @@ describe('an imported table', () => {
     const props = (stack: Stack) => ({
       inbox: { table: Table.fromTableName(stack, 'Orders', 'orders'), tableHas: { timeToLive: true } },
     })
-    expect(consumerFixture(props).template).not.toThrow()
+    expect(setUpConsumerStack(props).template).not.toThrow()
   })
 
   it('without time to live is refused with the command that adds it', () => {
     const props = (stack: Stack) => ({ inbox: { table: Table.fromTableName(stack, 'Orders', 'orders') } })
-    expect(messageOf(() => consumerFixture(props))).toBe(
+    expect(messageOf(() => setUpConsumerStack(props))).toBe(
       `OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:
 - The table needs time to live, and can have only one attribute for it. If yours has one, set \`inbox.ttlAttribute\` to its name. If not, run this command and set \`inbox.ttlAttribute: 'obExpiresAt'\`. DynamoDB then deletes every item whose \`obExpiresAt\` has passed, including your own.
     aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=obExpiresAt
@@ -154,6 +154,6 @@ describe('an imported table', () => {
         ...more,
       },
     })
-    expect(messageOf(() => consumerFixture(props))).toContain(`- ${fault}`)
+    expect(messageOf(() => setUpConsumerStack(props))).toContain(`- ${fault}`)
   })
 })

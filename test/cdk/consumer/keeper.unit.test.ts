@@ -4,11 +4,11 @@ import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { expect, it } from 'vitest'
 import { parseKeeperEnvironment } from '../../../lib/environment.js'
-import { consumerFixture, handlerFunction } from '../../support/cdk/consumer-stack.js'
-import { outboxFixture, resource, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { resource, setUpOutboxStack, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
-const forever = consumerFixture({ retry: true }).template()
-const limited = consumerFixture((stack) => ({
+const forever = setUpConsumerStack({ retry: true }).template()
+const limited = setUpConsumerStack((stack) => ({
   retry: { keepDeadLettersFor: Duration.days(5) },
   encryptionKey: new Key(stack, 'Key'),
 })).template()
@@ -57,7 +57,7 @@ it('the keeper reads every variable that it is given', () => {
 })
 
 it("the keeper runs in the outbox's VPC, unless it is in another stack", () => {
-  const { stack, outbox } = outboxFixture((stack) => ({ vpc: new Vpc(stack, 'Vpc') }))
+  const { stack, outbox } = setUpOutboxStack((stack) => ({ vpc: new Vpc(stack, 'Vpc') }))
   const other = new Stack(stack.node.root, 'Other')
   for (const scope of [stack, other])
     outbox.addConsumer('Mail', { scope, events: ['OrderPaid'], handler: handlerFunction(scope), retry: true })

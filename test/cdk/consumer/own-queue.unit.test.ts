@@ -9,7 +9,7 @@ import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
-import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 type Changes = Partial<Record<'queue' | 'dead' | 'mapping' | 'rule' | 'target' | 'consumer', FewProps>> & {
@@ -242,7 +242,7 @@ describe('an event with a shape', () => {
   it.each([{ filter: { data: { a: [1] } } }, { fifo: true }])(
     "cannot pass the construct's rule with %o",
     (props) => {
-      expect(messageOf(() => consumerFixture({ events, ...props }))).toContain('it has a `shape`')
+      expect(messageOf(() => setUpConsumerStack({ events, ...props }))).toContain('it has a `shape`')
     },
   )
 
@@ -252,7 +252,7 @@ describe('an event with a shape', () => {
     [{ allEventsOf: 'Order' }, 1],
     [{ allEventsOf: 'Invoice' }, 0],
   ])('with %o on another consumer gives %i warnings', (selection, count) => {
-    const { stack, outbox } = consumerFixture({ events })
+    const { stack, outbox } = setUpConsumerStack({ events })
     outbox.addConsumer('Audit', { ...selection, handler: handlerFunction(stack, 'Audit') } as never)
     expect(warningsOf(stack).filter((text) => text.includes('does not get `OrderPaid`'))).toHaveLength(count)
   })

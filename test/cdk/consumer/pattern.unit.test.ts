@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { REPLAY_MARK } from '../../../lib/store/layout.js'
 import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
-import { consumerFixture, type FewProps } from '../../support/cdk/consumer-stack.js'
+import { type FewProps, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource } from '../../support/cdk/outbox-stack.js'
 
 /** As EventBridge sends it. */
@@ -21,7 +21,7 @@ const EVENT = {
 }
 
 function patternOf(props: FewProps): unknown {
-  return resource(consumerFixture(props).template(), 'AWS::Events::Rule', 'OutboxShippingRule').Properties[
+  return resource(setUpConsumerStack(props).template(), 'AWS::Events::Rule', 'OutboxShippingRule').Properties[
     'EventPattern'
   ]
 }

@@ -1,15 +1,15 @@
 import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
-import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource } from '../../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxShippingQueue', 'OutboxShippingDeadLetterQueue', 'OutboxShippingUndeliveredQueue']
 const DAY = 24 * 60 * 60
 
-function part(type: string, id: string, props: Parameters<typeof consumerFixture>[0] = {}) {
-  return resource(consumerFixture(props).template(), type, id)
+function part(type: string, id: string, props: Parameters<typeof setUpConsumerStack>[0] = {}) {
+  return resource(setUpConsumerStack(props).template(), type, id)
 }
-const queue = (props?: Parameters<typeof consumerFixture>[0], id = 'OutboxShippingQueue') =>
+const queue = (props?: Parameters<typeof setUpConsumerStack>[0], id = 'OutboxShippingQueue') =>
   part('AWS::SQS::Queue', id, props).Properties
 const mapping = (props?: FewProps) =>
   part('AWS::Lambda::EventSourceMapping', 'OutboxShippingMapping', props).Properties
@@ -154,7 +154,7 @@ describe('a hold', () => {
 })
 
 describe('metrics are those of the queues, of which the highest counts', () => {
-  const { consumer } = consumerFixture()
+  const { consumer } = setUpConsumerStack()
 
   it.each([
     ['metricWaiting', consumer.metricWaiting(), 'ApproximateNumberOfMessagesVisible', consumer.queue],
@@ -195,7 +195,7 @@ describe('metrics are those of the queues, of which the highest counts', () => {
 
 describe('looking at a message never moves it', () => {
   it.each([{ maxReceiveCount: 1000 }, { fifo: true }])('with %o', (props) => {
-    const queues = consumerFixture(props).template().findResources('AWS::SQS::Queue')
+    const queues = setUpConsumerStack(props).template().findResources('AWS::SQS::Queue')
     const lookedAt = Object.entries(queues).filter(([id]) =>
       /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
     )

@@ -2,7 +2,7 @@ import { Duration, Token } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
 import { HOLD_SLOWDOWN } from '../../../lib/limits.js'
-import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { messageOf, override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { simulator } from '../simulated-iam.js'
 
@@ -10,7 +10,7 @@ const DAY = 24 * 60 * 60
 const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
 
 describe('a consumer with retry', () => {
-  const template = consumerFixture({ retry: true }).template()
+  const template = setUpConsumerStack({ retry: true }).template()
 
   it("tells its handler the schedule, and its queue's limits", () => {
     expect(variables(template, 'Handler')).toMatchObject({
@@ -29,7 +29,7 @@ describe('a consumer with retry', () => {
   })
 
   it('tells it the limits that an override set', () => {
-    const { consumer, template } = consumerFixture({ retry: true })
+    const { consumer, template } = setUpConsumerStack({ retry: true })
     override(consumer.queue, 'RedrivePolicy.maxReceiveCount', 50)
     override(consumer.queue, 'MessageRetentionPeriod', 4 * DAY)
     expect(variables(template(), 'Handler')).toMatchObject({
@@ -47,7 +47,9 @@ describe('a consumer with retry', () => {
 })
 
 it('retry: false changes nothing', () => {
-  expect(consumerFixture({ retry: false }).template().toJSON()).toEqual(consumerFixture().template().toJSON())
+  expect(setUpConsumerStack({ retry: false }).template().toJSON()).toEqual(
+    setUpConsumerStack().template().toJSON(),
+  )
 })
 
 it.each([
@@ -70,7 +72,7 @@ it.each([
 })
 
 it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', (timeout) => {
-  const { stack } = consumerFixture((stack) => ({
+  const { stack } = setUpConsumerStack((stack) => ({
     retry: true,
     handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
   }))
@@ -79,7 +81,7 @@ it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', 
 
 describe('with hold', () => {
   it.each([3, 30, 300])('the default deadline outlasts the retries, with a timeout of %i s', (timeout) => {
-    const { stack, template } = consumerFixture((stack) => ({
+    const { stack, template } = setUpConsumerStack((stack) => ({
       ...HELD,
       retry: true,
       handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
@@ -99,7 +101,7 @@ describe('with hold', () => {
   })
 
   it('synth warns of a deadline that ends first', () => {
-    const { stack } = consumerFixture({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
+    const { stack } = setUpConsumerStack({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
     expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
   })
 })
@@ -159,6 +161,6 @@ it.each<[string, FewProps, string]>([
     'Expected `inbox.ttl` to be at least',
   ],
 ])('synth refuses %s, with one error', (_, props, expected) => {
-  const [, ...errors] = messageOf(() => consumerFixture(props)).split('\n- ')
+  const [, ...errors] = messageOf(() => setUpConsumerStack(props)).split('\n- ')
   expect(errors).toEqual([expect.stringContaining(expected)])
 })

@@ -3,8 +3,8 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus, Match } from 'aws-cdk-lib/aws-events'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { consumerFixture, type FewProps, handlerFunction } from '../../support/cdk/consumer-stack.js'
-import { outboxFixture, resource, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { resource, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
@@ -76,7 +76,7 @@ it('listens to both buses if it is given both', () => {
 })
 
 it('refers to a bus in another stack, and has its alarms in its own', () => {
-  const { stack, outbox } = outboxFixture({ customEventBus: true, monitoring: { dashboard: true } })
+  const { stack, outbox } = setUpOutboxStack({ customEventBus: true, monitoring: { dashboard: true } })
   const scope = new Stack(stack.node.root, 'Shipping')
   outbox.addConsumer('Consumer', { scope, allEventsOf: 'Order', handler: handlerFunction(scope) })
   const template = Template.fromStack(scope)
@@ -105,7 +105,7 @@ it('accepts a field named wildcard, and a filter that is too long for a rule', (
 })
 
 it('cannot start from the earliest event on a classic bus', () => {
-  expect(() => consumerFixture({ startFrom: 'earliest' })).toThrow('a classic bus keeps no events')
+  expect(() => setUpConsumerStack({ startFrom: 'earliest' })).toThrow('a classic bus keeps no events')
 })
 
 it.each([
@@ -114,13 +114,13 @@ it.each([
   [{ strictOrder: false }, true],
   [{ relay: { parallelizationFactor: 2 } }, true],
 ] as const)('with %j, warns a FIFO consumer about its order: %s', (props, warns) => {
-  const { stack, outbox } = outboxFixture({ customEventBus: true, monitoring: false, ...props })
+  const { stack, outbox } = setUpOutboxStack({ customEventBus: true, monitoring: false, ...props })
   outbox.addConsumer('Ordered', { allEventsOf: 'Order', handler: handlerFunction(stack), fifo: true })
   expect(warningsOf(stack).join().includes('fifoWithoutStrictOrder')).toBe(warns)
 })
 
 it('has a bus that keeps events for longer than it retries, so that none expires behind a failing one', () => {
-  outboxFixture(() => ({ customEventBus: true }))
+  setUpOutboxStack(() => ({ customEventBus: true }))
     .template()
     .hasResourceProperties('AWS::EventsV2::EventBus', { StorageConfiguration: { RetentionPeriodInDays: 3 } })
 })
@@ -129,14 +129,14 @@ it.each([
   ['earliest', ['holdFromEarliest', 'inboxShorterThanBus']],
   ['latest', null],
 ] as const)('from %s, with hold and a short inbox, warns of %j', (startFrom, expected) => {
-  const { stack, outbox } = outboxFixture(() => ({ customEventBus: { retention: Duration.days(90) } }))
+  const { stack, outbox } = setUpOutboxStack(() => ({ customEventBus: { retention: Duration.days(90) } }))
   const handler = handlerFunction(stack, 'Handler')
   outbox.addConsumer('Ledger', { handler, allEventsOf: 'Order', inbox: true, hold: {}, startFrom })
   expect(JSON.stringify(warningsOf(stack)).match(/holdFromEarliest|inboxShorterThanBus/g)).toEqual(expected)
 })
 
 it('warns about each consumer that listens to only one bus of a migration', () => {
-  const { stack, outbox } = outboxFixture(() => ({
+  const { stack, outbox } = setUpOutboxStack(() => ({
     source: 'orders',
     customEventBus: true,
     migration: 'publish',

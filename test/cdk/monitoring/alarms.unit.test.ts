@@ -6,10 +6,10 @@ import type { MonitoringProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { kebabCase } from '../../../lib/cdk/monitoring/outbox-monitoring.js'
 import { HEARTBEAT, METRIC } from '../../../lib/telemetry/names.js'
-import { alarmsOf, monitoredFixture } from '../../support/cdk/monitored-stack.js'
-import { outboxFixture, resource } from '../../support/cdk/outbox-stack.js'
+import { alarmsOf, setUpMonitoredStack } from '../../support/cdk/monitored-stack.js'
+import { resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
-const { outbox, consumer, template } = monitoredFixture(
+const { outbox, consumer, template } = setUpMonitoredStack(
   (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),
   { env: { region: 'eu-west-1' } },
 )
@@ -172,7 +172,7 @@ it('every metric under the own namespace is one that the functions emit', () => 
 })
 
 it('with `monitoring: false` there is none, nor a rule', () => {
-  const off = outboxFixture({ monitoring: false })
+  const off = setUpOutboxStack({ monitoring: false })
   const without = off.template()
   expect(off.outbox.monitoring).toBeUndefined()
   without.resourceCountIs('AWS::CloudWatch::Alarm', 0)
@@ -181,7 +181,7 @@ it('with `monitoring: false` there is none, nor a rule', () => {
 
 describe('the topic', () => {
   const withTopic = (props: MonitoringProps = {}): Template =>
-    monitoredFixture((stack) => ({ monitoring: { topic: new Topic(stack, 'Bell'), ...props } })).template()
+    setUpMonitoredStack((stack) => ({ monitoring: { topic: new Topic(stack, 'Bell'), ...props } })).template()
 
   it('is notified by every alarm', () => {
     for (const alarm of alarmsOf(withTopic()).values()) {
@@ -197,13 +197,13 @@ describe('the topic', () => {
 
   it('costs no function a grant', () => {
     const policies = withTopic().findResources('AWS::IAM::Policy')
-    expect(policies).toEqual(monitoredFixture().template().findResources('AWS::IAM::Policy'))
+    expect(policies).toEqual(setUpMonitoredStack().template().findResources('AWS::IAM::Policy'))
   })
 })
 
 describe('rare sweeps', () => {
   const props = { sweeper: { interval: Duration.minutes(30) } }
-  const rare = alarmsOf(outboxFixture(props).template())
+  const rare = alarmsOf(setUpOutboxStack(props).template())
 
   it.each([
     ['oldest-pending-age', 1800, 1, 3_600],
@@ -226,7 +226,7 @@ describe('rare sweeps', () => {
 
 it('thresholds are as asked for', () => {
   const asked = alarmsOf(
-    outboxFixture({
+    setUpOutboxStack({
       monitoring: {
         oldestPendingAge: Duration.seconds(90),
         iteratorAge: Duration.seconds(20),

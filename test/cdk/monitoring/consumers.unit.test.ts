@@ -5,7 +5,7 @@ import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { alarmsOf } from '../../support/cdk/monitored-stack.js'
-import { outboxFixture } from '../../support/cdk/outbox-stack.js'
+import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const ALARM = 'AWS::CloudWatch::Alarm'
 const OF_OUTBOX = 19
@@ -38,7 +38,7 @@ describe('the alarms of a consumer', () => {
   })
 
   it('of one that was made otherwise are made when asked for, once', () => {
-    const { outbox, stack, template } = outboxFixture()
+    const { outbox, stack, template } = setUpOutboxStack()
     const handler = handlerFunction(stack)
     const consumer = new OutboxConsumer(stack, 'Shipping', { outbox, allEventsOf: 'Order', handler })
     const made = outbox.monitoring?.monitorConsumer(consumer)
@@ -48,7 +48,7 @@ describe('the alarms of a consumer', () => {
   })
 
   it('are none where the outbox has none', () => {
-    const { outbox, stack, template } = outboxFixture({ monitoring: false })
+    const { outbox, stack, template } = setUpOutboxStack({ monitoring: false })
     outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler: handlerFunction(stack) })
     expect([...alarmsOf(template()).keys()]).toEqual([])
   })

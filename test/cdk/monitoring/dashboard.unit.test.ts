@@ -4,7 +4,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, METRIC } from '../../../lib/telemetry/names.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
-import { monitoredFixture } from '../../support/cdk/monitored-stack.js'
+import { setUpMonitoredStack } from '../../support/cdk/monitored-stack.js'
 
 interface Widget {
   readonly type: string
@@ -30,7 +30,7 @@ function widgetsOf(template: Template): readonly Widget[] {
   return JSON.parse(text).widgets
 }
 
-const { template, outbox, consumer } = monitoredFixture(() => ({
+const { template, outbox, consumer } = setUpMonitoredStack(() => ({
   archive: true,
   monitoring: { dashboard: true },
 }))

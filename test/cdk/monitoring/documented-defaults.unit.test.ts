@@ -1,13 +1,13 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it } from 'vitest'
 import { monitoringSettings } from '../../../lib/cdk/monitoring/monitoring-props.js'
-import { outboxFixture } from '../../support/cdk/outbox-stack.js'
+import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 import { documentedProps } from '../documented-props.js'
 
 const { documented, interfaces, optional } = documentedProps(
   new URL('../../../lib/cdk/monitoring/', import.meta.url),
 )
-const settings = monitoringSettings({ outbox: outboxFixture().outbox })
+const settings = monitoringSettings({ outbox: setUpOutboxStack().outbox })
 const docs = documented('MonitoringProps')
 
 it.each<[string, string, unknown, unknown]>([
@@ -39,7 +39,7 @@ it('of every optional property', () => {
 })
 
 it('those that depend on another setting keep to the relation', () => {
-  const { outbox } = outboxFixture({
+  const { outbox } = setUpOutboxStack({
     sweeper: { interval: Duration.minutes(10) },
     relay: { maxRecordAge: Duration.minutes(3) },
   })

@@ -3,10 +3,10 @@ import { Annotations as Found, Match } from 'aws-cdk-lib/assertions'
 import { Alias, type IKey, Key } from 'aws-cdk-lib/aws-kms'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { expect, it } from 'vitest'
-import { outboxFixture } from '../../support/cdk/outbox-stack.js'
+import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const fixture = (masterKey: (stack: Stack) => IKey | undefined) =>
-  outboxFixture((stack) => ({
+  setUpOutboxStack((stack) => ({
     monitoring: { topic: new Topic(stack, 'Bell', { masterKey: masterKey(stack) }) },
   }))
 const warnings = ({ stack }: ReturnType<typeof fixture>): readonly string[] =>

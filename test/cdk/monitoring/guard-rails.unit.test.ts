@@ -3,7 +3,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import { isOutboxError } from 'serverless-outbox'
 import { type MonitoringProps, OutboxMonitoring, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, outboxFixture } from '../../support/cdk/outbox-stack.js'
+import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const REFUSED: readonly (readonly [TransactionalOutboxProps, string])[] = [
   [
@@ -46,7 +46,7 @@ const REFUSED: readonly (readonly [TransactionalOutboxProps, string])[] = [
 
 describe('a setting that would be of no use is refused', () => {
   it.each(REFUSED)('%j', (props, fault) => {
-    expect(messageOf(() => outboxFixture(props))).toBe(
+    expect(messageOf(() => setUpOutboxStack(props))).toBe(
       `OutboxMonitoring at 'Shop/Outbox/Monitoring' cannot be built:\n- ${fault}`,
     )
   })
@@ -55,12 +55,12 @@ describe('a setting that would be of no use is refused', () => {
     const monitoring: MonitoringProps = { handedOver: 0.5, lasting: Duration.days(1), notifyWhenOk: true }
     let caught: unknown
     try {
-      outboxFixture({ monitoring })
+      setUpOutboxStack({ monitoring })
     } catch (error) {
       caught = error
     }
     expect(isOutboxError(caught, 'INVALID_CONFIGURATION')).toBe(true)
-    expect(messageOf(() => outboxFixture({ monitoring })).split('\n- ')).toHaveLength(1 + 3)
+    expect(messageOf(() => setUpOutboxStack({ monitoring })).split('\n- ')).toHaveLength(1 + 3)
   })
 })
 
@@ -79,12 +79,12 @@ it.each<[string, MonitoringProps]>([
     { oldestPendingAge: Duration.hours(24), iteratorAge: Duration.hours(1), lasting: Duration.hours(12) },
   ],
 ])('%s passes', (_, monitoring) => {
-  expect(() => outboxFixture({ monitoring }).template()).not.toThrow()
+  expect(() => setUpOutboxStack({ monitoring }).template()).not.toThrow()
 })
 
 it('a number of the deployment passes, a duration does not', () => {
   expect(() =>
-    outboxFixture((stack) => ({
+    setUpOutboxStack((stack) => ({
       monitoring: { handedOver: new CfnParameter(stack, 'Most', { type: 'Number' }).valueAsNumber },
     })).template(),
   ).not.toThrow()
@@ -93,7 +93,7 @@ it('a number of the deployment passes, a duration does not', () => {
       lasting: Duration.minutes(new CfnParameter(stack, 'Minutes', { type: 'Number' }).valueAsNumber),
     },
   })
-  expect(messageOf(() => outboxFixture(unknown))).toContain(
+  expect(messageOf(() => setUpOutboxStack(unknown))).toContain(
     'Expected `lasting` to be known at synth, got a value that is only known at deployment',
   )
 })
@@ -103,7 +103,7 @@ describe('a topic that no alarm could notify is refused', () => {
     const fifo = (stack: Stack): TransactionalOutboxProps => ({
       monitoring: { topic: new Topic(stack, 'Bell', { fifo: true }) },
     })
-    expect(messageOf(() => outboxFixture(fifo))).toContain(
+    expect(messageOf(() => setUpOutboxStack(fifo))).toContain(
       'Expected `topic` to be a standard topic: alarms cannot notify a FIFO topic.',
     )
   })
@@ -113,7 +113,7 @@ describe('a topic that no alarm could notify is refused', () => {
       monitoring: { topic: Topic.fromTopicArn(stack, 'Bell', 'arn:aws:sns:us-east-1:111122223333:bell') },
     })
     const here = { env: { account: '111122223333', region: 'eu-west-1' } }
-    expect(messageOf(() => outboxFixture(elsewhere, here))).toContain(
+    expect(messageOf(() => setUpOutboxStack(elsewhere, here))).toContain(
       'Expected `topic` to be in eu-west-1, the Region of the outbox, got one in us-east-1. Notify a topic in eu-west-1 that forwards to the other.',
     )
   })
@@ -121,13 +121,13 @@ describe('a topic that no alarm could notify is refused', () => {
 
 describe('monitoring that is made apart', () => {
   it('watches an outbox that was built without', () => {
-    const { outbox, stack, template } = outboxFixture({ monitoring: false })
+    const { outbox, stack, template } = setUpOutboxStack({ monitoring: false })
     new OutboxMonitoring(stack, 'Watch', { outbox })
     template().resourceCountIs('AWS::CloudWatch::Alarm', 19)
   })
 
   it('is refused where the outbox has its own', () => {
-    const { outbox } = outboxFixture()
+    const { outbox } = setUpOutboxStack()
     expect(messageOf(() => new OutboxMonitoring(new Stack(new App(), 'Other'), 'Watch', { outbox }))).toBe(
       "OutboxMonitoring at 'Other/Watch' cannot be built:\n- Expected `outbox` to be built with `monitoring: false`, got one that already has alarms",
     )

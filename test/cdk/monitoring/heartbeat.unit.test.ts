@@ -4,7 +4,7 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { alarmsOf } from '../../support/cdk/monitored-stack.js'
-import { outboxFixture } from '../../support/cdk/outbox-stack.js'
+import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const ACCOUNT = '111122223333'
 const HERE = { env: { account: ACCOUNT, region: 'eu-west-1' } }
@@ -22,7 +22,7 @@ const byInvocations = {
 
 describe('the heartbeat', () => {
   it('on the default bus, whose metrics do not name it', () => {
-    const { template } = outboxFixture((stack) => ({
+    const { template } = setUpOutboxStack((stack) => ({
       eventBus: EventBus.fromEventBusName(stack, 'Bus', 'default'),
     }))
     expect(watched(template())).toEqual({
@@ -36,7 +36,7 @@ describe('the heartbeat', () => {
 
   it('on a bus of the same account, by its ARN', () => {
     const arn = `arn:aws:events:eu-west-1:${ACCOUNT}:event-bus/company`
-    const { template } = outboxFixture(
+    const { template } = setUpOutboxStack(
       (stack) => ({ eventBus: EventBus.fromEventBusArn(stack, 'Bus', arn) }),
       HERE,
     )
@@ -51,7 +51,7 @@ describe('the heartbeat', () => {
     ['of an account that may be another', ACCOUNT, undefined],
   ])('on a bus %s takes no rule: the invocations of the sweeper are counted', (_, account, stackProps) => {
     const arn = `arn:aws:events:eu-west-1:${account}:event-bus/company`
-    const template = outboxFixture(
+    const template = setUpOutboxStack(
       (stack) => ({ eventBus: EventBus.fromEventBusArn(stack, 'Bus', arn) }),
       stackProps,
     ).template()

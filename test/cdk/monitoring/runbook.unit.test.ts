@@ -1,6 +1,6 @@
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { describe, expect, it } from 'vitest'
-import { alarmsOf, monitoredFixture } from '../../support/cdk/monitored-stack.js'
+import { alarmsOf, setUpMonitoredStack } from '../../support/cdk/monitored-stack.js'
 import { readRunbook } from '../../support/docs/runbook.js'
 
 /** The text below each heading of an alarm, which is an anchor as it is. */
@@ -10,7 +10,7 @@ const paragraphs = new Map(
     .map(({ heading, text }) => [heading, text] as const),
 )
 const alarms = alarmsOf(
-  monitoredFixture(
+  setUpMonitoredStack(
     (stack) => ({
       archive: true,
       customEventBus: true,

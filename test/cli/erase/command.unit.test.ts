@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runHere } from '../../support/cli/run-cli.js'
+import { runCli } from '../../support/cli/run-cli.js'
 
 it.each([
   ['--table T --bus B --dead-letter-queue Q', '--table does not work with erase'],
@@ -9,5 +9,5 @@ it.each([
   ['--stack Shop --archive-since 2962-01-01', '--archive-since is in the future'],
 ])('refuses `erase %s`, which could miss a place', async (flags, why) => {
   const args = `erase Customer/42 ${flags} --region us-east-1 --endpoint-url http://127.0.0.1:1`
-  expect(await runHere(args.split(' '))).toEqual({ code: 2, out: '', error: expect.stringContaining(why) })
+  expect(await runCli(args.split(' '))).toEqual({ code: 2, out: '', error: expect.stringContaining(why) })
 })

@@ -1,14 +1,14 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
 import { runInShop } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
 
-const fixture = await operateCloud(
+const fixture = await setUpCliCloud(
   { customEventBus: true, archive: true, keys: { partitionKey: 'id' } },
   (stack, outbox) => {
     const someFunction = (id: string) =>

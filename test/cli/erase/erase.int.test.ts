@@ -17,8 +17,8 @@ import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-let
 import { newFence } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { archived } from '../../support/archive/objects.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { shellCommands } from '../../support/docs/shell.js'
 import { useShortPolls } from './short-polls.js'
@@ -33,7 +33,7 @@ const moved = defineEvent('Moved', {
 const move = (aggregateId: string, availableAt?: Date) =>
   moved.create({ aggregateId, data: { address: `<home of ${aggregateId}>` }, availableAt })
 
-const fixture = await operateCloud(
+const fixture = await setUpCliCloud(
   { archive: true, eventArchive: { retention: Duration.days(3) } },
   (shop, outbox) => {
     const ops = new Stack(shop.node.root, 'Ops')
@@ -80,7 +80,7 @@ async function outbox(command: string, role = 'Eraser', answer?: string) {
   vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
   const args = [...command.split(' '), '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-  const ran = await runHere(args, answer === undefined ? undefined : async () => answer)
+  const ran = await runCli(args, answer === undefined ? undefined : async () => answer)
   expect(ran.out + ran.error).not.toContain('home of')
   return ran
 }

@@ -3,12 +3,12 @@ import { once } from 'node:events'
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { afterAll, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 
 const EVENTS = 10
 
-const fixture = await operateCloud()
+const fixture = await setUpCliCloud()
 const { cloud, folder, queues, deadLetterQueueUrl, writeBroken } = fixture
 afterAll(await registerRunningCloud(folder, cloud))
 

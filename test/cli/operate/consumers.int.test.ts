@@ -24,8 +24,8 @@ import { EffectRecords } from '../../../lib/consumer/effect-records.js'
 import { InboxStore } from '../../../lib/consumer/inbox-store.js'
 import type { Metadata } from '../../../lib/consumer/message.js'
 import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-letter.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 
@@ -40,7 +40,7 @@ await writeFile(
 )
 afterAll(() => rm(code, { recursive: true }))
 
-const fixture = await operateCloud({}, (shop, outbox) => {
+const fixture = await setUpCliCloud({}, (shop, outbox) => {
   const [post, ops] = [new Stack(shop.node.root, 'Post'), new Stack(shop.node.root, 'Ops')]
   const someFunction = (stack: Stack, id: string) =>
     new LambdaFunction(stack, id, {
@@ -97,7 +97,7 @@ async function outbox(command: string, role = 'Operator', payload = '') {
   vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
   const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-  const ran = await runHere([...command.split(' '), ...flags])
+  const ran = await runCli([...command.split(' '), ...flags])
   expect(ran.out.replace(payload, '') + ran.error).not.toContain('secret')
   return ran
 }

@@ -24,8 +24,8 @@ import { S3Archive } from '../../../lib/archive/s3-archive.js'
 import { DEFAULT_KEYS } from '../../../lib/environment.js'
 import { NO_PROGRESS } from '../../../lib/replay/replay-plan.js'
 import { ReplayRecords } from '../../../lib/replay/replay-records.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { editRow } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 
@@ -37,7 +37,7 @@ await writeFile(
 )
 afterAll(() => rm(folder, { recursive: true }))
 
-const { cloud, documents, tableName, outboxName, write, writeBroken, mend } = await operateCloud(
+const { cloud, documents, tableName, outboxName, write, writeBroken, repair } = await setUpCliCloud(
   { customEventBus: true, migration: 'publish', archive: true },
   (stack, outbox) => {
     const someFunction = (id: string): LambdaFunction =>
@@ -73,7 +73,7 @@ afterEach(() => {
 async function run(command: string, code = 0): Promise<string> {
   const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
   await cloud.quiet()
-  const ran = await runHere([...command.split(' '), ...flags])
+  const ran = await runCli([...command.split(' '), ...flags])
   expect(ran.code, ran.out + ran.error).toBe(code)
   await cloud.quiet()
   return ran.out || ran.error
@@ -166,7 +166,7 @@ it('delivers redriven, orphaned and taken-over events, and does not repeat one t
   ] as const
   const [dead, known, orphan, far] = events
   await cloud.quiet()
-  await mend(dead)
+  await repair(dead)
   const obDue = '2024-11-07T10:00:00.000Z#0'
   await editRow({ documents, tableName }, known, {
     obStatus: 'DEAD',
@@ -255,7 +255,7 @@ it('finds an archived event in a small archive or with --since, and other comman
   expect(await run(command?.[1] ?? '')).toContain(event.eventId)
   expect(await run(`show ${event.eventId}`, 1)).toContain(command?.[1])
   const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-  const replayed = await runHere(['replay', '--aggregate', 'Thing/old', '--yes', ...flags])
+  const replayed = await runCli(['replay', '--aggregate', 'Thing/old', '--yes', ...flags])
   expect(replayed.error).toContain('moved to the archive are left out. To include them, use --from both')
 
   await Promise.all(Array.from({ length: 100 }, () => archive.write('2020-01-01T00', Buffer.from(''))))

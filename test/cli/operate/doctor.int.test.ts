@@ -10,13 +10,13 @@ import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { afterAll, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { newFence } from '../../../lib/store/row.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere, runOutbox } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli, runCliProcess } from '../../support/cli/run-cli.js'
 import { masked } from './masked.js'
 
 const HOUR = 60 * 60_000
 
-const fixture = await operateCloud()
+const fixture = await setUpCliCloud()
 const { cloud, folder, documents, queues, outboxName, tableName } = fixture
 const local = `--local=${folder}`
 const unregister = await registerRunningCloud(folder, cloud)
@@ -43,7 +43,7 @@ function readable(text: string): string {
 
 it('finds nothing wrong with an outbox that works', async () => {
   await cloud.clock.advance('2m')
-  const { code, out, error } = await runOutbox(['doctor', local])
+  const { code, out, error } = await runCliProcess(['doctor', local])
   expect({ code, error }).toEqual({ code: 0, error: '' })
   expect(readable(out).replace(/\d+ in the last/, '<count> in the last')).toBe(
     [
@@ -78,7 +78,7 @@ it('finds nothing wrong with an outbox that works', async () => {
 
 it('tells which action whoever asks may not do, and what is not known without a stack', async () => {
   const { credentials } = await cloud.clientConfigAs('Shop/Outbox/Redrive')
-  const { code, out } = await runOutbox(
+  const { code, out } = await runCliProcess(
     ['doctor', '--table', tableName, '--bus', bus, '--endpoint-url', cloud.endpoint, '--json'],
     {
       AWS_REGION: cloud.region,
@@ -92,7 +92,7 @@ it('tells which action whoever asks may not do, and what is not known without a 
     check,
     result: 'unknown',
     what: `You lack permission for ${action}`,
-    mend: `add ${action} to your role`,
+    repair: `add ${action} to your role`,
   })
   expect(findings).toEqual(
     expect.arrayContaining([
@@ -146,7 +146,7 @@ it('finds what was changed by hand, and says what mends it', async () => {
   await putRow('3', { obStatus: 'PENDING', obShard: 'R#us-east-1#99', obDue: newFence(Date.now()) })
   await putRow('4', { obStatus: 'DEAD', obShard: 'N#us-east-1#00', obDue: newFence(Date.now()) })
 
-  const { code, out } = await runHere(['doctor', local, '--bus', 'gone'])
+  const { code, out } = await runCli(['doctor', local, '--bus', 'gone'])
   expect(code).toBe(1)
   const problems = readable(out)
     .split('\n')

@@ -7,7 +7,7 @@ function failure(name: string, message: string, code?: string): Error {
 
 describe('errorLine', () => {
   it.each<[string, unknown, string]>([
-    ['what the person can mend', new CliError('Do this'), 'Do this'],
+    ['what the person can repair', new CliError('Do this'), 'Do this'],
     [
       'a wrong stack',
       failure('ValidationError', 'Stack with id Shop does not exist'),

@@ -12,8 +12,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { archivedLine } from '../../../lib/archive/archived-event.js'
 import { S3Archive } from '../../../lib/archive/s3-archive.js'
 import { storeDocumentClient } from '../../../lib/aws/clients.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { findsAggregatesWithSlashes } from './slashes.js'
@@ -22,7 +22,7 @@ const code = await mkdtemp(join(tmpdir(), 'outbox-granted-'))
 await writeFile(join(code, 'index.mjs'), 'export const handler = () => undefined')
 afterAll(() => rm(code, { recursive: true }))
 
-const fixture = await operateCloud(
+const fixture = await setUpCliCloud(
   { archive: true, eventArchive: { retention: Duration.days(1) } },
   (stack, outbox) => {
     const someFunction = (id: string): LambdaFunction =>
@@ -47,7 +47,7 @@ const OLD_ROW = {
   obPublishedAt: '2024-11-07T10:00:01.000Z',
   obDetail: '{"metadata":{},"data":{}}',
 }
-const { cloud, write, writeBroken, mend } = fixture
+const { cloud, write, writeBroken, repair } = fixture
 const credentialsOf = async () => (await cloud.clientConfigAs('Shop/Operator')).credentials
 
 const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
@@ -66,7 +66,7 @@ it('whoever has nothing but `grantOperate` can use every command', async () => {
     const shards = (await readRows(fixture)).map(({ obShard }) => String(obShard).slice(0, 1))
     return shards.includes('D') && shards.includes('A')
   })
-  await mend(dead)
+  await repair(dead)
   const archived = '0192f0c4-7c1e-7a3b-9d7e-0f5a4b2c1d3e'
   const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
   onTestFinished(() => s3.destroy())
@@ -80,7 +80,7 @@ it('whoever has nothing but `grantOperate` can use every command', async () => {
     Buffer.from(archivedLine(OLD_ROW, { aggregateType: 'Thing', aggregateId: 'old', eventId: archived })),
   )
   const run = async (...args: readonly string[]): Promise<string> => {
-    const { code, out, error } = await runHere([...args, ...flags])
+    const { code, out, error } = await runCli([...args, ...flags])
     expect({ args, code, error: code === 0 ? '' : error }).toEqual({ args, code: 0, error: '' })
     return out
   }
@@ -122,7 +122,7 @@ it('and can send an event whose row was deleted', async () => {
   const onBus: string[] = []
   onTestFinished(cloud.listen({ onEvent: ({ detailText }) => void onBus.push(detailText) }))
 
-  const ran = await runHere(['orphans', 'send', eventId, '--detail', file, '--yes', ...flags])
+  const ran = await runCli(['orphans', 'send', eventId, '--detail', file, '--yes', ...flags])
   expect(ran).toMatchObject({ code: 0, out: '1 sent, 0 failed\n' })
   expect(onBus).toContain(detail)
 })

@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { findsAggregatesWithSlashes } from './slashes.js'
 
 // A table without a sort key: the event's id is the end of its partition key.
-const fixture = await operateCloud({ keys: { partitionKey: 'id' } })
+const fixture = await setUpCliCloud({ keys: { partitionKey: 'id' } })
 const { cloud, folder, write, writeBroken } = fixture
 const local = `--local=${folder}`
 await registerRunningCloud(folder, cloud)
 
 it('doctor says that the table cannot keep order, and still succeeds', async () => {
-  const { code, out } = await runHere(['doctor', local, '--json'])
+  const { code, out } = await runCli(['doctor', local, '--json'])
   expect(JSON.parse(out).findings).toContainEqual(
     expect.objectContaining({ result: 'unknown', what: expect.stringContaining('in any order') }),
   )
@@ -27,7 +27,7 @@ it('lists, shows and redrives the events of a table without a sort key', async (
     return shards.includes('D#') && shards.includes('un')
   })
   const json = async (...args: readonly string[]): Promise<unknown> =>
-    JSON.parse((await runHere([...args, local, '--json'])).out)
+    JSON.parse((await runCli([...args, local, '--json'])).out)
 
   expect(await json('list', '--status', 'dead')).toMatchObject({
     events: [{ eventId: dead.eventId, aggregateId: 'dead' }],
@@ -37,7 +37,7 @@ it('lists, shows and redrives the events of a table without a sort key', async (
     events: [{ eventId: done.eventId, aggregateId: 'done' }],
     complete: true,
   })
-  expect(await runHere(['list', '--status', 'published', '--aggregate', 'Thing/done', local])).toMatchObject({
+  expect(await runCli(['list', '--status', 'published', '--aggregate', 'Thing/done', local])).toMatchObject({
     code: 1,
     error: expect.stringContaining('has no sort key'),
   })
@@ -49,7 +49,7 @@ it('lists, shows and redrives the events of a table without a sort key', async (
   expect(await json('history', 'Thing/dead')).toMatchObject({
     events: [{ eventId: dead.eventId, status: 'dead', note: expect.stringContaining('InvalidRow') }],
   })
-  expect(await runHere(['history', 'Thing/done', local])).toMatchObject({
+  expect(await runCli(['history', 'Thing/done', local])).toMatchObject({
     code: 0,
     out: expect.stringContaining('Found no events of Thing/done'),
     error: expect.stringContaining('Published events are missing, because the table has no sort key'),

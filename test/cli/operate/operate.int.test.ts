@@ -3,15 +3,15 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { afterAll, describe, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { newFence, shardOf } from '../../../lib/store/row.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { type Ran, runHere, runOutbox } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { type CliResult, runCli, runCliProcess } from '../../support/cli/run-cli.js'
 import { editRow, readRows, untilSettled } from '../../support/cloud/rows.js'
 import { masked } from './masked.js'
 
 const DAY = 24 * 60 * 60_000
 
-const fixture = await operateCloud()
-const { cloud, folder, write, writeBroken, mend, outboxName, tableName } = fixture
+const fixture = await setUpCliCloud()
+const { cloud, folder, write, writeBroken, repair, outboxName, tableName } = fixture
 const unregister = await registerRunningCloud(folder, cloud)
 afterAll(unregister)
 
@@ -50,7 +50,7 @@ async function rowOf({ eventId }: OutboxEvent): Promise<Readonly<Record<string, 
 }
 
 /** Ids, names and times by what they mean. */
-function readable({ out, error }: Pick<Ran, 'out' | 'error'>): string {
+function readable({ out, error }: Pick<CliResult, 'out' | 'error'>): string {
   const names = Object.entries(events).map(([name, { eventId }]) => [eventId, `<${name}>`])
   return masked(`${out}${error === '' ? '' : `-- stderr\n${error}`}`, {
     ...Object.fromEntries(names),
@@ -62,7 +62,7 @@ function readable({ out, error }: Pick<Ran, 'out' | 'error'>): string {
 describe('outbox status', () => {
   it('says how much waits where, as a program on a stack', async () => {
     const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
-    const ran = await runOutbox(['status', '--stack', 'Shop', '--endpoint-url', cloud.endpoint], {
+    const ran = await runCliProcess(['status', '--stack', 'Shop', '--endpoint-url', cloud.endpoint], {
       AWS_REGION: cloud.region,
       AWS_ACCESS_KEY_ID: accessKeyId,
       AWS_SECRET_ACCESS_KEY: secretAccessKey,
@@ -92,7 +92,7 @@ describe('outbox status', () => {
   })
 
   it('is one document for programs', async () => {
-    const { code, out, error } = await runHere(['status', local, '--json'])
+    const { code, out, error } = await runCli(['status', local, '--json'])
     expect({ code, error }).toEqual({ code: 0, error: '' })
     expect(JSON.parse(out)).toEqual({
       outbox: outboxName,
@@ -116,7 +116,7 @@ describe('outbox status', () => {
   })
 
   it('tells what is not known without a stack', async () => {
-    const { code, out } = await runHere(['status', local, '--stack', 'Shop', '--table', 'other'])
+    const { code, out } = await runCli(['status', local, '--stack', 'Shop', '--table', 'other'])
     expect({ code, out }).toEqual({ code: 1, out: '' })
     const { code: known, out: document } = await runHereAs(['status', '--json', '--table', tableName])
     expect(known).toBe(0)
@@ -131,7 +131,7 @@ describe('outbox status', () => {
 })
 
 /** With the credentials of somebody in the environment, as on AWS. */
-async function runHereAs(args: readonly string[], caller?: string): Promise<Ran> {
+async function runHereAs(args: readonly string[], caller?: string): Promise<CliResult> {
   const { credentials, region } =
     caller === undefined ? cloud.clientConfig : await cloud.clientConfigAs(caller)
   const before = { ...process.env }
@@ -141,7 +141,7 @@ async function runHereAs(args: readonly string[], caller?: string): Promise<Ran>
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   })
   try {
-    return await runHere([...args, '--endpoint-url', cloud.endpoint])
+    return await runCli([...args, '--endpoint-url', cloud.endpoint])
   } finally {
     for (const name of ['AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'])
       if (before[name] === undefined) delete process.env[name]
@@ -184,17 +184,17 @@ describe('outbox list', () => {
       '<done>  ThingHappened  Thing/done  <age>  -  0  -\n',
     ],
   ])('lists %s', async (_, args, lines) => {
-    const ran = await runHere(['list', local, ...args])
+    const ran = await runCli(['list', local, ...args])
     expect(ran.code).toBe(0)
     expect(readable(ran)).toBe(`${HEADER}${lines}`)
   })
 
   it('says that there are more, and that nothing fits', async () => {
-    const one = await runHere(['list', local, '--status', 'dead', '--limit', '1'])
+    const one = await runCli(['list', local, '--status', 'dead', '--limit', '1'])
     expect(readable(one)).toBe(
       `${HEADER}<bad1>  ThingHappened  Thing/bad-1  <age>  <age> ago  1  InvalidRow\n-- stderr\nThere are more than 1: raise --limit, or filter with --type and --aggregate.\n`,
     )
-    const none = await runHere(['list', local, '--status', 'dead', '--error', 'Other'])
+    const none = await runCli(['list', local, '--status', 'dead', '--error', 'Other'])
     expect(none).toEqual({
       code: 0,
       out: 'No dead events match --error Other. 3 events are dead.\n',
@@ -204,18 +204,18 @@ describe('outbox list', () => {
       ['bad-1', 'dead'],
       ['later', 'scheduled'],
     ])
-      expect(await runHere(['list', local, '--aggregate', `Thing/${id}`])).toEqual({
+      expect(await runCli(['list', local, '--aggregate', `Thing/${id}`])).toEqual({
         code: 0,
         out: `No pending events match --aggregate Thing/${id}. 2 events are pending.\n`,
         error: `There are ${status} events. List them with --status ${status}.\n`,
       })
-    expect((await runHere(['list', local, '--type', 'Other'])).out).toBe(
+    expect((await runCli(['list', local, '--type', 'Other'])).out).toBe(
       'No pending events match --type Other. 2 events are pending.\n',
     )
   })
 
   it('is one document for programs, without a payload', async () => {
-    const { code, out, error } = await runOutbox([
+    const { code, out, error } = await runCliProcess([
       'list',
       local,
       '--status',
@@ -250,7 +250,7 @@ describe('outbox list', () => {
 
 describe('outbox show', () => {
   it('shows a dead letter with its payload and its notice, which stays', async () => {
-    const ran = await runHere(['show', events.bad1.eventId, local])
+    const ran = await runCli(['show', events.bad1.eventId, local])
     expect(ran.code).toBe(0)
     expect(readable(ran).replace(/#\d\d\n/, '#<shard>\n')).toBe(
       [
@@ -271,7 +271,7 @@ describe('outbox show', () => {
         '',
       ].join('\n'),
     )
-    expect(JSON.parse((await runHere(['status', local, '--json'])).out).queues.deadLetter).toBe(3)
+    expect(JSON.parse((await runCli(['status', local, '--json'])).out).queues.deadLetter).toBe(3)
     const { Messages = [] } = await fixture.queues.send(
       new ReceiveMessageCommand({
         QueueUrl: fixture.deadLetterQueueUrl,
@@ -284,7 +284,7 @@ describe('outbox show', () => {
 
   it('tells who must act on what waits', async () => {
     const next = async (event: OutboxEvent): Promise<unknown> => {
-      const { out } = await runHere(['show', event.eventId, local, '--json'])
+      const { out } = await runCli(['show', event.eventId, local, '--json'])
       return JSON.parse(out)
     }
     expect(await next(events.waits)).toMatchObject({
@@ -305,18 +305,18 @@ describe('outbox show', () => {
 
   it('finds a published event by its aggregate only, and says so', async () => {
     const { eventId } = events.done
-    expect(await runHere(['show', eventId, local])).toEqual({
+    expect(await runCli(['show', eventId, local])).toEqual({
       code: 1,
       out: '',
       error: `Event ${eventId} is not among the waiting or dead events. If it is published, find it with --aggregate <Type/id>\n`,
     })
-    const found = await runOutbox(['show', eventId, local, '--aggregate', 'Thing/done'])
+    const found = await runCliProcess(['show', eventId, local, '--aggregate', 'Thing/done'])
     expect(found.code).toBe(0)
     expect(readable(found)).toContain(
       'status  PUBLISHED\nnext  nothing to do; the row expires at <time> (in 6 d 23 h)\n',
     )
     expect(found.out).toContain('"secret of done"')
-    expect(await runHere(['show', eventId, local, '--aggregate', 'Thing/other'])).toMatchObject({
+    expect(await runCli(['show', eventId, local, '--aggregate', 'Thing/other'])).toMatchObject({
       code: 1,
       error: expect.stringMatching(/^There is no event .* in OUTBOX#Thing#other\. Check --aggregate/),
     })
@@ -325,10 +325,10 @@ describe('outbox show', () => {
 
 describe('outbox redrive', () => {
   it('says which, with --dry-run, and changes nothing', async () => {
-    const ran = await runHere(['redrive', '--all', '--dry-run', local])
+    const ran = await runCli(['redrive', '--all', '--dry-run', local])
     expect(ran.code).toBe(0)
     expect(readable(ran)).toContain('Dry run: 3 would be redriven, 0 missing\n')
-    const { code, out } = await runHere(['redrive', events.done.eventId, '--dry-run', '--json', local])
+    const { code, out } = await runCli(['redrive', events.done.eventId, '--dry-run', '--json', local])
     expect({ code, out: JSON.parse(out) }).toEqual({
       code: 1,
       out: { outbox: outboxName, dryRun: true, missing: [events.done.eventId], events: [] },
@@ -337,7 +337,7 @@ describe('outbox redrive', () => {
   })
 
   it('refuses without a terminal, and takes an answer for no', async () => {
-    const refused = await runHere(['redrive', '--all', local])
+    const refused = await runCli(['redrive', '--all', local])
     expect(refused).toMatchObject({
       code: 1,
       out: '',
@@ -346,7 +346,7 @@ describe('outbox redrive', () => {
       ),
     })
     const questions: string[] = []
-    const no = await runHere(['redrive', '--all', local], async (question) => {
+    const no = await runCli(['redrive', '--all', local], async (question) => {
       questions.push(question)
       return ''
     })
@@ -356,7 +356,7 @@ describe('outbox redrive', () => {
   })
 
   it('gives the row back to the sweeper, says who did it, and deletes its notice only', async () => {
-    const ran = await runOutbox(['redrive', events.bad1.eventId, events.done.eventId, '--yes', local])
+    const ran = await runCliProcess(['redrive', events.bad1.eventId, events.done.eventId, '--yes', local])
     expect(ran.code).toBe(1)
     expect(readable({ out: ran.out, error: '' })).toBe(
       [
@@ -373,7 +373,7 @@ describe('outbox redrive', () => {
       obDeaths: 1,
     })
     expect(await rowOf(events.bad2)).toMatchObject({ obStatus: 'DEAD' })
-    expect(JSON.parse((await runHere(['status', local, '--json'])).out)).toMatchObject({
+    expect(JSON.parse((await runCli(['status', local, '--json'])).out)).toMatchObject({
       dead: 2,
       retrying: 2,
       queues: { deadLetter: 2 },
@@ -381,7 +381,7 @@ describe('outbox redrive', () => {
   })
 
   it('reports each event for programs, after a yes', async () => {
-    const { code, out } = await runHere(
+    const { code, out } = await runCli(
       ['redrive', '--type', 'ThingHappened', '--error', 'InvalidRow', '--json', local],
       async () => 'y',
     )
@@ -403,7 +403,7 @@ describe('outbox redrive', () => {
       noticesError: null,
       events: [redriven(events.bad2), redriven(events.bad3)],
     })
-    expect(await runHere(['redrive', '--all', local])).toEqual({
+    expect(await runCli(['redrive', '--all', local])).toEqual({
       code: 0,
       out: '0 redriven, 0 skipped, 0 failed, 0 missing\n0 notices deleted from the dead-letter queue\n',
       error: '',
@@ -412,7 +412,7 @@ describe('outbox redrive', () => {
 })
 
 it('what was mended and redriven is delivered', async () => {
-  await mend(events.bad1)
+  await repair(events.bad1)
   cloud.faults.clear()
   await cloud.clock.advance('2m')
   expect(await rowOf(events.bad1)).toMatchObject({ obStatus: 'PUBLISHED', obDeaths: 1 })
@@ -452,7 +452,7 @@ describe('what goes wrong is one line', () => {
   })
 
   it('a local cloud that does not run', async () => {
-    expect(await runHere(['status', '--local', '/nowhere'])).toEqual({
+    expect(await runCli(['status', '--local', '/nowhere'])).toEqual({
       code: 1,
       out: '',
       error:

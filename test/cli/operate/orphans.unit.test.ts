@@ -13,7 +13,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../lib/dead-letter/notice.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { found } from '../../support/delivery/rows.js'
 
 const TIME = '2026-03-01T12:00:00.000Z'
@@ -97,7 +97,7 @@ function world(...messages: readonly object[]) {
   return { queue, sqs, bus, sent }
 }
 
-const orphans = (...args: readonly string[]) => runHere(['orphans', ...args, ...FLAGS])
+const orphans = (...args: readonly string[]) => runCli(['orphans', ...args, ...FLAGS])
 
 it('lists only notices without a row, and prints a payload only on request', async () => {
   const { queue } = world(noticeOf('e1'), noticeOf('has-row'), { something: 'else' })

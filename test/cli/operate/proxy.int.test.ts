@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { awsTarget } from '../../../lib/cli/accept/target.js'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
 import { bypassesProxy } from '../../../lib/cli/aws/connection.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { runCli } from '../../support/cli/run-cli.js'
 
 /** No such host can exist, so only a proxy can take a request for it. */
 const ENDPOINT = 'https://aws.invalid'
@@ -52,7 +52,7 @@ it.each(['http://', ''])(
         socket.destroy()
       })
     }, prefix)
-    await runHere(STATUS)
+    await runCli(STATUS)
     expect(tunnels[0]).toEqual({ to: 'aws.invalid:443' })
     const TLS_HANDSHAKE = 0x16
     expect(firstBytes[0]?.[0]).toBe(TLS_HANDSHAKE)
@@ -62,7 +62,7 @@ it.each(['http://', ''])(
 
 it('gives the proxy its password, and names the proxy without it when it refuses', async () => {
   const { tunnels, address } = await startProxy(refuse, 'http://kim:s%40cret@')
-  const { code, error } = await runHere(STATUS)
+  const { code, error } = await runCli(STATUS)
   expect(tunnels[0]?.authorization).toBe(`Basic ${btoa('kim:s@cret')}`)
   expect(code).toBe(1)
   expect(error).toContain(`Cannot reach aws.invalid through the proxy ${address} (status 407)`)
@@ -72,12 +72,12 @@ it('gives the proxy its password, and names the proxy without it when it refuses
 it('names a proxy that does not listen', async () => {
   const { address, server } = await startProxy(refuse)
   await once(server.close(), 'close')
-  expect((await runHere(STATUS)).error).toContain(`through the proxy ${address} (ECONNREFUSED)`)
+  expect((await runCli(STATUS)).error).toContain(`through the proxy ${address} (ECONNREFUSED)`)
 })
 
 it('refuses a SOCKS proxy instead of going around it', async () => {
   const { tunnels } = await startProxy(refuse, 'socks5://')
-  expect((await runHere(STATUS)).error).toContain('Expected HTTPS_PROXY to be an HTTP proxy')
+  expect((await runCli(STATUS)).error).toContain('Expected HTTPS_PROXY to be an HTTP proxy')
   expect(tunnels).toEqual([])
 })
 
@@ -114,7 +114,7 @@ it('is used to exchange an SSO token for credentials', async () => {
   vi.stubEnv('HOME', home)
   vi.stubEnv('AWS_CONFIG_FILE', join(home, 'config'))
   vi.stubEnv('AWS_ACCESS_KEY_ID', undefined)
-  await runHere(STATUS)
+  await runCli(STATUS)
   expect(tunnels[0]).toEqual({ to: 'aws.invalid:443' })
 })
 
@@ -124,7 +124,7 @@ it.each(['http', 'https'])('connects directly to an %s endpoint on this machine'
   const endpoint = createServer().on('connection', connected).listen(0, '127.0.0.1')
   await once(endpoint, 'listening')
   onTestFinished(() => void endpoint.close())
-  await runHere([
+  await runCli([
     ...STATUS,
     '--endpoint-url',
     `${scheme}://127.0.0.1:${(endpoint.address() as AddressInfo).port}`,

@@ -2,12 +2,12 @@ import { defineEvent, Outbox } from 'serverless-outbox'
 import { expect } from 'vitest'
 import { z } from 'zod'
 import type { KeyNames } from '../../../lib/environment.js'
-import type { OperateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import type { CliCloudSetup } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 
 /** `--aggregate` takes what `outbox list` prints, wherever the slashes are. */
 export async function findsAggregatesWithSlashes(
-  { tableName, documents }: OperateCloud,
+  { tableName, documents }: CliCloudSetup,
   keys: KeyNames,
   flags: readonly string[],
 ): Promise<void> {
@@ -28,9 +28,9 @@ export async function findsAggregatesWithSlashes(
       ['list', '--status', 'scheduled'],
       ['show', event.eventId],
     ]) {
-      const { out } = await runHere([...command, '--aggregate', `${aggregateType}/${aggregateId}`, ...flags])
+      const { out } = await runCli([...command, '--aggregate', `${aggregateType}/${aggregateId}`, ...flags])
       expect(out).toContain(event.eventId)
     }
   }
-  expect((await runHere(['list', '--aggregate', 'shop/Order/none', ...flags])).error).toContain('%2F')
+  expect((await runCli(['list', '--aggregate', 'shop/Order/none', ...flags])).error).toContain('%2F')
 }

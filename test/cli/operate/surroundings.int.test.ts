@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { runOutbox } from '../../support/cli/run-cli.js'
+import { runCliProcess } from '../../support/cli/run-cli.js'
 
 // What the SDK itself does where something is missing around the program.
 const KEYS = { AWS_ACCESS_KEY_ID: 'any', AWS_SECRET_ACCESS_KEY: 'any' }
@@ -24,7 +24,7 @@ it.each<[string, readonly string[], Readonly<Record<string, string>>, RegExp]>([
     /^CloudFormation ListStackResources: No response from http:\/\/127\.0\.0\.1:1 \(ECONNREFUSED\): [^\n]+\n$/,
   ],
 ])('is told in one line: %s', async (_, args, environment, line) => {
-  const { code, out, error } = await runOutbox(['status', '--stack', 'Shop', ...args], environment)
+  const { code, out, error } = await runCliProcess(['status', '--stack', 'Shop', ...args], environment)
   expect({ code, out }).toEqual({ code: 1, out: '' })
   expect(error).toMatch(line)
 })

@@ -5,12 +5,12 @@ import { AwsError } from 'serverless-outbox/local'
 import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../lib/dead-letter/notice.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 
-const fixture = await operateCloud()
+const fixture = await setUpCliCloud()
 const { cloud, folder, documents, queues, tableName, deadLetterQueueUrl } = fixture
 afterAll(await registerRunningCloud(folder, cloud))
 
@@ -45,7 +45,7 @@ beforeEach(() => {
 })
 afterEach(() => vi.unstubAllEnvs())
 
-const outbox = (...args: readonly string[]) => runHere(args)
+const outbox = (...args: readonly string[]) => runCli(args)
 
 /** The IDs of the events that a command selects. */
 async function selected(...args: readonly string[]): Promise<string[]> {

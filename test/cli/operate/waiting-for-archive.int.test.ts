@@ -6,14 +6,14 @@ import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { run } from '../../../lib/cli/run.js'
 import { newFence } from '../../../lib/store/row.js'
 import { archived, packed } from '../../support/archive/objects.js'
-import { operateCloud } from '../../support/cli/cli-cloud.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 
 const HOUR = 60 * 60_000
 /** More than the entries of the index that the doctor looks at one by one. */
 const ROWS = 5_100
 
-const fixture = await operateCloud({ archive: true })
+const fixture = await setUpCliCloud({ archive: true })
 const { cloud, folder, documents, tableName, outboxName } = fixture
 const local = `--local=${folder}`
 const unregister = await registerRunningCloud(folder, cloud)
@@ -64,11 +64,11 @@ beforeAll(async () => {
 
 describe('status', () => {
   it('says line by line of what there is more than was counted', async () => {
-    const { out } = await runHere(['status', local])
+    const { out } = await runCli(['status', local])
     expect(out).toMatch(/^waiting for archive +1000 or more$/m)
     expect(out).toMatch(/^dead +1$/m)
     expect(out).toMatch(/^pending +0$/m)
-    expect(JSON.parse((await runHere(['status', local, '--json'])).out)).toMatchObject({
+    expect(JSON.parse((await runCli(['status', local, '--json'])).out)).toMatchObject({
       dead: 1,
       waitingForArchive: 1_000,
       isWhole: false,
@@ -79,7 +79,7 @@ describe('status', () => {
 
 describe('doctor', () => {
   it('finds what nobody looks for behind all that waits for the archive, and its delay', async () => {
-    const { out } = await runHere(['doctor', local])
+    const { out } = await runCli(['doctor', local])
     expect(out).toMatch(/^ok +archive +bucket /m)
     expect(out).toMatch(/^problem +stray rows +An invalid owner.* hides 8 rows from the sweeper: /m)
     expect(out).toContain(`us-east-1, or a replica of the table: ${ROWS + 9} rows\n`)
@@ -108,13 +108,13 @@ describe('archive', () => {
     vi.stubEnv('OUTBOX_NAME', outboxName)
     try {
       const flags = ['--table', tableName, '--endpoint-url', cloud.endpoint]
-      expect(await runHere(['archive', 'ls', ...flags])).toMatchObject({
+      expect(await runCli(['archive', 'ls', ...flags])).toMatchObject({
         code: 1,
         error: expect.stringContaining('--bucket <name>'),
       })
-      const listed = await runHere(['archive', 'ls', ...flags, '--bucket', bucket])
+      const listed = await runCli(['archive', 'ls', ...flags, '--bucket', bucket])
       expect(listed).toMatchObject({ code: 0, out: expect.stringContaining(key) })
-      const printed = await runHere(['archive', 'cat', ...flags, '--bucket', bucket])
+      const printed = await runCli(['archive', 'cat', ...flags, '--bucket', bucket])
       expect(printed.out.trim().split('\n')).toHaveLength(2)
     } finally {
       vi.unstubAllEnvs()
@@ -125,7 +125,7 @@ describe('archive', () => {
 it('doctor tells of a bucket that is gone', async () => {
   await s3.send(new DeleteObjectCommand({ Bucket: bucket, Key: key }))
   await s3.send(new DeleteBucketCommand({ Bucket: bucket }))
-  const { code, out } = await runHere(['doctor', local])
+  const { code, out } = await runCli(['doctor', local])
   expect(code).toBe(1)
   expect(out).toContain(`There is no bucket ${bucket}, so events wait in the table to be archived\n`)
 })

@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import type { BusEvent } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { published } from '../published.js'
 import { Crasher } from './crasher.js'
 import { Scenario } from './scenario.js'
@@ -12,7 +12,7 @@ const LONG = process.env['OUTBOX_LONG_TESTS'] !== undefined
 it(`a process that ends right before or after ${LONG ? 'any' : 'the first call of each kind'} of its AWS calls loses nothing`, {
   timeout: 3_600_000,
 }, async ({ annotate }) => {
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.minutes(5) } }),
     {},
     // One order of everything: a call's number means the same in each run.

@@ -1,7 +1,7 @@
 import { GetQueueAttributesCommand, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
 import { QueryCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { AwsError } from 'serverless-outbox/local'
-import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
 import { RELAY } from '../../support/cloud/outbox-cloud.js'
 import type { Row } from '../../support/cloud/rows.js'
 import type { Writing } from './writer.js'
@@ -18,10 +18,10 @@ const MAX_STEPS = 24
  * redriven. It ends when every event is published and no queue has a message left.
  */
 export class Scenario {
-  readonly #fixture: OutboxCloud
+  readonly #fixture: OutboxCloudSetup
   #round = 0
 
-  constructor(fixture: OutboxCloud) {
+  constructor(fixture: OutboxCloudSetup) {
     this.#fixture = fixture
     fixture.cloud.intercept(async (call, next) => {
       const answer = await next()
@@ -68,7 +68,7 @@ export class Scenario {
       const rows = await this.#rows(aggregates)
       if (rows.every(({ obStatus }) => obStatus === 'PUBLISHED') && (await this.#queuesAreEmpty())) break
       if (step === MAX_STEPS) throw new Error(`Not settled: ${rows.map(stateOf).join(', ')}`)
-      for (const row of rows) if (row['obStatus'] === 'DEAD') await this.#mend(row)
+      for (const row of rows) if (row['obStatus'] === 'DEAD') await this.#repair(row)
       await this.#redrive()
     }
     unlucky()
@@ -109,7 +109,7 @@ export class Scenario {
     return answers.flatMap(({ Items = [] }) => Items)
   }
 
-  async #mend({ pk, sk, obDetail }: Row): Promise<void> {
+  async #repair({ pk, sk, obDetail }: Row): Promise<void> {
     const text = String(obDetail)
     if (!text.startsWith(BROKEN)) return
     await this.#fixture.documents.send(

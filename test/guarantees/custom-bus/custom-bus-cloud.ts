@@ -2,12 +2,12 @@ import { fileURLToPath } from 'node:url'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
-import { type OutboxCloud, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../../support/events.js'
 
 export const PUT_EVENTS = { service: 'eventsv2', operation: 'PutEvents' } as const
 
-interface CustomBusCloud extends OutboxCloud {
+interface CustomBusCloud extends OutboxCloudSetup {
   /** Commits one transaction. The event `a2` is version 2 of the aggregate `a`. */
   readonly commit: (...names: string[]) => Promise<void>
   /** The events of an aggregate, in the order in which the FIFO consumer's handler got them. */
@@ -16,7 +16,7 @@ interface CustomBusCloud extends OutboxCloud {
 
 /** An outbox on a custom bus, with a FIFO consumer beside the ledger's standard queue. The test starts each sweep. */
 export async function startCustomBusCloud(props: TransactionalOutboxProps = {}): Promise<CustomBusCloud> {
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     () => ({ customEventBus: true, sweeper: { interval: Duration.hours(1) }, monitoring: false, ...props }),
     {},
     // One shard, so that all aggregates are neighbours. Records are shuffled, but a transaction is not split.

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
 import { killCaller, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { writeDue } from '../faults/write-due.js'
@@ -7,7 +7,7 @@ import { published } from '../published.js'
 import { PUT_EVENTS, startCustomBusCloud } from './custom-bus-cloud.js'
 
 /** Counts how often the bus is sent an event, by its text. Add it after faults that stop a call. */
-function countSends({ cloud }: OutboxCloud): (text: string) => number {
+function countSends({ cloud }: OutboxCloudSetup): (text: string) => number {
   const bodies: string[] = []
   cloud.intercept((call, next) => {
     if (call.operation === 'PutEvents') bodies.push(JSON.stringify(call.input))
@@ -16,7 +16,7 @@ function countSends({ cloud }: OutboxCloud): (text: string) => number {
   return (text) => bodies.filter((body) => body.includes(`Thing#${text}`)).length
 }
 
-async function expectEachOnce(fixture: OutboxCloud, events: number): Promise<void> {
+async function expectEachOnce(fixture: OutboxCloudSetup, events: number): Promise<void> {
   expect(await readRows(fixture)).toMatchObject(Array(events).fill({ obStatus: 'PUBLISHED' }))
   expect(published(fixture.cloud)).toHaveLength(events)
   await fixture.ledger.arrived(events)

@@ -9,7 +9,7 @@ import { marshall } from '@aws-sdk/util-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { RELAY, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices, receiveBodies } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
@@ -36,7 +36,7 @@ const FOREIGN: Readonly<Record<string, AttributeValue>> = {
 }
 
 it('attributes that are not ours, of every type, stay as they are on every way through the outbox', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
   const { cloud, outbox, ledger, tableName: TableName } = fixture
   const client = new DynamoDBClient(cloud.clientConfig)
   onTestFinished(() => client.destroy())
@@ -92,7 +92,7 @@ it('attributes that are not ours, of every type, stay as they are on every way t
 // Somebody copies a row to a key of his own, or gives an item of his own our attributes. The functions' policies refuse
 // them every key that is not an outbox row's, and with it the whole call.
 it('an item of somebody else that has our attributes stops no event, no notice and no expiry of its shard', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
   const { cloud, outbox, ledger, documents, tableName: TableName, deadLetterQueueUrl } = fixture
   // A dead letter whose notice is owed, an event that is due, and a published row that waits for its time to live.
   cloud.faults.inject({ service: 'sqs', operation: 'SendMessage', caller: RELAY, kind: 'unavailable' })

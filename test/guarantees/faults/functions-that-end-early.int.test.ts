@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { REDRIVE, RELAY, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { REDRIVE, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
@@ -14,7 +14,7 @@ import { writeDue } from './write-due.js'
 vi.setConfig({ testTimeout: 240_000 })
 
 it('the relay runs into its time-out at each of its calls: its records come again', async () => {
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.hours(1) } }),
     {},
     { streams: { shuffle: false, delayedTransactions: 0 } },
@@ -51,7 +51,7 @@ it('the relay runs into its time-out at each of its calls: its records come agai
 })
 
 it('the sweeper runs into its time-out at each of its calls: the claims lapse, the next sweeps deliver', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
   const { cloud, ledger } = fixture
   const rounds = [
     { title: 'claim', at: isClaim, when: 'after', repeats: 0 },
@@ -85,8 +85,8 @@ it.each([
   ['runs into its time-out after its write took effect', 'time-out', 'after'],
 ] as const)('the redrive %s: its message comes again, for one redelivery', async (_, end, when) => {
   const fixture = await startWithDeadLetter(() => ({ sweeper: { interval: Duration.minutes(5) } }))
-  const { cloud, ledger, mend } = fixture
-  await mend()
+  const { cloud, ledger, repair } = fixture
+  await repair()
   if (end === 'kill') cloud.faults.crash(REDRIVE, { call: 2, when })
   else timeOutAt(cloud, isCall('UpdateItem'), when)
   await moveNotices(fixture)

@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it } from 'vitest'
-import { RELAY, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
@@ -9,7 +9,7 @@ import { writeDue } from './write-due.js'
 const streams = { shuffle: false, delayedTransactions: 0 }
 
 it('the relay’s call is accepted and its answer lost, two times: the call is repeated, and nothing else', async () => {
-  const fixture = await startOutboxCloud(undefined, {}, { streams })
+  const fixture = await setUpOutboxCloud(undefined, {}, { streams })
   const { cloud, outbox, ledger } = fixture
   const fault = { service: 'events', operation: 'PutEvents', caller: RELAY } as const
   cloud.faults.inject({ ...fault, kind: 'lost-answer', times: 2 })
@@ -36,7 +36,7 @@ it('the relay’s call is accepted and its answer lost, two times: the call is r
 })
 
 it('the sweeper’s call is accepted and its answer lost: the call is repeated under the same claim', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
   const { cloud, ledger } = fixture
   await writeDue(fixture, ['a', 'a', 'a', 'b'])
   // The first call of a sweep is the heartbeat.

@@ -1,11 +1,11 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
 import {
-  type OutboxCloud,
+  type OutboxCloudSetup,
   REDRIVE,
   RELAY,
   SWEEPER,
-  startOutboxCloud,
+  setUpOutboxCloud,
 } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices, receiveBodies } from '../../support/cloud/queues.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
@@ -30,10 +30,10 @@ it('a notice whose answer was lost is sent twice; both, moved back, are one rede
         times: 1,
       }),
   )
-  const { cloud, ledger, deadLetterQueueUrl, mend } = fixture
+  const { cloud, ledger, deadLetterQueueUrl, repair } = fixture
   const sent = cloud.calls({ operation: 'SendMessage', caller: RELAY })
   expect(sent.map(({ errorCode }) => errorCode)).toEqual(['ConnectionReset', undefined])
-  await mend()
+  await repair()
   await moveNotices(fixture)
   await cloud.clock.advance('10m')
   await ledger.complete()
@@ -52,7 +52,7 @@ it.each([
 ] as const)(
   'the dead-letter queue %s while events die: the stream is not delayed, and the notices come later',
   async (_, kind) => {
-    const fixture = await startOutboxCloud(
+    const fixture = await setUpOutboxCloud(
       // Several batches, one after the other: each dead one is in front of some that are alive.
       () => ({ relay: { batchSize: 4 }, sweeper: { interval: Duration.minutes(5) } }),
       {},
@@ -94,7 +94,7 @@ it.each([
 )
 
 it('SQS may not use the queue’s key for an hour: the row is dead and owed its notice, and told once the key is given', async () => {
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.minutes(10) } }),
     {},
     { streams },
@@ -132,7 +132,7 @@ it('SQS may not use the queue’s key for an hour: the row is dead and owed its 
 })
 
 /** Fourteen events of an aggregate; somebody has broken the second to the seventh. Gives the ids of these. */
-async function writeMixed({ outbox, ledger }: OutboxCloud): Promise<string[]> {
+async function writeMixed({ outbox, ledger }: OutboxCloudSetup): Promise<string[]> {
   const events = Array.from({ length: 14 }, (_, index) =>
     thingHappened.create({ aggregateId: 'one', aggregateVersion: index, data: { text: `${index}` } }),
   )

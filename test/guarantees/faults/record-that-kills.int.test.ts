@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { killCaller, RELAY, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { killCaller, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
@@ -10,7 +10,7 @@ import { writeDue } from './write-due.js'
 vi.setConfig({ testTimeout: 240_000 })
 
 it('a record that kills every process that sends it delays its shard for a while, stays pending, and comes once the cause is gone', async () => {
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     // A minute for the relay, with the six retries that are the least for it; the sweeper's after sixteen minutes.
     () => ({
       relay: { batchSize: 2, maxRecordAge: Duration.minutes(1), retryAttempts: 6 },

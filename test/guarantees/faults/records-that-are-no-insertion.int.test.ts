@@ -1,6 +1,6 @@
 import { DeleteCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
-import { RELAY, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
@@ -8,7 +8,7 @@ import { published } from '../published.js'
 const streams = { shuffle: false, delayedTransactions: 0 }
 
 it('changes and deletions, of rows and of anything else, invoke nobody and publish nothing', async () => {
-  const fixture = await startOutboxCloud(undefined, {}, { streams })
+  const fixture = await setUpOutboxCloud(undefined, {}, { streams })
   const { cloud, outbox, documents, tableName: TableName, ledger } = fixture
   const publish = async (aggregateId: string): Promise<string> => {
     const event = thingHappened.create({ aggregateId, data: { text: aggregateId } })
@@ -63,7 +63,7 @@ it('changes and deletions, of rows and of anything else, invoke nobody and publi
 })
 
 it('a row that somebody deletes before the relay looks is not published, is counted, and delays nobody', async () => {
-  const fixture = await startOutboxCloud(undefined, {}, { streams })
+  const fixture = await setUpOutboxCloud(undefined, {}, { streams })
   const { cloud, outbox, documents, tableName: TableName, ledger } = fixture
   const events = ['first', 'gone', 'last'].map((text) =>
     thingHappened.create({ aggregateId: '1', data: { text } }),

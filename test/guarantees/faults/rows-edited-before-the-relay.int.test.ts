@@ -2,7 +2,7 @@ import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import { expect, it, vi } from 'vitest'
-import { type OutboxCloud, RELAY, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { editRow, type Row, readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
@@ -17,7 +17,7 @@ const PROPS = {
 
 /** Commits an event for each name; the relay has their records already when the rows are edited, and looks then. */
 async function commitAndEdit(
-  { cloud, outbox, ledger }: OutboxCloud,
+  { cloud, outbox, ledger }: OutboxCloudSetup,
   names: readonly string[],
   edit: (event: OutboxEvent) => Promise<void>,
 ): Promise<readonly OutboxEvent[]> {
@@ -41,13 +41,13 @@ async function commitAndEdit(
 }
 
 /** The names of those that have not arrived. */
-function missing({ ledger }: OutboxCloud, events: readonly OutboxEvent[]): string[] {
+function missing({ ledger }: OutboxCloudSetup, events: readonly OutboxEvent[]): string[] {
   const { lost } = ledger.balance()
   return events.flatMap(({ aggregateId, eventId }) => (lost.includes(eventId) ? [aggregateId] : [])).sort()
 }
 
 it('an edit between commit and relay may delay an event until it is mended; it never loses or doubles one, and what the row says is sent', async () => {
-  const fixture = await startOutboxCloud(() => PROPS)
+  const fixture = await setUpOutboxCloud(() => PROPS)
   const { cloud, ledger } = fixture
   const { region } = cloud
   const sentAsEdited: Readonly<Record<string, Record<string, unknown>>> = {
@@ -127,7 +127,7 @@ it('an edit between commit and relay may delay an event until it is mended; it n
 })
 
 it('a row that is moved to another key before the relay looks is published once, from where it is', async () => {
-  const fixture = await startOutboxCloud(() => PROPS)
+  const fixture = await setUpOutboxCloud(() => PROPS)
   const { cloud, ledger, documents, tableName: TableName } = fixture
   const keys: Readonly<Record<string, { readonly pk: string; readonly sk: string }>> = {
     'another aggregate': { pk: 'OUTBOX#Thing#moved', sk: 'an id' },

@@ -1,7 +1,7 @@
 import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
@@ -13,7 +13,7 @@ vi.setConfig({ testTimeout: 240_000 })
 
 type Edits = Readonly<Record<string, Readonly<Record<string, unknown>>>>
 
-const start = () => startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+const start = () => setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
 
 /** Whoever comes while it is under way waits for it, too. */
 function once(change: () => Promise<void>): () => Promise<void> {

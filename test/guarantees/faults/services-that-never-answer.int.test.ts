@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { REDRIVE, RELAY, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { REDRIVE, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
@@ -20,7 +20,7 @@ it.each([
 ])(
   'the relay gets no answer from %s to %s for two minutes, and never runs into its own time-out',
   async (service, operation) => {
-    const fixture = await startOutboxCloud(
+    const fixture = await setUpOutboxCloud(
       () => ({ sweeper: { interval: Duration.hours(1) } }),
       {},
       {
@@ -50,7 +50,7 @@ it.each([
 it.each(['events', 'dynamodb', 'lambda'])(
   'the sweeper gets no answer from %s for three minutes, and never runs into its own time-out',
   async (service) => {
-    const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(1) } }))
+    const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(1) } }))
     const { cloud, ledger } = fixture
     const caller = SWEEPER
     const stop = cloud.faults.inject({ service, caller, kind: 'time-out', to: '4m' })
@@ -71,8 +71,8 @@ it.each(['events', 'dynamodb', 'lambda'])(
 
 it('the redrive gets no answer to its write for eight minutes, and never runs into its own time-out', async () => {
   const fixture = await startWithDeadLetter(() => ({ sweeper: { interval: Duration.minutes(5) } }))
-  const { cloud, ledger, mend } = fixture
-  await mend()
+  const { cloud, ledger, repair } = fixture
+  await repair()
   const fault = { service: 'dynamodb', operation: 'UpdateItem', caller: REDRIVE } as const
   cloud.faults.inject({ ...fault, kind: 'time-out', to: '8m' })
   await moveNotices(fixture)

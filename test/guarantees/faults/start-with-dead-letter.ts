@@ -1,23 +1,23 @@
 import type { OutboxEvent } from 'serverless-outbox'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloudOptions } from 'serverless-outbox/local'
-import { type OutboxCloud, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { editRow, readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 
-export interface DeadLetterCloud extends OutboxCloud {
+export interface DeadLetterCloud extends OutboxCloudSetup {
   readonly event: OutboxEvent
   /** Puts the detail back as it was committed. */
-  readonly mend: () => Promise<void>
+  readonly repair: () => Promise<void>
 }
 
 /** A cloud with one dead letter, whose row somebody broke before the relay saw it, and whose notice is out. */
 export async function startWithDeadLetter(
   props?: () => TransactionalOutboxProps,
   local?: Omit<LocalCloudOptions, 'assembly'>,
-  before: (fixture: OutboxCloud) => void = () => undefined,
+  before: (fixture: OutboxCloudSetup) => void = () => undefined,
 ): Promise<DeadLetterCloud> {
-  const fixture = await startOutboxCloud(props, {}, local)
+  const fixture = await setUpOutboxCloud(props, {}, local)
   const { cloud, outbox, ledger } = fixture
   before(fixture)
   const event = thingHappened.create({ aggregateId: 'dead', data: { text: 'whole, ünïcode 🚚' } })
@@ -28,5 +28,5 @@ export async function startWithDeadLetter(
   await untilSettled(cloud, async () =>
     (await readRows(fixture)).some(({ obShard }) => String(obShard).startsWith('D#')),
   )
-  return { ...fixture, event, mend: () => editRow(fixture, event, { obDetail: row['obDetail'] }) }
+  return { ...fixture, event, repair: () => editRow(fixture, event, { obDetail: row['obDetail'] }) }
 }

@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { killCaller, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { killCaller, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
 import { entriesOf } from './entries-of.js'
@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 240_000 })
 it.each(['before', 'after'])(
   'a sweeper killed right %s its mark after EventBridge accepted: the rows lapse, and nothing is lost',
   async (moment) => {
-    const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+    const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
     const { cloud, ledger } = fixture
     let kills = 0
     cloud.intercept(async (call, next) => {
@@ -45,7 +45,7 @@ it.each(['before', 'after'])(
 )
 
 it('claims lapse, are counted, and three of them make a row the last and alone, never dead', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
   const { cloud, ledger } = fixture
   let deadly = true
   cloud.intercept(async (call, next) => {
@@ -86,7 +86,7 @@ it('claims lapse, are counted, and three of them make a row the last and alone, 
 })
 
 it('what a killed sweeper had claimed is delivered by the next sweep after the lease, once', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(1) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(1) } }))
   const { cloud, ledger } = fixture
   let victim: string | undefined
   // The sweeper claims several shards at once. It must get no answer to any claim, or it could send that shard's event

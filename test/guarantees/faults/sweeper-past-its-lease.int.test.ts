@@ -2,7 +2,7 @@ import { LambdaClient, UpdateFunctionConfigurationCommand } from '@aws-sdk/clien
 import { Duration } from 'aws-cdk-lib'
 import type { ApiCall } from 'serverless-outbox/local'
 import { expect, it, vi } from 'vitest'
-import { type OutboxCloud, SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
 import { entriesOf } from './entries-of.js'
@@ -12,8 +12,8 @@ import { writeDue } from './write-due.js'
 vi.setConfig({ testTimeout: 240_000 })
 
 /** The construct allows no sweep that is longer than half a lease; whoever may change the function does. */
-async function startWithLongSweeps(): Promise<OutboxCloud> {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+async function startWithLongSweeps(): Promise<OutboxCloudSetup> {
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
   const { cloud } = fixture
   const lambda = new LambdaClient(cloud.clientConfig)
   await lambda.send(
@@ -32,7 +32,11 @@ interface Stall {
 }
 
 /** The first sweeper that makes such a call stands still from there on; another one does not. */
-function stallFirst({ cloud }: OutboxCloud, at: (call: ApiCall) => boolean, when: 'before' | 'after'): Stall {
+function stallFirst(
+  { cloud }: OutboxCloudSetup,
+  at: (call: ApiCall) => boolean,
+  when: 'before' | 'after',
+): Stall {
   let begin: () => void = () => undefined
   let end: () => void = () => undefined
   const begun = new Promise<void>((resolve) => {

@@ -2,7 +2,7 @@ import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { Duration } from 'aws-cdk-lib'
 import { ConnectionReset } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
-import { SWEEPER, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
 import { isClaim } from './statements.js'
@@ -11,7 +11,7 @@ import { writeDue } from './write-due.js'
 const ROWS = 10
 
 it('two sweepers that have both read the same due rows publish each event once', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
   const { cloud, ledger } = fixture
   const lambda = new LambdaClient(cloud.clientConfig)
   onTestFinished(() => lambda.destroy())

@@ -1,10 +1,10 @@
 import type { OutboxEvent } from 'serverless-outbox'
-import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../../support/events.js'
 
 /** Commits one event for each aggregate that the relay leaves to the sweeper: scheduled, and due a minute later. */
 export async function writeDue(
-  { cloud, outbox, ledger }: Pick<OutboxCloud, 'cloud' | 'outbox' | 'ledger'>,
+  { cloud, outbox, ledger }: Pick<OutboxCloudSetup, 'cloud' | 'outbox' | 'ledger'>,
   aggregateIds: readonly string[],
 ): Promise<readonly OutboxEvent[]> {
   const availableAt = new Date(cloud.clock.now() + 60_000)

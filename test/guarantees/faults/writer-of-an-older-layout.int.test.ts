@@ -2,7 +2,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { DynamoDBClient, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { type OutboxCloud, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
 import { published } from '../published.js'
@@ -50,7 +50,7 @@ function oldItem(
 }
 
 async function commit(
-  { cloud, tableName: TableName, ledger }: OutboxCloud,
+  { cloud, tableName: TableName, ledger }: OutboxCloudSetup,
   ...events: OldEvent[]
 ): Promise<void> {
   const client = new DynamoDBClient(cloud.clientConfig)
@@ -65,7 +65,7 @@ async function commit(
 }
 
 it('what a writer of an older layout commits is relayed, swept and redriven like any other event', async () => {
-  const fixture = await startOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
+  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
   const { cloud, ledger } = fixture
   const relayed = oldEvent('relayed')
   const swept = oldEvent('swept')

@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { expect, it, vi } from 'vitest'
-import { type OutboxCloud, RELAY, startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../published.js'
@@ -12,7 +12,12 @@ const MINUTE = 60_000
 const WRITERS = { behind: -10 * MINUTE, right: 0, ahead: 10 * MINUTE } as const
 
 /** Each writer commits three events; ids, times and fences are by its own clock. */
-async function writeByEach({ cloud, documents, tableName, ledger }: OutboxCloud): Promise<OutboxEvent[]> {
+async function writeByEach({
+  cloud,
+  documents,
+  tableName,
+  ledger,
+}: OutboxCloudSetup): Promise<OutboxEvent[]> {
   const written: OutboxEvent[] = []
   for (const [name, offset] of Object.entries(WRITERS)) {
     const clock = { now: () => cloud.clock.now() + offset, sleep: cloud.clock.sleep }
@@ -44,7 +49,7 @@ function atTime<Result>(time: number, make: () => Result): Result {
 }
 
 it('the relay delivers what writers ten minutes off have written, at once and in order', async () => {
-  const fixture = await startOutboxCloud(
+  const fixture = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.minutes(30) } }),
     {},
     { streams: { shuffle: false, delayedTransactions: 0 } },
@@ -81,7 +86,7 @@ it('what the relay gives up is swept ten minutes earlier or later, never while t
   // By default the grace is a quarter of an hour longer than the record age.
   const grace = maxRecordAge + 15 * MINUTE
   const interval = 5 * MINUTE
-  const fixture = await startOutboxCloud(() => ({
+  const fixture = await setUpOutboxCloud(() => ({
     relay: { maxRecordAge: Duration.millis(maxRecordAge) },
     sweeper: { interval: Duration.millis(interval) },
   }))

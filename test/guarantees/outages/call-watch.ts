@@ -1,5 +1,5 @@
 import type { RecordedCall } from 'serverless-outbox/local'
-import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
 import { sentEventIds } from './sent-event-ids.js'
 
 /** Counts while it happens: what the cloud remembers of its calls is bounded, and a long outage has more. */
@@ -12,11 +12,11 @@ export class CallWatch {
   givenUp = 0
   /** Ids of the events that a bus accepted, in its order. */
   readonly accepted: string[] = []
-  readonly #fixture: OutboxCloud
+  readonly #fixture: OutboxCloudSetup
   /** By the caller's name, the ids that it sent in calls that were answered. */
   readonly #sent = new Map<string, Set<string>>()
 
-  constructor(fixture: OutboxCloud) {
+  constructor(fixture: OutboxCloudSetup) {
     this.#fixture = fixture
     fixture.cloud.listen({
       onCall: (call) => this.#count(call),

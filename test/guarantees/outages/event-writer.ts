@@ -1,5 +1,5 @@
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
-import type { OutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../../support/events.js'
 
 export interface Written {
@@ -29,12 +29,12 @@ export class EventWriter {
   readonly written: Written[] = []
   /** Transactions that were answered. */
   transactions = 0
-  readonly #fixture: OutboxCloud
+  readonly #fixture: OutboxCloudSetup
   readonly #outbox: Outbox
   readonly #versions = new Map<string, number>()
   #turn = 0
 
-  constructor(fixture: OutboxCloud) {
+  constructor(fixture: OutboxCloudSetup) {
     const { cloud, tableName, documents } = fixture
     this.#fixture = fixture
     this.#outbox = new Outbox({ tableName, source: 'guarantees', client: documents, clock: cloud.clock })

@@ -1,13 +1,13 @@
 import { AwsError } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { startOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 
 // PutEvents to a bus that does not exist answers success and drops the events:
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html
 it('sends nothing while the bus is missing, and everything once it is there', async () => {
-  const fixture = await startOutboxCloud()
+  const fixture = await setUpOutboxCloud()
   const { cloud, outbox, ledger } = fixture
   let misses = 0
   cloud.intercept(async (call, next) => {

@@ -6,7 +6,7 @@ import { selectStacks } from '../../../local/cloud/assembly/select-stacks.js'
 import { NotEmulated } from '../../../local/cloud/core/errors.js'
 import type { ResourceProvider, ResourceToProvision } from '../../../local/cloud/core/resource-provider.js'
 import { type StandIn, StandIns } from '../../../local/cloud/stand-ins/stand-ins.js'
-import { type AssemblyFixture, writeAssembly } from '../../support/local/write-assembly.js'
+import { type AssemblyContent, writeAssembly } from '../../support/local/write-assembly.js'
 
 export interface Deployed {
   readonly stacks: readonly RunningStack[]
@@ -29,7 +29,7 @@ export const NO_IMPORTS: DeploymentTarget['imported'] = {
  * which skips what has a property `broken`.
  */
 export async function deploy(
-  fixture: AssemblyFixture,
+  fixture: AssemblyContent,
   chosen?: readonly string[],
   given?: Record<string, string>,
 ): Promise<Deployed> {
@@ -84,7 +84,7 @@ export async function deploy(
   }
 }
 
-export const one = (template: unknown): AssemblyFixture => ({ stacks: { Shop: { template } } })
+export const one = (template: unknown): AssemblyContent => ({ stacks: { Shop: { template } } })
 export const thing = (properties: unknown = {}, more: object = {}): unknown => ({
   Type: 'Test::Thing',
   Properties: properties,

@@ -80,7 +80,7 @@ describe('retries', () => {
     expect(clock.now()).toBe(60_000)
   })
 
-  it('not for an error that only a person can mend', async () => {
+  it('not for an error that only a person can repair', async () => {
     const { outcome } = scenario(async () => {
       throw new DeliveryError('NO_PERMISSIONS', 'denied')
     })

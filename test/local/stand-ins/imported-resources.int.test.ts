@@ -13,7 +13,7 @@ import type { LocalCloud, LocalCloudOptions } from '../../../local/cloud/index.j
 import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 import { thingHappened } from '../../support/events.js'
 import { startCloud } from '../../support/local/start-cloud.js'
-import { type StackFixture, writeAssembly } from '../../support/local/write-assembly.js'
+import { type StackContent, writeAssembly } from '../../support/local/write-assembly.js'
 
 const BUS = { Type: 'AWS::Events::EventBus', Properties: { Name: 'company' } }
 const ruleOn = (EventBusName: string): unknown => ({
@@ -31,7 +31,7 @@ async function start(options: LocalCloudOptions): Promise<LocalCloud> {
   return cloud
 }
 
-async function startStacks(stacks: Record<string, StackFixture>): Promise<LocalCloud> {
+async function startStacks(stacks: Record<string, StackContent>): Promise<LocalCloud> {
   const { directory, remove } = await writeAssembly({ stacks })
   onTestFinished(remove)
   return start({ assembly: directory })
@@ -87,7 +87,7 @@ describe('an imported bus', () => {
 })
 
 describe('two stacks with the same bus name', () => {
-  const stage = (environment: string): StackFixture => ({
+  const stage = (environment: string): StackContent => ({
     environment,
     template: { Resources: { Bus: BUS } },
   })

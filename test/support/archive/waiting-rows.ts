@@ -37,7 +37,7 @@ export interface NewRow {
 }
 
 /** A table with rows that wait for the archive, the archive, and an archiver that moves when it is told to. */
-export class WaitingWorld {
+export class ArchivingOutbox {
   readonly clock: FakeClock = new FakeClock()
   readonly rows: Map<string, StoredRow> = new Map()
   readonly index: Map<string, IndexEntry> = new Map()

@@ -3,9 +3,9 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { Code, type FunctionProps, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
 import { type AddConsumerProps, OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
-import { outboxFixture } from './outbox-stack.js'
+import { setUpOutboxStack } from './outbox-stack.js'
 
-export interface ConsumerFixture {
+export interface ConsumerStackSetup {
   readonly stack: Stack
   readonly outbox: TransactionalOutbox
   readonly consumer: OutboxConsumer
@@ -30,11 +30,11 @@ export function handlerFunction(
 }
 
 /** The stack `Shop` with an outbox `Outbox` of the source `orders`, and its consumer `Shipping` of `OrderPaid`. */
-export function consumerFixture(
+export function setUpConsumerStack(
   props: FewProps | ((stack: Stack) => FewProps) = {},
   stackProps?: StackProps,
-): ConsumerFixture {
-  const { stack, outbox } = outboxFixture({ source: 'orders' }, stackProps)
+): ConsumerStackSetup {
+  const { stack, outbox } = setUpOutboxStack({ source: 'orders' }, stackProps)
   const given = typeof props === 'function' ? props(stack) : props
   // As a program without types would: guard rails are for those that the compiler does not stop.
   const all = {

@@ -2,19 +2,19 @@ import type { Stack, StackProps } from 'aws-cdk-lib'
 import type { Template } from 'aws-cdk-lib/assertions'
 import type { OutboxConsumer, TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { handlerFunction } from './consumer-stack.js'
-import { type OutboxFixture, outboxFixture } from './outbox-stack.js'
+import { type OutboxStackSetup, setUpOutboxStack } from './outbox-stack.js'
 
-export interface MonitoredFixture extends OutboxFixture {
+export interface MonitoredStackSetup extends OutboxStackSetup {
   readonly consumer: OutboxConsumer
 }
 
 /** The stack `Shop` with an outbox `Outbox` and its consumer `Shipping`. */
-export function monitoredFixture(
+export function setUpMonitoredStack(
   props: (stack: Stack) => TransactionalOutboxProps = () => ({}),
   stackProps?: StackProps,
   retry = false,
-): MonitoredFixture {
-  const fixture = outboxFixture(props, stackProps)
+): MonitoredStackSetup {
+  const fixture = setUpOutboxStack(props, stackProps)
   const handler = handlerFunction(fixture.stack)
   return {
     ...fixture,

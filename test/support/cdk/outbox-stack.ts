@@ -3,7 +3,7 @@ import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
 import type { IConstruct } from 'constructs'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 
-export interface OutboxFixture {
+export interface OutboxStackSetup {
   readonly stack: Stack
   readonly outbox: TransactionalOutbox
   /** Synthesises. */
@@ -13,7 +13,7 @@ export interface OutboxFixture {
 type PropsIn = TransactionalOutboxProps | ((stack: Stack) => TransactionalOutboxProps)
 
 /** A stack `Shop` with an outbox `Outbox`. */
-export function outboxFixture(props: PropsIn = {}, stackProps?: StackProps): OutboxFixture {
+export function setUpOutboxStack(props: PropsIn = {}, stackProps?: StackProps): OutboxStackSetup {
   const stack = new Stack(new App(), 'Shop', stackProps)
   const outbox = new TransactionalOutbox(stack, 'Outbox', typeof props === 'function' ? props(stack) : props)
   return { stack, outbox, template: () => Template.fromStack(stack) }

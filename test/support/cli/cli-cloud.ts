@@ -13,7 +13,7 @@ import { startEnforcedCloud } from '../cloud/enforced-cloud.js'
 import { editRow } from '../cloud/rows.js'
 import { thingHappened } from '../events.js'
 
-export interface OperateCloud {
+export interface CliCloudSetup {
   readonly cloud: LocalCloud
   /** Of the cloud assembly. */
   readonly folder: string
@@ -27,14 +27,14 @@ export interface OperateCloud {
   /** Commits one that somebody broke before the relay saw it: it becomes a dead letter at once. */
   readonly writeBroken: (aggregateId: string) => Promise<OutboxEvent>
   /** Puts back what was broken. */
-  readonly mend: (event: OutboxEvent) => Promise<void>
+  readonly repair: (event: OutboxEvent) => Promise<void>
 }
 
 /** A local cloud with one outbox in the stack `Shop` and what stands beside it, for all tests of a file. */
-export async function operateCloud(
+export async function setUpCliCloud(
   props: TransactionalOutboxProps = {},
   beside: (stack: Stack, outbox: TransactionalOutbox) => void = () => undefined,
-): Promise<OperateCloud> {
+): Promise<CliCloudSetup> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-operate-'))
   const app = new App({ outdir: folder, context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
@@ -81,6 +81,6 @@ export async function operateCloud(
       await outbox.transact((tx) => tx.put({ Item: { ...item?.Put?.Item, obDetail: 'broken' } }))
       return event
     },
-    mend: (event) => editRow({ documents, tableName }, event, { obDetail: whole.get(event.eventId) }),
+    repair: (event) => editRow({ documents, tableName }, event, { obDetail: whole.get(event.eventId) }),
   }
 }

@@ -10,7 +10,7 @@ export interface Outcome {
 }
 
 /** A repository that publishes contracts. */
-export interface ContractsWorkspace {
+export interface ContractsSetup {
   readonly folder: string
   /** Writes a module, and gives its path; each has a name of its own, for modules are loaded once. */
   readonly module: (source: string, extension?: string) => Promise<string>
@@ -26,7 +26,7 @@ export interface ContractsWorkspace {
 const ZOD = "import { z } from 'zod'\n"
 const DEFINE = `import { defineEvent } from ${JSON.stringify(resolve('lib/event/define-event.ts'))}\n`
 
-export async function contractsWorkspace(): Promise<ContractsWorkspace> {
+export async function setUpContracts(): Promise<ContractsSetup> {
   const folder = await mkdtemp(join(tmpdir(), 'contracts-'))
   await symlink(resolve('node_modules'), join(folder, 'node_modules'))
   await mkdir(join(folder, 'events'))

@@ -6,7 +6,7 @@ import { onTestFinished } from 'vitest'
 import { run } from '../../../lib/cli/run.js'
 import { OFFLINE_VARIABLES } from '../../../scripts/offline/environment.js'
 
-export interface Ran {
+export interface CliResult {
   readonly code: number
   readonly out: string
   readonly error: string
@@ -16,10 +16,10 @@ export interface Ran {
 const FOREIGN = /^(AWS_|OUTBOX_|DYNAMODB_ENDPOINT)/
 
 /** Runs the program itself, without a terminal. */
-export function runOutbox(
+export function runCliProcess(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-): Promise<Ran> {
+): Promise<CliResult> {
   const own = Object.entries(process.env).filter(([name]) => !FOREIGN.test(name))
   return new Promise((resolve) => {
     execFile(
@@ -35,10 +35,10 @@ export function runOutbox(
 }
 
 /** Runs a command in this process: a program of its own takes seconds to start. */
-export async function runHere(
+export async function runCli(
   args: readonly string[],
   ask?: (question: string) => Promise<string>,
-): Promise<Ran> {
+): Promise<CliResult> {
   const out: string[] = []
   const error: string[] = []
   const code = await run(args, {
@@ -50,17 +50,17 @@ export async function runHere(
 }
 
 /** Runs a command in this process, against the stack `Shop` of a local cloud. */
-export function runInShop({ endpoint, region }: LocalCloud, args: readonly string[]): Promise<Ran> {
-  return runHere([...args, '--stack', 'Shop', '--endpoint-url', endpoint, '--region', region])
+export function runInShop({ endpoint, region }: LocalCloud, args: readonly string[]): Promise<CliResult> {
+  return runCli([...args, '--stack', 'Shop', '--endpoint-url', endpoint, '--region', region])
 }
 
-export interface OutboxProcess {
+export interface CliProcess {
   readonly child: ChildProcess
   readonly ended: Promise<{ readonly code: number | null; readonly out: string; readonly error: string }>
 }
 
 /** The program itself, to be interrupted or killed. */
-export function outboxProcess(args: readonly string[]): OutboxProcess {
+export function startCliProcess(args: readonly string[]): CliProcess {
   const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '' },

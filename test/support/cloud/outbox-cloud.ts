@@ -24,12 +24,12 @@ import { startEnforcedCloud } from './enforced-cloud.js'
 
 const SOURCE = 'guarantees'
 
-/** Construct paths of the functions of the stack that `startOutboxCloud` starts. */
+/** Construct paths of the functions of the stack that `setUpOutboxCloud` starts. */
 export const RELAY = 'Shop/Outbox/Relay'
 export const SWEEPER = 'Shop/Outbox/Sweeper'
 export const REDRIVE = 'Shop/Outbox/Redrive'
 
-export interface OutboxCloud {
+export interface OutboxCloudSetup {
   readonly cloud: LocalCloud
   /** Writes from the test's own process, as the user. */
   readonly outbox: Outbox
@@ -47,12 +47,12 @@ export interface OutboxCloud {
  * A stack with an outbox, a rule or subscriber that puts every event of it into the ledger's queue, and whatever else stands beside
  * it. It ends with the test.
  */
-export async function startOutboxCloud(
+export async function setUpOutboxCloud(
   props: (stack: Stack) => TransactionalOutboxProps = () => ({}),
   writer: Partial<OutboxOptions> = {},
   local: Omit<LocalCloudOptions, 'assembly'> = {},
   beside: (stack: Stack, outbox: TransactionalOutbox) => void = () => undefined,
-): Promise<OutboxCloud> {
+): Promise<OutboxCloudSetup> {
   const outdir = await mkdtemp(join(tmpdir(), 'outbox-guarantees-'))
   const stack = new Stack(new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } }), 'Shop')
   const construct = new TransactionalOutbox(stack, 'Outbox', { source: SOURCE, ...props(stack) })
@@ -116,7 +116,6 @@ function subscribe(stack: Stack, eventBusArn: string, queue: Queue): void {
     invokeConfiguration: { targetArn: queue.queueArn, roleArn: role.roleArn },
   })
 }
-
 
 /** Ends the execution environment that makes this call; nobody is left to get an answer. */
 export async function killCaller(cloud: LocalCloud, { caller }: ApiCall): Promise<never> {

@@ -1,6 +1,6 @@
 import { paginateScan, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import type { LocalCloud } from 'serverless-outbox/local'
-import type { OutboxCloud } from './outbox-cloud.js'
+import type { OutboxCloudSetup } from './outbox-cloud.js'
 
 export type Row = Readonly<Record<string, unknown>>
 
@@ -8,7 +8,7 @@ export type Row = Readonly<Record<string, unknown>>
 export async function readRows({
   documents,
   tableName,
-}: Pick<OutboxCloud, 'documents' | 'tableName'>): Promise<Row[]> {
+}: Pick<OutboxCloudSetup, 'documents' | 'tableName'>): Promise<Row[]> {
   const rows: Row[] = []
   for await (const page of paginateScan(
     { client: documents },
@@ -25,7 +25,7 @@ export interface EditedKey {
 
 /** As a person in the console: sets attributes of a row, and removes those that are given as undefined. */
 export async function editRow(
-  { documents, tableName }: Pick<OutboxCloud, 'documents' | 'tableName'>,
+  { documents, tableName }: Pick<OutboxCloudSetup, 'documents' | 'tableName'>,
   { aggregateId, eventId }: EditedKey,
   attributes: Readonly<Record<string, unknown>>,
 ): Promise<void> {

@@ -34,7 +34,7 @@ export function sqsEvent(bodies: readonly string[]): SQSEvent {
 
 /** The notice of a row's death, as the console moves it: byte for byte. */
 export function noticeOf(row: PendingRow, diedAt: string = DIED_AT, tableName = 'shop-table'): string {
-  return notice(aDeath({}, { row, diedAt }), { tableName }).body
+  return notice(makeDeath({}, { row, diedAt }), { tableName }).body
 }
 
 /** A row that died, as it is in the table. */
@@ -56,7 +56,7 @@ export function deadItem(
 }
 
 /** A dead event; `item` are the attributes of its row that differ from a usual one. */
-export function aDeath(item: Readonly<Record<string, unknown>> = {}, death: Partial<Death> = {}): Death {
+export function makeDeath(item: Readonly<Record<string, unknown>> = {}, death: Partial<Death> = {}): Death {
   return {
     row: makeRow({ aggregateId: 'a', id: 'e1', item }),
     diedAt: '2026-03-01T12:00:00.000Z#0badcafe',

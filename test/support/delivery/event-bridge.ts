@@ -17,14 +17,14 @@ export const EVENT: OutgoingEvent = {
   traceHeader: 'Root=1-67f2a4b1-0123456789abcdef01234567;Parent=0123456789abcdef;Sampled=1',
 }
 
-export interface EventBridgeFixture {
+export interface EventBridgeSetup {
   readonly destination: EventBridgeDestination
   readonly client: AwsClientStub<EventBridgeClient>
   readonly clock: FakeClock
 }
 
 /** A destination whose client answers as the test says; nothing is sent. */
-export function eventBridge(): EventBridgeFixture {
+export function setUpEventBridge(): EventBridgeSetup {
   const clock = new FakeClock()
   const real = new EventBridgeClient({ region: 'eu-west-1' })
   const client = mockClient(real)

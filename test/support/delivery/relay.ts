@@ -12,13 +12,13 @@ import { RecordingSink } from './recording-sink.js'
 import { idOf, outboxItem, streamRecord } from './rows.js'
 import { ACCEPTED, each, type Script, ScriptedDestination } from './scripted-destination.js'
 
-export interface WorldOptions {
+export interface RelaySetupOptions {
   readonly script?: Script
   readonly strictOrder?: boolean
   readonly telemetry?: TelemetrySink
 }
 
-export interface RelayWorld {
+export interface RelaySetup {
   readonly clock: FakeClock
   readonly store: MemoryStore
   readonly sink: RecordingSink
@@ -41,7 +41,7 @@ export interface RelayWorld {
 const CALL_TIMEOUT = 5_000
 
 /** A relay between rows in memory and a destination that answers as the script says. */
-export function relayWorld(options: WorldOptions = {}): RelayWorld {
+export function setUpRelay(options: RelaySetupOptions = {}): RelaySetup {
   const clock = new FakeClock()
   const store = new MemoryStore()
   const sink = new RecordingSink()
@@ -57,7 +57,7 @@ export function relayWorld(options: WorldOptions = {}): RelayWorld {
   let relay = newRelay()
   let written = 0
 
-  const world: RelayWorld = {
+  const world: RelaySetup = {
     clock,
     store,
     sink,
@@ -94,7 +94,7 @@ export function relayBetween(
   destination: ScriptedDestination,
   clock: FakeClock,
   client: SQSClient,
-  { strictOrder = false, telemetry }: WorldOptions,
+  { strictOrder = false, telemetry }: RelaySetupOptions,
   sink: TelemetrySink,
 ): Relay {
   const random = (): number => 0.5

@@ -113,7 +113,10 @@ export function each(entry: (event: OutgoingEvent, tries: number) => EntryResult
 }
 
 /** Answers with `before` until the first probe, which passes. From then on, it answers with `after`. */
-export function untilProbe(before: Script['answer'], after: Script['answer'] = each(() => ACCEPTED)): Script {
+export function untilHealthCheck(
+  before: Script['answer'],
+  after: Script['answer'] = each(() => ACCEPTED),
+): Script {
   let hasProbed = false
   return {
     answer: (events, tries) => (hasProbed ? after : before)(events, tries),

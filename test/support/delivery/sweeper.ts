@@ -18,7 +18,7 @@ export const SECOND = 1_000
 export const MINUTE: number = 60 * SECOND
 export const HOUR: number = 60 * MINUTE
 
-export interface SweeperWorld {
+export interface SweeperSetup {
   readonly clock: FakeClock
   readonly store: MemoryStore
   readonly index: MemoryIndex
@@ -51,10 +51,10 @@ const CALL_TIMEOUT = 5_000
 export const SWEEP_TIMEOUT = 55_000
 
 /** A sweeper between rows in memory and a destination that answers as the script says. */
-export function sweeperWorld(
+export function setUpSweeper(
   settings: Partial<SweeperOptions> = {},
   script: Partial<Script> = {},
-): SweeperWorld {
+): SweeperSetup {
   const clock = new FakeClock()
   const store = new MemoryStore()
   const index = new MemoryIndex(store)
@@ -108,7 +108,7 @@ export function sweeperWorld(
     })
   const sweeper = another()
 
-  const world: SweeperWorld = {
+  const world: SweeperSetup = {
     clock,
     store,
     index,

@@ -2,7 +2,7 @@ import { onTestFinished } from 'vitest'
 import type { LocalCloud, LocalCloudOptions } from '../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../cloud/enforced-cloud.js'
 import { administratorRoles } from './administrator-roles.js'
-import { type AssemblyFixture, writeAssembly } from './write-assembly.js'
+import { type AssemblyContent, writeAssembly } from './write-assembly.js'
 
 /**
  * A local cloud on one stack, `Shop`, with the given resources, that enforces their policies. It ends with the test.
@@ -10,7 +10,7 @@ import { type AssemblyFixture, writeAssembly } from './write-assembly.js'
  */
 export async function startCloud(
   resources: Readonly<Record<string, unknown>>,
-  more: Omit<AssemblyFixture, 'stacks'> &
+  more: Omit<AssemblyContent, 'stacks'> &
     Omit<LocalCloudOptions, 'assembly'> & { readonly outputs?: unknown } = {},
 ): Promise<LocalCloud> {
   const { assets, files, outputs, ...options } = more

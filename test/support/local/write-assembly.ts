@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
-export interface StackFixture {
+export interface StackContent {
   readonly template: unknown
   readonly dependencies?: readonly string[]
   /** @default 'aws://unknown-account/unknown-region', as of an app that leaves both open */
@@ -12,8 +12,8 @@ export interface StackFixture {
   readonly tags?: Readonly<Record<string, string>>
 }
 
-export interface AssemblyFixture {
-  readonly stacks: Readonly<Record<string, StackFixture>>
+export interface AssemblyContent {
+  readonly stacks: Readonly<Record<string, StackContent>>
   /** File assets by hash: the files of a folder by name. */
   readonly assets?: Readonly<Record<string, Readonly<Record<string, string>>>>
   /** More files of the assembly, by path. */
@@ -30,7 +30,7 @@ export async function writeAssembly({
   stacks,
   assets = {},
   files = {},
-}: AssemblyFixture): Promise<WrittenAssembly> {
+}: AssemblyContent): Promise<WrittenAssembly> {
   const directory = await mkdtemp(join(tmpdir(), 'assembly-'))
   const write = async (path: string, content: unknown): Promise<void> => {
     const text = typeof content === 'string' ? content : JSON.stringify(content)

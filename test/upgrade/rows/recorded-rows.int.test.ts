@@ -11,7 +11,7 @@ import {
   type RowState,
 } from '../../../scripts/record-release/recorded-rows.js'
 import { archivedObjects } from '../../support/archive/objects.js'
-import { runHere } from '../../support/cli/run-cli.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { receiveBodies } from '../../support/cloud/queues.js'
 import { recordedReleases } from '../../support/earlier-releases.js'
 import { OF_A_LATER_RELEASE, rowNow, rowOfLaterRelease, text } from './row-now.js'
@@ -176,7 +176,7 @@ describe('rows that an earlier release left, and a later one', () => {
         await queues.send(new SendMessageCommand({ QueueUrl: outbox.redriveQueueUrl, MessageBody }))
     const ids = byCommand.map(({ eventId }) => eventId)
     const flags = [`--outbox=${byCommand[0]?.outbox.name}`, `--local=${folder}`, '--yes']
-    expect(await runHere(['redrive', ...ids, ...flags])).toMatchObject({
+    expect(await runCli(['redrive', ...ids, ...flags])).toMatchObject({
       code: 0,
       out: expect.stringMatching(`^${ids.length} redriven, 0 skipped, 0 failed, 0 missing`),
     })
