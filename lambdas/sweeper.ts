@@ -41,7 +41,7 @@ const documents = storeDocumentClient(dynamodb)
 const sweeper = new Sweeper({
   store: new OutboxStore(documents, environment),
   index: new OwnerIndex(documents, environment),
-  delivery: new Delivery({ destination, clock, random, strictOrder, callTimeout, followers: 'sent' }),
+  delivery: new Delivery({ destination, clock, random, strictOrder, callTimeout, followers: 'overtake' }),
   destination,
   countsHeartbeats: isCustomBusArn(eventBusArn),
   deadLetterQueue: new DeadLetterQueue({

@@ -95,7 +95,7 @@ export async function sendCall<Event>(
 
       // 3. Give an event's failure time to pass. A slow first response must not use that time up.
       const mustSplit = result.kind !== 'answered' && pending.length > 1
-      const isRateLimited = failures.some((failure) => failure.kind === 'isolated' && failure.isThrottled)
+      const isRateLimited = failures.some((failure) => failure.kind === 'postponed' && failure.isThrottled)
       const patientUntil = startedAt + Math.max(patience, isRateLimited ? RATE_LIMIT_PERIOD : 0)
       const isPatient = time.now() < patientUntil || (tries === 1 && result.kind === 'answered')
       if (isPatient && !mustSplit && failures.some(mayPassSoon)) {
@@ -143,7 +143,7 @@ export async function sendCall<Event>(
    */
   function queueParts(part: readonly Event[], ifUnsent: Outcome | undefined): void {
     const groups =
-      followers === 'along' ? [...groupBy(part, aggregateOf).values()] : part.map((event) => [event])
+      followers === 'queue-behind' ? [...groupBy(part, aggregateOf).values()] : part.map((event) => [event])
     if (groups.length > 1) parts.push(...split(groups).map((some) => ({ events: some.flat(), ifUnsent })))
     else parts.unshift(...split(part).map((some) => ({ events: some, ifUnsent })))
   }

@@ -17,7 +17,7 @@ export interface DeliveryOptions {
   /** From 0 (inclusive) to 1 (exclusive). */
   readonly random: () => number
   readonly strictOrder: boolean
-  /** What happens to an aggregate's later events when an earlier one fails. @default 'along' */
+  /** What happens to an aggregate's later events when an earlier one fails. @default 'queue-behind' */
   readonly followers?: Followers
   /** The longest that one call can last. Milliseconds. */
   readonly callTimeout: number
@@ -41,7 +41,7 @@ const BASE_DELAY = 100
  * waits longer, because the event loses its place in the order. In the sweeper, each wait delays a whole page of the
  * backlog.
  */
-const PATIENCE: Readonly<Record<Followers, number>> = { along: 3_000, sent: 150 }
+const PATIENCE: Readonly<Record<Followers, number>> = { 'queue-behind': 3_000, overtake: 150 }
 
 /** The result so far, which all lanes add to. */
 interface Progress {
@@ -65,7 +65,7 @@ export class Delivery {
 
   constructor(options: DeliveryOptions) {
     this.#options = options
-    this.#followers = options.followers ?? 'along'
+    this.#followers = options.followers ?? 'queue-behind'
     this.#maxBytes = options.destination.maxBytes
   }
 
@@ -162,7 +162,7 @@ function heldRows(
   const leaving = new Set<string>()
   return rows.filter((row) => {
     const outcome = outcomes.get(row)
-    if (followers === 'along' && outcome !== undefined && isRetriedLater(outcome))
+    if (followers === 'queue-behind' && outcome !== undefined && isRetriedLater(outcome))
       leaving.add(aggregateOfRow(row))
     return outcome?.kind === 'held' && !leaving.has(aggregateOfRow(row))
   })

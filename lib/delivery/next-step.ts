@@ -77,7 +77,7 @@ export function settlements(
         return publication(row)
       case 'rejected':
         return death(row, outcome.error)
-      case 'record':
+      case 'attempt-failed':
         if (isGivenUp(row)) return death(row, outcome.error)
         return {
           key,
@@ -85,8 +85,8 @@ export function settlements(
           values: { seenDue, ...handOver(row), ...failure(row, outcome.error) },
         }
       case 'denied':
-      case 'isolated':
-      case 'along':
+      case 'postponed':
+      case 'queued-behind':
         return { key, transition: 'handOver', values: { seenDue, ...handOver(row) } }
     }
   }

@@ -5,6 +5,7 @@ import { keyText } from '../store/row.js'
 import { METRIC, METRICS_BY_EVENT_TYPE } from '../telemetry/names.js'
 import type { MetricName, TelemetrySink } from '../telemetry/sink.js'
 import { deathOf, type Settlement } from './next-step.js'
+import type { Outcome } from './outcome.js'
 import type { PendingRow } from './pending-row.js'
 
 export interface SettleOptions extends ApplyOptions {
@@ -132,6 +133,12 @@ function metricOf(
   return change?.transition === 'die' ? METRIC.givenUp : retryMetric
 }
 
+/** Users search their logs for these values, so they keep their released names. */
+const LOGGED_OUTCOME: Partial<Record<Outcome['kind'], string>> = {
+  'attempt-failed': 'record',
+  postponed: 'isolated',
+}
+
 function reportEvent(
   { row, outcome, change }: Settlement,
   result: ChangeResult | undefined,
@@ -146,7 +153,7 @@ function reportEvent(
     aggregateType,
     aggregateId,
     eventType: row.event?.type,
-    outcome: outcome.kind,
+    outcome: LOGGED_OUTCOME[outcome.kind] ?? outcome.kind,
     errorCode,
   }
   if (outcome.kind === 'rejected') telemetry.error('An event can never be delivered', fields)

@@ -131,7 +131,7 @@ export class Relay {
     const { delivery, telemetry } = this.#options
     const outcomes = new Map<PendingRow, Outcome>()
     for (const row of triaged.unread) outcomes.set(row, LOOKUP_FAILED)
-    for (const row of triaged.follow.keys()) outcomes.set(row, { kind: 'along' })
+    for (const row of triaged.follow.keys()) outcomes.set(row, { kind: 'queued-behind' })
     for (const row of triaged.deliver) if (this.#accepted.has(row)) outcomes.set(row, { kind: 'published' })
 
     const {

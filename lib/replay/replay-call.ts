@@ -59,7 +59,7 @@ export async function replayCall(
     send: (part) => watch.send(part),
     probe: () => target.probe(),
     aggregateOf: ({ aggregateId }) => aggregateId,
-    followers: 'sent',
+    followers: 'overtake',
     time: {
       ...timeBudget({ ...deadlines, clock, random, callTimeout: 0, baseDelay: BASE_DELAY }),
       allowsCalls: () => watch.earlyEnd === undefined,
@@ -77,7 +77,7 @@ function replayOutcome(
   stop: SendOutcome | undefined,
   { target, skipDenied, skipFailing }: ReplayCallOptions,
 ): SendOutcome {
-  if (outcome === undefined || outcome.kind === 'along') return { kind: 'unsent' }
+  if (outcome === undefined || outcome.kind === 'queued-behind') return { kind: 'unsent' }
   if (outcome.kind === 'published') return { kind: 'sent' }
   const { kind, error } = outcome
   if (kind === 'rejected') return { kind: 'failed', error }
@@ -85,9 +85,9 @@ function replayOutcome(
   switch (kind) {
     case 'held':
       return { kind: 'stopped', error }
-    case 'record':
+    case 'attempt-failed':
       return { kind: 'failed', error }
-    case 'isolated':
+    case 'postponed':
       if (isThrottling(error)) return { kind: 'stopped', error }
       return skipFailing ? { kind: 'failed', error } : { kind: 'stopped', error, skipFlag: '--skip-failing' }
     case 'denied':

@@ -175,7 +175,7 @@ export function sweepTimes(now: number, remaining: number, hasArchive: boolean):
 export interface SweeperOptions {
   readonly store: OutboxStore
   readonly index: OwnerIndex
-  /** Needs `followers: 'sent'`, so that a failing event does not block the other events of its aggregate. */
+  /** Needs `followers: 'overtake'`, so that a failing event does not block the other events of its aggregate. */
   readonly delivery: Delivery
   readonly destination: EventDestination
   /** Reports each accepted heartbeat as a metric, for a bus that has no rule to count them. @default false */

@@ -11,13 +11,13 @@ export async function liveThrough(state: RowState, life: RowLife): Promise<void>
     case 'scheduled':
       return
     case 'handedOver':
-      return life.settle({ kind: 'isolated', error: FAILURE })
+      return life.settle({ kind: 'postponed', error: FAILURE })
     case 'claimed':
       return life.claim()
     case 'backingOff':
-      await life.settle({ kind: 'record', error: FAILURE })
+      await life.settle({ kind: 'attempt-failed', error: FAILURE })
       await life.claim()
-      return life.settle({ kind: 'record', error: FAILURE })
+      return life.settle({ kind: 'attempt-failed', error: FAILURE })
     case 'noticeOwed':
       return life.settle({ kind: 'rejected', error: REFUSAL }, { isNoticeOwed: true })
     case 'dead':

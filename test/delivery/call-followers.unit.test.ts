@@ -22,7 +22,12 @@ describe('the later events of an aggregate', () => {
     const { kinds, destination } = await deliver(makeRows(`${'a'.repeat(12)}${'b'.repeat(12)}`), {
       answer: each((event) => (idOf(event) === 'a2' ? failure : ACCEPTED)),
     })
-    expect(kinds).toMatchObject({ a1: 'published', a10: 'published', a11: 'along', a12: 'along' })
+    expect(kinds).toMatchObject({
+      a1: 'published',
+      a10: 'published',
+      a11: 'queued-behind',
+      a12: 'queued-behind',
+    })
     expect(kinds).toMatchObject({ b11: 'published', b12: 'published' })
     expect(destination.calls.flat().map(idOf)).not.toContain('a11')
   })
@@ -33,7 +38,13 @@ describe('the later events of an aggregate', () => {
       { answer: each((event) => (idOf(event) === 'a1' ? REFUSED : ACCEPTED)) },
       { strictOrder: true },
     )
-    expect(kinds).toEqual({ a1: 'record', a2: 'along', a3: 'along', b1: 'published', b2: 'published' })
+    expect(kinds).toEqual({
+      a1: 'attempt-failed',
+      a2: 'queued-behind',
+      a3: 'queued-behind',
+      b1: 'published',
+      b2: 'published',
+    })
     expect(destination.accepted.map(idOf)).toEqual(['b1', 'b2'])
   })
 
@@ -54,7 +65,13 @@ describe('the later events of an aggregate', () => {
         return idOf(event) === 'a2' ? REFUSED : ACCEPTED
       }),
     })
-    expect(kinds).toMatchObject({ a1: 'held', a2: 'record', a3: 'published', a11: 'held', a12: 'held' })
+    expect(kinds).toMatchObject({
+      a1: 'held',
+      a2: 'attempt-failed',
+      a3: 'published',
+      a11: 'held',
+      a12: 'held',
+    })
   })
 })
 
@@ -72,14 +89,14 @@ describe('an entry that fails for a moment in the call in which an earlier one o
     ['a throttle', THROTTLED],
   ])('waits with it after %s, because a retry would overtake it', async (_, failure) => {
     const { kinds, destination } = await deliver(makeRows('aab'), { answer: refusesA1(failure) })
-    expect(kinds).toEqual({ a1: 'record', a2: 'along', b1: 'published' })
+    expect(kinds).toEqual({ a1: 'attempt-failed', a2: 'queued-behind', b1: 'published' })
     expect(destination.accepted.map(idOf)).toEqual(['b1'])
   })
 
   it('is sent again if the caller keeps no order', async () => {
     const answer = refusesA1(INTERNAL)
-    const { kinds } = await deliver(makeRows('aab'), { answer }, { followers: 'sent' })
-    expect(kinds).toEqual({ a1: 'record', a2: 'published', b1: 'published' })
+    const { kinds } = await deliver(makeRows('aab'), { answer }, { followers: 'overtake' })
+    expect(kinds).toEqual({ a1: 'attempt-failed', a2: 'published', b1: 'published' })
   })
 
   it('is sent again when it is the earlier one', async () => {
@@ -89,7 +106,7 @@ describe('an entry that fails for a moment in the call in which an earlier one o
         return tries === 0 ? INTERNAL : ACCEPTED
       }),
     })
-    expect(kinds).toEqual({ a1: 'published', a2: 'record', b1: 'published' })
+    expect(kinds).toEqual({ a1: 'published', a2: 'attempt-failed', b1: 'published' })
   })
 })
 
@@ -100,7 +117,7 @@ describe('where followers are sent', () => {
       const { kinds } = await deliver(
         makeRows(`${'a'.repeat(12)}b`),
         { answer: each((event) => (idOf(event) === 'a1' ? failure : ACCEPTED)) },
-        { followers: 'sent' },
+        { followers: 'overtake' },
       )
       const { a1, ...others } = kinds
       expect(a1).not.toBe('published')
@@ -115,9 +132,9 @@ describe('where followers are sent', () => {
         answer: (events) =>
           events.some((event) => idOf(event) === 'a1') ? CALL_REFUSED : answered(events.map(() => ACCEPTED)),
       },
-      { followers: 'sent' },
+      { followers: 'overtake' },
     )
-    expect(kinds).toEqual({ a1: 'record', a2: 'published', a3: 'published', a4: 'published' })
+    expect(kinds).toEqual({ a1: 'attempt-failed', a2: 'published', a3: 'published', a4: 'published' })
     expect(destination.accepted.map(idOf).toSorted()).toEqual(['a2', 'a3', 'a4'])
   })
 
@@ -125,7 +142,7 @@ describe('where followers are sent', () => {
     const { kinds } = await deliver(
       makeRows(`${'a'.repeat(12)}b`),
       { answer: each((event) => (idOf(event) === 'a1' ? THROTTLED : ACCEPTED)) },
-      { followers: 'sent', retryFor: 0 },
+      { followers: 'overtake', retryFor: 0 },
     )
     expect(kinds).toMatchObject({ a1: 'held', a10: 'published', a11: 'held', a12: 'held', b1: 'published' })
   })

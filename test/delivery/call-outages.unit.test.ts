@@ -8,7 +8,7 @@ import { makeRows } from '../support/delivery/rows.js'
 const deliveries = fc.record({
   aggregates: fc.array(fc.constantFrom(...'abcd'), { minLength: 1, maxLength: 10 }),
   strictOrder: fc.boolean(),
-  followers: fc.constantFrom('along' as const, 'sent' as const),
+  followers: fc.constantFrom('queue-behind' as const, 'overtake' as const),
   lasts: fc.oneof(fc.constant(10), fc.integer({ min: 0, max: CALL_TIMEOUT })),
   retryFor: fc.constantFrom(0, 8_000, 20_000),
   sendFor: fc.integer({ min: 0, max: 120_000 }),

@@ -12,9 +12,9 @@ import {
 import { START } from '../support/fake-clock.js'
 
 describe.each([
-  ['an internal error', INTERNAL, 'isolated'],
-  ['a throttled aggregate', BUSY, 'isolated'],
-  ['an unknown error', UNKNOWN, 'record'],
+  ['an internal error', INTERNAL, 'postponed'],
+  ['a throttled aggregate', BUSY, 'postponed'],
+  ['an unknown error', UNKNOWN, 'attempt-failed'],
 ])('an entry with %s', (_, failure, kind) => {
   const failsA1 = (times = Number.POSITIVE_INFINITY) =>
     each((event, tries) => (idOf(event) === 'a1' && tries < times ? failure : ACCEPTED))
@@ -47,13 +47,13 @@ describe.each([
 
   it('goes to the sweeper after a few seconds, so that it does not block the shard', async () => {
     const { kinds, outage, clock } = await deliver(makeRows('aabb'), { answer: failsA1() }, { strictOrder })
-    expect(kinds).toEqual({ a1: kind, a2: 'along', b1: 'published', b2: 'published' })
+    expect(kinds).toEqual({ a1: kind, a2: 'queued-behind', b1: 'published', b2: 'published' })
     expect(outage).toBeUndefined()
     expect(clock.sleeps).toEqual([75, 150, 300, 600, 1_200, 2_400])
   })
 
   it('delays the sweeper only briefly, unless it must outlast a rate limit', async () => {
-    const { kinds, clock } = await deliver(makeRows('ab'), { answer: failsA1() }, { followers: 'sent' })
+    const { kinds, clock } = await deliver(makeRows('ab'), { answer: failsA1() }, { followers: 'overtake' })
     expect(kinds).toEqual({ a1: kind, b1: 'published' })
     expect(clock.sleeps).toEqual(failure === BUSY ? [75, 150, 300, 600] : [75, 150])
   })

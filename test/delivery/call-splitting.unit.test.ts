@@ -20,7 +20,7 @@ describe('a call that is refused as a whole', () => {
         events.some((event) => idOf(event) === 'd1') ? CALL_REFUSED : answered(events.map(() => ACCEPTED)),
     })
     const { d1, ...others } = kinds
-    expect(d1).toBe('record')
+    expect(d1).toBe('attempt-failed')
     expect(Object.values(others)).toEqual(Array.from({ length: 9 }, () => 'published'))
     expect(outage).toBeUndefined()
     expect(destination.calls.map((call) => call.map(idOf).join(''))).toEqual([
@@ -62,7 +62,7 @@ describe('a call that is refused as a whole', () => {
 
   it('of one entry is judged by the probe', async () => {
     const passed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED })
-    expect([passed.kinds, passed.destination.probes]).toEqual([{ a1: 'record' }, 2])
+    expect([passed.kinds, passed.destination.probes]).toEqual([{ a1: 'attempt-failed' }, 2])
     const failed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED, probe: () => DENIED })
     expect([failed.kinds, failed.outage]).toEqual([{ a1: 'held' }, DENIED])
   })
@@ -87,9 +87,9 @@ describe('a call that is refused as a whole', () => {
       answer: (events) =>
         events.some((event) => idOf(event) === 'a1') ? CALL_REFUSED : answered(events.map(() => ACCEPTED)),
     })
-    expect(kinds).toMatchObject({ a1: 'record', a3: 'along', b1: 'published' })
+    expect(kinds).toMatchObject({ a1: 'attempt-failed', a3: 'queued-behind', b1: 'published' })
     expect(destination.accepted.map(idOf)).toEqual(['b1'])
-    expect(kinds['a2']).toBe('along')
+    expect(kinds['a2']).toBe('queued-behind')
   })
 
   it('holds those that went along, too, when the probe turns it into an outage', async () => {
@@ -123,7 +123,13 @@ describe('a call that is refused as a whole', () => {
           ? { kind: 'denied', error: DENIED }
           : answered(events.map(() => ACCEPTED)),
     })
-    expect(kinds).toEqual({ a1: 'published', b1: 'denied', b2: 'along', c1: 'published', d1: 'denied' })
+    expect(kinds).toEqual({
+      a1: 'published',
+      b1: 'denied',
+      b2: 'queued-behind',
+      c1: 'published',
+      d1: 'denied',
+    })
     expect(outage).toBeUndefined()
   })
 })
@@ -136,7 +142,7 @@ describe('a call that times out, when there is no time to send all its parts', (
       { retryFor: 0, sendFor: 4 * CALL_TIMEOUT },
     )
     expect(requests).toEqual(['a1 b1 c1 d1', 'probe', 'a1 b1', 'probe'])
-    expect(kinds).toEqual({ a1: 'isolated', b1: 'isolated', c1: 'held', d1: 'held' })
+    expect(kinds).toEqual({ a1: 'postponed', b1: 'postponed', c1: 'held', d1: 'held' })
   })
 })
 
@@ -180,6 +186,6 @@ describe('a call that is refused for its size', () => {
 
   it('is the record of the one that is too large alone, if the probe passes', async () => {
     const { kinds, destination } = await deliver(makeRows('a', big), limitedTo(50_000))
-    expect([kinds, destination.probes]).toEqual([{ a1: 'record' }, 2])
+    expect([kinds, destination.probes]).toEqual([{ a1: 'attempt-failed' }, 2])
   })
 })

@@ -15,7 +15,7 @@ import { FakeClock } from '../support/fake-clock.js'
 const ENTRY_DENIED = { kind: 'denied', error: DENIED } as const
 
 describe.each([
-  ['refused', REFUSED, 'record'],
+  ['refused', REFUSED, 'attempt-failed'],
   ['denied', ENTRY_DENIED, 'denied'],
 ])('an entry that is %s', (_, failure, kind) => {
   const onlyA = each((event) => (idOf(event) === 'a1' ? failure : ACCEPTED))
@@ -77,7 +77,7 @@ describe('a lone event whose call gets no response', () => {
 
   it('goes to the sweeper after it fails between two probes that pass', async () => {
     const { kinds, requests } = await deliver(makeRows('a'), silent, { retryFor: 0 })
-    expect([kinds, requests]).toEqual([{ a1: 'isolated' }, ['a1', 'probe', 'a1', 'probe']])
+    expect([kinds, requests]).toEqual([{ a1: 'postponed' }, ['a1', 'probe', 'a1', 'probe']])
   })
 
   it('keeps its place in the order if the outage ended just before the probe', async () => {
@@ -93,7 +93,7 @@ describe('a lone event whose call gets no response', () => {
       return UNAVAILABLE
     }
     const { kinds } = await deliver(makeRows('a'), { answer }, { clock, sendFor: 21_000 })
-    expect(kinds).toEqual({ a1: 'isolated' })
+    expect(kinds).toEqual({ a1: 'postponed' })
   })
 
   it('is reported as an outage if there is no time for a probe', async () => {

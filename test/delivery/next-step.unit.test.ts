@@ -9,10 +9,10 @@ import { makeRow, makeRows } from '../support/delivery/rows.js'
 import { START } from '../support/fake-clock.js'
 
 const ERROR = { code: 'InvalidArgument', message: 'Not this one' }
-const RECORD: Outcome = { kind: 'record', error: ERROR }
+const RECORD: Outcome = { kind: 'attempt-failed', error: ERROR }
 const DENIED: Outcome = { kind: 'denied', error: { code: 'AccessDeniedException', message: 'No' } }
-const ALONG: Outcome = { kind: 'along' }
-const ISOLATED: Outcome = { kind: 'isolated', error: ERROR }
+const ALONG: Outcome = { kind: 'queued-behind' }
+const ISOLATED: Outcome = { kind: 'postponed', error: ERROR }
 const REJECTED: Outcome = { kind: 'rejected', error: ERROR }
 
 const SECOND = 1_000
@@ -120,7 +120,7 @@ describe('the step that an outcome demands', () => {
 
   it('keeps the error short and without payload control characters', () => {
     const error = { code: 'Odd', message: `line\n\u0000break ${'é'.repeat(600)}` }
-    const text = String(changeOf(row, { kind: 'record', error })?.values.error)
+    const text = String(changeOf(row, { kind: 'attempt-failed', error })?.values.error)
     expect(text).toMatch(/^Odd: line break é+$/)
     expect(Buffer.byteLength(text)).toBeLessThanOrEqual(512)
   })

@@ -45,7 +45,7 @@ export function sweeperProcess(
   const sweeper = new Sweeper({
     ...common(environment, table),
     index: table.index(environment.line),
-    delivery: new Delivery({ ...sending(environment), strictOrder, followers: 'sent' }),
+    delivery: new Delivery({ ...sending(environment), strictOrder, followers: 'overtake' }),
     destination: environment.destination,
     mapping: environment.mapping,
     archive: environment.archive,

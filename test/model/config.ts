@@ -15,7 +15,7 @@ export type Fault =
   | 'outage'
   | 'throttled'
   | 'recordFails'
-  | 'isolated'
+  | 'postponed'
   | 'rejected'
   | 'markFails'
   /** Any other write to the table fails, or a claim's answer gets lost. */

@@ -41,7 +41,7 @@ function changed(names: readonly StepName[], change: (transition: Transition) =>
 }
 
 const TWO_SWEEPERS = { ...ONE_EVENT, sweepers: 2 } as const
-const FAILURES: readonly Fault[] = ['leaseLapses', 'recordFails', 'isolated', 'outage', 'rejected']
+const FAILURES: readonly Fault[] = ['leaseLapses', 'recordFails', 'postponed', 'outage', 'rejected']
 const SETTLING: readonly StepName[] = ['release', 'handOver', 'handOverFailed', 'die']
 
 const DROPS: Settings = { ...ONE_EVENT, drops: true, redrives: 2, faults: 2, kinds: ['rejected'] }

@@ -51,7 +51,7 @@ export function lookUpBatch(model: Model, state: State, worker: number, emit: Em
     next[held + HELD.step] = isTaken ? STEP.have : STEP.done
     if (isTaken) model.acquire(next, worker, row)
     if (!config.protocol.followsAlong) continue
-    if (isOurs && withSweeper.has(aggregate)) next[held + HELD.step] = STEP.along
+    if (isOurs && withSweeper.has(aggregate)) next[held + HELD.step] = STEP.queuedBehind
     if (isPending && state[offset + ROW.owner] === OWNER.R) withSweeper.add(aggregate)
   }
   emit({ verb: 'looks up its batch', worker }, next)

@@ -7,7 +7,7 @@ const ALL_FAULTS = [
   'outage',
   'throttled',
   'recordFails',
-  'isolated',
+  'postponed',
   'rejected',
   'markFails',
   'tableFails',
@@ -123,7 +123,7 @@ export const CONTEST: Settings = {
   ...DEATHS,
   relays: 2,
   faults: 3,
-  kinds: ['recordFails', 'isolated', 'rejected', 'outage', 'leaseLapses', 'archiveOff'],
+  kinds: ['recordFails', 'postponed', 'rejected', 'outage', 'leaseLapses', 'archiveOff'],
 }
 
 /** Minutes and gigabytes, the largest last: part of the full check. */

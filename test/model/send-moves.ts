@@ -79,8 +79,8 @@ function answered(
     next[model.layout.held(worker, row) + HELD.step] = step
   }
   if (steps.includes(STEP.held)) setSteps(model, next, worker, rest, STEP.held)
-  else if ((steps.includes(STEP.failed) || steps.includes(STEP.isolated)) && goAlong(model, worker))
-    setSteps(model, next, worker, rest, STEP.along)
+  else if ((steps.includes(STEP.failed) || steps.includes(STEP.postponed)) && goAlong(model, worker))
+    setSteps(model, next, worker, rest, STEP.queuedBehind)
   emit({ verb: 'sends', worker, rows: sent, outcomes: steps }, next, faults > 0)
 }
 
@@ -105,7 +105,7 @@ function entryEnds(model: Model, row: number): EntryEnd[] {
       const ends: EntryEnd[] = [{ step: STEP.accepted, isFault: false }]
       if (model.allows('rejected')) ends.push({ step: STEP.rejected, isFault: true })
       if (model.allows('recordFails')) ends.push({ step: STEP.failed, isFault: true })
-      if (model.allows('isolated')) ends.push({ step: STEP.isolated, isFault: true })
+      if (model.allows('postponed')) ends.push({ step: STEP.postponed, isFault: true })
       if (model.allows('throttled')) ends.push({ step: STEP.held, isFault: true })
       return ends
     }

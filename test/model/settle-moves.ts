@@ -52,8 +52,8 @@ function settle(model: Model, state: State, worker: number, row: number, step: n
       hold(model, state, worker, row, emit)
       break
     case STEP.failed:
-    case STEP.isolated:
-    case STEP.along:
+    case STEP.postponed:
+    case STEP.queuedBehind:
       if (step === STEP.failed && attempts(model, state, row) >= GIVE_UP_AT)
         die(model, state, worker, row, 'given up', emit)
       fencedStep(model, state, worker, row, SETTLING[step], step, emit)

@@ -7,8 +7,8 @@ export const SETTLING = {
   [STEP.accepted]: 'publish',
   [STEP.rejected]: 'die',
   [STEP.failed]: 'handOverFailed',
-  [STEP.isolated]: 'handOver',
-  [STEP.along]: 'handOver',
+  [STEP.postponed]: 'handOver',
+  [STEP.queuedBehind]: 'handOver',
   [STEP.held]: 'release',
 } as const satisfies Record<number, TransitionName>
 
@@ -16,9 +16,9 @@ export const SETTLING = {
 export const STEP_OF_OUTCOME: Readonly<Record<Outcome['kind'], keyof typeof SETTLING>> = {
   published: STEP.accepted,
   rejected: STEP.rejected,
-  record: STEP.failed,
-  isolated: STEP.isolated,
-  denied: STEP.isolated,
-  along: STEP.along,
+  'attempt-failed': STEP.failed,
+  postponed: STEP.postponed,
+  denied: STEP.postponed,
+  'queued-behind': STEP.queuedBehind,
   held: STEP.held,
 }

@@ -10,10 +10,10 @@ const error = { code: 'InvalidArgument', message: 'No' }
 const OUTCOMES: { readonly [Kind in Outcome['kind']]: Extract<Outcome, { kind: Kind }> } = {
   published: { kind: 'published' },
   rejected: { kind: 'rejected', error },
-  record: { kind: 'record', error },
-  isolated: { kind: 'isolated', error },
+  'attempt-failed': { kind: 'attempt-failed', error },
+  postponed: { kind: 'postponed', error },
   denied: { kind: 'denied', error },
-  along: { kind: 'along' },
+  'queued-behind': { kind: 'queued-behind' },
   held: { kind: 'held', error },
 }
 
@@ -40,8 +40,10 @@ describe('the model settles as the code does:', () => {
 
   it('given up, and not at the first failure', () => {
     const long = '2026-02-28T11:00:00.000Z'
-    expect(changeAfter(OUTCOMES.record, 24 * 3_600_000, long)?.transition).toBe(SETTLING[STEP.rejected])
-    expect(changeAfter(OUTCOMES.record, 24 * 3_600_000)?.transition).toBe(SETTLING[STEP.failed])
+    expect(changeAfter(OUTCOMES['attempt-failed'], 24 * 3_600_000, long)?.transition).toBe(
+      SETTLING[STEP.rejected],
+    )
+    expect(changeAfter(OUTCOMES['attempt-failed'], 24 * 3_600_000)?.transition).toBe(SETTLING[STEP.failed])
   })
 })
 

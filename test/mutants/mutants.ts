@@ -209,7 +209,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     without: 'the hand-over of an aggregate that stays throttled',
     file: 'lib/delivery/outcome.ts',
-    text: "return { kind: 'isolated', error: entry.error }",
+    text: "return { kind: 'postponed', error: entry.error }",
     instead: "return { kind: 'held', error: entry.error }",
     killedBy: 'test/delivery/call-retries.unit.test.ts',
   },

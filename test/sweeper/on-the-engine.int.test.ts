@@ -74,7 +74,7 @@ async function engineWorld(): Promise<EngineWorld> {
         random,
         strictOrder: false,
         callTimeout: 5_000,
-        followers: 'sent',
+        followers: 'overtake',
       }),
       destination: watched,
       deadLetterQueue: new DeadLetterQueue({ client, queueUrl: 'https://dead-letters' }),

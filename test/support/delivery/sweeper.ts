@@ -88,7 +88,7 @@ export function setUpSweeper(
         random,
         strictOrder: false,
         callTimeout: CALL_TIMEOUT,
-        followers: 'sent',
+        followers: 'overtake',
       }),
       destination: watched,
       deadLetterQueue: new DeadLetterQueue({ client, queueUrl: 'https://dead-letters' }),
