@@ -164,7 +164,7 @@ function onBus(outbox: OperatedOutbox): Statement[] {
     { actions: ['events:DescribeEventBus'], resourceArns },
     // The rules name the consumers. ListRules does not support resource-level permissions.
     ...(classicBus(outbox) === undefined ? [] : [{ actions: ['events:ListRules'], resourceArns: ['*'] }]),
-    // A replay sends events, and also a probe to tell an outage from a bad event.
+    // A replay sends events, and also a health check to tell an outage from a bad event.
     {
       actions: ['events:PutEvents'],
       resourceArns,

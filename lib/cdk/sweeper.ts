@@ -38,7 +38,7 @@ export interface SweeperProps extends FunctionProps {
   readonly interval?: Duration
   /**
    * The timeout of a sweep. It must be less than `interval`, and at most 30 minutes. It must also be more than 43
-   * seconds: 6 to count rows, 10 to probe the bus and make a call, and 27 to finish. An archive needs 8 more.
+   * seconds: 6 to count rows, 10 to check the bus and make a call, and 27 to finish. An archive needs 8 more.
    *
    * Above 15 minutes, the template validation of aws-cdk-lib 2.278 still reports `CloudFormation-Validate::E3717`,
    * which you can acknowledge.
@@ -137,8 +137,8 @@ export const SWEEP_RESERVE_SECONDS = 27
 /** The archive's share of every sweep, if there is an archive. */
 export const ARCHIVE_BUDGET_SECONDS = 8
 
-/** Time to probe the bus and make a first call. With less, a sweep would achieve nothing. */
-const PROBE_AND_CALL_SECONDS = 10
+/** Time to check the bus and make a first call. With less, a sweep would achieve nothing. */
+const HEALTH_CHECK_AND_CALL_SECONDS = 10
 /** A stream keeps its records for a day, so the relay never sees older ones. */
 const LONGEST_GRACE = 48 * HOUR
 
@@ -153,10 +153,10 @@ export function validateSweeper({ relay, sweeper, hasArchive }: OutboxSettings):
     ...validateDuration(
       'sweeper.timeout',
       sweeper.timeout,
-      BACKLOG_BUDGET_SECONDS + PROBE_AND_CALL_SECONDS + archiving + SWEEP_RESERVE_SECONDS + 1,
+      BACKLOG_BUDGET_SECONDS + HEALTH_CHECK_AND_CALL_SECONDS + archiving + SWEEP_RESERVE_SECONDS + 1,
       Math.min(LAMBDA_MAX_TIMEOUT_SECONDS, max),
       `less than \`sweeper.interval\`; a sweep needs ${BACKLOG_BUDGET_SECONDS} s to count ` +
-        `rows, ${PROBE_AND_CALL_SECONDS} s for the probe and a call, ${hasArchive ? `${archiving} s for the archive, ` : ''}and ` +
+        `rows, ${HEALTH_CHECK_AND_CALL_SECONDS} s for the health check and a call, ${hasArchive ? `${archiving} s for the archive, ` : ''}and ` +
         `${SWEEP_RESERVE_SECONDS} s to finish`,
     ),
     ...validateDuration(

@@ -3,7 +3,7 @@
  * all send through here.
  *
  * There is one rule: a failure counts against an event only if the bus accepted something in the same response, or
- * both just before and just after it. A probe (the heartbeat event) provides that evidence when no event does.
+ * both just before and just after it. A health check (the heartbeat event) provides that evidence when no event does.
  * Without it, the events are `held`. The reasons are in docs/decisions/0006-whole-call-failures.md.
  */
 import type { SendError, SendResult } from '../destination/event-destination.js'
@@ -21,7 +21,7 @@ import type { TimeBudget } from './time-budget.js'
 export interface CallOptions<Event> {
   readonly send: (events: readonly Event[]) => Promise<SendResult>
   /** Resolves to undefined if the destination accepts anything at all. */
-  readonly probe: () => Promise<SendError | undefined>
+  readonly healthCheck: () => Promise<SendError | undefined>
   /** Events with the same key must not overtake each other. */
   readonly aggregateOf: (event: Event) => string
   readonly followers: Followers
@@ -46,11 +46,11 @@ const RATE_LIMIT_PERIOD = 1_000
 /** Sends the events, and returns an outcome for each one. */
 export async function sendCall<Event>(
   events: readonly Event[],
-  { send, probe, aggregateOf, followers, time, patience, split }: CallOptions<Event>,
+  { send, healthCheck, aggregateOf, followers, time, patience, split }: CallOptions<Event>,
 ): Promise<CallResult<Event>> {
   /** An outcome is written once, and never taken back. */
   const outcomes = new Map<Event, Outcome>()
-  /** What is left of calls that failed as a whole. A part gets `ifUnsent` if there is no time for it and a probe. */
+  /** What is left of calls that failed as a whole. A part gets `ifUnsent` if there is no time for it and a health check. */
   const parts: { readonly events: readonly Event[]; readonly ifUnsent: Outcome | undefined }[] = []
   let retried = 0
   let outage: SendError | undefined
@@ -104,12 +104,12 @@ export async function sendCall<Event>(
         continue
       }
 
-      // 4. Apply the rule. If only the probe passed, an outage may have just ended, so the events are sent again.
+      // 4. Apply the rule. If only the health check passed, an outage may have just ended, so the events are sent again.
       const isEventsFault = isBusUp || wasBusUp
       if (!isBusUp) {
         if (!time.allowsCalls(1)) return hold(pending, unanswered)
-        const probeError = await probe()
-        if (probeError !== undefined) return hold(pending, probeError)
+        const checkError = await healthCheck()
+        if (checkError !== undefined) return hold(pending, checkError)
         isBusUp = true
       }
       // A slow event would use up every invocation. If time runs out, its part backs off, which counts no attempt.

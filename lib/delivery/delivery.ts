@@ -109,7 +109,7 @@ export class Delivery {
       }
       const sent = await sendCall(takeCall(lane, this.#limits()), {
         send: (rows) => this.#send(rows.map(eventOf)),
-        probe: () => this.#options.destination.probe(),
+        healthCheck: () => this.#options.destination.healthCheck(),
         aggregateOf: aggregateOfRow,
         followers: this.#followers,
         time,

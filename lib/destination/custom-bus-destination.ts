@@ -62,7 +62,7 @@ export class CustomBusDestination implements EventDestination {
   }
 
   /** The heartbeat has no deduplication ID and no group, so the bus has to store each one. */
-  async probe(): Promise<SendError | undefined> {
+  async healthCheck(): Promise<SendError | undefined> {
     const Detail = JSON.stringify({ outbox: this.#options.name })
     try {
       const [response] = await this.#put([

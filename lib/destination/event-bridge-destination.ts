@@ -54,7 +54,7 @@ export class EventBridgeDestination implements EventDestination {
     }
   }
 
-  async probe(): Promise<SendError | undefined> {
+  async healthCheck(): Promise<SendError | undefined> {
     const limit = this.#limit()
     const busError = await this.#checkBusExists(limit)
     if (busError !== undefined) return busError

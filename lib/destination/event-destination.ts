@@ -57,5 +57,5 @@ export interface EventDestination {
   readonly bytesOf: (event: OutgoingEvent) => number
   readonly send: (events: readonly OutgoingEvent[]) => Promise<SendResult>
   /** Sends the heartbeat event, to check whether the destination accepts anything. Returns undefined if it does. */
-  readonly probe: () => Promise<SendError | undefined>
+  readonly healthCheck: () => Promise<SendError | undefined>
 }

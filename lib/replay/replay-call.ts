@@ -38,8 +38,8 @@ export interface ReplayCallOptions {
   readonly skipFailing: boolean
 }
 
-/** After this many failed tries (about 6 seconds), we probe the target and tell the operator why the replay waits. */
-const TRIES_BEFORE_PROBE = 6
+/** After this many failed tries (about 6 seconds), we check the target and tell the operator why the replay waits. */
+const TRIES_BEFORE_HEALTH_CHECK = 6
 /** How long a call is retried, and then each event of a call that had to be split. Milliseconds. */
 const RETRY_BUDGET: number = 3 * 60_000
 const BASE_DELAY = 200
@@ -57,7 +57,7 @@ export async function replayCall(
   const deadlines = { retryUntil: clock.now() + RETRY_BUDGET, sendUntil: Number.POSITIVE_INFINITY }
   const { outcomes } = await sendCall(events, {
     send: (part) => watch.send(part),
-    probe: () => target.probe(),
+    healthCheck: () => target.healthCheck(),
     aggregateOf: ({ aggregateId }) => aggregateId,
     followers: 'overtake',
     time: {
@@ -119,8 +119,8 @@ class CallWatch {
     const waitingFor = events.map((_, index) => outcomeOf(result, index)).find(mayPassSoon)
     if (waitingFor === undefined || this.earlyEnd !== undefined) return result
     this.#failedTries += 1
-    if (this.#failedTries !== TRIES_BEFORE_PROBE) return result
-    const outage = await target.probe()
+    if (this.#failedTries !== TRIES_BEFORE_HEALTH_CHECK) return result
+    const outage = await target.healthCheck()
     if (outage === undefined || target.isTemporary(outage)) onWait(outage ?? waitingFor.error)
     else this.#lastingOutage = outage
     return result

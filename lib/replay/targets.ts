@@ -32,10 +32,10 @@ export interface ReplayTarget {
   readonly send: (events: readonly ReplayedEvent[]) => Promise<SendResult>
   /** Whether this denial can affect one event while others are accepted. */
   readonly mayDenyOne: (error: SendError) => boolean
-  /** Whether waiting may fix the error of a probe. */
+  /** Whether waiting may fix the error of a health check. */
   readonly isTemporary: (error: SendError) => boolean
   /** Checks that the target accepts anything from us. Undefined if it does. */
-  readonly probe: () => Promise<SendError | undefined>
+  readonly healthCheck: () => Promise<SendError | undefined>
 }
 
 export interface BusTargetOptions {
@@ -68,7 +68,7 @@ export function busTarget({ client, eventBusArn, outboxName, clock }: BusTargetO
     mayDenyOne: isPolicyDenial,
     isTemporary,
     send: async (events) => classifyResult(await destination.send(events.map((event) => outgoing(event)))),
-    probe: () => destination.probe(),
+    healthCheck: () => destination.healthCheck(),
   }
 }
 
@@ -110,7 +110,7 @@ export function customBusTarget({
     isTemporary,
     send: async (events) =>
       classifyResult(await destination.send(events.map((event) => outgoing(event, replayId)))),
-    probe: () => destination.probe(),
+    healthCheck: () => destination.healthCheck(),
   }
 }
 
@@ -239,7 +239,7 @@ export function queueTarget(options: QueueTargetOptions): ReplayTarget {
         return classifyResult(classifyCallError(error))
       }
     },
-    probe: async () => {
+    healthCheck: async () => {
       try {
         await client.send(
           new GetQueueAttributesCommand({ QueueUrl: queueUrl, AttributeNames: ['QueueArn'] }),

@@ -46,9 +46,9 @@ export class Sweeper {
   /** A part that fails does not throw. The other parts still run, and a metric reports the failure. */
   async sweep(context: InvocationContext): Promise<void> {
     const { clock, destination, telemetry, countsHeartbeats } = this.#options
-    const outage = await destination.probe()
+    const outage = await destination.healthCheck()
     if (countsHeartbeats === true && outage === undefined) telemetry.count(METRIC.heartbeats, 1)
-    // Start the budget after the probe, so that a slow destination does not use up the time for counting.
+    // Start the budget after the health check, so that a slow destination does not use up the time for counting.
     const times = sweepTimes(clock.now(), context.getRemainingTimeInMillis(), this.#archiver !== undefined)
     // The later parts skip empty partitions. In most sweeps that is nearly all of them.
     let empty: ReadonlySet<string> = new Set()

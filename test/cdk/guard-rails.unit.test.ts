@@ -115,15 +115,15 @@ const REFUSED: readonly (readonly [TransactionalOutboxProps, string])[] = [
   ],
   [
     { sweeper: { timeout: Duration.seconds(43) } },
-    'Expected `sweeper.timeout` to be 44 to 59 seconds (less than `sweeper.interval`; a sweep needs 6 s to count rows, 10 s for the probe and a call, and 27 s to finish), got `43` seconds',
+    'Expected `sweeper.timeout` to be 44 to 59 seconds (less than `sweeper.interval`; a sweep needs 6 s to count rows, 10 s for the health check and a call, and 27 s to finish), got `43` seconds',
   ],
   [
     { sweeper: { timeout: Duration.minutes(1) } },
-    'Expected `sweeper.timeout` to be 44 to 59 seconds (less than `sweeper.interval`; a sweep needs 6 s to count rows, 10 s for the probe and a call, and 27 s to finish), got `60` seconds',
+    'Expected `sweeper.timeout` to be 44 to 59 seconds (less than `sweeper.interval`; a sweep needs 6 s to count rows, 10 s for the health check and a call, and 27 s to finish), got `60` seconds',
   ],
   [
     { sweeper: { interval: Duration.minutes(40), timeout: Duration.minutes(31) } },
-    'Expected `sweeper.timeout` to be 44 to 1800 seconds (less than `sweeper.interval`; a sweep needs 6 s to count rows, 10 s for the probe and a call, and 27 s to finish), got `1860` seconds',
+    'Expected `sweeper.timeout` to be 44 to 1800 seconds (less than `sweeper.interval`; a sweep needs 6 s to count rows, 10 s for the health check and a call, and 27 s to finish), got `1860` seconds',
   ],
   [
     { sweeper: { lease: Duration.seconds(109) } },

@@ -27,7 +27,7 @@ describe.each([
       { strictOrder },
     )
     expect(destination.accepted.map(idOf)).toEqual(['b1', 'a1', 'a2'])
-    expect([retried, destination.probes]).toEqual([times, 0])
+    expect([retried, destination.healthChecks]).toEqual([times, 0])
   })
 
   it('keeps its place late in an invocation, when an outage would no longer be retried', async () => {
@@ -65,8 +65,8 @@ describe.each([
     expect([outage, clock.sleeps]).toEqual([undefined, [75, 150, 300]])
   })
 
-  it('is held, and retried for the whole budget, while the probe fails too', async () => {
-    const script = { answer: each(() => failure), probe: () => failure.error }
+  it('is held, and retried for the whole budget, while the health check fails too', async () => {
+    const script = { answer: each(() => failure), healthCheck: () => failure.error }
     const { kinds, outage, clock } = await deliver(makeRows('ab'), script)
     expect([kinds, outage]).toEqual([{ a1: 'held', b1: 'held' }, failure.error])
     expect(clock.now() - START).toBeGreaterThan(10_000)

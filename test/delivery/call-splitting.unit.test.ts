@@ -34,23 +34,23 @@ describe('a call that is refused as a whole', () => {
     ])
   })
 
-  it('is held when the probe is refused, too', async () => {
+  it('is held when the health check is refused, too', async () => {
     const { kinds, outage, destination, clock } = await deliver(makeRows('abc'), {
       answer: () => CALL_REFUSED,
-      probe: () => DENIED,
+      healthCheck: () => DENIED,
     })
     expect([kinds, outage]).toEqual([{ a1: 'held', b1: 'held', c1: 'held' }, DENIED])
     // Tried for as long as there is time, so that the invocation paces the mapping's retries.
     expect(destination.calls.length).toBeGreaterThan(1)
-    expect(destination.probes).toBe(destination.calls.length)
+    expect(destination.healthChecks).toBe(destination.calls.length)
     expect(clock.now() - START).toBeGreaterThan(10_000)
   })
 
-  it('is sent again once the probe passes', async () => {
+  it('is sent again once the health check passes', async () => {
     let isOut = true
     const { kinds, outage, destination } = await deliver(makeRows('aab'), {
       answer: (events) => (isOut ? CALL_REFUSED : answered(events.map(() => ACCEPTED))),
-      probe: () => {
+      healthCheck: () => {
         if (!isOut) return undefined
         isOut = false
         return DENIED
@@ -60,24 +60,24 @@ describe('a call that is refused as a whole', () => {
     expect(destination.calls).toHaveLength(2)
   })
 
-  it('of one entry is judged by the probe', async () => {
+  it('of one entry is judged by the health check', async () => {
     const passed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED })
-    expect([passed.kinds, passed.destination.probes]).toEqual([{ a1: 'attempt-failed' }, 2])
-    const failed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED, probe: () => DENIED })
+    expect([passed.kinds, passed.destination.healthChecks]).toEqual([{ a1: 'attempt-failed' }, 2])
+    const failed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED, healthCheck: () => DENIED })
     expect([failed.kinds, failed.outage]).toEqual([{ a1: 'held' }, DENIED])
   })
 
-  it('is held where the probe begins to fail half-way', async () => {
-    let probes = 0
+  it('is held where the health check begins to fail half-way', async () => {
+    let healthChecks = 0
     const { kinds, outage } = await deliver(makeRows('abcd'), {
       answer: (events) =>
         events.some((event) => idOf(event) !== 'a1') ? CALL_REFUSED : answered([ACCEPTED]),
-      probe: () => {
-        probes += 1
-        return probes > 2 ? DENIED : undefined
+      healthCheck: () => {
+        healthChecks += 1
+        return healthChecks > 2 ? DENIED : undefined
       },
     })
-    // abcd, ab; cd is refused and so is the probe.
+    // abcd, ab; cd is refused and so is the health check.
     expect(kinds).toEqual({ a1: 'held', b1: 'held', c1: 'held', d1: 'held' })
     expect(outage).toEqual(DENIED)
   })
@@ -92,26 +92,26 @@ describe('a call that is refused as a whole', () => {
     expect(kinds['a2']).toBe('queued-behind')
   })
 
-  it('holds those that went along, too, when the probe turns it into an outage', async () => {
-    let probes = 0
+  it('holds those that went along, too, when the health check turns it into an outage', async () => {
+    let healthChecks = 0
     const { kinds } = await deliver(makeRows('aa'), {
       answer: () => CALL_REFUSED,
-      probe: () => {
-        probes += 1
-        return probes > 1 ? DENIED : undefined
+      healthCheck: () => {
+        healthChecks += 1
+        return healthChecks > 1 ? DENIED : undefined
       },
     })
     expect(kinds).toEqual({ a1: 'held', a2: 'held' })
   })
 
-  it('sends no half and no probe that could end too late', async () => {
+  it('sends no half and no health check that could end too late', async () => {
     const { kinds, outage, destination } = await deliver(
       makeRows('abcdefgh'),
       { answer: () => CALL_REFUSED, lasts: 2_000 },
       { sendFor: 14_000 },
     )
-    // The call and a probe end at 4 s, and the first half and its probe at 8 s. Another pair could last until 18 s.
-    expect([destination.calls.length, destination.probes]).toEqual([2, 2])
+    // The call and a health check end at 4 s, and the first half and its health check at 8 s. Another pair could last until 18 s.
+    expect([destination.calls.length, destination.healthChecks]).toEqual([2, 2])
     expect(new Set(Object.values(kinds))).toEqual(new Set(['held']))
     expect([Object.keys(kinds).length, outage]).toEqual([8, undefined])
   })
@@ -135,13 +135,13 @@ describe('a call that is refused as a whole', () => {
 })
 
 describe('a call that times out, when there is no time to send all its parts', () => {
-  it('backs off only the part that failed between two probes', async () => {
+  it('backs off only the part that failed between two health checks', async () => {
     const { kinds, requests } = await deliver(
       makeRows('abcd'),
       { answer: () => UNAVAILABLE, lasts: CALL_TIMEOUT },
       { retryFor: 0, sendFor: 4 * CALL_TIMEOUT },
     )
-    expect(requests).toEqual(['a1 b1 c1 d1', 'probe', 'a1 b1', 'probe'])
+    expect(requests).toEqual(['a1 b1 c1 d1', 'healthCheck', 'a1 b1', 'healthCheck'])
     expect(kinds).toEqual({ a1: 'postponed', b1: 'postponed', c1: 'held', d1: 'held' })
   })
 })
@@ -184,8 +184,8 @@ describe('a call that is refused for its size', () => {
     expect([first.outage, second.outage]).toEqual([undefined, undefined])
   })
 
-  it('is the record of the one that is too large alone, if the probe passes', async () => {
+  it('is the record of the one that is too large alone, if the health check passes', async () => {
     const { kinds, destination } = await deliver(makeRows('a', big), limitedTo(50_000))
-    expect([kinds, destination.probes]).toEqual([{ a1: 'attempt-failed' }, 2])
+    expect([kinds, destination.healthChecks]).toEqual([{ a1: 'attempt-failed' }, 2])
   })
 })

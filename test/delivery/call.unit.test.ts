@@ -26,10 +26,10 @@ describe.each([
     expect(requests).toEqual(['a1 b1'])
   })
 
-  it('is at fault if it fails between two probes that pass', async () => {
+  it('is at fault if it fails between two health checks that pass', async () => {
     const { kinds, outage, requests } = await deliver(makeRows('ab'), { answer: each(() => failure) })
     expect([kinds, outage]).toEqual([{ a1: kind, b1: kind }, undefined])
-    expect(requests).toEqual(['a1 b1', 'probe', 'a1 b1', 'probe'])
+    expect(requests).toEqual(['a1 b1', 'healthCheck', 'a1 b1', 'healthCheck'])
   })
 
   it('is at fault once a throttled neighbour gets through', async () => {
@@ -40,28 +40,28 @@ describe.each([
     expect(requests).toEqual(['a1 b1', 'a1 b1'])
   })
 
-  it('is published if an outage ended just before the probe', async () => {
+  it('is published if an outage ended just before the health check', async () => {
     const { kinds, retried, requests } = await deliver(makeRows('a'), untilHealthCheck(onlyA))
     expect([kinds, retried]).toEqual([{ a1: 'published' }, 1])
-    expect(requests).toEqual(['a1', 'probe', 'a1'])
+    expect(requests).toEqual(['a1', 'healthCheck', 'a1'])
   })
 
-  it('is held if the probe fails', async () => {
-    const { kinds, outage } = await deliver(makeRows('a'), { answer: onlyA, probe: () => DENIED })
+  it('is held if the health check fails', async () => {
+    const { kinds, outage } = await deliver(makeRows('a'), { answer: onlyA, healthCheck: () => DENIED })
     expect([kinds, outage]).toEqual([{ a1: 'held' }, DENIED])
   })
 
-  it('is held if an outage begins again after the first probe', async () => {
-    const probes = [undefined, DENIED]
-    const script = { answer: onlyA, probe: () => probes.shift() }
+  it('is held if an outage begins again after the first health check', async () => {
+    const healthChecks = [undefined, DENIED]
+    const script = { answer: onlyA, healthCheck: () => healthChecks.shift() }
     const { kinds, outage } = await deliver(makeRows('a'), script, { retryFor: 0 })
     expect([kinds, outage]).toEqual([{ a1: 'held' }, DENIED])
   })
 
   it.each([
     [1, ['a1']],
-    [2, ['a1', 'probe']],
-    [3, ['a1', 'probe', 'a1']],
+    [2, ['a1', 'healthCheck']],
+    [3, ['a1', 'healthCheck', 'a1']],
   ])('is held, without an outage, if there is time for only %i requests', async (count, expected) => {
     const { kinds, outage, requests } = await deliver(
       makeRows('a'),
@@ -75,12 +75,12 @@ describe.each([
 describe('a lone event whose call gets no response', () => {
   const silent = { answer: () => UNAVAILABLE, lasts: CALL_TIMEOUT }
 
-  it('goes to the sweeper after it fails between two probes that pass', async () => {
+  it('goes to the sweeper after it fails between two health checks that pass', async () => {
     const { kinds, requests } = await deliver(makeRows('a'), silent, { retryFor: 0 })
-    expect([kinds, requests]).toEqual([{ a1: 'postponed' }, ['a1', 'probe', 'a1', 'probe']])
+    expect([kinds, requests]).toEqual([{ a1: 'postponed' }, ['a1', 'healthCheck', 'a1', 'healthCheck']])
   })
 
-  it('keeps its place in the order if the outage ended just before the probe', async () => {
+  it('keeps its place in the order if the outage ended just before the health check', async () => {
     const script = { ...silent, ...untilHealthCheck(silent.answer) }
     const { destination } = await deliver(makeRows('aa'), script, { strictOrder: true })
     expect(destination.accepted.map(idOf)).toEqual(['a1', 'a2'])
@@ -96,13 +96,13 @@ describe('a lone event whose call gets no response', () => {
     expect(kinds).toEqual({ a1: 'postponed' })
   })
 
-  it('is reported as an outage if there is no time for a probe', async () => {
+  it('is reported as an outage if there is no time for a health check', async () => {
     const { kinds, outage } = await deliver(makeRows('a'), silent, { sendFor: CALL_TIMEOUT })
     expect([kinds, outage?.code]).toEqual([{ a1: 'held' }, 'InternalException'])
   })
 })
 
-it('never counts throttling of the whole call against an event, even if a probe would get through', async () => {
+it('never counts throttling of the whole call against an event, even if a health check would get through', async () => {
   const { kinds, outage } = await deliver(makeRows('a'), {
     answer: () => ({ kind: 'throttled', error: THROTTLED.error }),
   })

@@ -19,7 +19,7 @@ describe('published', () => {
   it('is what the destination accepted', async () => {
     const { kinds, retried, outage, destination } = await deliver(makeRows('aab'), { answer: accept })
     expect(kinds).toEqual({ a1: 'published', a2: 'published', b1: 'published' })
-    expect([retried, outage, destination.probes]).toEqual([0, undefined, 0])
+    expect([retried, outage, destination.healthChecks]).toEqual([0, undefined, 0])
     expect(destination.calls.map((call) => call.map(idOf))).toEqual([['a1', 'a2', 'b1']])
   })
 
@@ -35,7 +35,7 @@ describe('rejected', () => {
       answer: each((event) => (idOf(event) === 'a2' ? MALFORMED : ACCEPTED)),
     })
     expect(kinds).toMatchObject({ a1: 'published', a2: 'rejected', a11: 'published', a12: 'published' })
-    expect(destination.probes).toBe(0)
+    expect(destination.healthChecks).toBe(0)
   })
 
   it('is what can never be sent: it is not sent', async () => {
@@ -49,7 +49,7 @@ describe('rejected', () => {
     const bad = makeRow({ id: 'bad', item: { obDetail: '[]' } })
     const { kinds } = await deliver([bad, ...makeRows('a')], {
       answer: () => UNAVAILABLE,
-      probe: () => DENIED,
+      healthCheck: () => DENIED,
     })
     expect(kinds).toEqual({ bad: 'rejected', a1: 'held' })
   })
@@ -62,7 +62,7 @@ describe('held by an outage', () => {
   ])('when %s until the budget ends', async (_, answer, code) => {
     const { kinds, outage, destination, clock } = await deliver(makeRows('ab'), {
       answer,
-      probe: () => DENIED,
+      healthCheck: () => DENIED,
     })
     expect(kinds).toEqual({ a1: 'held', b1: 'held' })
     expect(outage).toMatchObject({ code })
@@ -96,7 +96,7 @@ describe('held by an outage', () => {
     const rows = makeRows('abcdefghijklmnopqrst'.repeat(20))
     const { kinds, outage, destination } = await deliver(rows, {
       answer: () => UNAVAILABLE,
-      probe: () => DENIED,
+      healthCheck: () => DENIED,
     })
     expect(new Set(Object.values(kinds))).toEqual(new Set(['held']))
     expect(Object.keys(kinds)).toHaveLength(400)

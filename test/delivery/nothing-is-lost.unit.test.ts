@@ -44,7 +44,7 @@ const runs = fc.record({
   /** Rows that can never be sent. */
   faults: fc.array(fc.nat(39), { maxLength: 3 }),
   answers: fc.array(answers, { maxLength: 30 }),
-  probes: fc.array(fc.constantFrom<SendError | undefined>(undefined, DENIED), { maxLength: 20 }),
+  healthChecks: fc.array(fc.constantFrom<SendError | undefined>(undefined, DENIED), { maxLength: 20 }),
   lasts: fc.integer({ min: 0, max: CALL_TIMEOUT }),
   sendFor: fc.integer({ min: 0, max: 60_000 }),
   strictOrder: fc.boolean(),
@@ -52,11 +52,11 @@ const runs = fc.record({
 
 interface Script {
   readonly answers: readonly (SendResult | readonly EntryResult[])[]
-  readonly probes: readonly (SendError | undefined)[]
+  readonly healthChecks: readonly (SendError | undefined)[]
 }
 
 /** Answers as listed; once the list is used up, everything passes. */
-function scripted({ answers: list, probes }: Script) {
+function scripted({ answers: list, healthChecks }: Script) {
   let calls = 0
   let asked = 0
   return {
@@ -66,9 +66,9 @@ function scripted({ answers: list, probes }: Script) {
       if (next === undefined) return answered(events.map(() => ACCEPTED))
       return 'kind' in next ? next : answered(next.slice(0, events.length))
     },
-    probe: (): SendError | undefined => {
+    healthCheck: (): SendError | undefined => {
       asked += 1
-      return probes[asked - 1]
+      return healthChecks[asked - 1]
     },
   }
 }
@@ -103,7 +103,7 @@ describe('whatever the destination answers', () => {
     )
   })
 
-  it('no call and no probe is under way after the time to send', async () => {
+  it('no call and no health check is under way after the time to send', async () => {
     await fc.assert(
       fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
         // One lane: the clock of the test adds up what lanes do at the same time. Calls that are too large would make
@@ -128,7 +128,7 @@ describe('whatever the destination answers', () => {
         const failing = list.map((answer) =>
           'kind' in answer ? answer : answer.map((entry) => (entry === REFUSED ? REFUSED : INTERNAL)),
         )
-        const forEver = scripted({ answers: failing, probes: [] }).answer
+        const forEver = scripted({ answers: failing, healthChecks: [] }).answer
         const run = await deliver(
           rows,
           {
@@ -138,7 +138,7 @@ describe('whatever the destination answers', () => {
                 answer.kind === 'answered' && answer.entries.some(({ kind }) => kind === 'accepted')
               return passes ? UNAVAILABLE : answer
             },
-            probe: () => DENIED,
+            healthCheck: () => DENIED,
           },
           { strictOrder },
         )
@@ -151,16 +151,19 @@ describe('whatever the destination answers', () => {
 
   it('an aggregate is first accepted in its order, unless a call failed in part', async () => {
     await fc.assert(
-      fc.asyncProperty(runs, async ({ aggregates, answers: list, probes, lasts, sendFor, strictOrder }) => {
-        const rows = makeRows(aggregates)
-        const whole = list.map((answer) => ('kind' in answer ? answer : UNAVAILABLE))
-        const run = await deliver(
-          rows,
-          { ...scripted({ answers: whole, probes }), lasts },
-          { strictOrder, sendFor },
-        )
-        expectOrder(rows, run.destination.accepted)
-      }),
+      fc.asyncProperty(
+        runs,
+        async ({ aggregates, answers: list, healthChecks, lasts, sendFor, strictOrder }) => {
+          const rows = makeRows(aggregates)
+          const whole = list.map((answer) => ('kind' in answer ? answer : UNAVAILABLE))
+          const run = await deliver(
+            rows,
+            { ...scripted({ answers: whole, healthChecks }), lasts },
+            { strictOrder, sendFor },
+          )
+          expectOrder(rows, run.destination.accepted)
+        },
+      ),
       { numRuns: 300 },
     )
   })

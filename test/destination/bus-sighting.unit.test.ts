@@ -79,9 +79,9 @@ describe('before it sends, the destination looks whether the bus exists', () => 
     expect(asked(fixture)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents', 'PutEvents'])
   })
 
-  it('for the probe as well', async () => {
+  it('for the health check as well', async () => {
     const fixture = withAcceptingBus()
-    await fixture.destination.probe()
+    await fixture.destination.healthCheck()
     await fixture.destination.send([EVENT])
     expect(asked(fixture)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents'])
   })

@@ -66,7 +66,7 @@ describe('a call ends at its limit', () => {
       () => undefined,
     )
     expect(await destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
-    expect(await destination.probe()).toBeDefined()
+    expect(await destination.healthCheck()).toBeDefined()
   })
 })
 

@@ -114,11 +114,11 @@ it.each([
   ['AccessDeniedException', 403, 'denied'],
   ['ThrottlingException', 429, 'throttled'],
   ['InternalException', 500, 'unavailable'],
-])('fails the call and the probe with %s', async (code, status, kind) => {
+])('fails the call and the health check with %s', async (code, status, kind) => {
   const { bus } = busThatResponds({ __type: code, message: 'No' }, status)
 
   expect(await bus.send([EVENT])).toMatchObject({ kind, error: { code } })
-  expect(await bus.probe()).toMatchObject({ code })
+  expect(await bus.healthCheck()).toMatchObject({ code })
 })
 
 it('never sends an event that could block a subscriber, but sends its neighbours', async () => {
@@ -134,7 +134,7 @@ it('never sends an event that could block a subscriber, but sends its neighbours
 it('sends a heartbeat that cannot be deduplicated', async () => {
   const { bus, requests } = busThatResponds({ Entries: [PUBLISHED] })
 
-  expect(await bus.probe()).toBeUndefined()
+  expect(await bus.healthCheck()).toBeUndefined()
   expect(requests[0]?.Entries).toEqual([
     { Source: 'serverless-outbox', DetailType: 'Outbox Heartbeat', Detail: '{"outbox":"shop"}' },
   ])

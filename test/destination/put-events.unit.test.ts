@@ -98,11 +98,11 @@ describe('a call to EventBridge', () => {
   })
 })
 
-describe('the probe', () => {
+describe('the health check', () => {
   it('sends the heartbeat event and is content when it is accepted', async () => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
-    expect(await destination.probe()).toBeUndefined()
+    expect(await destination.healthCheck()).toBeUndefined()
     expect(client.commandCalls(PutEventsCommand).map(({ args }) => args[0].input)).toEqual([
       {
         Entries: [
@@ -125,19 +125,19 @@ describe('the probe', () => {
   ])('says what is wrong when the answer is %j', async (answer, code) => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves(answer)
-    expect(await destination.probe()).toMatchObject({ code })
+    expect(await destination.healthCheck()).toMatchObject({ code })
   })
 
   it('says what is wrong when the call fails', async () => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).rejects(awsError('AccessDeniedException', 403))
-    expect(await destination.probe()).toEqual({ code: 'AccessDeniedException', message: 'Because' })
+    expect(await destination.healthCheck()).toEqual({ code: 'AccessDeniedException', message: 'Because' })
   })
 
   it('sends nothing when the bus is missing', async () => {
     const { destination, client } = setUpEventBridge()
     client.on(DescribeEventBusCommand).rejects(awsError('ResourceNotFoundException', 400))
-    expect(await destination.probe()).toMatchObject({ code: 'ResourceNotFoundException' })
+    expect(await destination.healthCheck()).toMatchObject({ code: 'ResourceNotFoundException' })
     expect(client.commandCalls(PutEventsCommand)).toEqual([])
   })
 })

@@ -200,8 +200,8 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     },
     breaks: INVARIANT.leaseStolen,
   },
-  'there is no probe': {
-    settings: { ...ONE_EVENT, events: [{ aggregate: 0, kind: 'poison' }], protocol: { probes: false } },
+  'there is no health check': {
+    settings: { ...ONE_EVENT, events: [{ aggregate: 0, kind: 'poison' }], protocol: { healthChecks: false } },
     breaks: INVARIANT.liveness,
   },
   'the bus is checked once': {

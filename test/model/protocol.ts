@@ -6,8 +6,8 @@ export interface Protocol {
   readonly followsAlong: boolean
   /** The sweeper sends the later events of an aggregate though an earlier one failed by itself. */
   readonly sweeperSendsFollowers: boolean
-  /** If a call of one entry fails, the probe tells an outage from a fault of the entry. */
-  readonly probes: boolean
+  /** If a call of one entry fails, the health check tells an outage from a fault of the entry. */
+  readonly healthChecks: boolean
   /** The bus is checked again before a call, so that no check is older than a minute. */
   readonly checksBusAgain: boolean
   /** The sweeper claims only what the consistent read shows still due. */
@@ -31,7 +31,7 @@ export const PROTOCOL: Protocol = {
   looksUp: true,
   followsAlong: true,
   sweeperSendsFollowers: true,
-  probes: true,
+  healthChecks: true,
   checksBusAgain: true,
   checksDue: true,
   keepsGrace: true,

@@ -88,9 +88,9 @@ function goAlong(model: Model, worker: number): boolean {
   return model.layout.isRelay(worker) || !model.config.protocol.sweeperSendsFollowers
 }
 
-/** Without a probe, a call of which no entry passes looks like an outage, also when it is one entry's fault. */
+/** Without a health check, a call of which no entry passes looks like an outage, also when it is one entry's fault. */
 function judged(model: Model, steps: readonly number[]): readonly number[] {
-  if (model.config.protocol.probes) return steps
+  if (model.config.protocol.healthChecks) return steps
   const isNobodys = steps.every((step) => step !== STEP.accepted && step !== STEP.rejected)
   return isNobodys ? steps.map(() => STEP.held) : steps
 }

@@ -123,7 +123,7 @@ export const MUTANTS: readonly Mutant[] = [
     killedBy: 'test/relay/checkpoint.unit.test.ts',
   },
   {
-    without: 'the probe of a sweep',
+    without: 'the health check of a sweep',
     file: 'lib/sweeper/sweeper.ts',
     text: 'if (outage !== undefined && !isDenial(outage.code)) {',
     instead: 'if (outage !== undefined && !isDenial(outage.code) && Number.isNaN(times.backlogUntil)) {',

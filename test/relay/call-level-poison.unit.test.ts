@@ -13,7 +13,7 @@ const poisoned =
 
 describe('an event that makes its whole call fail with a server error', () => {
   it('delays no event of another aggregate', async () => {
-    const world = setUpRelay({ script: { answer: poisoned('b1'), probe: () => undefined } })
+    const world = setUpRelay({ script: { answer: poisoned('b1'), healthCheck: () => undefined } })
     const records = world.write(['a1', 'b1', 'c1', 'd1'])
     // Fifty invocations: as good as for ever.
     let left = records
@@ -31,7 +31,7 @@ describe('an event that makes its whole call fail with a server error', () => {
   })
 
   it('does not make the shard wait for it once it is alone', async () => {
-    const world = setUpRelay({ script: { answer: poisoned('b1'), probe: () => undefined } })
+    const world = setUpRelay({ script: { answer: poisoned('b1'), healthCheck: () => undefined } })
     const records = world.write(['b1'])
     let answer = NONE
     for (let round = 0; round < 50; round += 1) answer = await world.handle(records)

@@ -28,7 +28,7 @@ describe('a large batch', () => {
   })
 
   it('is not read to its end during an outage', async () => {
-    const world = setUpRelay({ script: { answer: () => UNAVAILABLE, probe: () => DENIED } })
+    const world = setUpRelay({ script: { answer: () => UNAVAILABLE, healthCheck: () => DENIED } })
     const read = vi.spyOn(world.store, 'read')
     const records = world.write(IDS)
     expect(await world.handle(records)).toEqual(from(records[0]))

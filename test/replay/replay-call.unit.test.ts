@@ -113,7 +113,7 @@ describe('a call', () => {
   it('passes over it as told, unless the target is ill as well', async () => {
     const well = await send(ALWAYS_INTERNAL, { skipFailing: true })
     expect(well.outcomes[1]).toEqual({ kind: 'failed', error: INTERNAL.error })
-    const ill = await send({ ...ALWAYS_INTERNAL, probe: () => OUTAGE }, { skipFailing: true })
+    const ill = await send({ ...ALWAYS_INTERNAL, healthCheck: () => OUTAGE }, { skipFailing: true })
     expect(ill.outcomes[1]).toEqual({ kind: 'stopped', error: OUTAGE })
   })
 
@@ -121,7 +121,7 @@ describe('a call', () => {
     ['its call', () => ({ kind: 'throttled', error: THROTTLED.error }) as const],
     ['its entry', each(() => THROTTLED)],
     ['its key', each(() => refused('KmsThrottled'))],
-  ])('never skips an event because %s is throttled, even if the probe passes', async (_, answer) => {
+  ])('never skips an event because %s is throttled, even if the health check passes', async (_, answer) => {
     const { outcomes } = await send({ answer }, { skipFailing: true }, new FakeClock(), EVENTS.slice(0, 1))
     expect(outcomes).toEqual([
       { kind: 'stopped', error: expect.objectContaining({ code: expect.stringMatching(/Throttl/) }) },
@@ -130,7 +130,7 @@ describe('a call', () => {
 
   it('does not wait for what only a person can repair', async () => {
     const GONE = { code: 'ResourceNotFoundException', message: 'Event bus shop does not exist.' }
-    const sent = await send({ answer: () => ({ kind: 'unavailable', error: GONE }), probe: () => GONE })
+    const sent = await send({ answer: () => ({ kind: 'unavailable', error: GONE }), healthCheck: () => GONE })
     expect(sent.outcomes).toEqual(EVENTS.map(() => ({ kind: 'stopped', error: GONE })))
     expect(sent.clock.now() - START).toBeLessThan(10_000)
   })
@@ -145,14 +145,14 @@ describe('a call', () => {
   })
 
   it('gives nothing up while the target is out of order', async () => {
-    const sent = await send({ answer: () => UNAVAILABLE, probe: () => OUTAGE })
+    const sent = await send({ answer: () => UNAVAILABLE, healthCheck: () => OUTAGE })
     expect(sent.outcomes).toEqual(EVENTS.map(() => ({ kind: 'stopped', error: OUTAGE })))
   })
 
   it('does not blame what failed when the outage began in between', async () => {
     const sent = await send({
       answer: each(({ eventId }) => (eventId === 'a' ? ACCEPTED : INTERNAL)),
-      probe: () => OUTAGE,
+      healthCheck: () => OUTAGE,
     })
     expect(kinds(sent)).toEqual(['sent', 'stopped', 'stopped'])
   })
@@ -199,7 +199,7 @@ describe('a call', () => {
   })
 
   it('does not pass over it when nothing is admitted, or nothing can be told apart', async () => {
-    const all: TargetScript = { answer: () => ({ kind: 'denied', error: DENIED }), probe: () => DENIED }
+    const all: TargetScript = { answer: () => ({ kind: 'denied', error: DENIED }), healthCheck: () => DENIED }
     expect(kinds(await send(all, { skipDenied: true }))).toEqual(['stopped', 'stopped', 'stopped'])
     const queue = await send({ ...CALL_WITHOUT_B, mayDenyOne: false }, { skipDenied: true })
     expect(queue.outcomes[1]).toEqual({ kind: 'stopped', error: DENIED })

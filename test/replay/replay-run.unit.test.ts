@@ -182,7 +182,7 @@ describe('a replay', () => {
       script: {
         answer: (events) =>
           events.some(({ eventId }) => eventId === 'e15') ? UNAVAILABLE : each(() => ACCEPTED)(events),
-        probe: () => ({ code: 'InternalException', message: 'Service Unavailable' }),
+        healthCheck: () => ({ code: 'InternalException', message: 'Service Unavailable' }),
       },
     })
     const end = await ill.run()

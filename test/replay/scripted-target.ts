@@ -6,7 +6,7 @@ import type { ReplayTarget } from '../../lib/replay/targets.js'
 export interface TargetScript {
   /** The answer to a call; `tries` counts the calls before. @default - everything is accepted */
   readonly answer?: (events: readonly ReplayedEvent[], tries: number) => SendResult
-  readonly probe?: () => SendError | undefined
+  readonly healthCheck?: () => SendError | undefined
   readonly maxEntries?: number
   readonly maxBytes?: number
   readonly mayJoin?: ReplayTarget['mayJoin']
@@ -22,7 +22,7 @@ export class ScriptedTarget implements ReplayTarget {
   readonly accepted: string[] = []
   readonly mayDenyOne: ReplayTarget['mayDenyOne']
   readonly isTemporary = isTemporary
-  probes = 0
+  healthChecks = 0
   readonly #script: TargetScript
 
   constructor(script: TargetScript = {}) {
@@ -46,9 +46,9 @@ export class ScriptedTarget implements ReplayTarget {
     return classifyResult(result)
   }
 
-  readonly probe = async (): Promise<SendError | undefined> => {
-    this.probes += 1
-    return this.#script.probe?.()
+  readonly healthCheck = async (): Promise<SendError | undefined> => {
+    this.healthChecks += 1
+    return this.#script.healthCheck?.()
   }
 }
 

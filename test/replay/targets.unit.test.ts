@@ -77,10 +77,10 @@ describe('the bus', () => {
     expect(target.bytesOf(EVENT)).toBe(without + REPLAY_MARK.length)
   })
 
-  it('is probed by an event that no alarm takes for a heartbeat of the outbox', async () => {
+  it('is checked by an event that no alarm takes for a heartbeat of the outbox', async () => {
     const { stub, target } = bus()
     stub.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
-    expect(await target.probe()).toBeUndefined()
+    expect(await target.healthCheck()).toBeUndefined()
     const [entry] = stub.commandCalls(PutEventsCommand)[0]?.args[0].input.Entries ?? []
     expect(entry).toMatchObject({ Source: HEARTBEAT.source, DetailType: HEARTBEAT.detailType })
     // The rule of the alarm asks for `detail.outbox` to be the name.
@@ -193,7 +193,7 @@ describe("a consumer's queue", () => {
     const { stub, target } = queue()
     stub.on(GetQueueAttributesCommand).resolves({})
     await target.send([EVENT])
-    await target.probe()
+    await target.healthCheck()
     const calls = [
       ...stub.commandCalls(SendMessageBatchCommand),
       ...stub.commandCalls(GetQueueAttributesCommand),
@@ -253,8 +253,8 @@ describe("a consumer's queue", () => {
     stub.on(SendMessageBatchCommand).rejects(awsError('AccessDenied', 403))
     expect(await target.send([EVENT])).toMatchObject({ kind: 'denied' })
     stub.on(GetQueueAttributesCommand).rejects(awsError('ServiceUnavailable', 503))
-    expect(await target.probe()).toMatchObject({ code: 'ServiceUnavailable' })
+    expect(await target.healthCheck()).toMatchObject({ code: 'ServiceUnavailable' })
     stub.on(GetQueueAttributesCommand).resolves({})
-    expect(await target.probe()).toBeUndefined()
+    expect(await target.healthCheck()).toBeUndefined()
   })
 })

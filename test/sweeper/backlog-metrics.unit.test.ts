@@ -24,7 +24,7 @@ describe('the levels', () => {
     ['all at once', Number.POSITIVE_INFINITY],
     ['shard by shard', 0],
   ])('count what waits, is scheduled, is dead, and what nobody was told of, %s', async (_, maxAtOnce) => {
-    const world = setUpSweeper({}, { probe: () => ({ code: 'Down', message: 'Down' }) })
+    const world = setUpSweeper({}, { healthCheck: () => ({ code: 'Down', message: 'Down' }) })
     world.index.maxAtOnce = maxAtOnce
     world.write('P', ['a1', 'b1'], -MINUTE)
     world.write('R', ['c1'], MINUTE)
@@ -121,7 +121,7 @@ describe.each([
   ['shard by shard', 0],
 ])('the age of the oldest pending event, read %s', (_, maxAtOnce) => {
   const ageOf = async (write: (world: ReturnType<typeof setUpSweeper>) => void): Promise<number> => {
-    const world = setUpSweeper({}, { probe: () => ({ code: 'Down', message: 'Down' }), lasts: 0 })
+    const world = setUpSweeper({}, { healthCheck: () => ({ code: 'Down', message: 'Down' }), lasts: 0 })
     world.index.maxAtOnce = maxAtOnce
     write(world)
     await world.sweep()

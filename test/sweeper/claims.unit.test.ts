@@ -197,7 +197,7 @@ describe('a row that is edited by hand', () => {
 
 describe('an outage', () => {
   it('at the beginning: nothing is claimed', async () => {
-    const world = setUpSweeper({}, { probe: () => ({ code: 'InternalException', message: 'Down' }) })
+    const world = setUpSweeper({}, { healthCheck: () => ({ code: 'InternalException', message: 'Down' }) })
     world.write('R', ['a1'], -MINUTE)
     await world.sweep()
     expect([world.store.applied, world.calls()]).toEqual([[], []])
@@ -206,8 +206,8 @@ describe('an outage', () => {
   })
 
   it('is none where only the heartbeat is not admitted: the events tell', async () => {
-    const probe = () => ({ code: 'NotAuthorizedForSourceException', message: 'No' })
-    const world = setUpSweeper({}, { probe })
+    const healthCheck = () => ({ code: 'NotAuthorizedForSourceException', message: 'No' })
+    const world = setUpSweeper({}, { healthCheck })
     world.write('S', ['a1'], -MINUTE)
     await world.sweep()
     expect(world.state('a1')).toBe('PUBLISHED/-')
@@ -216,7 +216,10 @@ describe('an outage', () => {
 
   it('in which nothing is admitted charges nobody an attempt, and ends the sweep soon', async () => {
     const denied = { code: 'AccessDeniedException', message: 'No' }
-    const world = setUpSweeper({}, { probe: () => denied, answer: () => ({ kind: 'denied', error: denied }) })
+    const world = setUpSweeper(
+      {},
+      { healthCheck: () => denied, answer: () => ({ kind: 'denied', error: denied }) },
+    )
     const ids = [...'abcdefghijklmnopqrstuvwxyz'].map((name) => `${name}1`)
     world.write('R', ids, -MINUTE)
     await world.sweep()
@@ -229,10 +232,10 @@ describe('an outage', () => {
     const world = setUpSweeper({}, { answer: () => UNAVAILABLE })
     const ids = Array.from({ length: 12 }, (_, index) => `a${index + 10}`)
     world.write('R', ids, -MINUTE)
-    let probes = 0
-    world.probe = () => {
-      probes += 1
-      return probes === 1 ? undefined : { code: 'InternalException', message: 'Down' }
+    let healthChecks = 0
+    world.healthCheck = () => {
+      healthChecks += 1
+      return healthChecks === 1 ? undefined : { code: 'InternalException', message: 'Down' }
     }
     await world.sweep()
     expect(world.sent()).toEqual([])
@@ -245,7 +248,7 @@ describe('an outage', () => {
       expect(world.row(id)).not.toHaveProperty('obClaims')
       expect(world.row(id)).not.toHaveProperty('obAttempts')
     }
-    world.probe = () => undefined
+    world.healthCheck = () => undefined
     world.answer = (events) => answered(events.map(() => ACCEPTED))
     await world.sweep()
     expect(world.sent()).toEqual(ids)
@@ -259,10 +262,10 @@ describe('an outage', () => {
       names.map((name) => `${name}1`),
       -MINUTE,
     )
-    let probes = 0
-    world.probe = () => {
-      probes += 1
-      return probes === 1 ? undefined : { code: 'InternalException', message: 'Down' }
+    let healthChecks = 0
+    world.healthCheck = () => {
+      healthChecks += 1
+      return healthChecks === 1 ? undefined : { code: 'InternalException', message: 'Down' }
     }
     await world.sweep()
     const claimed = world.store.applied.filter(({ transition }) => transition === 'claim').length

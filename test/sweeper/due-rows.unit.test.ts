@@ -43,7 +43,7 @@ describe('a sweep takes', () => {
     world.write('P', ['a1'], -75 * MINUTE)
     world.write('P', ['b1'], -75 * MINUTE + 100)
     await world.sweep()
-    // The probe has taken 10 ms.
+    // The health check has taken 10 ms.
     expect(world.sent()).toEqual(['a1'])
     expect(world.states('a1', 'b1')).toEqual(['PUBLISHED/-', 'PENDING/P'])
   })

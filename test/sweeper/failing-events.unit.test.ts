@@ -72,7 +72,7 @@ describe('an event that fails by itself', () => {
     expect(world.state('a1')).toBe('PENDING/R')
   })
 
-  it('is tried once more when it is alone and the probe passes: the outage may just have ended', async () => {
+  it('is tried once more when it is alone and the health check passes: the outage may just have ended', async () => {
     const world = setUpSweeper()
     world.write('R', ['a1'], -MINUTE)
     world.answer = each((_, tries) => (tries === 0 ? REFUSED : ACCEPTED))

@@ -108,7 +108,7 @@ describe('the sweeper’s function', () => {
     const quoting = `Value '[${SECRET} ${CONTEXT_VALUE}]' at 'entries' failed`
     eventBridge
       .on(PutEventsCommand)
-      .resolvesOnce({ Entries: [{ EventId: 'probe' }] })
+      .resolvesOnce({ Entries: [{ EventId: 'healthCheck' }] })
       .resolvesOnce({
         Entries: [
           { EventId: '1' },

@@ -42,7 +42,7 @@ describe('a notice that is owed', () => {
   })
 
   it('is sent while EventBridge is down, too', async () => {
-    const world = setUpSweeper({}, { probe: () => ({ code: 'Down', message: 'Down' }) })
+    const world = setUpSweeper({}, { healthCheck: () => ({ code: 'Down', message: 'Down' }) })
     world.write('N', ['a1'], -HOUR, dead)
     await world.sweep()
     expect(world.state('a1')).toBe('DEAD/D')

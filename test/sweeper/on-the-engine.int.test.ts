@@ -54,7 +54,7 @@ async function engineWorld(): Promise<EngineWorld> {
     maxEntries: destination.maxEntries,
     maxBytes: destination.maxBytes,
     bytesOf: destination.bytesOf,
-    probe: destination.probe,
+    healthCheck: destination.healthCheck,
     send: async (events) => {
       await world.beforeSend(events)
       return destination.send(events)

@@ -14,7 +14,7 @@ const TEN = ['Ā', 'ė', 'ĵ', 'Ŗ', 'Ɓ', 'Ɗ', 'Ƴ', 'ǎ', 'ǒ', 'ǔ']
 const CALL = 5 * SECOND - 10
 
 /**
- * How many there are, and how many seconds the probe and the levels take before the due rows. Finding a slow event
+ * How many there are, and how many seconds the health check and the levels take before the due rows. Finding a slow event
  * needs 15 of the 23 seconds that the shortest sweep has for sending.
  */
 const CASES = [
@@ -27,8 +27,8 @@ const CASES = [
 
 describe.each([44, 55])('a sweep of %i s', (timeout) => {
   it.each(CASES)(
-    'delivers the neighbours of %i of them (probe %f s, levels %f s)',
-    async (count, probe, levels) => {
+    'delivers the neighbours of %i of them (healthCheck %f s, levels %f s)',
+    async (count, healthCheck, levels) => {
       // Who backs off together, and comes again together, is a matter of chance.
       const world = setUpSweeper({ random: seededRandom(1) })
       const all = TEN.map((name) => `${name}1`)
@@ -38,10 +38,10 @@ describe.each([44, 55])('a sweep of %i s', (timeout) => {
         world.clock.advance(CALL)
         return UNAVAILABLE
       }
-      let isFirstProbe = true
-      world.probe = () => {
-        if (isFirstProbe) world.clock.advance(probe * SECOND)
-        isFirstProbe = false
+      let isFirstCheck = true
+      world.healthCheck = () => {
+        if (isFirstCheck) world.clock.advance(healthCheck * SECOND)
+        isFirstCheck = false
         return undefined
       }
       world.index.onAll = () => world.clock.advance(levels * SECOND)
@@ -49,7 +49,7 @@ describe.each([44, 55])('a sweep of %i s', (timeout) => {
       const sweeper = world.another()
       for (let sweep = 0; sweep < 120; sweep += 1) {
         const start = world.clock.now()
-        isFirstProbe = true
+        isFirstCheck = true
         await sweeper.sweep({ getRemainingTimeInMillis: () => start + timeout * SECOND - world.clock.now() })
         world.clock.advance(Math.max(0, MINUTE - (world.clock.now() - start)))
       }
@@ -95,13 +95,13 @@ it('several events whose calls fail at once, with nobody else beside them, are n
   expect(world.states('a1', 'b1', 'c1')).toEqual(['PENDING/R', 'PENDING/R', 'PENDING/R'])
 })
 
-it('they are, once the probe fails, too', async () => {
+it('they are, once the health check fails, too', async () => {
   const world = setUpSweeper()
   world.write('R', [`${TEN[0]}1`, `${TEN[1]}1`], -MINUTE)
   world.answer = () => UNAVAILABLE
   // That of the sweep, and that at the end of the repetitions.
   let passing = 2
-  world.probe = () => (passing-- > 0 ? undefined : { code: 'Down', message: 'Down' })
+  world.healthCheck = () => (passing-- > 0 ? undefined : { code: 'Down', message: 'Down' })
   await world.sweep()
   expect(world.sink.counts).toMatchObject({ Outages: 1 })
   expect(world.sink.counts['EventsBackedOff']).toBeUndefined()

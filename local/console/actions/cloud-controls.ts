@@ -31,7 +31,7 @@ export class Outage {
 }
 
 /**
- * The AWS call at which the relay is killed. By then it has read its rows, and has either probed the bus or sent the
+ * The AWS call at which the relay is killed. By then it has read its rows, and has either checked the bus or sent the
  * events. In the second case, they are sent again.
  */
 const CRASH_AT_CALL = 2

@@ -10,7 +10,7 @@ export const CALL_TIMEOUT = 5_000
 export interface Run extends DeliveryResult {
   readonly destination: ScriptedDestination
   readonly clock: FakeClock
-  /** Each request in turn: the IDs of a call's events, or `probe`. */
+  /** Each request in turn: the IDs of a call's events, or `health check`. */
   readonly requests: readonly string[]
   /** Each row's outcome by its event's id. */
   readonly kinds: Readonly<Record<string, string>>
@@ -45,9 +45,9 @@ export async function deliver(
       requests.push(events.map(idOf).join(' '))
       return script.answer(events, tries)
     },
-    probe: () => {
-      requests.push('probe')
-      return script.probe?.()
+    healthCheck: () => {
+      requests.push('healthCheck')
+      return script.healthCheck?.()
     },
   })
   const delivery = new Delivery({

@@ -32,7 +32,7 @@ const failures = fc.oneof(
 )
 
 /**
- * What a bus answers to each request, probes included, if none of the events is bad. Each outage lasts from two to
+ * What a bus answers to each request, health checks included, if none of the events is bad. Each outage lasts from two to
  * `longest` requests, and a few requests succeed in between. The first outage may begin in the middle of a response.
  */
 export function outages(longest: number): fc.Arbitrary<readonly Response[]> {
@@ -59,7 +59,7 @@ export function outages(longest: number): fc.Arbitrary<readonly Response[]> {
 /** Plays the responses in turn. After the last one, every request succeeds. */
 export function play(responses: readonly Response[]): {
   answer: (events: readonly unknown[]) => SendResult
-  probe: () => SendError | undefined
+  healthCheck: () => SendError | undefined
 } {
   const left = [...responses]
   return {
@@ -69,7 +69,7 @@ export function play(responses: readonly Response[]): {
         ? next
         : answered(events.map((_, index) => next[index % next.length] as EntryResult))
     },
-    probe: () => (isSuccess(left.shift() ?? [ACCEPTED]) ? undefined : INTERNAL.error),
+    healthCheck: () => (isSuccess(left.shift() ?? [ACCEPTED]) ? undefined : INTERNAL.error),
   }
 }
 

@@ -26,7 +26,7 @@ export interface RelaySetup {
   readonly destination: ScriptedDestination
   /** What the destination may answer from now on. */
   answer: Script['answer']
-  probe: NonNullable<Script['probe']>
+  healthCheck: NonNullable<Script['healthCheck']>
   /** Writes rows, named `<aggregate><number>`, and returns their records in this order. */
   readonly write: (ids: readonly string[], item?: Readonly<Record<string, unknown>>) => DynamoDBRecord[]
   readonly handle: (records: readonly DynamoDBRecord[], remaining?: number) => Promise<DynamoDBBatchResponse>
@@ -51,7 +51,7 @@ export function setUpRelay(options: RelaySetupOptions = {}): RelaySetup {
   const destination = new ScriptedDestination(clock, {
     ...options.script,
     answer: (events, tries) => world.answer(events, tries),
-    probe: () => world.probe(),
+    healthCheck: () => world.healthCheck(),
   })
   const newRelay = (): Relay => relayBetween(store, destination, clock, client, options, sink)
   let relay = newRelay()
@@ -64,7 +64,7 @@ export function setUpRelay(options: RelaySetupOptions = {}): RelaySetup {
     sqs,
     destination,
     answer: options.script?.answer ?? each(() => ACCEPTED),
-    probe: options.script?.probe ?? (() => undefined),
+    healthCheck: options.script?.healthCheck ?? (() => undefined),
     write: (ids, item = {}) =>
       ids.map((id) => {
         const key = keyOf(id)

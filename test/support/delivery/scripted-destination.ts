@@ -51,7 +51,7 @@ export interface Script {
   /** The answer to a call; `tries` counts, for each event, how often it was sent before this call. */
   readonly answer: (events: readonly OutgoingEvent[], tries: (event: OutgoingEvent) => number) => SendResult
   /** The answer to the heartbeat. */
-  readonly probe?: () => SendError | undefined
+  readonly healthCheck?: () => SendError | undefined
   readonly maxBytes?: number
   /** How long each call lasts. Milliseconds. */
   readonly lasts?: number
@@ -62,10 +62,10 @@ export class ScriptedDestination implements EventDestination {
   readonly maxEntries = 10
   readonly maxBytes: number
   readonly calls: (readonly OutgoingEvent[])[] = []
-  /** When calls and probes ended. Milliseconds since the epoch. */
+  /** When calls and health checks ended. Milliseconds since the epoch. */
   readonly endedAt: number[] = []
   readonly accepted: OutgoingEvent[] = []
-  probes = 0
+  healthChecks = 0
   readonly #script: Script
   readonly #clock: FakeClock
   readonly #sent = new Map<OutgoingEvent, number>()
@@ -91,10 +91,10 @@ export class ScriptedDestination implements EventDestination {
     return result
   }
 
-  readonly probe = async (): Promise<SendError | undefined> => {
-    this.probes += 1
+  readonly healthCheck = async (): Promise<SendError | undefined> => {
+    this.healthChecks += 1
     this.#took()
-    return this.#script.probe?.()
+    return this.#script.healthCheck?.()
   }
 
   #took(): void {
@@ -112,16 +112,16 @@ export function each(entry: (event: OutgoingEvent, tries: number) => EntryResult
   return (events, tries) => answered(events.map((event) => entry(event, tries(event))))
 }
 
-/** Answers with `before` until the first probe, which passes. From then on, it answers with `after`. */
+/** Answers with `before` until the first health check, which passes. From then on, it answers with `after`. */
 export function untilHealthCheck(
   before: Script['answer'],
   after: Script['answer'] = each(() => ACCEPTED),
 ): Script {
-  let hasProbed = false
+  let hasChecked = false
   return {
-    answer: (events, tries) => (hasProbed ? after : before)(events, tries),
-    probe: () => {
-      hasProbed = true
+    answer: (events, tries) => (hasChecked ? after : before)(events, tries),
+    healthCheck: () => {
+      hasChecked = true
       return undefined
     },
   }

@@ -26,7 +26,7 @@ export interface SweeperSetup {
   readonly sqs: AwsClientStub<SQSClient>
   readonly destination: ScriptedDestination
   answer: Script['answer']
-  probe: NonNullable<Script['probe']>
+  healthCheck: NonNullable<Script['healthCheck']>
   mapping: () => MappingState
   /** Runs before each call to the destination. */
   beforeSend: (events: readonly OutgoingEvent[]) => Promise<void>
@@ -65,13 +65,13 @@ export function setUpSweeper(
   const destination = new ScriptedDestination(clock, {
     ...script,
     answer: (events, tries) => world.answer(events, tries),
-    probe: () => world.probe(),
+    healthCheck: () => world.healthCheck(),
   })
   const watched: EventDestination = {
     maxEntries: destination.maxEntries,
     maxBytes: destination.maxBytes,
     bytesOf: destination.bytesOf,
-    probe: destination.probe,
+    healthCheck: destination.healthCheck,
     send: async (events) => {
       await world.beforeSend(events)
       return destination.send(events)
@@ -116,7 +116,7 @@ export function setUpSweeper(
     sqs,
     destination,
     answer: script.answer ?? each(() => ACCEPTED),
-    probe: script.probe ?? (() => undefined),
+    healthCheck: script.healthCheck ?? (() => undefined),
     mapping: () => ({ isStopped: false }),
     beforeSend: async () => undefined,
     write: (owner, ids, due, item = {}) => {
