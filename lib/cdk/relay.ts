@@ -14,7 +14,7 @@ import {
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
 import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../limits.js'
-import { ATTRIBUTE, type Owner } from '../store/layout.js'
+import { ATTRIBUTE, OWNER } from '../store/layout.js'
 import { type DeliveryResources, deliveryEnvironment, grantDelivery } from './delivery.js'
 import { type FunctionProps, functionSettings, outboxFunction, validateFunction } from './function.js'
 import { encryptedQueue, grantSendOnly, NO_DEAD_LETTERS, QUEUE_RETENTION } from './queue.js'
@@ -226,8 +226,6 @@ export function relayFailureQueue(scope: Construct, encryptionKey: IKey | undefi
   })
 }
 
-const NEW_ROW_OWNER: Owner = 'P'
-
 /** Every setting is explicit, because Lambda's defaults are meant for streams that can afford to lose records. */
 function streamMapping(
   scope: Construct,
@@ -272,7 +270,7 @@ function freshRowsOfThisRegion(): Record<string, unknown> {
   return {
     eventName: FilterRule.isEqual('INSERT'),
     dynamodb: {
-      NewImage: { [ATTRIBUTE.shard]: { S: FilterRule.beginsWith(`${NEW_ROW_OWNER}#${Aws.REGION}#`) } },
+      NewImage: { [ATTRIBUTE.shard]: { S: FilterRule.beginsWith(`${OWNER.relay}#${Aws.REGION}#`) } },
     },
   }
 }

@@ -1,3 +1,4 @@
+import { OWNER } from '../store/layout.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { newFence, type RowIdentity, type RowKey, withOwner } from '../store/row.js'
 
@@ -17,7 +18,7 @@ export function redriveChange(
   const redrivenAt = new Date(now).toISOString()
   const values = {
     diedAt,
-    newShard: withOwner(shard, 'R', identity),
+    newShard: withOwner(shard, OWNER.retry, identity),
     newDue: newFence(now),
     redrivenAt,
     redrivenBy,

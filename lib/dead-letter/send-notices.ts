@@ -2,6 +2,7 @@ import { SendMessageCommand, type SQSClient } from '@aws-sdk/client-sqs'
 import { messageAttributes } from '../aws/sqs-attributes.js'
 import { errorName, OutOfTime } from '../errors.js'
 import { type ApplyOptions, applyChanges } from '../store/apply-changes.js'
+import { OWNER } from '../store/layout.js'
 import { withOwner } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
 import type { TelemetrySink } from '../telemetry/sink.js'
@@ -50,7 +51,7 @@ export async function sendNotices(deaths: readonly Death[], options: SendNotices
   const changes = sent.flat().map(({ row, diedAt }) => ({
     key: row.key,
     transition: 'noticeSent' as const,
-    values: { diedAt, newShard: withOwner(row.shard, 'D', row.identity) },
+    values: { diedAt, newShard: withOwner(row.shard, OWNER.operator, row.identity) },
   }))
   await applyChanges(changes, options)
   return changes.length

@@ -1,6 +1,7 @@
 import type { Death } from '../dead-letter/notice.js'
 import type { SendError } from '../destination/event-destination.js'
 import { sanitise } from '../errors.js'
+import { OWNER } from '../store/layout.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { fenceTime, newFence, withOwner } from '../store/row.js'
 import { backoff } from '../util/backoff.js'
@@ -105,7 +106,7 @@ export function settlements(
       transition: 'publishForArchive',
       values: {
         publishedAt,
-        newShard: withOwner(shard, 'A', identity),
+        newShard: withOwner(shard, OWNER.archive, identity),
         newDue: newFence(now + retentionSeconds * 1000),
       },
     }
@@ -118,7 +119,7 @@ export function settlements(
       transition: 'die',
       values: {
         seenDue: row.due,
-        newShard: withOwner(row.shard, 'N', row.identity),
+        newShard: withOwner(row.shard, OWNER.notice, row.identity),
         newDue: diedAt,
         diedAt,
         deaths: row.deaths + 1,
@@ -141,7 +142,7 @@ export function settlements(
     const next = nextDue.get(aggregate) ?? (Number.isNaN(behind) ? firstDue(row) : behind)
     const due = Number.isNaN(behind) ? next : Math.max(next, behind)
     nextDue.set(aggregate, due + 1)
-    return { newShard: withOwner(row.shard, 'R', row.identity), newDue: newFence(due) }
+    return { newShard: withOwner(row.shard, OWNER.retry, row.identity), newDue: newFence(due) }
   }
 
   function firstDue(row: PendingRow): number {
@@ -165,13 +166,5 @@ export function settlements(
 export function deathOf({ row, outcome, change }: Settlement): Death | undefined {
   if (change?.transition !== 'die' || !('error' in outcome)) return undefined
   const { diedAt, deaths, attempts, failedAt, error } = change.values
-  return {
-    row,
-    diedAt: String(diedAt),
-    deaths: Number(deaths),
-    attempts: Number(attempts),
-    failedAt: String(failedAt),
-    errorCode: outcome.error.code,
-    reason: String(error),
-  }
+  return { row, diedAt, deaths, attempts, failedAt, errorCode: outcome.error.code, reason: error }
 }

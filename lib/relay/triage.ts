@@ -1,7 +1,7 @@
 import type { DynamoDBRecord, AttributeValue as StreamValue } from 'aws-lambda'
 import { aggregateOfRow, type PendingRow, readRow } from '../delivery/pending-row.js'
 import type { KeyNames } from '../environment.js'
-import { ATTRIBUTE, PENDING_OWNERS } from '../store/layout.js'
+import { ATTRIBUTE, OWNER, PENDING_OWNERS } from '../store/layout.js'
 import type { StoredRow } from '../store/outbox-store.js'
 import { fenceTime, keyText, regionIn, SHARD_NAMES, shardKey, shardOf } from '../store/row.js'
 
@@ -73,7 +73,7 @@ export function triage(
     else if (isStray(state, row, region)) {
       invalid.push(row)
       noteSweepers(aggregate, state)
-    } else if (state.status !== 'PENDING' || owner(state) !== 'P') {
+    } else if (state.status !== 'PENDING' || owner(state) !== OWNER.relay) {
       settled.push(row)
       noteSweepers(aggregate, state)
     } else if (state.due !== row.due) vanished.push(row)
@@ -90,7 +90,7 @@ export function triage(
   return { deliver, follow, unread: held, vanished, settled, elsewhere, invalid }
 
   function noteSweepers(aggregate: string, state: State): void {
-    if (state.status !== 'PENDING' || owner(state) !== 'R' || state.due === '') return
+    if (state.status !== 'PENDING' || owner(state) !== OWNER.retry || state.due === '') return
     withSweeper.set(aggregate, later(withSweeper.get(aggregate), state.due))
   }
 }
@@ -118,7 +118,7 @@ function isAnotherRegions({ status, shard }: State, region: string): boolean {
 function isStray(state: State, row: PendingRow, region: string): boolean {
   const { status, shard, due } = state
   if (status !== 'PENDING') return status !== 'PUBLISHED' && status !== 'DEAD'
-  if (owner(state) === 'P' && due === row.due) return false
+  if (owner(state) === OWNER.relay && due === row.due) return false
   return !isShardOf(region, shard) || Number.isNaN(fenceTime(due))
 }
 
@@ -126,7 +126,7 @@ function isStray(state: State, row: PendingRow, region: string): boolean {
 function ofRegion(row: PendingRow, region: string): PendingRow {
   if (regionIn(row.shard) === region) return row
   const { aggregateType, aggregateId } = row.identity
-  return { ...row, shard: shardKey('P', region, shardOf(aggregateType, aggregateId)) }
+  return { ...row, shard: shardKey(OWNER.relay, region, shardOf(aggregateType, aggregateId)) }
 }
 
 /** Whether that Region's sweeper looks in this shard for rows to deliver. */

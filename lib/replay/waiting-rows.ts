@@ -1,6 +1,6 @@
 import type { KeyNames } from '../environment.js'
 import { BATCH_GET_MAX_KEYS } from '../limits.js'
-import { ATTRIBUTE } from '../store/layout.js'
+import { ATTRIBUTE, OWNER } from '../store/layout.js'
 import type { OutboxStore, StoredRow } from '../store/outbox-store.js'
 import { type IndexCursor, type IndexEntry, indexPages, type OwnerIndex } from '../store/owner-index.js'
 import { readWithRetries } from '../store/read-with-retries.js'
@@ -85,7 +85,7 @@ export class WaitingRows {
       filters.aggregate === undefined
         ? SHARD_NAMES
         : [shardOf(filters.aggregate.aggregateType, filters.aggregate.aggregateId)]
-    return names.map((name) => shardKey('A', region, name))
+    return names.map((name) => shardKey(OWNER.archive, region, name))
   }
 
   async *#step(

@@ -73,7 +73,7 @@ async function confirmFailedConditions(
   store: OutboxStore,
 ): Promise<ChangeResult[]> {
   const doubtful = changes.filter(
-    ({ values }, index) => results[index]?.kind === 'condition-failed' && values.newDue !== undefined,
+    ({ values }, index) => results[index]?.kind === 'condition-failed' && 'newDue' in values,
   )
   if (doubtful.length === 0) return [...results]
   try {
@@ -82,7 +82,8 @@ async function confirmFailedConditions(
       const change = changes[index]
       const isOurs =
         result.kind === 'condition-failed' &&
-        change?.values.newDue !== undefined &&
+        change !== undefined &&
+        'newDue' in change.values &&
         states.get(keyText(change.key))?.due === change.values.newDue
       return isOurs ? { kind: 'done' } : result
     })

@@ -1,6 +1,6 @@
 import { eventTime } from '../event/event-time.js'
 import { groupBy, mapConcurrently } from '../util/collections.js'
-import { OWNERS, type Owner, PENDING_OWNERS } from './layout.js'
+import { DEAD_OWNERS, OWNER, OWNERS, type Owner, ownerOf, PENDING_OWNERS } from './layout.js'
 import { type IndexCount, type IndexEntry, indexPages, type OwnerIndex } from './owner-index.js'
 import { fenceTime, isFence, type RowKey, regionIn, rowIdentity, SHARD_NAMES, shardKey } from './row.js'
 
@@ -40,7 +40,7 @@ const FIGURES = [
 export type BacklogFigure = (typeof FIGURES)[number]
 
 /** Leaves out the rows that wait for the archive, which can be a week of events. */
-export const UNPUBLISHED_OWNERS: readonly Owner[] = [...PENDING_OWNERS, 'N', 'D']
+export const UNPUBLISHED_OWNERS: readonly Owner[] = [...PENDING_OWNERS, ...DEAD_OWNERS]
 
 /**
  * The most rows that one Scan reads: about 20 read units. Up to this size, a Scan is cheaper than a Query for each
@@ -114,12 +114,12 @@ export function backlogOf(entries: readonly IndexEntry[], region: string): Backl
 /** Defines which owners' rows make up each figure. */
 export function backlogCounts(rowsOf: (owner: Owner) => number): BacklogCounts {
   return {
-    pending: rowsOf('P') + rowsOf('R'),
-    retrying: rowsOf('R'),
-    scheduled: rowsOf('S'),
-    dead: rowsOf('N') + rowsOf('D'),
-    noticesWaiting: rowsOf('N'),
-    waitingForArchive: rowsOf('A'),
+    pending: rowsOf(OWNER.relay) + rowsOf(OWNER.retry),
+    retrying: rowsOf(OWNER.retry),
+    scheduled: rowsOf(OWNER.schedule),
+    dead: rowsOf(OWNER.notice) + rowsOf(OWNER.operator),
+    noticesWaiting: rowsOf(OWNER.notice),
+    waitingForArchive: rowsOf(OWNER.archive),
   }
 }
 
@@ -129,8 +129,8 @@ export function backlogCounts(rowsOf: (owner: Owner) => number): BacklogCounts {
  * get a new due time with each attempt, so their age comes from the event ID.
  */
 export function pendingSince({ key, shard, due }: IndexEntry): number | undefined {
-  if (shard.startsWith('R#')) return eventTime(rowIdentity(key)?.eventId ?? '')
-  const writtenAt = shard.startsWith('P#') ? fenceTime(due) : Number.NaN
+  if (ownerOf(shard) === OWNER.retry) return eventTime(rowIdentity(key)?.eventId ?? '')
+  const writtenAt = ownerOf(shard) === OWNER.relay ? fenceTime(due) : Number.NaN
   return Number.isNaN(writtenAt) ? undefined : writtenAt
 }
 
@@ -148,12 +148,12 @@ export function findStrays(entries: readonly IndexEntry[], region: string): RowK
 
 async function countPartition(index: OwnerIndex, owner: Owner, shard: string): Promise<PartitionCount> {
   switch (owner) {
-    case 'P': {
+    case OWNER.relay: {
       // The first row is the oldest.
       const first = countEntries((await index.page({ shard, limit: 1 })).entries)
       return first.count === 0 ? first : { ...first, ...(await index.count(shard, COUNT_PAGES)) }
     }
-    case 'R': {
+    case OWNER.retry: {
       const entries: IndexEntry[] = []
       for await (const page of indexPages(index, { shard, limit: AGE_ROWS }, { maxPages: AGE_PAGES })) {
         entries.push(...page.entries)
@@ -161,7 +161,7 @@ async function countPartition(index: OwnerIndex, owner: Owner, shard: string): P
       }
       return { ...countEntries(entries), ...(await index.count(shard, COUNT_PAGES)), mayHaveOlder: true }
     }
-    case 'A': {
+    case OWNER.archive: {
       const { entries, next } = await index.page({ shard, limit: ARCHIVE_ROWS })
       return { count: entries.length, isComplete: next === undefined }
     }

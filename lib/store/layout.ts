@@ -51,22 +51,36 @@ export const ORDER_PREFIX = 'INBOX-ORDER#'
 
 export type Status = 'PENDING' | 'PUBLISHED' | 'DEAD'
 
-export const OWNERS = ['P', 'S', 'R', 'N', 'D', 'A'] as const
+/** Who must act on a row. It is stored as the first letter of `obShard`. */
+export const OWNER = {
+  /** The relay, for a new row. */
+  relay: 'P',
+  /** The sweeper, once the scheduled time has come. */
+  schedule: 'S',
+  /** The sweeper, for a row that was handed over, claimed, redriven or is backing off. */
+  retry: 'R',
+  /** The sweeper, to send a dead letter's notice. */
+  notice: 'N',
+  /** An operator, for a dead letter. */
+  operator: 'D',
+  /** The sweeper, to move a published row to the archive. */
+  archive: 'A',
+} as const
 
-/**
- * Who must act on a row. This is the first letter of `obShard`:
- *
- * - `P`: the relay, for a new row
- * - `S`: the sweeper, once the scheduled time has come
- * - `R`: the sweeper, for a row that was handed over, claimed, redriven or is backing off
- * - `N`: the sweeper, to send a dead letter's notice
- * - `D`: an operator, for a dead letter
- * - `A`: the archive
- */
-export type Owner = (typeof OWNERS)[number]
+export type Owner = (typeof OWNER)[keyof typeof OWNER]
+
+export const OWNERS: readonly Owner[] = Object.values(OWNER)
 
 /** The owners of PENDING rows. */
-export const PENDING_OWNERS: readonly Owner[] = ['P', 'R', 'S']
+export const PENDING_OWNERS: readonly Owner[] = [OWNER.relay, OWNER.retry, OWNER.schedule]
+
+/** The owners of DEAD rows. */
+export const DEAD_OWNERS: readonly Owner[] = [OWNER.notice, OWNER.operator]
+
+/** The owner in a row's `obShard`, or undefined if the row is not in the index or the text was edited. */
+export function ownerOf(shard: string | undefined): Owner | undefined {
+  return OWNERS.find((owner) => shard?.startsWith(`${owner}#`))
+}
 
 /**
  * Marks a replayed event in the envelope's `resources`, which is otherwise empty. It must be the only element, because

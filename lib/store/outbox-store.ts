@@ -15,12 +15,12 @@ import { ATTRIBUTE, type Status } from './layout.js'
 import { keyAttributes, keyOf, keyText, type RowKey } from './row.js'
 import {
   isStatement,
+  type Statement,
   type TableLayout,
   TransitionStatements,
-  type TransitionValues,
   transitionUpdate,
 } from './transition-writes.js'
-import { TRANSITIONS, type TransitionName } from './transitions.js'
+import { TRANSITIONS, type TransitionName, type ValuesOf } from './transitions.js'
 
 /** A row's current state, from a consistent read. */
 export interface RowState {
@@ -36,11 +36,13 @@ export interface RowState {
 export type StoredRow = Readonly<Record<string, unknown>>
 
 /** A transition to apply to one row. A call must not include the same row twice. */
-export interface RowChange {
-  readonly key: RowKey
-  readonly transition: TransitionName
-  readonly values: TransitionValues
-}
+export type RowChange<Name extends TransitionName = TransitionName> = {
+  readonly [Each in Name]: {
+    readonly key: RowKey
+    readonly transition: Each
+    readonly values: ValuesOf<Each>
+  }
+}[Name]
 
 /**
  * `condition-failed` means that the row has another owner or is gone. Nothing was written, and
@@ -193,7 +195,11 @@ export class OutboxStore {
     }
   }
 
-  async #update({ key, transition, values }: RowChange): Promise<ChangeResult> {
+  async #update<Name extends TransitionName>({
+    key,
+    transition,
+    values,
+  }: RowChange<Name>): Promise<ChangeResult> {
     try {
       const input = transitionUpdate(TRANSITIONS[transition], key, values, this.#table)
       await this.#client.send(
@@ -218,8 +224,8 @@ export class OutboxStore {
   async #execute(changes: readonly RowChange[]): Promise<ChangeResult[]> {
     const response = await this.#client.send(
       new BatchExecuteStatementCommand({
-        Statements: changes.map(({ key, transition, values }) => {
-          const { Statement, Parameters } = this.#statements.of(TRANSITIONS[transition], key, values)
+        Statements: changes.map((change) => {
+          const { Statement, Parameters } = this.#statementOf(change)
           return { Statement, Parameters: Parameters.map((value) => convertToAttr(value)) }
         }),
       }),
@@ -233,6 +239,10 @@ export class OutboxStore {
       if (errorCode === 'ConditionalCheckFailed') return { kind: 'condition-failed' }
       return failed(errorCode ?? 'UnknownError')
     })
+  }
+
+  #statementOf<Name extends TransitionName>({ key, transition, values }: RowChange<Name>): Statement {
+    return this.#statements.of(TRANSITIONS[transition], key, values)
   }
 
   #keyOf(item: StoredRow): RowKey {

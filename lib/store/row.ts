@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { KeyNames } from '../environment.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { detailText, type EventPosition } from '../event/detail.js'
-import { ATTRIBUTE, type Owner, PARTITION_PREFIX } from './layout.js'
+import { ATTRIBUTE, OWNER, type Owner, PARTITION_PREFIX } from './layout.js'
 import { randomSuffix } from './random-suffix.js'
 
 /** The primary key of an outbox row. */
@@ -170,7 +170,7 @@ export function newRow(
     [ATTRIBUTE.detail]: detailText(event, position, origin.correlationId, origin.contextSignature),
     [ATTRIBUTE.time]: event.occurredAt,
     [ATTRIBUTE.status]: 'PENDING',
-    [ATTRIBUTE.shard]: shardKey(scheduled ? 'S' : 'P', origin.region, shard),
+    [ATTRIBUTE.shard]: shardKey(scheduled ? OWNER.schedule : OWNER.relay, origin.region, shard),
     [ATTRIBUTE.due]: newFence(event.availableAt?.getTime() ?? origin.now),
   }
   if (event.aggregateVersion !== undefined)

@@ -2,10 +2,10 @@ import type { UpdateCommandInput } from '@aws-sdk/lib-dynamodb'
 import type { KeyNames } from '../environment.js'
 import { ATTRIBUTE } from './layout.js'
 import { keyAttributes, type RowKey } from './row.js'
-import type { Operand, RowAttribute, Transition, TransitionParameter } from './transitions.js'
+import type { Operand, RowAttribute, Transition, TransitionValues, ValueName } from './transitions.js'
 
-/** The values that a worker supplies for a transition's parameters. */
-export type TransitionValues = { readonly [Name in TransitionParameter]?: string | number }
+/** The values for a transition's parameters. Only the transition decides which ones, so a missing one does not compile. */
+type Values<Name extends ValueName> = Pick<TransitionValues, NoInfer<Name>>
 
 export interface TableLayout {
   readonly tableName: string
@@ -39,8 +39,7 @@ export class TransitionStatements {
     this.#table = table
   }
 
-  /** @throws TypeError when a value that the transition names is missing */
-  of(transition: Transition, key: RowKey, values: TransitionValues): Statement {
+  of<Name extends ValueName>(transition: Transition<Name>, key: RowKey, values: Values<Name>): Statement {
     const text = this.#texts.get(transition) ?? statementText(transition, this.#table)
     this.#texts.set(transition, text)
     return { Statement: text, Parameters: parameters(transition, key, values, this.#table) }
@@ -69,10 +68,10 @@ function statementText(transition: Transition, table: TableLayout): string {
 }
 
 /** Returns the values for the statement's `?` placeholders, in order. */
-function parameters(
-  transition: Transition,
+function parameters<Name extends ValueName>(
+  transition: Transition<Name>,
   key: RowKey,
-  values: TransitionValues,
+  values: Values<Name>,
   { keys }: TableLayout,
 ): (string | number)[] {
   const all = Object.values(transition.set).map((operand) => operandValue(operand, values))
@@ -90,12 +89,8 @@ function attributeName(attribute: RowAttribute, { ttlAttribute }: TableLayout): 
   return attribute === 'ttl' ? ttlAttribute : ATTRIBUTE[attribute]
 }
 
-/** @throws TypeError when the worker did not supply the parameter */
-function operandValue(operand: Operand, values: TransitionValues): string | number {
-  if ('literal' in operand) return operand.literal
-  const value = values[operand.parameter]
-  if (value === undefined) throw new TypeError(`The transition needs \`${operand.parameter}\``)
-  return value
+function operandValue<Name extends ValueName>(operand: Operand<Name>, values: Values<Name>): string | number {
+  return 'literal' in operand ? operand.literal : values[operand.parameter]
 }
 
 function quote(name: string): string {
@@ -107,10 +102,10 @@ function quote(name: string): string {
  * creates a missing row.
  * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Expressions.UpdateExpressions.html
  */
-export function transitionUpdate(
-  transition: Transition,
+export function transitionUpdate<Name extends ValueName>(
+  transition: Transition<Name>,
   key: RowKey,
-  values: TransitionValues,
+  values: Values<Name>,
   table: TableLayout,
 ): UpdateCommandInput {
   const names: Record<string, string> = {}
@@ -125,7 +120,7 @@ export function transitionUpdate(
     return placeholder
   }
 
-  const set = (Object.entries(transition.set) as [RowAttribute, Operand][]).map(
+  const set = (Object.entries(transition.set) as [RowAttribute, Operand<Name>][]).map(
     ([attribute, operand]) => `${name(attribute)} = ${bind(operandValue(operand, values))}`,
   )
   const remove = (transition.remove ?? []).map(name)

@@ -1,38 +1,48 @@
 import type { ATTRIBUTE, Status } from './layout.js'
 
-const literal = (value: string): Operand => ({ literal: value })
-const given = (parameter: TransitionParameter): Operand => ({ parameter })
+const literal = (value: string): Operand<never> => ({ literal: value })
+const given = <Name extends ValueName>(parameter: Name): Operand<Name> => ({ parameter })
 
-const isPending: Clause = { attribute: 'status', equals: literal('PENDING') }
+const isPending: Clause<never> = { attribute: 'status', equals: literal('PENDING') }
 
 /** Checks the fence: no other worker has taken the row since this worker read it. */
-const isAsSeen: Clause = { attribute: 'due', equals: given('seenDue') }
+const isAsSeen: Clause<'seenDue'> = { attribute: 'due', equals: given('seenDue') }
 
 /** Only a successful delivery may overwrite a row that is dead or that another worker holds. */
-const isNotPublished: Clause = { attribute: 'status', isOneOf: ['PENDING', 'DEAD'] }
+const isNotPublished: Clause<never> = { attribute: 'status', isOneOf: ['PENDING', 'DEAD'] }
 
 /** A redriven row that dies again gets a new `diedAt`, and needs a new notice. */
-const isThisDeath: Clause = { attribute: 'diedAt', equals: given('diedAt') }
+const isThisDeath: Clause<'diedAt'> = { attribute: 'diedAt', equals: given('diedAt') }
 
-const isDead: Clause = { attribute: 'status', equals: literal('DEAD') }
+const isDead: Clause<never> = { attribute: 'status', equals: literal('DEAD') }
 
-const isPublished: Clause = { attribute: 'status', equals: literal('PUBLISHED') }
+const isPublished: Clause<never> = { attribute: 'status', equals: literal('PUBLISHED') }
 
-export type TransitionName =
-  | 'publish'
-  | 'publishForArchive'
-  | 'claim'
-  | 'release'
-  | 'handOver'
-  | 'handOverFailed'
-  | 'die'
-  | 'noticeSent'
-  | 'redrive'
-  | 'expire'
-  | 'archive'
+type NewPlace = 'newShard' | 'newDue'
+type Failure = 'attempts' | 'failedAt' | 'error'
+
+/** The values that each transition takes. The compiler checks `TRANSITIONS` and every caller against this. */
+interface Takes {
+  publish: 'publishedAt' | 'expiresAt'
+  publishForArchive: 'publishedAt' | NewPlace
+  claim: 'seenDue' | NewPlace | 'claims'
+  release: 'seenDue' | NewPlace
+  handOver: 'seenDue' | NewPlace
+  handOverFailed: 'seenDue' | NewPlace | Failure
+  die: 'seenDue' | NewPlace | Failure | 'diedAt' | 'deaths'
+  noticeSent: 'diedAt' | 'newShard'
+  redrive: 'diedAt' | NewPlace | 'redrivenAt' | 'redrivenBy'
+  expire: 'expiresAt'
+  archive: 'seenDue'
+}
+
+export type TransitionName = keyof Takes
+
+/** What a worker must supply for this transition. */
+export type ValuesOf<Name extends TransitionName> = Pick<TransitionValues, Takes[Name]>
 
 /** Every step that an existing row can take. No step creates a row, and only deletion leads out of PUBLISHED. */
-export const TRANSITIONS: Readonly<Record<TransitionName, Transition>> = {
+export const TRANSITIONS: { readonly [Name in TransitionName]: Transition<Takes[Name]> } = {
   /** EventBridge accepted the event. The row leaves the index and expires by TTL. Its claims no longer matter. */
   publish: {
     set: { status: literal('PUBLISHED'), publishedAt: given('publishedAt'), ttl: given('expiresAt') },
@@ -128,42 +138,47 @@ export const TRANSITIONS: Readonly<Record<TransitionName, Transition>> = {
 export type RowAttribute = keyof typeof ATTRIBUTE | 'ttl'
 
 /** A value that is part of the state machine, or one that the worker supplies. */
-export type Operand = { readonly literal: string } | { readonly parameter: TransitionParameter }
+export type Operand<Name extends ValueName = ValueName> =
+  { readonly literal: string } | { readonly parameter: Name }
 
-export type TransitionParameter =
-  | 'seenStatus'
-  | 'seenShard'
-  | 'seenDue'
-  | 'newDue'
-  | 'newShard'
-  | 'publishedAt'
-  | 'expiresAt'
-  | 'diedAt'
-  | 'deaths'
-  | 'attempts'
-  | 'failedAt'
-  | 'error'
-  | 'claims'
-  | 'redrivenAt'
-  | 'redrivenBy'
+/** Every value that a worker can supply. A `seen` value is what the worker read, and what the row must still have. */
+export interface TransitionValues {
+  readonly seenStatus: Status
+  readonly seenShard: string
+  readonly seenDue: string
+  readonly newDue: string
+  readonly newShard: string
+  readonly publishedAt: string
+  readonly expiresAt: number
+  readonly diedAt: string
+  readonly deaths: number
+  readonly attempts: number
+  readonly failedAt: string
+  readonly error: string
+  readonly claims: number
+  readonly redrivenAt: string
+  readonly redrivenBy: string
+}
+
+export type ValueName = keyof TransitionValues
 
 /** One clause of the condition; all clauses of a transition must hold, or the row stays as it is. */
-export type Clause =
-  | { readonly attribute: RowAttribute; readonly equals: Operand }
+export type Clause<Name extends ValueName = ValueName> =
+  | { readonly attribute: RowAttribute; readonly equals: Operand<Name> }
   | { readonly attribute: RowAttribute; readonly isOneOf: readonly Status[] }
 
 /**
  * A step of a row's state machine: what it writes, and under which condition. A failed condition is not an error. It
  * means that another worker now owns the row.
  */
-export interface Transition {
+export interface Transition<Name extends ValueName = ValueName> {
   /** Deletes the row instead of updating it. */
   readonly deletes?: true
   /** Not sent as PartiQL, because operators and the redrive function are only granted `dynamodb:UpdateItem`. */
   readonly byUpdateItem?: true
-  readonly set: { readonly [Name in RowAttribute]?: Operand }
+  readonly set: { readonly [Attribute in RowAttribute]?: Operand<Name> }
   readonly remove?: readonly RowAttribute[]
-  readonly when: readonly Clause[]
+  readonly when: readonly Clause<Name>[]
 }
 
 /**
@@ -171,22 +186,22 @@ export interface Transition {
  * machine covers one Region. It checks everything that the state machine depends on, so it only writes if the row is
  * unchanged.
  */
-export const TAKE_OVER: Transition = {
+export const TAKE_OVER: Transition<'seenStatus' | 'seenShard' | 'seenDue' | NewPlace> = {
   byUpdateItem: true,
-  set: { shard: { parameter: 'newShard' }, due: { parameter: 'newDue' } },
+  set: { shard: given('newShard'), due: given('newDue') },
   when: [
-    { attribute: 'status', equals: { parameter: 'seenStatus' } },
-    { attribute: 'shard', equals: { parameter: 'seenShard' } },
-    { attribute: 'due', equals: { parameter: 'seenDue' } },
+    { attribute: 'status', equals: given('seenStatus') },
+    { attribute: 'shard', equals: given('seenShard') },
+    { attribute: 'due', equals: given('seenDue') },
   ],
 }
 
 /**
  * An operator discards a dead letter. It is not in `TRANSITIONS`, because no worker may delete an undelivered event. The
- * row must still have the owner `D`: before that, a worker could send its notice after the row is gone.
+ * row must still belong to the operator: before that, a worker could send its notice after the row is gone.
  */
-export const DROP: Transition = {
+export const DROP: Transition<'diedAt' | 'seenShard'> = {
   deletes: true,
   set: {},
-  when: [isDead, isThisDeath, { attribute: 'shard', equals: { parameter: 'seenShard' } }],
+  when: [isDead, isThisDeath, { attribute: 'shard', equals: given('seenShard') }],
 }

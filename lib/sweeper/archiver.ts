@@ -1,7 +1,7 @@
 import { type Archive, archivedLine, hourOf, MAX_ARCHIVE_WAIT } from '../archive/archived-event.js'
 import { BATCH_GET_MAX_KEYS } from '../limits.js'
 import { applyChanges } from '../store/apply-changes.js'
-import { ATTRIBUTE } from '../store/layout.js'
+import { ATTRIBUTE, OWNER } from '../store/layout.js'
 import type { RowChange, StoredRow } from '../store/outbox-store.js'
 import { type IndexCursor, type IndexEntry, isAsIndexed, rotatedShards } from '../store/owner-index.js'
 import { dueBy, fenceTime, keyText, type RowKey, rowIdentity, SHARD_COUNT, shardKey } from '../store/row.js'
@@ -46,7 +46,7 @@ type ArchiverOptions = Omit<SweeperOptions, 'archive'> & { readonly archive: Arc
 export class Archiver {
   readonly #options: ArchiverOptions
   /** Rows that were archived but could not be deleted. They are remembered so that they are not archived again. */
-  readonly #undeleted = new Map<string, RowChange>()
+  readonly #undeleted = new Map<string, RowChange<'archive'>>()
   /**
    * Unpublished rows in the archive's partitions. They are ignored, or their age would trigger a write in every sweep.
    */
@@ -67,7 +67,7 @@ export class Archiver {
     const { clock, region, random, telemetry } = this.#options
     const now = clock.now()
     const shards = rotatedShards(random)
-      .map((name) => shardKey('A', region, name))
+      .map((name) => shardKey(OWNER.archive, region, name))
       .filter((shard) => !empty.has(shard))
     const waiting = await this.#look(shards, dueBy(now))
     telemetry.seconds(METRIC.archiveDelay, Math.max(0, now - Math.min(now, waiting.oldestDue)) / 1_000)
@@ -175,7 +175,7 @@ export class Archiver {
   }
 
   /** @returns true if no deletion failed */
-  async #delete(rows: readonly RowChange[], until: number): Promise<boolean> {
+  async #delete(rows: readonly RowChange<'archive'>[], until: number): Promise<boolean> {
     const { telemetry } = this.#options
     if (rows.length === 0) return true
     // Remember the rows as undeleted until their deletion is confirmed, because the next call may throw.
@@ -218,7 +218,7 @@ function entryText({ key, due }: IndexEntry): string {
   return `${keyText(key)}\u0000${due}`
 }
 
-function changeText({ key, values }: RowChange): string {
+function changeText({ key, values }: RowChange<'archive'>): string {
   return entryText({ key, due: String(values.seenDue), shard: '' })
 }
 
@@ -240,7 +240,7 @@ interface ObjectToWrite {
   readonly hour: string
   readonly lines: Buffer[]
   /** The changes that delete its rows from the table. */
-  readonly rows: RowChange[]
+  readonly rows: RowChange<'archive'>[]
 }
 
 /** Collects rows into one object for each hour in which their events occurred. */

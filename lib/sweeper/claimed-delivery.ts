@@ -3,6 +3,7 @@ import type { Outcome } from '../delivery/outcome.js'
 import type { PendingRow } from '../delivery/pending-row.js'
 import { AcceptedMemory, settle } from '../delivery/settle.js'
 import { type ApplyOptions, applyChanges, isRetryable } from '../store/apply-changes.js'
+import { OWNER, ownerOf } from '../store/layout.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { keyText, newFence, withOwner } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
@@ -105,7 +106,7 @@ export class ClaimedDelivery {
 /** Counts the claimed rows that the relay still owned. All others were given to the sweeper on purpose. */
 function rescuedOf(rows: readonly PendingRow[], claims: Claims): number {
   const claimed = new Set(claims.rows.map(({ key }) => keyText(key)))
-  return rows.filter(({ key, shard }) => shard.startsWith('P#') && claimed.has(keyText(key))).length
+  return rows.filter(({ key, shard }) => ownerOf(shard) === OWNER.relay && claimed.has(keyText(key))).length
 }
 
 /**
@@ -136,16 +137,19 @@ export async function claimRows(
   options: ApplyOptions,
 ): Promise<Claims> {
   const leaseEnd = options.clock.now() + lease
-  const claimed = rows.map((row) => ({
-    ...row,
-    shard: withOwner(row.shard, 'R', row.identity),
-    due: newFence(leaseEnd),
-    claims: row.claims + 1,
-  }))
-  const changes = claimed.map(({ key, shard, due, claims }, index): RowChange => {
-    const seenDue = rows[index]?.due
-    return { key, transition: 'claim', values: { seenDue, newShard: shard, newDue: due, claims } }
-  })
+  const claimed: PendingRow[] = []
+  const changes: RowChange[] = []
+  for (const row of rows) {
+    const shard = withOwner(row.shard, OWNER.retry, row.identity)
+    const due = newFence(leaseEnd)
+    const claims = row.claims + 1
+    claimed.push({ ...row, shard, due, claims })
+    changes.push({
+      key: row.key,
+      transition: 'claim',
+      values: { seenDue: row.due, newShard: shard, newDue: due, claims },
+    })
+  }
   const results = await applyChanges(changes, options)
   return {
     rows: claimed.filter((_, index) => results[index]?.kind === 'done'),

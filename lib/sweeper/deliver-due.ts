@@ -1,7 +1,7 @@
 import { orderRows, type PendingRow, readRow } from '../delivery/pending-row.js'
 import type { PublishPace } from '../delivery/publish-pace.js'
 import { errorName } from '../errors.js'
-import { ATTRIBUTE } from '../store/layout.js'
+import { ATTRIBUTE, OWNER, type Owner } from '../store/layout.js'
 import type { OutboxStore } from '../store/outbox-store.js'
 import {
   type IndexCursor,
@@ -190,12 +190,12 @@ class DueScan {
     this.#options = options
     const { region, shard, now, grace } = options
     const limit = Math.min(FIRST_PAGE, options.maxRows)
-    const source = (owner: 'R' | 'S' | 'P', dueAt: number): Source => ({
+    const source = (owner: Owner, dueAt: number): Source => ({
       shard: shardKey(owner, region, shard),
       before: dueBy(dueAt),
       limit,
     })
-    const all = [source('R', now), source('S', now), source('P', now - grace)]
+    const all = [source(OWNER.retry, now), source(OWNER.schedule, now), source(OWNER.relay, now - grace)]
     // Start with a random owner, in case sweeps only get through one page per shard.
     const first = Math.floor(options.random() * all.length)
     this.#sources = [...all.slice(first), ...all.slice(0, first)].filter(

@@ -1,5 +1,6 @@
 import { BATCH_STATEMENT_MAX } from '../limits.js'
 import { applyChanges } from '../store/apply-changes.js'
+import { OWNER } from '../store/layout.js'
 import type { RowChange } from '../store/outbox-store.js'
 import { type IndexEntry, indexPages, rotatedShards } from '../store/owner-index.js'
 import { fenceTime, rowIdentity, shardKey } from '../store/row.js'
@@ -18,7 +19,7 @@ export async function expireUnarchived(
   until: number,
 ): Promise<boolean> {
   const { clock, random, region } = options
-  const shards = rotatedShards(random).map((name) => shardKey('A', region, name))
+  const shards = rotatedShards(random).map((name) => shardKey(OWNER.archive, region, name))
   const filled = shards.filter((shard) => !options.empty.has(shard))
   // If the index was too large to scan, we don't know which shards have rows.
   const some = filled.length === shards.length ? filled.slice(0, 1) : filled

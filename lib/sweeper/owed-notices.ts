@@ -2,7 +2,7 @@ import type { Death } from '../dead-letter/notice.js'
 import { sendNotices } from '../dead-letter/send-notices.js'
 import { readRow } from '../delivery/pending-row.js'
 import { errorName } from '../errors.js'
-import { ATTRIBUTE } from '../store/layout.js'
+import { ATTRIBUTE, OWNER } from '../store/layout.js'
 import type { StoredRow } from '../store/outbox-store.js'
 import { type IndexEntry, indexPages, isAsIndexed, rotatedShards } from '../store/owner-index.js'
 import { dueBy, isFence, keyText, rowIdentity, shardKey } from '../store/row.js'
@@ -49,7 +49,7 @@ export async function sendOwedNotices(
   }
 
   async function ofShard(name: string): Promise<void> {
-    const shard = shardKey('N', region, name)
+    const shard = shardKey(OWNER.notice, region, name)
     if (options.empty.has(shard)) return
     const shouldStop = (): boolean => failedPages >= MAX_FAILED_PAGES || clock.now() >= until
     for await (const page of indexPages(index, { shard, before, limit: PAGE }, { shouldStop })) {

@@ -5,6 +5,7 @@ import type { Outcome } from '../../lib/delivery/outcome.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
 import type { RowChange } from '../../lib/store/outbox-store.js'
 import { fenceTime } from '../../lib/store/row.js'
+import type { TransitionValues } from '../../lib/store/transitions.js'
 import { makeRow, makeRows } from '../support/delivery/rows.js'
 import { START } from '../support/fake-clock.js'
 
@@ -18,6 +19,8 @@ const REJECTED: Outcome = { kind: 'rejected', error: ERROR }
 const SECOND = 1_000
 const MINUTE = 60 * SECOND
 const BACKOFF = { base: MINUTE, cap: 15 * MINUTE }
+
+const valuesOf = (change: RowChange | undefined): Partial<TransitionValues> => change?.values ?? {}
 
 function changeOf(row: PendingRow, outcome: Outcome, random = 0.5): RowChange | undefined {
   return settlements([row], () => outcome, {
@@ -41,7 +44,7 @@ function dueTimes(
     () => outcome,
     { now: START, random, retentionSeconds: 1, backoff: BACKOFF },
     dueAfter,
-  ).map(({ change }) => fenceTime(String(change?.values.newDue)))
+  ).map(({ change }) => fenceTime(String(valuesOf(change).newDue)))
 }
 
 describe('the step that an outcome demands', () => {
@@ -69,7 +72,7 @@ describe('the step that an outcome demands', () => {
         seenDue: row.due,
         newShard: `N${shard}`,
         newDue: expect.stringMatching(/^2026-03-01T12:00:00\.000Z#[0-9a-f]{8}$/),
-        diedAt: change?.values.newDue,
+        diedAt: valuesOf(change).newDue,
         deaths: 1,
         attempts: 1,
         failedAt: '2026-03-01T12:00:00.000Z',
@@ -114,13 +117,13 @@ describe('the step that an outcome demands', () => {
   })
 
   it('writes a fence that nobody has had', () => {
-    const fences = Array.from({ length: 100 }, () => changeOf(row, ALONG)?.values.newDue)
+    const fences = Array.from({ length: 100 }, () => valuesOf(changeOf(row, ALONG)).newDue)
     expect(new Set(fences).size).toBe(100)
   })
 
   it('keeps the error short and without payload control characters', () => {
     const error = { code: 'Odd', message: `line\n\u0000break ${'é'.repeat(600)}` }
-    const text = String(changeOf(row, { kind: 'attempt-failed', error })?.values.error)
+    const text = String(valuesOf(changeOf(row, { kind: 'attempt-failed', error })).error)
     expect(text).toMatch(/^Odd: line break é+$/)
     expect(Buffer.byteLength(text)).toBeLessThanOrEqual(512)
   })
@@ -179,7 +182,7 @@ describe('a wait by age', () => {
       backoff: BACKOFF,
       waitsByAge: true,
     })
-    return (2 * (fenceTime(String(settled?.change?.values.newDue)) - START)) / MINUTE
+    return (2 * (fenceTime(String(valuesOf(settled?.change).newDue)) - START)) / MINUTE
   }
 
   it.each([
@@ -203,7 +206,7 @@ describe('a wait by age', () => {
 describe('the back-off', () => {
   const waits = (attempts: number, random: number): number => {
     const row = makeRow({ id: 'a1', item: { obAttempts: attempts } })
-    return fenceTime(String(changeOf(row, RECORD, random)?.values.newDue)) - START
+    return fenceTime(String(valuesOf(changeOf(row, RECORD, random)).newDue)) - START
   }
 
   it.each([

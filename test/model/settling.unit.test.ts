@@ -34,7 +34,8 @@ describe('the model settles as the code does:', () => {
     const change = changeAfter(outcome)
     if (step === STEP.held) expect(change).toBeUndefined()
     else expect(change?.transition).toBe(SETTLING[step])
-    const owner = String(change?.values.newShard ?? '').slice(0, 1)
+    const owner =
+      change !== undefined && 'newShard' in change.values ? change.values.newShard.slice(0, 1) : ''
     expect(owner).toBe(step === STEP.accepted || step === STEP.held ? '' : step === STEP.rejected ? 'N' : 'R')
   })
 

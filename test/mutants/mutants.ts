@@ -27,8 +27,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     without: 'the fence',
     file: 'lib/store/transitions.ts',
-    text: "const isAsSeen: Clause = { attribute: 'due', equals: given('seenDue') }",
-    instead: 'const isAsSeen: Clause = isPending',
+    text: "const isAsSeen: Clause<'seenDue'> = { attribute: 'due', equals: given('seenDue') }",
+    instead: "const isAsSeen: Clause<'seenDue'> = isPending",
     killedBy: 'test/sweeper/claims.unit.test.ts',
   },
   {
@@ -76,7 +76,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     without: 'the look-up',
     file: 'lib/relay/triage.ts',
-    text: "else if (state.status !== 'PENDING' || owner(state) !== 'P') {",
+    text: "else if (state.status !== 'PENDING' || owner(state) !== OWNER.relay) {",
     instead: "else if (state.status === 'DEAD') {",
     killedBy: 'test/relay/look-up.unit.test.ts',
   },
@@ -139,8 +139,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     without: 'the death that a notice is about',
     file: 'lib/store/transitions.ts',
-    text: "const isThisDeath: Clause = { attribute: 'diedAt', equals: given('diedAt') }",
-    instead: "const isThisDeath: Clause = { attribute: 'status', equals: literal('DEAD') }",
+    text: "const isThisDeath: Clause<'diedAt'> = { attribute: 'diedAt', equals: given('diedAt') }",
+    instead: "const isThisDeath: Clause<'diedAt'> = { attribute: 'status', equals: literal('DEAD') }",
     killedBy: 'test/model/passes.unit.test.ts',
   },
   {
@@ -295,7 +295,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'scripts/bundle-cache.ts',
     text: 'this.#fingerprint(paths) === fingerprint',
     instead: 'true',
-    killedBy: 'test/watch/bundle-cache.unit.test.ts',
+    killedBy: 'test/local/watch/bundle-cache.unit.test.ts',
   },
   {
     without: 'strictOrder by default on a custom bus',

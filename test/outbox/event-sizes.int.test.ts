@@ -111,7 +111,7 @@ it('the largest event with the longest key and the largest failure still fits in
       key,
       transition: 'die',
       values: {
-        seenDue: row?.['obDue'],
+        seenDue: row?.['obDue'] ?? '',
         newShard: `N${row?.['obShard']?.slice(1)}`,
         newDue: diedAt,
         diedAt,

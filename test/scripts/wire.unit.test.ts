@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { notice } from '../../lib/dead-letter/notice.js'
 import { DEFAULT_KEYS } from '../../lib/environment.js'
 import { newRow } from '../../lib/store/row.js'
-import { TransitionStatements, type TransitionValues } from '../../lib/store/transition-writes.js'
-import { TRANSITIONS, type TransitionName } from '../../lib/store/transitions.js'
+import { TransitionStatements } from '../../lib/store/transition-writes.js'
+import { TRANSITIONS, type TransitionName, type TransitionValues } from '../../lib/store/transitions.js'
 import {
   committedEvents,
   eventIdOf,
@@ -18,6 +18,8 @@ import { thingHappened } from '../support/events.js'
 // The witness reads what the product writes: when that changes, it must be told here, not by a bound that is too wide.
 
 const VALUES: TransitionValues = {
+  seenStatus: 'PENDING',
+  seenShard: 'j',
   seenDue: 'a',
   newDue: 'b',
   newShard: 'c',

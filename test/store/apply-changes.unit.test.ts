@@ -29,7 +29,11 @@ class ScriptedStore extends OutboxStore {
   }
 }
 
-const change = (partition: string): RowChange => ({ key: { partition }, transition: 'publish', values: {} })
+const change = (partition: string): RowChange => ({
+  key: { partition },
+  transition: 'publish',
+  values: { publishedAt: '', expiresAt: 0 },
+})
 
 async function apply(store: ScriptedStore, names: string, time: number) {
   const clock = new FakeClock()

@@ -69,7 +69,10 @@ describe('a redrive', () => {
       .on(BatchExecuteStatementCommand)
       .resolves({ Responses: [{}, { Error: { Code: 'ConditionalCheckFailed' } }] })
     const told: RowChange = { ...redrive, transition: 'noticeSent' }
-    const other = (sort: string, change = redrive): RowChange => ({ ...change, key: { ...change.key, sort } })
+    const other = (sort: string, change: RowChange = redrive): RowChange => ({
+      ...change,
+      key: { ...change.key, sort },
+    })
     const changes = [other('1'), other('2', told), other('3'), other('4', told), other('5')]
     expect(await new OutboxStore(client, table).apply(changes)).toEqual([
       { kind: 'condition-failed' },

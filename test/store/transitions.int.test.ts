@@ -2,7 +2,7 @@ import { DeleteCommand, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib
 import { describe, expect, it } from 'vitest'
 import { OutboxStore, type RowChange } from '../../lib/store/outbox-store.js'
 import { keyAttributes, newFence, type RowKey, rowKey } from '../../lib/store/row.js'
-import type { TransitionName } from '../../lib/store/transitions.js'
+import type { TransitionName, ValuesOf } from '../../lib/store/transitions.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 // AWS behaviour relied on: a PartiQL UPDATE whose WHERE does not hold, or that finds no item, answers
@@ -51,7 +51,7 @@ const foreign = {
 }
 
 const failure = { attempts: 2, failedAt: '2026-11-30T12:00:30.000Z', error: 'InvalidArgument: it\'s "bad"' }
-const values: { readonly [Name in TransitionName]: RowChange['values'] } = {
+const values: { readonly [Name in TransitionName]: ValuesOf<Name> } = {
   publish: { publishedAt: '2026-11-30T12:00:01.000Z', expiresAt: 1_796_040_001 },
   publishForArchive: {
     publishedAt: '2026-11-30T12:00:01.000Z',
@@ -74,6 +74,9 @@ const values: { readonly [Name in TransitionName]: RowChange['values'] } = {
   expire: { expiresAt: 1_796_040_001 },
   archive: { seenDue: SEEN },
 }
+
+const change = <Name extends TransitionName>(key: RowKey, transition: Name): RowChange =>
+  ({ key, transition, values: values[transition] }) as RowChange
 
 const claimed = { ...pending, obShard: 'R#eu-west-1#11', obClaims: 1 }
 const failed = { obAttempts: 2, obFailedAt: failure.failedAt, obError: failure.error }
@@ -244,11 +247,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
 
     const store = new OutboxStore(table.client, table)
     const results = await store.apply(
-      steps.map(([transition], index) => ({
-        key: keys[index] ?? { partition: '' },
-        transition,
-        values: values[transition],
-      })),
+      steps.map(([transition], index) => change(keys[index] ?? { partition: '' }, transition)),
     )
     expect(results).toEqual(steps.map(() => ({ kind: 'done' })))
     for (const [index, key] of keys.entries())
@@ -275,11 +274,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
 
     const store = new OutboxStore(table.client, table)
     const results = await store.apply(
-      losses.map(([transition], index) => ({
-        key: keys[index] ?? { partition: '' },
-        transition,
-        values: values[transition],
-      })),
+      losses.map(([transition], index) => change(keys[index] ?? { partition: '' }, transition)),
     )
     for (const [index, key] of keys.entries()) {
       const what = losses[index]?.slice(0, 2).join(' of a row that is ')
@@ -292,11 +287,9 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
     const table = await engine.table(layout)
     const store = new OutboxStore(table.client, table)
     const results = await store.apply(
-      (Object.keys(values) as TransitionName[]).map((transition) => ({
-        key: rowKey(identity(transition), table.keys),
-        transition,
-        values: values[transition],
-      })),
+      (Object.keys(values) as TransitionName[]).map((transition) =>
+        change(rowKey(identity(transition), table.keys), transition),
+      ),
     )
     // To delete what is not there is done, or comes too late: engines differ, and either is the end of it.
     expect(results).toEqual(
@@ -344,9 +337,7 @@ describe('two workers that hold a row one after the other', () => {
     expect(taken).toEqual([{ kind: 'done' }])
     const held = await get(table, key)
     for (const transition of ['claim', 'release', 'handOver', 'handOverFailed', 'die'] as const) {
-      expect(await store.apply([{ key, transition, values: values[transition] }])).toEqual([
-        { kind: 'condition-failed' },
-      ])
+      expect(await store.apply([change(key, transition)])).toEqual([{ kind: 'condition-failed' }])
       expect(await get(table, key)).toEqual(held)
     }
 

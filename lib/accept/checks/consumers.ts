@@ -1,5 +1,5 @@
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
-import { ATTRIBUTE } from '../../store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../store/layout.js'
 import { newFence, shardKey, shardOf } from '../../store/row.js'
 import { CannotRun, type Check } from '../check.js'
 import { itemKey, RECEIPT_ATTRIBUTE } from '../probe/protocol.js'
@@ -79,7 +79,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
       const aggregateId = 'overtaken'
       // This is how a row looks after the relay has handed it over to the sweeper.
       const overwrite = {
-        [ATTRIBUTE.shard]: shardKey('R', context.output('Region'), shardOf('Standard', aggregateId)),
+        [ATTRIBUTE.shard]: shardKey(OWNER.retry, context.output('Region'), shardOf('Standard', aggregateId)),
         [ATTRIBUTE.due]: newFence(context.clock.now() + 60_000),
       }
       const events = await commit(context, 'Main', { aggregateId, overwrite }, { aggregateId, version: 2 })

@@ -1,7 +1,7 @@
 import { ListMessageMoveTasksCommand, SQSClient, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
 import { MAX_ARCHIVE_WAIT } from '../../archive/archived-event.js'
 import { errorName } from '../../errors.js'
-import { ATTRIBUTE, REPLAY_MARK } from '../../store/layout.js'
+import { ATTRIBUTE, OWNER, REPLAY_MARK } from '../../store/layout.js'
 import { newFence, shardKey, shardOf } from '../../store/row.js'
 import { CannotRun, type Check } from '../check.js'
 import { type CommittedEvent, SOURCE } from '../probe/protocol.js'
@@ -36,7 +36,7 @@ const archivedEvent = shared(async (context): Promise<{ event: CommittedEvent; i
   const overwrite = {
     [ATTRIBUTE.status]: 'PUBLISHED',
     [ATTRIBUTE.publishedAt]: new Date(longAgo).toISOString(),
-    [ATTRIBUTE.shard]: shardKey('A', context.output('Region'), shardOf('Standard', aggregateId)),
+    [ATTRIBUTE.shard]: shardKey(OWNER.archive, context.output('Region'), shardOf('Standard', aggregateId)),
     [ATTRIBUTE.due]: newFence(longAgo),
   }
   const [event] = await commit(context, 'Main', { aggregateId, overwrite })

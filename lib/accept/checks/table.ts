@@ -3,13 +3,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE } from '../../environment.js'
 import { ATTRIBUTE, PARTITION_PREFIX, type Status } from '../../store/layout.js'
 import type { StoredRow } from '../../store/outbox-store.js'
+import { isStatement, type TableLayout, TransitionStatements } from '../../store/transition-writes.js'
 import {
-  isStatement,
-  type TableLayout,
-  TransitionStatements,
+  type RowAttribute,
+  TRANSITIONS,
+  type Transition,
+  type TransitionName,
   type TransitionValues,
-} from '../../store/transition-writes.js'
-import { type RowAttribute, TRANSITIONS, type TransitionName } from '../../store/transitions.js'
+} from '../../store/transitions.js'
 import type { Check, CheckContext, Finding } from '../check.js'
 import { type Call, type CommittedEvent, itemKey } from '../probe/protocol.js'
 import { delivering, firstEvent } from './delivery.js'
@@ -120,7 +121,7 @@ async function stored(context: CheckContext, event: CommittedEvent): Promise<str
 const TIME = '2100-01-01T00:00:00.000Z'
 
 /** The shards name a Region that does not exist, so the relay and the sweeper leave these rows alone. */
-export const VALUES: Required<TransitionValues> = {
+export const VALUES: TransitionValues = {
   seenStatus: 'PENDING',
   seenShard: 'R#xx-nowhere-1#00',
   newShard: 'R#xx-nowhere-1#01',
@@ -204,7 +205,7 @@ async function runBatch(context: CheckContext, id: string, steps: readonly Step[
 }
 
 function planned({ name, before, code }: Step): StoredRow | undefined {
-  const { set, remove = [], deletes } = TRANSITIONS[name]
+  const { set, remove = [], deletes }: Transition = TRANSITIONS[name]
   if (code !== 'ok') return before
   if (deletes) return undefined
   const names = { ...ATTRIBUTE, ttl: DEFAULT_TTL_ATTRIBUTE }

@@ -9,7 +9,7 @@ import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../aws/paginate.js'
 import { isNotFound } from '../../errors.js'
 import { type Backlog, countBacklog, UNPUBLISHED_OWNERS } from '../../store/backlog.js'
-import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
+import { ATTRIBUTE, OWNER, OWNER_INDEX } from '../../store/layout.js'
 import { type IndexCursor, type IndexEntry, OwnerIndex } from '../../store/owner-index.js'
 import { keyOf, SHARD_NAMES, shardKey } from '../../store/row.js'
 import { type Clock, systemClock } from '../../util/clock.js'
@@ -140,7 +140,7 @@ async function indexSample(
   region: string,
 ): Promise<IndexSample> {
   const entries: IndexEntry[] = []
-  const shards = SHARD_NAMES.map((name) => shardKey('A', region, name))
+  const shards = SHARD_NAMES.map((name) => shardKey(OWNER.archive, region, name))
   const names = shards.map((_, place) => `:shard${place}`)
   let lookedAt = 0
   const pages = paginate(

@@ -1,5 +1,6 @@
 import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
+import { OWNER, ownerOf } from '../../store/layout.js'
 import { transitionUpdate } from '../../store/transition-writes.js'
 import { DROP } from '../../store/transitions.js'
 import { systemClock } from '../../util/clock.js'
@@ -100,7 +101,7 @@ async function dropRow(
   const { key, identity, shard, diedAt, type, errorCode } = row
   if (diedAt === undefined)
     return { row, outcome: 'skipped', why: 'its row was edited, and has no `obDiedAt`' }
-  if (!shard?.startsWith('D#'))
+  if (shard === undefined || ownerOf(shard) !== OWNER.operator)
     return {
       row,
       outcome: 'skipped',

@@ -4,7 +4,7 @@ import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
 import { ArchiveEraser, type ArchivePass } from '../../archive/archive-eraser.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { errorName } from '../../errors.js'
-import { ATTRIBUTE } from '../../store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../store/layout.js'
 import { dueBy, keyAttributes, rowKey } from '../../store/row.js'
 import { groupBy } from '../../util/collections.js'
 import { archiveBucket, archiveClient, hasArchive } from '../archive/archive.js'
@@ -87,7 +87,7 @@ async function deleteUnlessCopied(
           'NOT (begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND #due < :soon))',
         ExpressionAttributeNames: { '#shard': ATTRIBUTE.shard, '#due': ATTRIBUTE.due },
         ExpressionAttributeValues: {
-          ':notice': 'N#',
+          ':notice': `${OWNER.notice}#`,
           ':archive': 'A#',
           ':soon': dueBy(clock.now() + CLOCK_SLACK),
         },

@@ -7,7 +7,7 @@ import type { Position } from '../../consumer/order.js'
 import { metadataIn } from '../../event/detail.js'
 import { ArchiveSource } from '../../replay/archive-source.js'
 import { matchesFilters } from '../../replay/filters.js'
-import { ATTRIBUTE, OWNERS } from '../../store/layout.js'
+import { ATTRIBUTE, OWNER, OWNERS, ownerOf } from '../../store/layout.js'
 import { OutboxStore, type StoredRow } from '../../store/outbox-store.js'
 import { OwnerIndex } from '../../store/owner-index.js'
 import { keyOf, type RowKey, rowKey } from '../../store/row.js'
@@ -153,8 +153,8 @@ function statusOf(row: SelectedRow): Pick<FoundEvent, 'status' | 'note'> {
   if (status === 'PUBLISHED') return { status: 'published', note: publishedAt && `at ${publishedAt}` }
   if (status === 'DEAD') return { status: 'dead', note: failure }
   if (status !== 'PENDING') return { status: 'unknown', note: 'someone edited the row; see `outbox doctor`' }
-  if (row.shard?.startsWith('S#')) return { status: 'scheduled', note: dueAt && `for ${dueAt}` }
-  return { status: row.shard?.startsWith('R#') ? 'retrying' : 'pending', note: failure }
+  if (ownerOf(row.shard) === OWNER.schedule) return { status: 'scheduled', note: dueAt && `for ${dueAt}` }
+  return { status: ownerOf(row.shard) === OWNER.retry ? 'retrying' : 'pending', note: failure }
 }
 
 /** The archive is sorted by time, so a search reads everything in the range. Without `--since`, it reads this much. */

@@ -1,6 +1,6 @@
 import { QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../aws/paginate.js'
-import { ATTRIBUTE, type Owner, PARTITION_PREFIX } from '../../store/layout.js'
+import { ATTRIBUTE, DEAD_OWNERS, OWNER, type Owner, PARTITION_PREFIX } from '../../store/layout.js'
 import { OutboxStore } from '../../store/outbox-store.js'
 import { OwnerIndex } from '../../store/owner-index.js'
 import { keyOf, rowKey } from '../../store/row.js'
@@ -64,10 +64,10 @@ function print({ limit }: ListOptions, { rows, more, cut }: Listing, terminal: T
 }
 
 const OWNERS_OF: Readonly<Record<Exclude<ListStatus, 'published'>, readonly Owner[]>> = {
-  pending: ['P', 'R'],
-  retrying: ['R'],
-  scheduled: ['S'],
-  dead: ['N', 'D'],
+  pending: [OWNER.relay, OWNER.retry],
+  retrying: [OWNER.retry],
+  scheduled: [OWNER.schedule],
+  dead: DEAD_OWNERS,
 }
 
 /** The most index entries that a filter reads. Each costs 200 bytes plus its row. */

@@ -8,6 +8,7 @@ import { rangeAroundIds } from '../../replay/filters.js'
 import { rowItem } from '../../replay/row-source.js'
 import type { ReplayedEvent } from '../../replay/source.js'
 import type { UndeliveredEvent } from '../../replay/undelivered.js'
+import { OWNER } from '../../store/layout.js'
 import { OutboxStore } from '../../store/outbox-store.js'
 import type { IndexCursor } from '../../store/owner-index.js'
 import { aggregateKey, keyOf, keyText, type RowKey, rowIdentity, rowKey } from '../../store/row.js'
@@ -74,7 +75,7 @@ export class EventFinder {
     }
     if (this.#bucket === undefined) return keys
     // Rows that wait for the archive are still in the index.
-    return new Map([...keys, ...(await findEntries(clients, outbox, unknown, ['A'])).keys])
+    return new Map([...keys, ...(await findEntries(clients, outbox, unknown, [OWNER.archive])).keys])
   }
 
   /** A group ID is `TYPE#ID`, or a hash of that, which has no `#`. */

@@ -1,6 +1,7 @@
 import { redriveChange } from '../../dead-letter/redrive-change.js'
 import { PublishPace } from '../../delivery/publish-pace.js'
 import { applyChanges } from '../../store/apply-changes.js'
+import { DEAD_OWNERS } from '../../store/layout.js'
 import { type ChangeResult, OutboxStore, type RowChange } from '../../store/outbox-store.js'
 import { OwnerIndex } from '../../store/owner-index.js'
 import { keyText, type RowKey, regionIn, rowKey } from '../../store/row.js'
@@ -170,13 +171,13 @@ export async function chooseDead(
     const ids = possibleIds(eventIds)
     const keys =
       aggregate === undefined
-        ? [...(await findEntries(clients, outbox, ids, ['N', 'D'])).keys.values()]
+        ? [...(await findEntries(clients, outbox, ids, DEAD_OWNERS)).keys.values()]
         : ids.map((eventId) => rowKey({ ...aggregate, eventId }, outbox.keys))
     return named(store, eventIds, keys)
   }
   const rows: SelectedRow[] = []
   const selected = selectRows(
-    { owners: ['N', 'D'], type, aggregate, error },
+    { owners: DEAD_OWNERS, type, aggregate, error },
     {
       index: new OwnerIndex(clients.documents, outbox),
       store,

@@ -1,5 +1,5 @@
 import { pendingSince } from '../../store/backlog.js'
-import { OWNERS, type Owner } from '../../store/layout.js'
+import { OWNER, type Owner, ownerOf } from '../../store/layout.js'
 import type { OutboxStore } from '../../store/outbox-store.js'
 import { type IndexEntry, indexPages, type OwnerIndex } from '../../store/owner-index.js'
 import { fenceTime, keyText, rowIdentity, SHARD_NAMES, shardKey, shardOf } from '../../store/row.js'
@@ -89,7 +89,7 @@ async function* matchingRows(
     const item = items.get(keyText(key))
     const row = item === undefined ? undefined : selectedRow(key, item)
     if (row === undefined) continue
-    const owner = OWNERS.find((letter) => row.shard?.startsWith(`${letter}#`))
+    const owner = ownerOf(row.shard)
     if (owner === undefined || !owners.includes(owner)) continue
     if (isOneOf(row.type, type) && isOneOf(row.errorCode, error)) yield row
   }
@@ -156,7 +156,7 @@ async function openPartition(
   { owner, shard }: Partition,
   onCut: () => void,
 ): Promise<Source> {
-  const rest = owner === 'R' ? sortedByAge(index, shard, onCut) : inIndexOrder(index, shard)
+  const rest = owner === OWNER.retry ? sortedByAge(index, shard, onCut) : inIndexOrder(index, shard)
   return { head: (await rest.next()).value, rest }
 }
 

@@ -1,6 +1,6 @@
 import { ENVIRONMENT } from '../../environment.js'
 import { UNPUBLISHED_OWNERS } from '../../store/backlog.js'
-import { ATTRIBUTE, OWNERS } from '../../store/layout.js'
+import { ATTRIBUTE, OWNER, ownerOf } from '../../store/layout.js'
 import type { StoredRow } from '../../store/outbox-store.js'
 import { fenceTime, type RowKey, regionIn, rowKey } from '../../store/row.js'
 import { systemClock } from '../../util/clock.js'
@@ -255,20 +255,20 @@ export function nextActor(
   if (shard === undefined) return unowned(status, expiresAt)
   const at = isoTime(fenceTime(due ?? ''))
   const where = regionIn(shard) === region ? '' : ` of ${regionIn(shard) ?? 'no Region'}`
-  switch (OWNERS.find((owner) => shard.startsWith(`${owner}#`))) {
-    case 'P':
+  switch (ownerOf(shard)) {
+    case OWNER.relay:
       return { who: `the relay${where}; otherwise the sweeper takes over`, at: graceEnd(due, outbox) }
-    case 'S':
+    case OWNER.schedule:
       return { who: `the sweeper${where}, when it is due`, at }
-    case 'R':
+    case OWNER.retry:
       return claims > 0
         ? { who: `the sweeper${where}: claimed ${claims} times without a result, leased until`, at }
         : { who: `the sweeper${where}, when it is due`, at }
-    case 'N':
+    case OWNER.notice:
       return { who: `the sweeper${where}: it sends the notice to the dead-letter queue`, at: null }
-    case 'D':
+    case OWNER.operator:
       return { who: `you: fix the cause, then run ${redriveCommandLine(identity.eventId)}`, at: null }
-    case 'A':
+    case OWNER.archive:
       return { who: `the sweeper${where}: it archives the row`, at }
     default:
       return { who: 'stuck: someone edited the row; see `outbox doctor`', at: null }

@@ -1,6 +1,6 @@
 import { type DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { errorName, isConditionFailure } from '../../errors.js'
-import { OWNERS, type Owner, type Status } from '../../store/layout.js'
+import { OWNER, OWNERS, type Owner, ownerOf, type Status } from '../../store/layout.js'
 import { OutboxStore, type RowState } from '../../store/outbox-store.js'
 import { type IndexEntry, indexPages, OwnerIndex } from '../../store/owner-index.js'
 import {
@@ -36,7 +36,7 @@ interface TakeOverRowsOptions {
 
 export interface TakenRows {
   /** The number of rows taken over, by their previous owner. */
-  readonly taken: Readonly<Record<Owner, number>>
+  readonly taken: ReadonlyMap<Owner, number>
   readonly lost: number
   readonly failures: readonly Extract<TakeoverOutcome, { outcome: 'failed' }>[]
   /** False if the run was interrupted or writes to the table kept failing. */
@@ -44,7 +44,11 @@ export interface TakenRows {
 }
 
 /** Retrying rows go first, because they are older than new ones. */
-const ORDER: readonly Owner[] = ['R', 'P', ...OWNERS.filter((owner) => owner !== 'R' && owner !== 'P')]
+const ORDER: readonly Owner[] = [
+  OWNER.retry,
+  OWNER.relay,
+  ...OWNERS.filter((owner) => owner !== OWNER.retry && owner !== OWNER.relay),
+]
 const PAGE = 500
 const CONCURRENT_WRITES = 16
 /** Stop after this many failures in a row, because then the table is the problem. */
@@ -63,7 +67,7 @@ export async function takeOverRows(
 ): Promise<TakenRows> {
   const index = new OwnerIndex(documents, outbox)
   const store = new OutboxStore(documents, outbox)
-  const taken: Record<Owner, number> = { P: 0, S: 0, R: 0, N: 0, D: 0, A: 0 }
+  const taken = new Map<Owner, number>()
   const failures: Extract<TakeoverOutcome, { outcome: 'failed' }>[] = []
   let lost = 0
   let rows = 0
@@ -75,12 +79,12 @@ export async function takeOverRows(
       let isAtEnd = false
       const request = { shard: shardKey(owner, from, name), limit: PAGE }
       for await (const page of indexPages(index, request, { shouldStop: isInterrupted })) {
-        const entries = owner === 'R' ? page.entries.toSorted(byEventId) : page.entries
+        const entries = owner === OWNER.retry ? page.entries.toSorted(byEventId) : page.entries
         const outcomes = await mapConcurrently(entries, (entry) => takeOverRow(entry, options), {
           concurrency: CONCURRENT_WRITES,
         })
         for (const one of outcomes) {
-          if (one.outcome === 'taken') taken[one.owner] += 1
+          if (one.outcome === 'taken') taken.set(one.owner, (taken.get(one.owner) ?? 0) + 1)
           else if (one.outcome === 'lost') lost += 1
           else failures.push(one)
           consecutiveFailures = one.outcome === 'failed' ? consecutiveFailures + 1 : 0
@@ -120,12 +124,12 @@ const MAX_TRIES = 3
 
 /** The index has no status attribute, but the owner's letter implies the status. */
 const STATUS_OF: Readonly<Record<Owner, Status>> = {
-  P: 'PENDING',
-  S: 'PENDING',
-  R: 'PENDING',
-  N: 'DEAD',
-  D: 'DEAD',
-  A: 'PUBLISHED',
+  [OWNER.relay]: 'PENDING',
+  [OWNER.schedule]: 'PENDING',
+  [OWNER.retry]: 'PENDING',
+  [OWNER.notice]: 'DEAD',
+  [OWNER.operator]: 'DEAD',
+  [OWNER.archive]: 'PUBLISHED',
 }
 
 /**
@@ -143,7 +147,7 @@ async function takeOverRow(
   let place: ReturnType<NewPlaces['of']> | undefined
   try {
     for (let tries = 0; tries < MAX_TRIES; tries += 1) {
-      const owner = ownerIn(seen.shard)
+      const owner = ownerOf(seen.shard)
       if (owner === undefined || seen.shard === undefined || seen.due === undefined)
         return { outcome: 'failed', errorCode: 'EditedRow', identity }
       place = places.of(owner, seen.due, identity)
@@ -183,12 +187,8 @@ async function stateOf(key: RowKey, store: OutboxStore): Promise<RowState | unde
   return states.get(keyText(key))
 }
 
-function ownerIn(shard: string | undefined): Owner | undefined {
-  return OWNERS.find((letter) => shard?.startsWith(`${letter}#`))
-}
-
 function statusIn(shard: string): Status {
-  return STATUS_OF[ownerIn(shard) ?? 'P']
+  return STATUS_OF[ownerOf(shard) ?? OWNER.relay]
 }
 
 /** A row's new `obShard` and `obDue`. */
@@ -215,12 +215,12 @@ class NewPlaces {
 
   of(owner: Owner, seenDue: string, { aggregateType, aggregateId }: RowIdentity): NewPlace {
     const shard = shardOf(aggregateType, aggregateId)
-    if (owner !== 'P' && owner !== 'R')
+    if (owner !== OWNER.relay && owner !== OWNER.retry)
       return { newShard: shardKey(owner, this.#region, shard), newDue: sameTime(seenDue) }
     const aggregate = aggregateKey({ aggregateType, aggregateId })
     const due = Math.max(this.#clock.now(), (this.#lastDue.get(aggregate) ?? 0) + 1)
     this.#lastDue.set(aggregate, due)
-    return { newShard: shardKey('R', this.#region, shard), newDue: newFence(due) }
+    return { newShard: shardKey(OWNER.retry, this.#region, shard), newDue: newFence(due) }
   }
 }
 

@@ -11,7 +11,7 @@ import type { TakeoverOptions } from './command.js'
 import { type TakenRows, takeOverRows } from './take-over-rows.js'
 
 const NOTHING: TakenRows = {
-  taken: { P: 0, S: 0, R: 0, N: 0, D: 0, A: 0 },
+  taken: new Map(),
   lost: 0,
   failures: [],
   isWhole: true,
@@ -105,7 +105,7 @@ function takeoverReport(
   place: Pick<TakeoverReport, 'outbox' | 'from' | 'to'>,
   { taken, lost, failures, isWhole }: TakenRows,
 ): TakeoverReport {
-  const counts = backlogCounts((owner) => taken[owner])
+  const counts = backlogCounts((owner) => taken.get(owner) ?? 0)
   return {
     ...place,
     taken: counts,

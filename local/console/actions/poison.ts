@@ -4,7 +4,7 @@ import type { AwsClients } from '../../../lib/cli/aws/clients.js'
 import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
 import { readItem } from '../../../lib/cli/rows/read-rows.js'
 import { metadataIn, standardDetail } from '../../../lib/event/detail.js'
-import { ATTRIBUTE } from '../../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { keyAttributes, newFence, type RowKey, rowKey, shardKey, shardOf } from '../../../lib/store/row.js'
 import { isPlainObject, parseJson } from '../../../lib/util/json.js'
 import { dropOldest } from '../../cloud/recording/bounded-log.js'
@@ -88,7 +88,7 @@ export class Poison {
           [ATTRIBUTE.detail]: intended.slice(0, -1),
           [ATTRIBUTE.time]: occurredAt,
           [ATTRIBUTE.status]: 'PENDING',
-          [ATTRIBUTE.shard]: shardKey('P', await this.#clients.region(), shard),
+          [ATTRIBUTE.shard]: shardKey(OWNER.relay, await this.#clients.region(), shard),
           [ATTRIBUTE.due]: newFence(now),
         },
       }),

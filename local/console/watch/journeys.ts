@@ -1,4 +1,5 @@
 import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
+import { OWNER, ownerOf } from '../../../lib/store/layout.js'
 import { fenceTime } from '../../../lib/store/row.js'
 import { dropOldest } from '../../cloud/recording/bounded-log.js'
 import type { EventLine, EventStatus, JourneyStep } from '../console-state.js'
@@ -137,7 +138,7 @@ export function rowSteps(before: SelectedRow | undefined, row: SelectedRow, now:
     steps.push({ at: now, text: 'Its notice is in the dead-letter queue' })
   if (before?.status === 'DEAD' && row.status === 'PENDING')
     steps.push({ at: now, text: 'Redriven: the sweeper will send it on its next run' })
-  else if (row.shard?.startsWith('R#') === true && before?.shard?.startsWith('R#') !== true)
+  else if (ownerOf(row.shard) === OWNER.retry && ownerOf(before?.shard) !== OWNER.retry)
     steps.push({ at: now, text: 'Handed over to the sweeper' })
   if (publishedAt !== '' && publishedAt !== before?.publishedAt)
     steps.push({ at: Date.parse(publishedAt) || now, text: 'Its row is marked PUBLISHED' })
@@ -145,7 +146,7 @@ export function rowSteps(before: SelectedRow | undefined, row: SelectedRow, now:
 }
 
 function hasNotice({ shard }: SelectedRow): boolean {
-  return shard?.startsWith('D#') === true
+  return ownerOf(shard) === OWNER.operator
 }
 
 /** Converts a row to an entry for the page's lists. */
@@ -169,6 +170,6 @@ function statusOf({ status, shard = '' }: SelectedRow): EventStatus {
   if (status === 'DEAD') return 'dead'
   if (status === 'PUBLISHED') return 'published'
   if (status !== 'PENDING') return 'unknown'
-  if (shard.startsWith('R#')) return 'retrying'
-  return shard.startsWith('S#') ? 'scheduled' : 'pending'
+  if (ownerOf(shard) === OWNER.retry) return 'retrying'
+  return ownerOf(shard) === OWNER.schedule ? 'scheduled' : 'pending'
 }

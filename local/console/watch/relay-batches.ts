@@ -2,6 +2,7 @@ import { GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import type { AwsClients } from '../../../lib/cli/aws/clients.js'
 import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
 import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
+import { OWNER, ownerOf } from '../../../lib/store/layout.js'
 import { dueBy } from '../../../lib/store/row.js'
 import type { InvocationChange } from '../../cloud/index.js'
 import type { Journeys } from './journeys.js'
@@ -60,7 +61,7 @@ export class RelayBatches {
    */
   #isOwnedByRelay(eventId: string): boolean {
     const { row, isGone = false } = this.#journeys.find(eventId) ?? {}
-    return !isGone && (row === undefined || row.shard?.startsWith('P#') === true)
+    return !isGone && (row === undefined || ownerOf(row.shard) === OWNER.relay)
   }
 
   #of(environmentId: string | undefined): Batch | undefined {
@@ -109,5 +110,5 @@ export async function relayRecordAge(
 export function tooOld(recordAge: number, now: number): (row: Pick<SelectedRow, 'shard' | 'due'>) => boolean {
   // While the relay owns a row, its due time is the time it was written.
   const limit = dueBy(now - recordAge)
-  return ({ shard, due }) => shard?.startsWith('P#') === true && due !== undefined && due < limit
+  return ({ shard, due }) => ownerOf(shard) === OWNER.relay && due !== undefined && due < limit
 }

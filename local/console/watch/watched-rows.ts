@@ -3,7 +3,8 @@ import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
 import { readRows } from '../../../lib/cli/rows/read-rows.js'
 import { type SelectedRow, selectedRow } from '../../../lib/cli/rows/row-summary.js'
 import type { KeyNames } from '../../../lib/environment.js'
-import { OWNERS, type Owner, PARTITION_PREFIX } from '../../../lib/store/layout.js'
+import { backlogCounts } from '../../../lib/store/backlog.js'
+import { OWNER, type Owner, ownerOf, PARTITION_PREFIX } from '../../../lib/store/layout.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { fenceTime, keyText, type RowKey, rowIdentity } from '../../../lib/store/row.js'
 import type { RowCounts } from '../console-state.js'
@@ -103,9 +104,9 @@ export class OpenRows {
   /** Records the row's current state. @param isNew whether the row was just created */
   set(row: SelectedRow, isNew: boolean): void {
     const key = keyText(row.key)
-    const owner = OWNERS.find((letter) => row.shard?.startsWith(`${letter}#`))
+    const owner = ownerOf(row.shard)
     // A row that is waiting for the archive has been published.
-    if (owner === undefined || owner === 'A') {
+    if (owner === undefined || owner === OWNER.archive) {
       const wasOpen = this.#rows.delete(key)
       // The status is checked, because a handwritten row can have no owner without being published.
       if (row.status === 'PUBLISHED' && (wasOpen || isNew)) this.#published += 1
@@ -119,20 +120,21 @@ export class OpenRows {
 
   /** @param isTooOld whether a row is too old for the relay */
   counts(isTooOld: (row: SelectedRow) => boolean): RowCounts {
-    const counts: Record<Owner, number> = { P: 0, S: 0, R: 0, N: 0, D: 0, A: 0 }
+    const counts = new Map<Owner, number>()
     let oldest = Number.POSITIVE_INFINITY
     let tooOld = 0
     for (const { owner, row } of this.#rows.values()) {
-      counts[owner] += 1
+      counts.set(owner, (counts.get(owner) ?? 0) + 1)
       if (isTooOld(row)) tooOld += 1
-      if (owner === 'P' || owner === 'R') oldest = Math.min(oldest, row.writtenAt ?? oldest)
+      if (owner === OWNER.relay || owner === OWNER.retry) oldest = Math.min(oldest, row.writtenAt ?? oldest)
     }
+    const { pending, retrying, scheduled, dead } = backlogCounts((owner) => counts.get(owner) ?? 0)
     return {
-      pending: counts.P + counts.R,
-      retrying: counts.R,
+      pending,
+      retrying,
       tooOld,
-      scheduled: counts.S,
-      dead: counts.N + counts.D,
+      scheduled,
+      dead,
       published: this.#published,
       oldestPendingAt: Number.isFinite(oldest) ? oldest : null,
     }
@@ -141,7 +143,7 @@ export class OpenRows {
   /** Returns the dead rows, most recently dead first. */
   dead(limit: number): readonly SelectedRow[] {
     return [...this.#rows.values()]
-      .flatMap(({ owner, row }) => (owner === 'N' || owner === 'D' ? [row] : []))
+      .flatMap(({ owner, row }) => (owner === OWNER.notice || owner === OWNER.operator ? [row] : []))
       .sort((a, b) => diedAt(b) - diedAt(a))
       .slice(0, limit)
   }

@@ -106,7 +106,7 @@ describe('checks', () => {
     ],
   ])('%s: a problem', async (check, world, what) => {
     expect(await finding(check, world)).toEqual([
-      { check, result: 'problem', what, repair: expect.any(String) },
+      { check, result: 'problem', what, mend: expect.any(String) },
     ])
   })
 

@@ -30,7 +30,7 @@ describe("the table's settings", () => {
     ['strong consistency', { table: { MultiRegionConsistency: 'STRONG' } }, 'problem', /transaction fails/],
   ])('are reported for %s', async (_, world, result, what) => {
     expect(await finding('table settings', world)).toMatchObject([
-      { result, what: expect.stringMatching(what), repair: expect.any(String) },
+      { result, what: expect.stringMatching(what), mend: expect.any(String) },
     ])
   })
 
@@ -79,6 +79,6 @@ it.each<[string, World, string]>([
   ["another table's stream", { mapping: { EventSourceArn: 'arn:table/tables/stream/1' } }, 'pass this table'],
 ])('names a step that works for a relay that reads %s', async (_, world, step) => {
   expect(await finding('mapping source', world)).toMatchObject([
-    { result: 'problem', repair: expect.stringContaining(step) },
+    { result: 'problem', mend: expect.stringContaining(step) },
   ])
 })

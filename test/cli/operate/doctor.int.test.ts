@@ -92,7 +92,7 @@ it('tells which action whoever asks may not do, and what is not known without a 
     check,
     result: 'unknown',
     what: `You lack permission for ${action}`,
-    repair: `add ${action} to your role`,
+    mend: `add ${action} to your role`,
   })
   expect(findings).toEqual(
     expect.arrayContaining([

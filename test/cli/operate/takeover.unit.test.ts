@@ -207,7 +207,7 @@ describe('takeover', () => {
       ...options,
       isInterrupted: () => writes.length > 0,
     })
-    expect(interrupted).toMatchObject({ isWhole: false, taken: { R: 1, P: 0 } })
+    expect(interrupted).toMatchObject({ isWhole: false, taken: new Map([['R', 1]]) })
   })
 
   it('asks, refuses its own Region, and changes nothing in a dry run', async () => {

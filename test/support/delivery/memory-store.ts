@@ -9,7 +9,12 @@ import {
   type StoredRow,
 } from '../../../lib/store/outbox-store.js'
 import { keyText, type RowKey } from '../../../lib/store/row.js'
-import { type Operand, type RowAttribute, TRANSITIONS } from '../../../lib/store/transitions.js'
+import {
+  type Operand,
+  type RowAttribute,
+  TRANSITIONS,
+  type TransitionValues,
+} from '../../../lib/store/transitions.js'
 
 type Item = Record<string, unknown>
 
@@ -95,7 +100,7 @@ export class MemoryStore extends OutboxStore {
     const { set, remove, when, deletes } = TRANSITIONS[transition]
     const item = this.get(key)
     const operandValue = (operand: Operand): unknown =>
-      'literal' in operand ? operand.literal : values[operand.parameter]
+      'literal' in operand ? operand.literal : (values as TransitionValues)[operand.parameter]
     const holds =
       item !== undefined &&
       when.every((clause) => {

@@ -1,7 +1,7 @@
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { ENVIRONMENT } from '../../../environment.js'
 import { errorName } from '../../../errors.js'
-import { archivePrefix } from '../../../store/layout.js'
+import { archivePrefix, OWNER } from '../../../store/layout.js'
 import { OwnerIndex } from '../../../store/owner-index.js'
 import { fenceTime, SHARD_NAMES, shardKey } from '../../../store/row.js'
 import { mapConcurrently } from '../../../util/collections.js'
@@ -85,7 +85,7 @@ async function firstDues({ clients, outbox, region }: DoctorContext): Promise<re
   const index = new OwnerIndex(clients.documents, outbox)
   const pages = await mapConcurrently(
     SHARD_NAMES,
-    (name) => index.page({ shard: shardKey('A', region, name), limit: 1 }),
+    (name) => index.page({ shard: shardKey(OWNER.archive, region, name), limit: 1 }),
     { concurrency: CONCURRENT_SHARDS },
   )
   return pages

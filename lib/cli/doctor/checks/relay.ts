@@ -1,5 +1,5 @@
 import { isNotFound } from '../../../errors.js'
-import { ATTRIBUTE } from '../../../store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../../store/layout.js'
 import { parseJson } from '../../../util/json.js'
 import { type Check, ok, problem, undoManualChange } from '../check.js'
 
@@ -52,7 +52,7 @@ export const mappingFilter: Check = {
   run: async ({ mapping, outbox, region }) => {
     const { FilterCriteria } = await mapping()
     const patterns = (FilterCriteria?.Filters ?? []).map(({ Pattern = '' }) => Pattern)
-    const prefix = `P#${region}#`
+    const prefix = `${OWNER.relay}#${region}#`
     const wanted = JSON.stringify({ [ATTRIBUTE.shard]: { S: [{ prefix }] } })
     if (
       patterns.length === 1 &&

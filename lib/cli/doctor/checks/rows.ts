@@ -1,5 +1,6 @@
 import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
 import { findStrays } from '../../../store/backlog.js'
+import { OWNER } from '../../../store/layout.js'
 import { regionIn, rowIdentity } from '../../../store/row.js'
 import { groupBy } from '../../../util/collections.js'
 import { queueAttributes } from '../../aws/queues.js'
@@ -57,7 +58,7 @@ export const strayRows: Check = {
     })
     return problem(
       `An invalid owner, shard or due time hides ${plural(strays.length, 'row')} from the sweeper: ${ids.join(', ')}`,
-      `set obShard to R#${region}#00 and obDue to a time such as 2026-11-30T12:00:00.000Z#0badcafe, so that the sweeper finds them`,
+      `set obShard to ${OWNER.retry}#${region}#00 and obDue to a time such as 2026-11-30T12:00:00.000Z#0badcafe, so that the sweeper finds them`,
     )
   },
 }
