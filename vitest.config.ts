@@ -108,12 +108,16 @@ const config: ViteUserConfig = defineConfig({
       unitTests('constructs', { include: CONSTRUCTS }),
       integrationTests('end-to-end', 0, [END_TO_END]),
       integrationTests('integration-guarantees', 1, ['test/guarantees/**/*.int.test.ts']),
-      integrationTests('integration-local', 2, ['test/local/**/*.int.test.ts']),
+      integrationTests('integration-local', 2, ['test/local/cloud/**/*.int.test.ts']),
       // One worker more than CI has cores, because many of these files wait for npm, long polls or rate limits.
       integrationTests(
         'integration',
         3,
-        ['test/!(guarantees|local|interleaving)/**/*.int.test.ts', `!${END_TO_END}`],
+        [
+          'test/!(guarantees|local|interleaving)/**/*.int.test.ts',
+          'test/local/!(cloud)/**/*.int.test.ts',
+          `!${END_TO_END}`,
+        ],
         3,
       ),
       // These tests mock modules, which would affect other files in the same process. So they get their own project.

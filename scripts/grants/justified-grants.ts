@@ -8,7 +8,7 @@ const OWN_INTERFACES =
   "Lambda makes a function's network interfaces in its role's name, and the local cloud has no network."
 const BY_CLI = 'The test of two Regions redrives by the CLI; redriven.int.test.ts does by the queue.'
 const EVERY_WRITE =
-  'grantWrite lets a service write as it needs to; test/local/iam/writers.int.test.ts tries each.'
+  'grantWrite lets a service write as it needs to; test/local/cloud/iam/writers.int.test.ts tries each.'
 
 /** Grants that no test uses, each with its reason. An entry that is not needed is an error. */
 export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {

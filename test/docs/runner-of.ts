@@ -12,7 +12,7 @@ const RUNNERS: readonly Runner[] = [
   { command: /^npm ci$|^npm run (check|demo)$/, by: '.ci/run' },
   { command: /^npm test$/, by: 'package.json' },
   { command: /^npm run (chaos|try-package|bench|model|format|check:full)\b/, by: 'CONTRIBUTING.md' },
-  { command: /^npm start$|^npx outbox local --watch/, by: 'test/watch/watch-command.int.test.ts' },
+  { command: /^npm start$|^npx outbox local --watch/, by: 'test/local/watch/watch-command.int.test.ts' },
   { command: /^npm run accept -- --local$/, by: 'test/accept/local-run.int.test.ts' },
   { command: /^npm run accept -- --profile /, by: 'test/accept/accept.int.test.ts' },
 
@@ -31,7 +31,7 @@ const RUNNERS: readonly Runner[] = [
   { command: /^npx outbox (?!local\b)/, by: 'test/docs/operators-pages.int.test.ts' },
   { command: /^npx outbox local\b/, by: 'test/docs/getting-started.int.test.ts' },
   // Requests to the example, as `npm start` runs it.
-  { command: /^curl .*\$\{ORDERS_URL\}/, by: 'test/local/synthesised-app.int.test.ts' },
+  { command: /^curl .*\$\{ORDERS_URL\}/, by: 'test/local/cloud/synthesised-app.int.test.ts' },
 ]
 
 /** Undefined when nobody runs it. */

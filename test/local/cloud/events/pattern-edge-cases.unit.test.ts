@@ -1,0 +1,114 @@
+import { describe, expect, it } from 'vitest'
+import { compilePattern, compilePatternText } from '../../../../local/cloud/events/pattern/event-pattern.js'
+
+// The expected results follow AWS's rule library: https://github.com/aws/event-ruler
+
+const ABSENT = [{ exists: false }]
+
+describe('`exists: false` looks only at the array elements that earlier paths chose', () => {
+  it.each<[object, object, boolean]>([
+    [{ b: ['x'], c: ABSENT }, [{ b: 'x' }, { c: 1 }], true],
+    [{ c: ABSENT, b: ['x'] }, [{ c: 1 }, { b: 'x' }], true],
+    [{ b: ['x'], c: ABSENT }, [{ b: 'x', c: 1 }, { b: 'y' }], false],
+    [{ b: ['x'], c: ABSENT }, [{ b: 'x', c: 1 }, { b: 'x' }], true],
+    [{ b: ['x'], c: [2, ...ABSENT] }, [{ b: 'x' }, { c: 2 }], true],
+    [{ b: ['x'], c: [2, ...ABSENT] }, [{ b: 'x', c: 1 }, { c: 2 }], false],
+    [{ b: ['x'], c: { d: ABSENT } }, [{ b: 'x', c: [{}, { d: 1 }] }], false],
+    // No element has been chosen yet when the absent path sorts first.
+    [{ c: ['x'], b: ABSENT }, [{ c: 'x' }, { b: 1 }], false],
+    [{ b: ['x'], C: ABSENT }, [{ b: 'x' }, { C: 1 }], false],
+    [{ c: ABSENT }, [{ b: 'x' }, { c: 1 }], false],
+  ])('%j on %j: %s', (pattern, elements, expected) => {
+    expect(compilePattern({ a: pattern }).matches({ a: elements })).toBe(expected)
+  })
+
+  it('does not try every combination of unrelated arrays', () => {
+    const fields = (value: unknown): object =>
+      Object.fromEntries([...'abcdefgh'].map((name) => [name, value]))
+    const pattern = compilePattern({ ...fields({ n: [1] }), z: ABSENT })
+    expect(pattern.matches({ ...fields(Array(100).fill({ n: 1 })), z: 1 })).toBe(false)
+  })
+})
+
+describe('ignoring case, each character of the pattern matches its own lower and upper case', () => {
+  it.each([
+    ['ς', 'Σ', true],
+    ['σ', 'Σ', true],
+    ['ς', 'σ', false],
+    ['σ', 'ς', false],
+    ['ΟΔΟΣ', 'οδοσ', true],
+    ['ΟΔΟΣ', 'οδος', false],
+    ['ß', 'SS', true],
+    ['ß', 'ss', false],
+    ['SS', 'ß', false],
+    ['a.(😀', 'A.(😀', true],
+    ['a.', 'ab', false],
+  ])('%s and %s: %s', (text, value, expected) => {
+    const ignoringCase = { 'equals-ignore-case': text }
+    const matches = (expression: object, x: string): boolean =>
+      compilePattern({ x: [expression] }).matches({ x })
+    expect(matches(ignoringCase, value)).toBe(expected)
+    expect(matches({ prefix: ignoringCase }, `${value}α`)).toBe(expected)
+    expect(matches({ suffix: ignoringCase }, `α${value}`)).toBe(expected)
+    expect(matches({ 'anything-but': ignoringCase }, value)).toBe(!expected)
+  })
+})
+
+describe('a repeated key', () => {
+  const OBJECTS = '{"d":{"a":[1]},"d":{"b":[2]}}'
+  const ORS = '{"$or":[{"a":[1]},{"b":[1]}],"$or":[{"c":[1]},{"d":[1]}]}'
+  const LISTS = '{"a":[1],"a":[2]}'
+
+  it.each([
+    [OBJECTS, { d: { a: 1, b: 2 } }, true],
+    [OBJECTS, { d: { a: 1 } }, false],
+    [OBJECTS, { d: { b: 2 } }, false],
+    [ORS, { a: 1, d: 1 }, true],
+    [ORS, { d: 1 }, false],
+    // Only a second list for the same path replaces the first.
+    [LISTS, { a: 1 }, false],
+    [LISTS, { a: 2 }, true],
+  ])('%s on %j: %s', (text, event, expected) => {
+    expect(compilePatternText(text).matches(event)).toBe(expected)
+  })
+
+  it.each([
+    ['{"a":[],"a":[1]}', 'Empty arrays are not allowed'],
+    ['{"a":[{"prefix":"x","prefix":"y"}]}', 'Only one key allowed'],
+    ['{"a":[{"anything-but":{"prefix":"x","prefix":"y"}}]}', 'Only one key allowed'],
+  ])('does not hide an error: %s', (text, reason) => {
+    expect(() => compilePatternText(text)).toThrow(reason)
+  })
+})
+
+describe.each(['prefix', 'exactly', '>=', 'regex', 'date-after'])('the reserved name %s', (name) => {
+  const field = { [name]: ['x'] }
+
+  it.each([field, { a: field }, { a: { b: field } }, { $or: [{ a: field }, { b: [1] }] }])(
+    'is rejected in a branch: %j',
+    (branch) => {
+      expect(() => compilePattern({ $or: [{ z: [1] }, branch] })).toThrow(
+        expect.objectContaining({ code: 'InvalidEventPatternException' }),
+      )
+    },
+  )
+
+  it('is an ordinary field outside $or', () => {
+    expect(compilePattern({ [name]: { $or: [{ a: [1] }, { b: [1] }] } }).matches({ [name]: { a: 1 } })).toBe(
+      true,
+    )
+  })
+})
+
+describe('a field with an empty name', () => {
+  it.each([
+    [{ '': [1] }, { '': 1 }, true],
+    [{ d: { '': { a: [1] } } }, { d: { '': { a: 1 } } }, true],
+    [{ a: [1] }, { '': { a: 1 } }, false],
+    [{ '.a': [1] }, { '': { a: 1 } }, true],
+    [{ '': { a: { b: [1] } } }, { '': { a: { b: 1 } } }, true],
+    [{ '': { a: [1] } }, { a: 1 }, true],
+  ])('%j on %j: %s', (pattern, event, expected) => {
+    expect(compilePattern(pattern).matches(event)).toBe(expected)
+  })
+})

@@ -1,0 +1,126 @@
+import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
+import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { ClientConfig } from '../../../../local/cloud/index.js'
+import { functionOf, trust } from './function-with-role.js'
+import { type RoleCloud, startRoleCloud } from './role-clouds.js'
+
+const UNKNOWN = 'arn:aws:iam::000000000000:policy/limits-of-elsewhere'
+const WIDE = { Effect: 'Allow', Action: ['events:PutEvents', 'sqs:SendMessage'], Resource: '*' }
+
+const policy = (...Statement: readonly unknown[]): unknown => ({
+  Type: 'AWS::IAM::ManagedPolicy',
+  Properties: { PolicyDocument: { Statement } },
+})
+
+/** A function whose role may publish and send, with a permissions boundary. */
+const bounded = (name: string, boundary: unknown): Readonly<Record<string, unknown>> => ({
+  [`${name}Role`]: {
+    Type: 'AWS::IAM::Role',
+    Properties: {
+      AssumeRolePolicyDocument: trust('lambda.amazonaws.com'),
+      Policies: [{ PolicyName: 'own', PolicyDocument: { Statement: WIDE } }],
+      PermissionsBoundary: boundary,
+    },
+  },
+  [name]: functionOf({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] }),
+})
+
+let shop: RoleCloud
+
+beforeAll(async () => {
+  shop = await startRoleCloud(
+    {
+      Queue: { Type: 'AWS::SQS::Queue' },
+      QueuePolicy: {
+        Type: 'AWS::SQS::QueuePolicy',
+        Properties: {
+          Queues: [{ Ref: 'Queue' }],
+          PolicyDocument: {
+            Statement: {
+              Effect: 'Allow',
+              Principal: {
+                AWS: ['Limited', 'Denied'].map((name) => ({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] })),
+              },
+              Action: 'sqs:ReceiveMessage',
+              Resource: { 'Fn::GetAtt': ['Queue', 'Arn'] },
+            },
+          },
+        },
+      },
+      SendOnly: policy({ Effect: 'Allow', Action: ['sqs:SendMessage', 'sqs:PurgeQueue'], Resource: '*' }),
+      NotPublish: policy(
+        { Effect: 'Allow', Action: '*', Resource: '*' },
+        { Effect: 'Deny', Action: 'events:PutEvents', Resource: '*' },
+      ),
+      WarehouseOnly: policy({
+        Effect: 'Allow',
+        Action: 'events:PutEvents',
+        Resource: '*',
+        Condition: { StringEquals: { 'events:source': 'warehouse' } },
+      }),
+      ...bounded('Limited', { Ref: 'SendOnly' }),
+      ...bounded('Denied', { Ref: 'NotPublish' }),
+      ...bounded('OtherSource', { Ref: 'WarehouseOnly' }),
+      ...bounded('Administrator', 'arn:aws:iam::aws:policy/AdministratorAccess'),
+      ...bounded('Unknown', UNKNOWN),
+    },
+    { Unlimited: [WIDE] },
+  )
+})
+
+afterAll(() => shop?.stop())
+
+const CALLS: Readonly<Record<string, (config: ClientConfig) => Promise<unknown>>> = {
+  PutEvents: async (config) => {
+    const { Entries } = await new EventBridgeClient(config).send(
+      new PutEventsCommand({ Entries: [{ Source: 'shop', DetailType: 'Sold', Detail: '{}' }] }),
+    )
+    if (Entries?.[0]?.ErrorCode !== undefined) throw new Error(Entries[0].ErrorCode)
+  },
+  SendMessage: (config) =>
+    new SQSClient(config).send(
+      new SendMessageCommand({ QueueUrl: shop.cloud.physicalId('Queue'), MessageBody: 'x' }),
+    ),
+  ReceiveMessage: (config) =>
+    new SQSClient(config).send(
+      new ReceiveMessageCommand({ QueueUrl: shop.cloud.physicalId('Queue'), WaitTimeSeconds: 0 }),
+    ),
+}
+
+const NOT_WITHIN = (action: string): string => `because no permissions boundary allows the ${action} action`
+
+it.each([
+  ['Unlimited', 'PutEvents', 'allowed'],
+  ['Limited', 'PutEvents', NOT_WITHIN('events:PutEvents')],
+  ['Limited', 'SendMessage', 'allowed'],
+  // The queue's policy names the role, not its session.
+  ['Limited', 'ReceiveMessage', NOT_WITHIN('sqs:receivemessage')],
+  ['Denied', 'PutEvents', 'with an explicit deny in a permissions boundary'],
+  ['Denied', 'ReceiveMessage', 'allowed'],
+  ['OtherSource', 'PutEvents', 'NotAuthorizedForSourceException'],
+  ['Administrator', 'PutEvents', 'allowed'],
+  // A boundary grants nothing.
+  [
+    'Administrator',
+    'ReceiveMessage',
+    'because no identity-based policy allows the sqs:receivemessage action',
+  ],
+  ['Unknown', 'PutEvents', 'allowed'],
+  ['Unknown', 'SendMessage', 'allowed'],
+])('%s: %s is %s', async (role, call, expected) => {
+  const config = await shop.cloud.clientConfigAs(role)
+  const answer = await CALLS[call]?.(config).then(
+    () => 'allowed',
+    ({ message }: Error) => message,
+  )
+  expect(answer).toContain(expected)
+})
+
+it('a boundary that is not of the templates limits nothing, and a warning says so once', () => {
+  expect(shop.cloud.warnings().filter((text) => text.includes('boundary'))).toEqual([
+    expect.stringMatching(
+      `does not know ${UNKNOWN}, the permissions boundary of .*The boundary is not enforced`,
+    ),
+  ])
+})

@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest'
+import { ResourceIndex, type RunningResource } from '../../../local/cloud/assembly/deployed-stack.js'
+
+const table = (constructPath?: string): RunningResource => ({
+  logicalId: 'Table1',
+  type: 'AWS::DynamoDB::Table',
+  stackName: 'Shop',
+  ref: 'Shop-Table1',
+  attributes: {},
+  ...(constructPath === undefined ? {} : { constructPath }),
+})
+const messageFor = (resource: RunningResource): unknown => {
+  try {
+    return new ResourceIndex(() => [{ stackName: 'Shop', resources: [resource], outputs: {} }]).find(
+      'Shop/Table',
+    )
+  } catch (error) {
+    return String(error)
+  }
+}
+
+it('a template without construct paths is told how to get them', () => {
+  expect(messageFor(table())).toContain("context: { 'aws:cdk:enable-path-metadata': true }")
+  expect(messageFor(table('Shop/Carts/Resource'))).not.toContain('path-metadata')
+})

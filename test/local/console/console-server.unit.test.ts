@@ -1,0 +1,119 @@
+import { once } from 'node:events'
+import { get, request } from 'node:http'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { ConsoleServer } from '../../../local/console/server/console-server.js'
+import { StateStream } from '../../../local/console/server/state-stream.js'
+
+let text = '{"n":1}'
+const states = new StateStream(() => text)
+const act = vi.fn(async () => 'done')
+const running: ConsoleServer[] = []
+
+async function start(port = 0): Promise<string> {
+  const server = new ConsoleServer({
+    assets: new Map([['/', { type: 'text/html', body: Buffer.from('<!doctype html>') }]]),
+    states,
+    history: async () => [],
+    queues: async () => [],
+    open: async (eventId) => (eventId === 'unknown' ? undefined : { eventId }),
+    act,
+  })
+  const url = await server.start(port)
+  running.push(server)
+  return url
+}
+
+afterEach(async () => {
+  for (const server of running.splice(0)) await server.stop()
+  act.mockClear()
+})
+
+const json = { 'content-type': 'application/json' }
+
+describe('the server of the console', () => {
+  it('does what its own page posts, and says what came of it', async () => {
+    const url = await start()
+    const headers = { ...json, origin: new URL(url).origin }
+    const response = await fetch(`${url}actions/advance`, { method: 'POST', headers, body: '{"minutes":1}' })
+    expect(await response.json()).toEqual({ message: 'done' })
+    expect(act).toHaveBeenCalledWith('advance', { minutes: 1 })
+  })
+
+  it('says that it failed, and why, when AWS did not do it', async () => {
+    const url = await start()
+    act.mockRejectedValueOnce(Object.assign(new Error('Slow down.'), { name: 'ThrottlingException' }))
+    const headers = { ...json, origin: new URL(url).origin }
+    const response = await fetch(`${url}actions/redrive`, { method: 'POST', headers, body: '{}' })
+    expect(response.status).toBe(500)
+    expect(await response.json()).toEqual({ message: 'That did not work. ThrottlingException: Slow down.' })
+  })
+
+  it('changes nothing for a GET, a foreign page or a foreign name', async () => {
+    const url = await start()
+    expect((await fetch(`${url}actions/advance`)).status).toBe(404)
+    const origin = 'https://evil.example'
+    const posted = await fetch(`${url}actions/advance`, {
+      method: 'POST',
+      headers: { ...json, origin },
+      body: '{}',
+    })
+    expect(posted.status).toBe(403)
+    // fetch() does not let one choose the name.
+    const asked = request(`${url}actions/advance`, {
+      method: 'POST',
+      headers: { ...json, host: 'evil.example', origin: 'http://evil.example' },
+    }).end('{}')
+    const [answer] = await once(asked, 'response')
+    expect(answer.statusCode).toBe(403)
+    answer.resume()
+    expect(act).not.toHaveBeenCalled()
+  })
+
+  it('lets the page load nothing from elsewhere and run no script but its own', async () => {
+    const { headers } = await fetch(await start())
+    expect(headers.get('content-security-policy')).toMatch(
+      /^default-src 'none'; script-src 'self'; style-src 'self';.*frame-ancestors 'none'$/,
+    )
+    expect(headers.get('x-content-type-options')).toBe('nosniff')
+    expect(headers.get('access-control-allow-origin')).toBeNull()
+  })
+
+  it('tells of an event as JSON, and that it knows none', async () => {
+    const url = await start()
+    for (const eventId of ['known', '..', '100 %?&/', 'é'.repeat(500)]) {
+      const response = await fetch(`${url}event?${new URLSearchParams({ id: eventId })}`)
+      expect(await response.json()).toEqual({ eventId })
+    }
+    expect((await fetch(`${url}event?id=unknown`)).status).toBe(404)
+    expect((await fetch(`${url}event?id=%zz`)).status).toBe(200)
+  })
+
+  it('says which port is taken, and what to do', async () => {
+    const port = Number(new URL(await start()).port)
+    await expect(start(port)).rejects.toThrow(
+      `Port ${port} is taken: give the console another one with --console-port`,
+    )
+  })
+
+  it('sends each listener the newest state, forgets who left, and ends with those who listen', async () => {
+    const url = await start()
+    const first = get(`${url}state`)
+    const second = get(`${url}state`)
+    const [[one], [two]] = await Promise.all([once(first, 'response'), once(second, 'response')])
+    expect(String((await once(one, 'data'))[0])).toBe('data: {"n":1}\n\n')
+    await once(two, 'data')
+    expect(states.listeners).toBe(2)
+    // Who is cut off in the middle of an answer is told so.
+    for (const end of [first, second, one, two]) end.on('error', () => undefined)
+    first.destroy()
+    await vi.waitFor(() => expect(states.listeners).toBe(1))
+
+    text = '{"n":2}'
+    states.publish()
+    expect(String((await once(two, 'data'))[0])).toBe('data: {"n":2}\n\n')
+    const closed = new Promise((resolve) => two.on('close', resolve))
+    await running.pop()?.stop()
+    await closed
+    await vi.waitFor(() => expect(states.listeners).toBe(0))
+  })
+})

@@ -1,0 +1,49 @@
+import { GetEventSourceMappingCommand, LambdaClient } from '@aws-sdk/client-lambda'
+import { mockClient } from 'aws-sdk-client-mock'
+import { expect, it } from 'vitest'
+import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
+import { newFence } from '../../../lib/store/row.js'
+import { leftToSweeper } from '../../../local/console/actions/console-actions.js'
+import { relayRecordAge, tooOld } from '../../../local/console/watch/relay-batches.js'
+import type { WatchedOutbox } from '../../../local/console/watch/watched-outbox.js'
+import { OpenRows } from '../../../local/console/watch/watched-rows.js'
+
+const HOUR = 3_600_000
+
+function row(owner: string, writtenAt: number): SelectedRow {
+  const identity = { aggregateType: 'Order', aggregateId: '1', eventId: `${owner}${writtenAt}` }
+  const key = { partition: 'OUTBOX#Order#1', sort: identity.eventId }
+  const due = newFence(writtenAt)
+  return { key, identity, status: 'PENDING', shard: `${owner}#us-east-1#01`, due, attempts: 0 }
+}
+
+it('are the rows of the relay of which Lambda drops the records', () => {
+  const rows = new OpenRows()
+  for (const [owner, writtenAt] of [
+    ['P', HOUR - 1],
+    ['P', HOUR + 1],
+    ['R', 0],
+    ['S', 0],
+  ] as const)
+    rows.set(row(owner, writtenAt), true)
+  expect(rows.counts(tooOld(HOUR, 2 * HOUR))).toMatchObject({ pending: 3, retrying: 1, tooOld: 1 })
+})
+
+it.each([
+  [3_600, HOUR],
+  [-1, 24 * HOUR],
+])('of a mapping with a maximum record age of %i s those older than %i ms', async (seconds, expected) => {
+  const lambda = new LambdaClient({ region: 'us-east-1' })
+  mockClient(lambda).on(GetEventSourceMappingCommand).resolves({ MaximumRecordAgeInSeconds: seconds })
+  expect(await relayRecordAge({ lambda }, { relayMappingId: 'id' })).toBe(expected)
+})
+
+it.each([
+  [0, undefined],
+  [1, '1 event is too old for the relay: the sweeper sends it 1 h 15 min after its commit.'],
+  [2, '2 events are too old for the relay: the sweeper sends them 1 h 15 min after their commit.'],
+])('are told at the end of an outage: %i', (count, expected) => {
+  const outbox = { environment: { OUTBOX_GRACE_SECONDS: '4500' } }
+  const watched = { outbox, state: () => ({ table: { tooOld: count } }) }
+  expect(leftToSweeper(watched as unknown as WatchedOutbox)).toBe(expected)
+})
