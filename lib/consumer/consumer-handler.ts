@@ -2,13 +2,7 @@
 
 import { OutboxError } from '../errors.js'
 import { systemClock } from '../util/clock.js'
-import {
-  assertAsDeployed,
-  assertConsumerOptions,
-  consumerName,
-  reportsItemFailures,
-  retrySettings,
-} from './check-options.js'
+import { assertConsumerOptions } from './check-options.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import type { ConsumerOptions, PlainConsumerOptions } from './consumer-options.js'
 import { sqsQueue } from './consumer-queue.js'
@@ -17,6 +11,7 @@ import type { LambdaContext } from './delivery.js'
 import { BatchFailer } from './fail-batch.js'
 import { Interpreter, type InterpreterOptions } from './interpreter.js'
 import type { BatchResponse } from './message.js'
+import { assertAsDeployed, consumerName, reportsItemFailures, retrySettings } from './read-environment.js'
 
 /** A Lambda handler that an SQS queue or EventBridge can invoke. */
 export type ConsumerHandler = (event: unknown, context?: LambdaContext) => Promise<BatchResponse>

@@ -1,6 +1,5 @@
 import { defaultClient, documentClient } from '../aws/clients.js'
 import { systemClock } from '../util/clock.js'
-import { type Environment, holdSettings, inboxTable } from './check-options.js'
 import type { ConsumerParts } from './consumer.js'
 import { basicParts, type ConsumerHandler, consumerHandler } from './consumer-handler.js'
 import type {
@@ -16,6 +15,7 @@ import { HeldCopies } from './held-copies.js'
 import { InboxStore } from './inbox-store.js'
 import { LateTries } from './late-tries.js'
 import type { Start } from './order.js'
+import { type Environment, holdSettings, inboxTable } from './read-environment.js'
 import { effectTransactions, TransactionalInbox } from './transactional-inbox.js'
 import type { Hold } from './unhandled.js'
 

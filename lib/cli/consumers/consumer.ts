@@ -1,6 +1,6 @@
 import { GetFunctionConfigurationCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
-import { inboxTable } from '../../consumer/check-options.js'
 import type { InboxTable } from '../../consumer/inbox-store.js'
+import { inboxTable } from '../../consumer/read-environment.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { isPlainObject, parseJson } from '../../util/json.js'
 import type { AwsClients } from '../aws/clients.js'

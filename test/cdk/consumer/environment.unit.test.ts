@@ -7,7 +7,7 @@ import {
   holdSettings,
   inboxTable,
   reportsItemFailures,
-} from '../../../lib/consumer/check-options.js'
+} from '../../../lib/consumer/read-environment.js'
 import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
