@@ -2,13 +2,20 @@ import { type Archive, archivedLine, hourOf, MAX_ARCHIVE_WAIT } from '../archive
 import { BATCH_GET_MAX_KEYS } from '../limits.js'
 import { applyChanges } from '../store/apply-changes.js'
 import { ATTRIBUTE, OWNER } from '../store/layout.js'
-import type { RowChange, StoredRow } from '../store/outbox-store.js'
-import { type IndexCursor, type IndexEntry, isAsIndexed, rotatedShards } from '../store/owner-index.js'
+import type { OutboxStore, RowChange, StoredRow } from '../store/outbox-store.js'
+import {
+  type IndexCursor,
+  type IndexEntry,
+  isAsIndexed,
+  type OwnerIndex,
+  rotatedShards,
+} from '../store/owner-index.js'
 import { dueBy, fenceTime, keyText, type RowKey, rowIdentity, SHARD_COUNT, shardKey } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
 import { backoff } from '../util/backoff.js'
+import type { Clock } from '../util/clock.js'
 import { mapConcurrently } from '../util/collections.js'
-import type { SweeperOptions } from './sweeper.js'
 
 /** The most rows in one round. They all stay in memory until they are written. */
 const ROUND_ROWS = 10_000
@@ -36,7 +43,15 @@ interface Waiting {
   readonly oldestDue: number
 }
 
-type ArchiverOptions = Omit<SweeperOptions, 'archive'> & { readonly archive: Archive }
+interface ArchiverOptions {
+  readonly store: OutboxStore
+  readonly index: OwnerIndex
+  readonly archive: Archive
+  readonly telemetry: TelemetrySink
+  readonly clock: Clock
+  readonly random: () => number
+  readonly region: string
+}
 
 /**
  * Archives published rows after their retention. It writes the object first, and then deletes each row that is

@@ -7,10 +7,11 @@ import {
   MAX_SCANNED,
   UNPUBLISHED_OWNERS,
 } from '../store/backlog.js'
-import { type IndexCursor, type IndexEntry, rotatedShards } from '../store/owner-index.js'
+import { type IndexCursor, type IndexEntry, type OwnerIndex, rotatedShards } from '../store/owner-index.js'
 import { rowIdentity } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
-import type { SweeperOptions } from './sweeper.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
+import type { Clock } from '../util/clock.js'
 
 /** The `phase` in this part's log lines. */
 export const BACKLOG_PHASE = 'levels'
@@ -18,13 +19,21 @@ const CONCURRENT_SHARDS = 4
 /** The most stray rows that one sweep logs individually. */
 const MAX_NAMED = 10
 
+interface BacklogMetricsOptions {
+  readonly index: OwnerIndex
+  readonly telemetry: TelemetrySink
+  readonly clock: Clock
+  readonly random: () => number
+  readonly region: string
+}
+
 /** The first part of a sweep: emits the backlog metrics that the alarms watch, and reports stray rows. */
 export class BacklogMetrics {
-  readonly #options: SweeperOptions
+  readonly #options: BacklogMetricsOptions
   /** Where the search for stray rows continues in the next sweep. */
   #strayCursor: IndexCursor | undefined
 
-  constructor(options: SweeperOptions) {
+  constructor(options: BacklogMetricsOptions) {
     this.#options = options
   }
 

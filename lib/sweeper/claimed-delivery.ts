@@ -1,13 +1,47 @@
-import { type Settlement, settlements } from '../delivery/next-step.js'
+import type { DeadLetterQueue } from '../dead-letter/send-notices.js'
+import type { Delivery } from '../delivery/delivery.js'
+import { type BackoffTimes, type Settlement, settlements } from '../delivery/next-step.js'
 import type { Outcome } from '../delivery/outcome.js'
 import type { PendingRow } from '../delivery/pending-row.js'
 import { AcceptedMemory, settle } from '../delivery/settle.js'
 import { type ApplyOptions, applyChanges, isRetryable } from '../store/apply-changes.js'
 import { OWNER, ownerOf } from '../store/layout.js'
-import type { RowChange } from '../store/outbox-store.js'
+import type { OutboxStore, RowChange } from '../store/outbox-store.js'
 import { keyText, newFence, withOwner } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
-import type { DeliveryDeadlines, SweeperOptions } from './sweeper.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
+import type { Clock } from '../util/clock.js'
+
+interface ClaimedDeliveryOptions {
+  readonly store: OutboxStore
+  readonly delivery: Delivery
+  readonly deadLetterQueue: DeadLetterQueue
+  readonly telemetry: TelemetrySink
+  readonly clock: Clock
+  readonly random: () => number
+  readonly tableName: string
+  /** How long a PUBLISHED row is kept. Seconds. */
+  readonly retentionSeconds: number
+  /** Whether published rows go to an archive instead of expiring by TTL. */
+  readonly isArchived: boolean
+  /** How long a claim lasts. Milliseconds. */
+  readonly lease: number
+  /** How long an event may keep failing before it becomes a dead letter. Milliseconds. */
+  readonly giveUpAfter: number
+  /** How many attempts must have failed by then. @default 5 */
+  readonly minAttempts?: number
+  readonly backoff: BackoffTimes
+}
+
+/** The deadlines for each stage of a delivery. Milliseconds since the epoch. */
+export interface DeliveryDeadlines {
+  /** No row is claimed after this. */
+  readonly claimUntil: number
+  /** All calls must finish by this time. */
+  readonly sendUntil: number
+  /** The last attempt to save an outcome may start just before this time. */
+  readonly settleUntil: number
+}
 
 interface DeliveryResult {
   /** The destination is not accepting any events at present. */
@@ -28,10 +62,10 @@ const PUBLISHED: Outcome = { kind: 'published' }
 
 /** Claims due rows for the sweeper, delivers them, and saves each outcome if the row still has the claim's fence. */
 export class ClaimedDelivery {
-  readonly #options: SweeperOptions
+  readonly #options: ClaimedDeliveryOptions
   readonly #accepted: AcceptedMemory = new AcceptedMemory()
 
-  constructor(options: SweeperOptions) {
+  constructor(options: ClaimedDeliveryOptions) {
     this.#options = options
   }
 
@@ -82,13 +116,13 @@ export class ClaimedDelivery {
     outcomes: ReadonlyMap<PendingRow, Outcome>,
     { settleUntil: until }: DeliveryDeadlines,
   ): Promise<void> {
-    const { clock, random, retentionSeconds, archive, backoff, giveUpAfter, minAttempts } = this.#options
+    const { clock, random, retentionSeconds, isArchived, backoff, giveUpAfter, minAttempts } = this.#options
     const now = clock.now()
     const settled = settlements(rows, (row) => outcomes.get(row) ?? NOT_SENT, {
       now,
       random,
       retentionSeconds,
-      isArchived: archive !== undefined,
+      isArchived,
       backoff,
       giveUpAfter,
       minAttempts,

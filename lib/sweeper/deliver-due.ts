@@ -12,13 +12,20 @@ import {
 } from '../store/owner-index.js'
 import { dueBy, keyText, type RowKey, rowIdentity, shardKey } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
 import { backoff } from '../util/backoff.js'
-import type { ClaimedDelivery } from './claimed-delivery.js'
-import type { DeliveryDeadlines, SweeperOptions } from './sweeper.js'
+import type { Clock } from '../util/clock.js'
+import type { ClaimedDelivery, DeliveryDeadlines } from './claimed-delivery.js'
 
-interface DeliverDueOptions extends SweeperOptions {
+interface DeliverDueOptions {
+  readonly store: OutboxStore
+  readonly index: OwnerIndex
   readonly claimedDelivery: ClaimedDelivery
   readonly pace: PublishPace
+  readonly telemetry: TelemetrySink
+  readonly clock: Clock
+  readonly random: () => number
+  readonly region: string
   /** The current grace period: how old a row that the relay owns must be before the sweeper takes it. Milliseconds. */
   readonly graceNow: number
   /** Index partitions that are known to be empty. */
@@ -117,9 +124,11 @@ export async function deliverDue(options: DeliverDueOptions, times: DeliveryDead
   }
 }
 
-interface DeliverSuspectsOptions extends SweeperOptions {
+interface DeliverSuspectsOptions {
   readonly claimedDelivery: ClaimedDelivery
   readonly pace: PublishPace
+  readonly telemetry: TelemetrySink
+  readonly clock: Clock
 }
 
 /**

@@ -1,10 +1,20 @@
 import { BATCH_STATEMENT_MAX } from '../limits.js'
 import { applyChanges } from '../store/apply-changes.js'
 import { OWNER } from '../store/layout.js'
-import type { RowChange } from '../store/outbox-store.js'
-import { type IndexEntry, indexPages, rotatedShards } from '../store/owner-index.js'
+import type { OutboxStore, RowChange } from '../store/outbox-store.js'
+import { type IndexEntry, indexPages, type OwnerIndex, rotatedShards } from '../store/owner-index.js'
 import { fenceTime, rowIdentity, shardKey } from '../store/row.js'
-import type { SweeperOptions } from './sweeper.js'
+import type { Clock } from '../util/clock.js'
+
+interface ExpiryOptions {
+  readonly store: OutboxStore
+  readonly index: OwnerIndex
+  readonly clock: Clock
+  readonly random: () => number
+  readonly region: string
+  /** Index partitions that are known to be empty. */
+  readonly empty: ReadonlySet<string>
+}
 
 /**
  * Sets a TTL on rows that were waiting for an archive that is now turned off. They expire when they would have been
@@ -14,10 +24,7 @@ import type { SweeperOptions } from './sweeper.js'
  * @returns false when some are left
  * @throws the SDK's error
  */
-export async function expireUnarchived(
-  options: SweeperOptions & { readonly empty: ReadonlySet<string> },
-  until: number,
-): Promise<boolean> {
+export async function expireUnarchived(options: ExpiryOptions, until: number): Promise<boolean> {
   const { clock, random, region } = options
   const shards = rotatedShards(random).map((name) => shardKey(OWNER.archive, region, name))
   const filled = shards.filter((shard) => !options.empty.has(shard))
@@ -31,7 +38,7 @@ export async function expireUnarchived(
   return isDone
 }
 
-async function expireShard(options: SweeperOptions, shard: string, until: number): Promise<boolean> {
+async function expireShard(options: ExpiryOptions, shard: string, until: number): Promise<boolean> {
   const { index, store, clock, random } = options
   let isDone = true
   const shouldStop = (): boolean => clock.now() >= until

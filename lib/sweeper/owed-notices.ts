@@ -1,14 +1,36 @@
 import type { Death } from '../dead-letter/notice.js'
-import { sendNotices } from '../dead-letter/send-notices.js'
+import { type DeadLetterQueue, sendNotices } from '../dead-letter/send-notices.js'
 import { readRow } from '../delivery/pending-row.js'
 import { errorName } from '../errors.js'
 import { ATTRIBUTE, OWNER } from '../store/layout.js'
-import type { StoredRow } from '../store/outbox-store.js'
-import { type IndexEntry, indexPages, isAsIndexed, rotatedShards } from '../store/owner-index.js'
+import type { OutboxStore, StoredRow } from '../store/outbox-store.js'
+import {
+  type IndexEntry,
+  indexPages,
+  isAsIndexed,
+  type OwnerIndex,
+  rotatedShards,
+} from '../store/owner-index.js'
 import { dueBy, isFence, keyText, rowIdentity, shardKey } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
+import type { TelemetrySink } from '../telemetry/sink.js'
+import type { Clock } from '../util/clock.js'
 import { mapConcurrently } from '../util/collections.js'
-import type { SweeperOptions } from './sweeper.js'
+
+interface OwedNoticesOptions {
+  readonly store: OutboxStore
+  readonly index: OwnerIndex
+  readonly deadLetterQueue: DeadLetterQueue
+  readonly telemetry: TelemetrySink
+  readonly clock: Clock
+  readonly random: () => number
+  readonly tableName: string
+  readonly region: string
+  /** How long an invocation of the relay can last. Milliseconds. */
+  readonly relayTimeout: number
+  /** Index partitions that are known to be empty. */
+  readonly empty: ReadonlySet<string>
+}
 
 /** Pages are small, because each notice contains a whole event. */
 const PAGE = 10
@@ -25,10 +47,7 @@ const ERROR_CODE = /^([^\s:]+): /
  *
  * @returns false if some notices are still unsent
  */
-export async function sendOwedNotices(
-  options: SweeperOptions & { readonly empty: ReadonlySet<string> },
-  until: number,
-): Promise<boolean> {
+export async function sendOwedNotices(options: OwedNoticesOptions, until: number): Promise<boolean> {
   const { index, store, clock, random, telemetry, tableName, region, relayTimeout } = options
   const queue = options.deadLetterQueue
   const now = clock.now()

@@ -14,7 +14,7 @@ import type { TelemetrySink } from '../telemetry/sink.js'
 import type { Clock, InvocationContext } from '../util/clock.js'
 import { Archiver } from './archiver.js'
 import { BACKLOG_PHASE, BacklogMetrics } from './backlog-metrics.js'
-import { ClaimedDelivery } from './claimed-delivery.js'
+import { ClaimedDelivery, type DeliveryDeadlines } from './claimed-delivery.js'
 import { deliverDue, deliverSuspects } from './deliver-due.js'
 import { expireUnarchived } from './expire-unarchived.js'
 import { Grace, type RelayMapping } from './grace.js'
@@ -34,12 +34,12 @@ export class Sweeper {
   readonly #archiver: Archiver | undefined
 
   constructor(options: SweeperOptions) {
+    const { archive } = options
     this.#options = options
     this.#backlogMetrics = new BacklogMetrics(options)
     this.#grace = new Grace(options)
-    this.#claimedDelivery = new ClaimedDelivery(options)
+    this.#claimedDelivery = new ClaimedDelivery({ ...options, isArchived: archive !== undefined })
     this.#pace = new PublishPace(options.clock, options.maxPublishRate)
-    const { archive } = options
     this.#archiver = archive === undefined ? undefined : new Archiver({ ...options, archive })
   }
 
@@ -125,16 +125,6 @@ export class Sweeper {
       telemetry.error('A part of the sweep failed', { phase, errorCode: errorName(error) })
     }
   }
-}
-
-/** The deadlines for each stage of a delivery. Milliseconds since the epoch. */
-export interface DeliveryDeadlines {
-  /** No row is claimed after this. */
-  readonly claimUntil: number
-  /** All calls must finish by this time. */
-  readonly sendUntil: number
-  /** The last attempt to save an outcome may start just before this time. */
-  readonly settleUntil: number
 }
 
 /** The deadlines for the parts of a sweep, in milliseconds since the epoch. Each leaves time for the later parts. */
