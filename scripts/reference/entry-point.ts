@@ -1,6 +1,6 @@
 import type { ExportDeclaration, SourceFile } from 'ts-morph'
-import type { Declaration, Declarations } from './declarations.js'
-import { readingOrder } from './reading-order.js'
+import { Node } from 'ts-morph'
+import type { Declaration, Declarations } from './public-api.js'
 
 export interface PublicName {
   readonly name: string
@@ -61,4 +61,26 @@ function publicNames(
       throw new Error(`Expected '${name}' of ${file.getBaseName()} to be declared`)
     return { name, declaration, isType: statement.isTypeOnly() || specifier.isTypeOnly() }
   })
+}
+
+/** Orders the exports: classes, functions and constants first, then the types in the order that those mention them. */
+export function readingOrder(names: readonly PublicName[]): readonly PublicName[] {
+  const types = new Map(names.filter(({ isType }) => isType).map((name) => [name.name, name]))
+  const values = names.filter(({ isType }) => !isType).toSorted((a, b) => rank(a) - rank(b))
+  const ordered = new Set(values)
+  const follow = ({ declaration }: PublicName): void => {
+    for (const word of declaration.getText().match(/\w+/g) ?? []) {
+      const type = types.get(word)
+      if (type === undefined || ordered.has(type)) continue
+      ordered.add(type)
+      follow(type)
+    }
+  }
+  values.forEach(follow)
+  return [...new Set([...ordered, ...types.values()])]
+}
+
+function rank({ declaration }: PublicName): number {
+  if (Node.isClassDeclaration(declaration)) return 0
+  return Node.isFunctionDeclaration(declaration) ? 1 : 2
 }

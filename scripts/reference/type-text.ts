@@ -8,9 +8,7 @@ import {
   type PropertyDeclaration,
   type PropertySignature,
 } from 'ts-morph'
-import { constantValues } from './constant-values.js'
-import type { Declaration } from './declarations.js'
-import type { PublicApi } from './public-api.js'
+import type { Declaration, PublicApi } from './public-api.js'
 import { type Member, memberName, shapeOf } from './shape.js'
 
 /** The placeholder for a type that users cannot import. */
@@ -112,4 +110,49 @@ export class TypeText {
 
 function withoutComments(text: string): string {
   return text.replace(/\/\*.*?\*\//gs, '')
+}
+
+/**
+ * Resolves `(typeof NAMES)[keyof typeof NAMES]` or `(typeof NAMES)['one' | 'two']` to the source text of its values.
+ * `NAMES` is a constant object that is not exported.
+ */
+export function constantValues(node: Node, api: PublicApi): readonly string[] | undefined {
+  if (!Node.isIndexedAccessTypeNode(node)) return undefined
+  const query = node.getObjectTypeNode()
+  const constant = /^\(typeof (\w+)\)$/.exec(query.getText())?.[1]
+  const declaration = constant && api.find(node.getSourceFile(), constant)
+  if (!declaration || !Node.isVariableDeclaration(declaration)) return undefined
+  const initializer = declaration.getInitializer()
+  const values = Node.isAsExpression(initializer) ? initializer.getExpression() : initializer
+  if (!Node.isObjectLiteralExpression(values)) return undefined
+  const keys = node.getIndexTypeNode().getText()
+  return values
+    .getProperties()
+    .filter(Node.isPropertyAssignment)
+    .filter((property) => keys.startsWith('keyof') || keys.includes(`'${property.getName()}'`))
+    .map((property) => property.getInitializerOrThrow().getText())
+}
+
+/** The code block at the top of an export's docs. Undefined if the member list says it all. */
+export function signature(
+  name: string,
+  declaration: Declaration,
+  text: TypeText,
+  hasMembers: boolean,
+): string | undefined {
+  if (Node.isFunctionDeclaration(declaration)) {
+    const overloads = declaration.getOverloads()
+    return (overloads.length > 0 ? overloads : [declaration])
+      .map((overload) => `function ${name}${text.call(overload)}`)
+      .join('\n')
+  }
+  if (Node.isVariableDeclaration(declaration))
+    return `declare const ${name}: ${text.of(declaration.getTypeNodeOrThrow())}`
+  const parameters = declaration.getTypeParameters().map((parameter) => text.of(parameter))
+  const head = `${name}${parameters.length === 0 ? '' : `<${parameters.join(', ')}>`}`
+  if (hasMembers) return parameters.length === 0 ? undefined : `interface ${head}`
+  if (!Node.isTypeAliasDeclaration(declaration)) return undefined
+  const type = text.of(declaration.getTypeNodeOrThrow())
+  // The type is built from one that users cannot import.
+  return type.startsWith(UNNAMED) ? undefined : `type ${head} = ${type}`
 }

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { reference } from '../../scripts/reference/reference.js'
-import { DEFAULT_PLACES } from './default-places.js'
+import { reference } from '../../../scripts/reference/reference.js'
+import { DEFAULT_PLACES } from '../../docs/default-places.js'
 
 describe('the API reference', () => {
   const { pages, undocumented, defaults } = reference('.')
