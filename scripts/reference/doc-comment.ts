@@ -5,8 +5,6 @@ export interface DocComment {
   readonly text: string
   /** One sentence for each parameter, result, error and default. */
   readonly facts: readonly string[]
-  /** The text of `@default`: a value, or `- what happens`. */
-  readonly default?: string
 }
 
 export function docComment(node: Node): DocComment {
@@ -16,7 +14,6 @@ export function docComment(node: Node): DocComment {
   const of = (name: string): string[] =>
     tags.filter((tag) => tag.getTagName() === name).map((tag) => textOf(tag))
   return {
-    default: of('default')[0],
     text: textOf(doc),
     facts: [
       ...of('experimental').map(() => '**Experimental**'),

@@ -9,8 +9,6 @@ import { signature, TypeText, UNNAMED } from './type-text.js'
 export class Page {
   readonly markdown: string
   readonly undocumented: string[] = []
-  /** The `@default` text of each `Owner.member`. */
-  readonly defaults: [name: string, text: string][] = []
   readonly #api: PublicApi
   readonly #links: LinkedTypes
   /** Maps each class member to the first export that documents it, so that inherited members are not repeated. */
@@ -47,11 +45,11 @@ export class Page {
 
   #shape({ bases, members, choices }: Shape, owner: string): string[] {
     const repeated = members.filter((member) => (this.#inherited.get(member) ?? owner) !== owner)
-    const told = members.filter((member) => !repeated.includes(member))
+    const described = members.filter((member) => !repeated.includes(member))
     const extended = bases.map((base) => this.#links.type(base)).filter((type) => !type.includes(UNNAMED))
     return [
       extended.length === 0 ? '' : `Extends ${extended.join(' and ')}.`,
-      told.map((member) => this.#member(member, owner)).join('\n'),
+      described.map((member) => this.#member(member, owner)).join('\n'),
       this.#repeated(repeated),
       ...choices.flatMap((shapes) => [
         `${bases.length + members.length === 0 ? 'One' : 'And one'} of:`,
@@ -89,7 +87,6 @@ export class Page {
 
   #doc(node: Node, name: string): DocComment {
     const doc = docComment(node)
-    if (doc.default !== undefined) this.defaults.push([name, doc.default])
     // A constructor is documented with its class.
     if (doc.text === '' && !Node.isConstructorDeclaration(node)) this.undocumented.push(name)
     return doc

@@ -10,16 +10,6 @@ export interface Reference {
   readonly pages: ReadonlyMap<string, string>
   /** Exported names and their public members without a docstring: `OutboxOptions.source`. */
   readonly undocumented: readonly string[]
-  readonly defaults: readonly StatedDefault[]
-}
-
-export interface StatedDefault {
-  /** `serverless-outbox/cdk` */
-  readonly entryPoint: string
-  /** `OutboxOptions.keys` */
-  readonly name: string
-  /** The text of `@default`: a value, or `- what happens`. */
-  readonly text: string
 }
 
 /** Builds the API reference from the docstrings of the package in `folder`. Page paths are relative to that folder. */
@@ -35,9 +25,6 @@ export function reference(folder: string): Reference {
   return {
     pages: new Map(files.map((file, index) => [`docs/reference/${file}`, texts[index] ?? ''])),
     undocumented: pages.flatMap(({ content }) => content.undocumented),
-    defaults: pages.flatMap(({ name: entryPoint, content }) =>
-      content.defaults.map(([name, text]) => ({ entryPoint, name, text })),
-    ),
   }
 }
 

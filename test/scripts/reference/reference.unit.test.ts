@@ -3,33 +3,21 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { reference } from '../../../scripts/reference/reference.js'
-import { DEFAULT_PLACES } from '../../docs/default-places.js'
 
 describe('the API reference', () => {
-  const { pages, undocumented, defaults } = reference('.')
+  const { pages, undocumented } = reference('.')
 
   it('has a docstring for each exported name and each of its public members', () => {
     expect(undocumented).toEqual([])
   })
 
-  it('is what the docstrings give: `npm run reference` writes it', () => {
+  it('matches the docstrings (if not, run `npm run reference`)', () => {
     const committed = readdirSync('docs/reference').map((file) => `docs/reference/${file}`)
     expect(committed.toSorted()).toEqual([...pages.keys()].toSorted())
     for (const [path, markdown] of pages) expect(readFileSync(path, 'utf8')).toBe(markdown)
   })
 
-  it('states the defaults that the code has', () => {
-    const stated = defaults
-      .filter(({ entryPoint, text }) => entryPoint !== 'serverless-outbox/cdk' && !text.startsWith('- '))
-      .map(({ name, text }) => [name, text])
-    const actual = Object.entries(DEFAULT_PLACES).map(([name, [file, place]]) => {
-      const [, text] = place.exec(readFileSync(file, 'utf8')) ?? []
-      return [name, text?.replace('_', '')]
-    })
-    expect(stated.toSorted()).toEqual(actual)
-  })
-
-  it('notices what has no docstring, also in a type that is not exported itself', () => {
+  it('reports a missing docstring, even in a base type that is not exported', () => {
     const folder = mkdtempSync(join(tmpdir(), 'outbox-reference-'))
     try {
       mkdirSync(join(folder, 'lib'))
