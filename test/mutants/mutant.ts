@@ -1,12 +1,12 @@
 /** The product without one of its safeguards. */
 export interface Mutant {
-  /** What is gone. */
+  /** The safeguard that is removed. */
   readonly without: string
-  /** From the repository's root. */
+  /** Relative to the repository's root. */
   readonly file: string
-  /** A text that stands once in the file. */
+  /** The code to replace. It must occur exactly once in the file. */
   readonly text: string
   readonly instead: string
-  /** The test file that is to notice. It loads the mutant: bundled handlers are those of the checkout. */
+  /** The test file that must fail. It has to import the changed file, because the bundled handlers are not rebuilt. */
   readonly killedBy: string
 }

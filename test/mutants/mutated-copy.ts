@@ -35,7 +35,7 @@ export async function mutate(folder: string, { file, text, instead }: Mutant): P
   const original = await readFile(path, 'utf8')
   const [before, after, ...more] = original.split(text)
   if (before === undefined || after === undefined || more.length > 0)
-    throw new Error(`Expected \`text\` to stand once in ${file}: ${text}`)
+    throw new Error(`Expected \`text\` to occur exactly once in ${file}: ${text}`)
   onTestFinished(() => writeFile(path, original))
   await writeFile(path, `${before}${instead}${after}`)
 }

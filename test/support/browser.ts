@@ -2,10 +2,10 @@ import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium } from 'playwright-core'
 
-/** As Debian, Alpine, Google and others call it. */
+/** The program's name differs between distributions. */
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
 
-/** Nothing that a browser asks the internet for by itself. */
+/** Turns off the browser's own requests to the internet. */
 const QUIET = [
   '--disable-quic',
   '--no-first-run',
@@ -15,7 +15,7 @@ const QUIET = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost',
 ]
 
-/** A headless Chromium with a new profile. @throws Error that says how to get one */
+/** Starts a headless Chromium with a new profile. @throws Error that says how to install it */
 export async function startBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath: chromiumPath(), args: QUIET })
 }

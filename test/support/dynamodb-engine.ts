@@ -17,12 +17,12 @@ import type { DynamoDbEngine } from '../../local/cloud/dynamodb/dynamodb-engine.
 import { startDynamoDbEngine } from '../../local/cloud/dynamodb/engine.js'
 import { tableInput } from './table-input.js'
 
-/** The kinds of table that rows must live in. */
+/** The kinds of table that the outbox supports. */
 export const LAYOUTS = {
   'default keys': { keys: { partitionKey: 'pk', sortKey: 'sk' }, ttlAttribute: 'expiresAt' },
   'other key names': { keys: { partitionKey: 'Id', sortKey: 'range-key' }, ttlAttribute: 'expiresAt' },
   'no sort key': { keys: { partitionKey: 'pk' }, ttlAttribute: 'expiresAt' },
-  // Names that an event might have wanted, with types that it would not have had.
+  // These indexes would reject an event's row if its attributes had no `ob` prefix.
   "a user's table": {
     keys: { partitionKey: 'pk', sortKey: 'sk' },
     ttlAttribute: 'ttl',
@@ -33,7 +33,7 @@ export const LAYOUTS = {
 export interface Layout {
   readonly keys: KeyNames
   readonly ttlAttribute: string
-  /** Attributes that each have an index of the user's. */
+  /** The key attributes of the user's own indexes, with their types. */
   readonly indexes?: Readonly<Record<string, 'S' | 'N' | 'B'>>
 }
 
@@ -42,13 +42,12 @@ export interface EngineTable extends TableLayout {
   readonly client: DynamoDBDocumentClient
   /** Names of the API actions that were sent since the table was made, in order. */
   readonly sent: string[]
-  /** The next request arrives and is carried out, but its answer gets lost on the way back. */
+  /** The next request is carried out, but its response is lost. */
   readonly loseNextAnswer: () => void
 }
 
 /**
- * A real DynamoDB engine for the tests of a file: the one at DYNAMODB_ENDPOINT, else one that starts and ends with
- * the file.
+ * Gives a test file a real DynamoDB engine. It uses the one at DYNAMODB_ENDPOINT, or else starts one for the file.
  */
 export function useDynamoDbEngine(): { readonly table: (layout?: Layout) => Promise<EngineTable> } {
   let engine: DynamoDbEngine
@@ -57,7 +56,7 @@ export function useDynamoDbEngine(): { readonly table: (layout?: Layout) => Prom
     engine = await startDynamoDbEngine(process.env['DYNAMODB_ENDPOINT'], 'STORETESTS')
   })
   afterAll(async () => {
-    // An engine at an endpoint stays; its tables must not.
+    // An engine at DYNAMODB_ENDPOINT keeps running, so the tables have to be deleted.
     for (const cleanUp of cleanUps) await cleanUp()
     await engine.stop()
   })
@@ -65,8 +64,8 @@ export function useDynamoDbEngine(): { readonly table: (layout?: Layout) => Prom
   return {
     table: async (layout = LAYOUTS['default keys']) => {
       const sent: string[] = []
-      const line = { losesAnswer: false }
-      const client = new DynamoDBClient(configFor(engine, sent, line))
+      const connection = { losesResponse: false }
+      const client = new DynamoDBClient(configFor(engine, sent, connection))
       const tableName = `store-test-${randomUUID()}`
       await client.send(new CreateTableCommand(tableInput(tableName, layout)))
       cleanUps.push(() => client.send(new DeleteTableCommand({ TableName: tableName })))
@@ -84,18 +83,18 @@ export function useDynamoDbEngine(): { readonly table: (layout?: Layout) => Prom
         sent,
         client: storeDocumentClient(client),
         loseNextAnswer: () => {
-          line.losesAnswer = true
+          connection.losesResponse = true
         },
       }
     },
   }
 }
 
-/** Real requests in wire form; only the transport goes to the engine instead of AWS. */
+/** The client builds real requests, and its HTTP handler passes them to the engine. */
 function configFor(
   engine: DynamoDbEngine,
   sent: string[],
-  line: { losesAnswer: boolean },
+  connection: { losesResponse: boolean },
 ): DynamoDBClientConfig {
   return {
     region: 'eu-west-1',
@@ -103,19 +102,19 @@ function configFor(
     requestHandler: {
       handle: async ({ headers, body }: HttpRequest) => {
         sent.push(String(headers['x-amz-target']).replace(/^.*\./, ''))
-        const answer = await engine.forward(
+        const response = await engine.forward(
           headers,
           Buffer.from(body.buffer, body.byteOffset, body.byteLength),
         )
-        if (line.losesAnswer) {
-          line.losesAnswer = false
+        if (connection.losesResponse) {
+          connection.losesResponse = false
           throw Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' })
         }
         return {
           response: new HttpResponse({
-            statusCode: answer.statusCode,
-            headers: { ...answer.headers },
-            body: Readable.from([answer.body]),
+            statusCode: response.statusCode,
+            headers: { ...response.headers },
+            body: Readable.from([response.body]),
           }),
         }
       },

@@ -21,7 +21,7 @@ export const orderCancelled = defineEvent('OrderCancelled', {
   schema: z.object({ reason: z.string() }),
 })
 
-/** No consumer here has a handler for it. */
+/** The test consumers have no handler for it. */
 export const orderMoved = defineEvent('OrderMoved', {
   version: 1,
   aggregateType: 'Order',
@@ -30,7 +30,7 @@ export const orderMoved = defineEvent('OrderMoved', {
 
 let paidSoFar = 0
 
-/** An event of its own at each call. */
+/** Returns a new event with a different amount each time. */
 export function payment(aggregateId: string, aggregateVersion?: number): OutboxEvent {
   paidSoFar += 1
   return orderPaid.create({ aggregateId, aggregateVersion, data: { cents: paidSoFar, currency: 'EUR' } })
@@ -38,7 +38,7 @@ export function payment(aggregateId: string, aggregateVersion?: number): OutboxE
 
 const schema = z.object({ text: z.string() })
 
-/** An event about nothing in particular. */
+/** For tests in which the event's content does not matter. */
 export const thingHappened: EventDefinition<'ThingHappened', typeof schema> = defineEvent('ThingHappened', {
   version: 1,
   aggregateType: 'Thing',
@@ -47,7 +47,7 @@ export const thingHappened: EventDefinition<'ThingHappened', typeof schema> = de
 
 const anything = z.any()
 
-/** A schema that lets everything through, so that only this library's own rules are at work. */
+/** Its schema accepts any data, so that only the library's own rules apply. */
 export const anythingGoes: EventDefinition<'AnythingGoes', typeof anything> = defineEvent('AnythingGoes', {
   version: 3,
   aggregateType: 'Thing',

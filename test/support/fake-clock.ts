@@ -2,7 +2,7 @@ import type { Clock } from '../../lib/util/clock.js'
 
 export const START: number = Date.parse('2026-03-01T12:00:00.000Z')
 
-/** Sleeping takes no time here: it moves the clock on, and is written down. */
+/** `sleep` returns immediately. It advances the clock, and is recorded in `sleeps`. */
 export class FakeClock implements Clock {
   readonly sleeps: number[] = []
   #now: number

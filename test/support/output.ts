@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, type MockInstance, vi } from 'vitest'
 import { givenWarnings } from '../../lib/util/warn-once.js'
 
-/** What the tests of the file write to stdout and stderr, a text; it is shown to nobody. */
+/** Captures stdout and stderr in each test of the file. The returned function gives the text so far. */
 export function capturedOutput(): () => string {
   const written: string[] = []
   beforeEach(() => {

@@ -6,7 +6,7 @@ export interface RunningProcess {
   readonly command: string
 }
 
-/** The processes of this machine (Linux). Those that have ended and only wait for their parent do not count. */
+/** Lists this machine's processes, without zombies. It needs Linux. */
 async function processes(): Promise<readonly RunningProcess[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name))
   const found = await Promise.all(

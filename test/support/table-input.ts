@@ -2,7 +2,7 @@ import type { CreateTableCommandInput } from '@aws-sdk/client-dynamodb'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
 import type { Layout } from './dynamodb-engine.js'
 
-/** A table as the outbox wants it: the keys, the index of owners, and others that a user might have. */
+/** The request that creates a table for an outbox, with the outbox's index and any indexes of the user. */
 export function tableInput(
   TableName: string,
   { keys, indexes = {} }: Pick<Layout, 'keys' | 'indexes'>,

@@ -1,6 +1,6 @@
 import { isOutboxError, type OutboxError } from '../../lib/errors.js'
 
-/** The error of this library that `act` throws; anything else is passed on. */
+/** Returns the `OutboxError` that `act` throws. Any other error is rethrown. */
 export function thrownBy(act: () => unknown): OutboxError {
   try {
     act()

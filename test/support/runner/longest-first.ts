@@ -18,8 +18,8 @@ const LONG = [
 ]
 
 /**
- * Begins with what takes longest, so that in the end no worker is waited for. Of a clean clone vitest knows no times, and begins
- * with the largest files: the one that takes minutes is among the smallest.
+ * Starts the slowest files first, so that the run does not end with one busy worker. In a clean clone, Vitest has no
+ * timings and starts with the largest files, but the slowest ones are small.
  */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
