@@ -1,4 +1,4 @@
 import { writeFile } from 'node:fs/promises'
-import { drawArchitecture } from './picture/draw-architecture.js'
+import { drawPictures } from './pictures.js'
 
-await writeFile(new URL('../docs/architecture.svg', import.meta.url), await drawArchitecture())
+for (const [path, svg] of await drawPictures()) await writeFile(path, svg)
