@@ -1,0 +1,61 @@
+import type { Mutant } from './mutated-copy.js'
+
+/** The safeguards of defining and writing events. */
+export const WRITER_MUTANTS: readonly Mutant[] = [
+  {
+    without: "clearing the consumed event's context after its handler ends",
+    file: 'lib/event/context.ts',
+    text: 'scope.cause = undefined',
+    instead: '',
+    killedBy: 'test/outbox/shared-workers.unit.test.ts',
+  },
+  {
+    without: "the writer's record of the fields that its schema changes again",
+    file: 'lib/event/detail.ts',
+    text: 'const { hashes } = findingsOf(event)',
+    instead: 'const hashes = undefined',
+    killedBy: 'test/event/whose-transform.unit.test.ts',
+  },
+  {
+    without: 'giving a handler the value that was published',
+    file: 'lib/event/published-data.ts',
+    text: 'isOwn ? reading.once : withoutRepeatedTransforms(reading)',
+    instead: 'reading.once',
+    killedBy: 'test/event/published-data.unit.test.ts',
+  },
+  {
+    without: 'the refusal of an object that is added twice with different content',
+    file: 'lib/outbox/added-action.ts',
+    text: '!isDeepStrictEqual(copy, lastAdded.get(object))',
+    instead: 'false',
+    killedBy: 'test/outbox/changed-actions.unit.test.ts',
+  },
+  {
+    without: "watching the SDK's own retries of a commit",
+    file: 'lib/outbox/commit-attempts.ts',
+    text: 'this.#watched(() => next(request))',
+    instead: 'next(request)',
+    killedBy: 'test/outbox/may-have-committed.unit.test.ts',
+  },
+  {
+    without: "the condition of an idempotency key's record",
+    file: 'lib/outbox/request-record.ts',
+    text: "'attribute_not_exists(#pk) OR obValidUntil <= :now'",
+    instead: "'attribute_not_exists(#pk) OR obValidUntil <> :now'",
+    killedBy: 'test/outbox/idempotency.int.test.ts',
+  },
+  {
+    without: "reading an idempotency key's record again after a failure",
+    file: 'lib/outbox/run-work.ts',
+    text: 'if (committed !== undefined) return parsed(committed)',
+    instead: '',
+    killedBy: 'test/outbox/idempotency.unit.test.ts',
+  },
+  {
+    without: 'the rule that work never runs again after a commit that may have happened',
+    file: 'lib/outbox/run-work.ts',
+    text: 'if (mayHaveCommitted(error)) return false',
+    instead: '',
+    killedBy: 'test/outbox/attempts.unit.test.ts',
+  },
+]
