@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -5,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from 'vitest/config'
 import { goOffline, LOOPBACK_ONLY } from './scripts/offline/environment.js'
 import { LongestFirst } from './test/support/runner/longest-first.js'
+import { progress } from './test/support/runner/progress.js'
 import { needsOwnProcess, testFiles } from './test/support/runner/test-files.js'
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
@@ -12,6 +14,11 @@ const source = (path: string): string => fileURLToPath(new URL(path, import.meta
 const results = process.env['TEST_RESULTS']
 
 const isUneven = process.env['TEST_UNEVEN_LATENCY'] === '1'
+
+// CI always tries the same cases, so that it only fails because of a change. Other runs try new ones.
+process.env['TEST_SEED'] ||= process.env['CI'] ? '1' : String(randomInt(2 ** 31))
+if (!/^-?\d+$/.test(process.env['TEST_SEED']))
+  throw new Error(`Expected TEST_SEED to be a whole number, got \`${process.env['TEST_SEED']}\``)
 
 // Each run gets its own temporary folder and deletes it on exit, because the CDK leaves an assembly there for every app
 // without an output folder. The check makes this happen only once, although each project loads this file again.
@@ -98,10 +105,12 @@ const config: ViteUserConfig = defineConfig({
     },
     setupFiles: [
       'test/support/runner/leave-nothing-behind.ts',
+      'test/support/runner/seed.ts',
       ...(isUneven ? ['test/support/runner/uneven-latency.ts'] : []),
     ],
     // .ci/run adds up the results of its runs.
-    reporters: results === undefined ? ['default'] : ['default', ['json', { outputFile: results }]],
+    reporters: [progress, 'minimal', ...(results === undefined ? [] : ['json'])],
+    outputFile: results,
     projects: [
       unitTests('unit', { include: ['test/**/*.unit.test.ts'], exclude: [...CONSTRUCTS, ...ISOLATED] }),
       unitTests('unit-isolated', { include: ISOLATED, isolate: true }),

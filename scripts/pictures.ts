@@ -41,7 +41,7 @@ function rowStates(): string {
 function statusesBefore({ when }: Transition): readonly string[] {
   return when
     .filter(({ attribute }) => attribute === 'status')
-    .flatMap((clause) =>
+    .flatMap((clause): readonly string[] =>
       'isOneOf' in clause ? clause.isOneOf : 'literal' in clause.equals ? [clause.equals.literal] : [],
     )
 }

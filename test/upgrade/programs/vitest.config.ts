@@ -23,7 +23,7 @@ function projects(version: string): TestProjectInlineConfiguration[] {
     root,
     provide: { releaseFolder: root },
     env: main.test?.env,
-    setupFiles: [here('../../support/runner/leave-nothing-behind.ts')],
+    setupFiles: [here('../../support/runner/leave-nothing-behind.ts'), here('../../support/runner/seed.ts')],
     // Node loads the build itself, as it does from a user's node_modules.
     server: { deps: { external: [here('../../../dist/')] } },
     maxWorkers: 2,
@@ -38,7 +38,11 @@ function projects(version: string): TestProjectInlineConfiguration[] {
 }
 
 const config: ViteUserConfig = defineConfig({
-  test: { reporters: main.test?.reporters, projects: RELEASES.flatMap(projects) },
+  test: {
+    reporters: main.test?.reporters,
+    outputFile: main.test?.outputFile,
+    projects: RELEASES.flatMap(projects),
+  },
 })
 
 export default config

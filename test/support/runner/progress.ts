@@ -1,0 +1,8 @@
+import type { Reporter } from 'vitest/node'
+
+/** Prints a dot for each test file, and then the seed. Vitest's `minimal` reporter adds the failures and the totals. */
+export const progress: Reporter = {
+  onTestModuleEnd: () => void process.stdout.write('.'),
+  onTestRunEnd: () =>
+    void process.stdout.write(`\nProperty tests ran with TEST_SEED=${process.env['TEST_SEED']}\n`),
+}
