@@ -9,7 +9,7 @@ import { grantPublish } from './custom-bus.js'
 import { grantSendOnly } from './queue.js'
 import { DURATION, HOUR, type PropTypes, seconds, validateDuration } from './synth/validation.js'
 import { grantTableKey, ONLY_OUTBOX_KEYS } from './table/access.js'
-import { tableEnvironment } from './table/table.js'
+import { type TableOptions, tableEnvironment } from './table/table.js'
 import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /**
@@ -44,7 +44,7 @@ export function retrySettings(props: RetryProps): RetrySettings {
   }
 }
 
-export function validateRetry({ retry, sweeper }: OutboxSettings): string[] {
+export function validateRetry({ retry, sweeper }: Pick<OutboxSettings, 'retry' | 'sweeper'>): string[] {
   return [
     ...validateDuration(
       'retry.backoffCap',
@@ -70,9 +70,12 @@ export interface DeliveryResources extends Buses {
   readonly archiveBucket?: IBucket
 }
 
+export type DeliveryOptions = TableOptions &
+  Pick<OutboxSettings, 'retention' | 'strictOrder' | 'retry' | 'metricsByEventType' | 'network'>
+
 /** The environment variables that the relay and the sweeper share. */
 export function deliveryEnvironment(
-  settings: OutboxSettings,
+  settings: DeliveryOptions,
   resources: DeliveryResources,
 ): Record<string, string> {
   const { table, deadLetterQueue, archiveBucket } = resources

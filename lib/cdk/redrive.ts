@@ -16,7 +16,7 @@ import {
 } from './queue.js'
 import { finalNumber, lazyNumber } from './synth/final-values.js'
 import { grantTableKey, ONLY_OUTBOX_KEYS } from './table/access.js'
-import { tableEnvironment } from './table/table.js'
+import { type TableOptions, tableEnvironment } from './table/table.js'
 import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /** How often a redrive is tried before its message goes back to the dead-letter queue. */
@@ -32,7 +32,7 @@ interface RedriveResources {
 /** Creates the function that redrives dead letters, its permissions and its queue mapping. */
 export function createRedrive(
   scope: Construct,
-  settings: OutboxSettings,
+  settings: TableOptions & Pick<OutboxSettings, 'redrive' | 'encryptionKey' | 'network'>,
   { table, redriveQueue }: RedriveResources,
 ): LambdaFunction {
   const fn = outboxFunction(scope, 'Redrive', {

@@ -15,7 +15,12 @@ import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
 import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../limits.js'
 import { ATTRIBUTE, OWNER } from '../store/layout.js'
-import { type DeliveryResources, deliveryEnvironment, grantDelivery } from './delivery.js'
+import {
+  type DeliveryOptions,
+  type DeliveryResources,
+  deliveryEnvironment,
+  grantDelivery,
+} from './delivery.js'
 import { type FunctionProps, functionSettings, outboxFunction, validateFunction } from './function.js'
 import { encryptedQueue, grantSendOnly, NO_DEAD_LETTERS, QUEUE_RETENTION } from './queue.js'
 import { finalDuration, finalNumber, lazyNumber } from './synth/final-values.js'
@@ -193,9 +198,9 @@ export interface Relay {
 /** Creates the relay's function, its permissions and its stream mapping. */
 export function createRelay(
   scope: Construct,
-  settings: OutboxSettings,
+  settings: DeliveryOptions & Pick<OutboxSettings, 'relay' | 'encryptionKey'>,
   resources: RelayResources,
-  final: () => OutboxSettings,
+  final: () => Pick<OutboxSettings, 'relay'>,
 ): Relay {
   const relayFunction = outboxFunction(scope, 'Relay', {
     description: `Forwards the events of outbox ${settings.name} to EventBridge`,

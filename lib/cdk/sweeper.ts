@@ -7,7 +7,12 @@ import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../limits.js'
 import { OWNER_INDEX } from '../store/layout.js'
 import { grantArchive } from './archive.js'
 import { migrationEnvironment } from './bus.js'
-import { type DeliveryResources, deliveryEnvironment, grantDelivery } from './delivery.js'
+import {
+  type DeliveryOptions,
+  type DeliveryResources,
+  deliveryEnvironment,
+  grantDelivery,
+} from './delivery.js'
 import { type FunctionProps, functionSettings, outboxFunction, validateFunction } from './function.js'
 import type { RelaySettings } from './relay.js'
 import { functionSchedule, SCHEDULED_EVENT_AGE } from './schedule.js'
@@ -142,7 +147,11 @@ const HEALTH_CHECK_AND_CALL_SECONDS = 10
 /** A stream keeps its records for a day, so the relay never sees older ones. */
 const LONGEST_GRACE = 48 * HOUR
 
-export function validateSweeper({ relay, sweeper, hasArchive }: OutboxSettings): string[] {
+export function validateSweeper({
+  relay,
+  sweeper,
+  hasArchive,
+}: Pick<OutboxSettings, 'relay' | 'sweeper' | 'hasArchive'>): string[] {
   const { maxPublishRate } = sweeper
   const archiving = hasArchive ? ARCHIVE_BUDGET_SECONDS : 0
   const minLease = minLeaseSeconds(seconds(sweeper.timeout))
@@ -208,9 +217,9 @@ interface SweeperResources extends DeliveryResources {
  */
 export function createSweeper(
   scope: Construct,
-  settings: OutboxSettings,
+  settings: DeliveryOptions & Pick<OutboxSettings, 'sweeper' | 'source' | 'encryptionKey'>,
   resources: SweeperResources,
-  final: () => OutboxSettings,
+  final: () => Pick<OutboxSettings, 'relay' | 'sweeper'>,
 ): LambdaFunction {
   const { sweeper } = settings
   const fn = outboxFunction(scope, 'Sweeper', {

@@ -279,13 +279,16 @@ export function validateSettings(settings: OutboxSettings): string[] {
   ]
 }
 
-function validateMaxEventBytes({ maxEventBytes, hasCustomBus }: OutboxSettings): string[] {
+function validateMaxEventBytes({
+  maxEventBytes,
+  hasCustomBus,
+}: Pick<OutboxSettings, 'maxEventBytes' | 'hasCustomBus'>): string[] {
   const max = hasCustomBus ? CUSTOM_BUS_MAX_EVENT_BYTES : PUT_EVENTS_MAX_BYTES - 1
   const reason = hasCustomBus ? 'a custom event bus may not deliver larger events to a queue' : undefined
   return validateInteger('maxEventBytes', maxEventBytes, MIN_EVENT_BYTES, max, reason)
 }
 
-function validateRetention({ retention, relay }: OutboxSettings): string[] {
+function validateRetention({ retention, relay }: Pick<OutboxSettings, 'retention' | 'relay'>): string[] {
   return validateDuration(
     'retention',
     retention,

@@ -69,7 +69,10 @@ export function grantReadOn({ tableArn }: ITable, grantee: IGrantable): Grant {
 }
 
 /** What `Outbox.fromEnvironment()` reads. */
-export function writerEnvironment(settings: OutboxSettings, tableName: string): Record<string, string> {
+export function writerEnvironment(
+  settings: Pick<OutboxSettings, 'keys' | 'ttlAttribute' | 'source' | 'maxEventBytes'>,
+  tableName: string,
+): Record<string, string> {
   return {
     [ENVIRONMENT.tableName]: tableName,
     [ENVIRONMENT.partitionKey]: settings.keys.partitionKey,

@@ -210,7 +210,13 @@ export function validateConsumer(
 }
 
 /** Rejects the combinations that the types forbid, for apps that run without a type check. */
-function validateCombination(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
+function validateCombination(
+  props: Pick<
+    GivenConsumerProps,
+    'maxBatchingWindow' | 'inbox' | 'allEventsOf' | 'filter' | 'maxReceiveCount'
+  >,
+  settings: Pick<ConsumerSettings, 'fifo' | 'hold' | 'inbox'>,
+): string[] {
   return [
     ...(settings.fifo && props.maxBatchingWindow !== undefined
       ? [

@@ -5,10 +5,13 @@ import { CustomEventBus } from '../custom-bus.js'
 import { seconds, type Warning } from '../synth/validation.js'
 import type { EventOrigin } from './consumer-props.js'
 import type { ConsumerSettings } from './consumer-settings.js'
+import type { OriginOptions } from './rule.js'
+
+type StartOptions = Pick<ConsumerSettings, 'startFrom' | 'hold' | 'inbox' | 'customEventBus'>
 
 export function customBusConsumerWarnings(
   consumer: IConstruct,
-  settings: ConsumerSettings,
+  settings: Pick<ConsumerSettings, 'fifo'> & StartOptions & OriginOptions,
   outbox: EventOrigin | undefined,
 ): readonly Warning[] {
   return [
@@ -19,7 +22,7 @@ export function customBusConsumerWarnings(
 }
 
 function commitOrderWarnings(
-  { fifo }: ConsumerSettings,
+  { fifo }: Pick<ConsumerSettings, 'fifo'>,
   outbox: EventOrigin | undefined,
 ): readonly Warning[] {
   if (!fifo || outbox?.strictOrder !== false || !publishesToCustomBus(outbox)) return []
@@ -31,7 +34,7 @@ function commitOrderWarnings(
   ]
 }
 
-function startFromWarnings({ startFrom, hold, inbox, customEventBus: bus }: ConsumerSettings): Warning[] {
+function startFromWarnings({ startFrom, hold, inbox, customEventBus: bus }: StartOptions): Warning[] {
   if (startFrom !== 'earliest') return []
   const warnings: Warning[] = []
   if (hold !== undefined)
@@ -55,7 +58,7 @@ function startFromWarnings({ startFrom, hold, inbox, customEventBus: bus }: Cons
 /** A consumer that is given a bus instead of the outbox does not follow the outbox's migration by itself. */
 function migrationWarnings(
   consumer: IConstruct,
-  { eventBus, customEventBus, source }: ConsumerSettings,
+  { eventBus, customEventBus, source }: OriginOptions,
 ): Warning[] {
   if (eventBus !== undefined && customEventBus !== undefined) return []
   const constructs: readonly (IConstruct & Partial<EventOrigin>)[] = consumer.node.root.node.findAll()

@@ -8,7 +8,10 @@ import { ENVIRONMENT } from '../../environment.js'
 import { finalNumber, lazySecondsText } from '../synth/final-values.js'
 import type { ConsumerSettings } from './consumer-settings.js'
 
-export function validateHandler(consumer: IConstruct, { handlerFunction }: ConsumerSettings): string[] {
+export function validateHandler(
+  consumer: IConstruct,
+  { handlerFunction }: Pick<ConsumerSettings, 'handlerFunction'>,
+): string[] {
   if (handlerFunction === undefined)
     return [
       'Expected `handler` to be a function of this app, or an alias or version of one: an imported function ' +
@@ -48,9 +51,9 @@ interface ConsumerResources {
 
 /** The handler's environment variables. */
 export function consumerEnvironment(
-  { name, inbox, hold, retry }: ConsumerSettings,
+  { name, inbox, hold, retry }: Pick<ConsumerSettings, 'name' | 'inbox' | 'hold' | 'retry'>,
   { inboxTable, queue, deadLetterQueue, deadLetterBucket }: ConsumerResources,
-  final: () => ConsumerSettings,
+  final: () => Pick<ConsumerSettings, 'hold' | 'retention' | 'maxReceiveCount'>,
   hasOwnMapping: boolean,
 ): Record<string, string> {
   return {

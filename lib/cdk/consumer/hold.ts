@@ -7,7 +7,7 @@ import { seconds, validateDuration, type Warning } from '../synth/validation.js'
 import type { EventOrigin } from './consumer-props.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 import { DEFAULT_CONSUMER_RECEIVE_COUNT, type QueueSettings } from './queues.js'
-import { type ConsumerRetrySettings, retrySeconds, retryTries } from './retry.js'
+import { type ConsumerRetrySettings, retrySeconds, retryTries, type TriesOptions } from './retry.js'
 
 /** How long an early event waits for the missing events of its aggregate. */
 export interface HoldProps {
@@ -116,7 +116,7 @@ export function receiveCount(
   return held + retryTries(retry) + DEFAULT_CONSUMER_RECEIVE_COUNT
 }
 
-export function validateHold({ hold, retention }: ConsumerSettings): string[] {
+export function validateHold({ hold, retention }: Pick<ConsumerSettings, 'hold' | 'retention'>): string[] {
   if (hold === undefined) return []
   return [
     ...validateDuration(
@@ -136,7 +136,10 @@ export function validateHold({ hold, retention }: ConsumerSettings): string[] {
   ]
 }
 
-export function validateHoldCombination(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
+export function validateHoldCombination(
+  props: Pick<GivenConsumerProps, 'allEventsOf' | 'filter' | 'maxReceiveCount'>,
+  settings: Pick<ConsumerSettings, 'fifo' | 'inbox'>,
+): string[] {
   const errors: readonly (readonly [boolean, string])[] = [
     [
       props.allEventsOf === undefined,
@@ -166,7 +169,7 @@ export function validateHoldCombination(props: GivenConsumerProps, settings: Con
 }
 
 export function holdWarnings(
-  { hold, retry, maxReceiveCount, retention, visibilityTimeout }: ConsumerSettings,
+  { hold, retry, maxReceiveCount, retention, visibilityTimeout }: TriesOptions,
   outbox: EventOrigin | undefined,
 ): readonly Warning[] {
   if (hold === undefined) return []

@@ -120,7 +120,10 @@ export interface InboxSettings {
 
 const OWN_TABLE_KEYS: KeyNames = { partitionKey: 'pk' }
 
-export function inboxSettings({ inbox: props, hold }: GivenConsumerProps): InboxSettings | undefined {
+export function inboxSettings({
+  inbox: props,
+  hold,
+}: Pick<GivenConsumerProps, 'inbox' | 'hold'>): InboxSettings | undefined {
   if (props === undefined || props === false) return undefined
   const given = props === true ? {} : props
   const shared = given.table !== undefined
@@ -136,7 +139,7 @@ export function inboxSettings({ inbox: props, hold }: GivenConsumerProps): Inbox
 
 const EFFECTS: readonly string[] = ['transaction', 'outside']
 
-export function validateInbox({ inbox, retention }: ConsumerSettings): string[] {
+export function validateInbox({ inbox, retention }: Pick<ConsumerSettings, 'inbox' | 'retention'>): string[] {
   if (inbox === undefined) return []
   return [
     ...validateAttributeNames('inbox.', inbox),

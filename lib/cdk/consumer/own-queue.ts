@@ -13,6 +13,7 @@ import { DAY, seconds, type Warning } from '../synth/validation.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 import { validateHold } from './hold.js'
 import { validateTries } from './queues.js'
+import type { TriesOptions } from './retry.js'
 
 /** https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html */
 const SQS_DEFAULTS = { retention: Duration.days(4), visibilityTimeout: Duration.seconds(30) }
@@ -20,7 +21,11 @@ const SQS_DEFAULTS = { retention: Duration.days(4), visibilityTimeout: Duration.
 const QUEUE_PROPS = ['retention', 'visibilityTimeout', 'maxReceiveCount', 'fifo'] as const
 const MAPPING_PROPS = ['batchSize', 'maxBatchingWindow', 'maxConcurrency'] as const
 
-export function validateOwnQueue(props: GivenConsumerProps): string[] {
+type QueueOrMappingProp = (typeof QUEUE_PROPS | typeof MAPPING_PROPS)[number]
+
+export function validateOwnQueue(
+  props: Pick<GivenConsumerProps, 'queue' | 'handler' | QueueOrMappingProp>,
+): string[] {
   const { queue, handler } = props
   if (queue === undefined) return []
   const deadLetterQueue = queue.deadLetterQueue?.queue
@@ -28,7 +33,7 @@ export function validateOwnQueue(props: GivenConsumerProps): string[] {
     `Expected ${what} to be defined in this app, got an imported queue: synth cannot check that it keeps messages long ` +
     'enough. Define it here, or connect the function yourself; see docs/consumers.md#without-addconsumer.'
   if (resourceOf(queue, CfnQueue) === undefined) return [imported('`queue`')]
-  const misplaced = (names: readonly (keyof GivenConsumerProps)[], owner: string): string[] =>
+  const misplaced = (names: readonly QueueOrMappingProp[], owner: string): string[] =>
     names
       .filter((name) => props[name] !== undefined)
       .map(
@@ -87,11 +92,7 @@ function retentionOf(queue: Queue): Duration {
 }
 
 /** Finds the settings with which a message could be lost, or would not be retried as promised. */
-export function validateFinalOwnQueue(
-  queue: Queue,
-  handler: IFunction,
-  settings: ConsumerSettings,
-): string[] {
+export function validateFinalOwnQueue(queue: Queue, handler: IFunction, settings: TriesOptions): string[] {
   const path = queue.node.path
   const deadLetterQueue = deadLetterQueueOf(queue)
   const maxReceiveCount = finalNumber(queue, 'redrivePolicy.maxReceiveCount')
@@ -130,7 +131,7 @@ export function validateFinalOwnQueue(
   ]
 }
 
-function validateDeadLetterQueue(queue: Queue, { retry }: ConsumerSettings): string[] {
+function validateDeadLetterQueue(queue: Queue, { retry }: Pick<ConsumerSettings, 'retry'>): string[] {
   const deadLetterQueue = deadLetterQueueOf(queue)
   const path = deadLetterQueue.node.path
   const sharing = resourcesIn(queue.node.root, CfnQueue).find(
@@ -164,7 +165,11 @@ export function isSameValue(resource: IConstruct, finalValue: unknown, value: st
 export function ownQueueWarnings(
   queue: Queue,
   { handler, mapping }: { readonly handler: IFunction; readonly mapping: IConstruct },
-  { handlerTimeout, maxBatchingWindow, visibilityTimeout }: ConsumerSettings,
+  {
+    handlerTimeout,
+    maxBatchingWindow,
+    visibilityTimeout,
+  }: Pick<ConsumerSettings, 'handlerTimeout' | 'maxBatchingWindow' | 'visibilityTimeout'>,
 ): Warning[] {
   const path = queue.node.path
   const warnings: Warning[] = []

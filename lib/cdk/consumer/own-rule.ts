@@ -10,8 +10,8 @@ import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.j
 import { isSameValue } from './own-queue.js'
 
 export function validateOwnRule(
-  { queue, rule, filter }: GivenConsumerProps,
-  { eventBus }: ConsumerSettings,
+  { queue, rule, filter }: Pick<GivenConsumerProps, 'queue' | 'rule' | 'filter'>,
+  { eventBus }: Pick<ConsumerSettings, 'eventBus'>,
 ): string[] {
   if (rule === undefined)
     return queue !== undefined && eventBus !== undefined
@@ -33,8 +33,10 @@ export function validateOwnRule(
   return errors.flatMap(([wrong, text]) => (wrong ? [text] : []))
 }
 
+type WantedEvents = Pick<ConsumerSettings, 'eventBus' | 'source' | 'eventTypes'>
+
 /** These are all warnings, because events can reach a queue in ways that synth cannot follow, such as through a second bus. */
-export function ownRuleWarnings(rule: IRule, queue: IQueue, settings: ConsumerSettings): Warning[] {
+export function ownRuleWarnings(rule: IRule, queue: IQueue, settings: WantedEvents): Warning[] {
   const about = `The rule at '${rule.node.path}'`
   if (resourceOf(rule, CfnRule) === undefined)
     return [
@@ -68,10 +70,7 @@ export function ownRuleWarnings(rule: IRule, queue: IQueue, settings: ConsumerSe
   return warnings
 }
 
-function mismatchOf(
-  rule: IRule,
-  { eventBus, source, eventTypes = [] }: ConsumerSettings,
-): string | undefined {
+function mismatchOf(rule: IRule, { eventBus, source, eventTypes = [] }: WantedEvents): string | undefined {
   const bus = finalProperty(rule, 'eventBusName') ?? 'default'
   if (
     eventBus !== undefined &&

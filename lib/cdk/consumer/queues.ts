@@ -14,7 +14,7 @@ import {
 import { finalDuration, finalProperty, lazyNumber } from '../synth/final-values.js'
 import { HOUR, MINUTE, seconds, validateDuration, validateInteger } from '../synth/validation.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
-import { validateConsumerRetry } from './retry.js'
+import { type TriesOptions, validateConsumerRetry } from './retry.js'
 
 export const DEFAULT_CONSUMER_RECEIVE_COUNT = 5
 /**
@@ -33,8 +33,13 @@ export interface QueueSettings {
   readonly maxConcurrency?: number
 }
 
+type GivenQueueProps = Pick<
+  GivenConsumerProps,
+  'queue' | 'fifo' | 'retention' | 'visibilityTimeout' | 'batchSize' | 'maxBatchingWindow' | 'maxConcurrency'
+>
+
 export function queueSettings(
-  props: GivenConsumerProps,
+  props: GivenQueueProps,
   handlerTimeout: Duration = LAMBDA_DEFAULT_TIMEOUT,
 ): QueueSettings {
   const maxBatchingWindow = props.maxBatchingWindow ?? Duration.seconds(0)
@@ -65,7 +70,10 @@ const UNKNOWN_TIMEOUT =
   'is only known at deployment. Use at least six times that timeout.'
 
 /** https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-parameters.html */
-export function validateQueue(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
+export function validateQueue(
+  props: Pick<GivenConsumerProps, 'visibilityTimeout' | 'maxReceiveCount'>,
+  settings: QueueSettings & TriesOptions,
+): string[] {
   const { batchSize, fifo, handlerTimeout, maxBatchingWindow, maxConcurrency, visibilityTimeout } = settings
   const unknownTimeout = handlerTimeout.isUnresolved()
   return [
@@ -111,7 +119,10 @@ export function validateQueue(props: GivenConsumerProps, settings: ConsumerSetti
 }
 
 /** Checks that a message gets all its tries before it expires. */
-export function validateTries(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
+export function validateTries(
+  props: Pick<GivenConsumerProps, 'maxReceiveCount'>,
+  settings: TriesOptions,
+): string[] {
   return settings.retry === undefined
     ? validateQueueRetention(settings)
     : validateConsumerRetry(props, settings)
@@ -123,8 +134,8 @@ export function validateTries(props: GivenConsumerProps, settings: ConsumerSetti
  */
 export function validateFinalQueue(
   queue: IConstruct,
-  props: GivenConsumerProps,
-  settings: ConsumerSettings,
+  props: Pick<GivenConsumerProps, 'visibilityTimeout' | 'maxReceiveCount'>,
+  settings: QueueSettings & TriesOptions & Pick<ConsumerSettings, 'handlerFunction'>,
 ): string[] {
   const { handlerFunction } = settings
   const unknownTimeout =
@@ -140,7 +151,7 @@ function validateQueueRetention({
   maxReceiveCount,
   visibilityTimeout,
   hold,
-}: ConsumerSettings): string[] {
+}: TriesOptions): string[] {
   if (retention.isUnresolved() || visibilityTimeout.isUnresolved()) return []
   // These two have their own validation errors.
   if (seconds(retention) < MINUTE || (hold !== undefined && seconds(hold.deadline) > seconds(retention)))
@@ -160,7 +171,7 @@ function validateQueueRetention({
   ]
 }
 
-function holdReason({ hold }: ConsumerSettings): string | undefined {
+function holdReason({ hold }: Pick<ConsumerSettings, 'hold'>): string | undefined {
   if (hold === undefined) return undefined
   return (
     `\`hold.deadline\` of ${seconds(hold.deadline)} s / \`hold.retryAfter\` of ${seconds(hold.retryAfter)} ` +
@@ -180,8 +191,11 @@ export interface ConsumerQueues {
 /** The queues are kept when the consumer is removed, because they hold unhandled messages. */
 export function consumerQueues(
   scope: Construct,
-  settings: ConsumerSettings,
-  final: () => ConsumerSettings,
+  settings: Pick<
+    ConsumerSettings,
+    'fifo' | 'retention' | 'retry' | 'encryptionKey' | 'eventBus' | 'customEventBus'
+  >,
+  final: () => Pick<ConsumerSettings, 'visibilityTimeout' | 'maxReceiveCount'>,
   own?: Pick<ConsumerQueues, 'queue' | 'deadLetterQueue'>,
 ): ConsumerQueues {
   const { fifo, retention, retry, encryptionKey } = settings
@@ -242,7 +256,7 @@ function makeMovable(scope: Construct, undeliveredQueue: IQueue): void {
  */
 function undeliveredQueues(
   scope: Construct,
-  { fifo, eventBus, customEventBus }: ConsumerSettings,
+  { fifo, eventBus, customEventBus }: Pick<ConsumerSettings, 'fifo' | 'eventBus' | 'customEventBus'>,
 ): Pick<ConsumerQueues, 'undeliveredQueue' | 'undeliveredFifoQueue'> {
   const props = {
     removalPolicy: RemovalPolicy.RETAIN,
@@ -273,7 +287,11 @@ const FIFO = {
 /** Only failed messages are retried, not their whole batch. */
 export function consumerMapping(
   scope: Construct,
-  { batchSize, maxBatchingWindow, maxConcurrency }: ConsumerSettings,
+  {
+    batchSize,
+    maxBatchingWindow,
+    maxConcurrency,
+  }: Pick<ConsumerSettings, 'batchSize' | 'maxBatchingWindow' | 'maxConcurrency'>,
   { handler, queue }: { readonly handler: IFunction; readonly queue: IQueue },
 ): EventSourceMapping {
   return new EventSourceMapping(scope, 'Mapping', {

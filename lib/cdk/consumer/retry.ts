@@ -39,7 +39,9 @@ export interface ConsumerRetrySettings {
   readonly keepDeadLettersFor?: Duration
 }
 
-export function consumerRetrySettings({ retry }: GivenConsumerProps): ConsumerRetrySettings | undefined {
+export function consumerRetrySettings({
+  retry,
+}: Pick<GivenConsumerProps, 'retry'>): ConsumerRetrySettings | undefined {
   if (!retry) return undefined
   const given = retry === true ? {} : retry
   return {
@@ -77,7 +79,16 @@ export function retryTries(retry: ConsumerRetrySettings | undefined): number {
 /** SQS hides a message for at most 12 hours from its receive, and the handler's time counts towards that. */
 const LONGEST_WAIT: number = 6 * HOUR
 
-export function validateConsumerRetry(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
+/** The settings that decide how often, and for how long, a message is tried. */
+export type TriesOptions = Pick<
+  ConsumerSettings,
+  'retry' | 'hold' | 'maxReceiveCount' | 'visibilityTimeout' | 'retention'
+>
+
+export function validateConsumerRetry(
+  props: Pick<GivenConsumerProps, 'maxReceiveCount'>,
+  settings: TriesOptions,
+): string[] {
   const { retry, retention } = settings
   if (retry === undefined) return []
   const errors = [
@@ -106,7 +117,7 @@ export function validateConsumerRetry(props: GivenConsumerProps, settings: Consu
 }
 
 /** Returns only the first error, because the later ones would follow from it. */
-function validateSchedule(retry: ConsumerRetrySettings, settings: ConsumerSettings): string[] {
+function validateSchedule(retry: ConsumerRetrySettings, settings: TriesOptions): string[] {
   const { maxReceiveCount, visibilityTimeout, retention, hold } = settings
   if (maxReceiveCount > MAX_RECEIVE_COUNT)
     return [
@@ -130,7 +141,11 @@ function validateSchedule(retry: ConsumerRetrySettings, settings: ConsumerSettin
  */
 function longestLife(
   retry: ConsumerRetrySettings,
-  { maxReceiveCount, visibilityTimeout, hold }: ConsumerSettings,
+  {
+    maxReceiveCount,
+    visibilityTimeout,
+    hold,
+  }: Pick<ConsumerSettings, 'maxReceiveCount' | 'visibilityTimeout' | 'hold'>,
 ): number {
   const crash = seconds(visibilityTimeout)
   const allWaits = Math.max(retrySeconds(retry), hold === undefined ? 0 : seconds(hold.deadline))

@@ -76,7 +76,7 @@ interface ConsumerRuleSource {
  */
 export function consumerRule(
   scope: Construct,
-  { name, fifo, encryptionKey }: ConsumerSettings,
+  { name, fifo, encryptionKey }: Pick<ConsumerSettings, 'name' | 'fifo' | 'encryptionKey'>,
   { eventBus, eventPattern, queues: { queue, undeliveredQueue }, ownRule }: ConsumerRuleSource,
 ): Rule {
   const rule = new Rule(scope, 'Rule', {
@@ -145,10 +145,12 @@ function detailPattern({ allEventsOf, filter = {} }: Selection): Record<string, 
   }
 }
 
+export type OriginOptions = Pick<ConsumerSettings, 'eventBus' | 'customEventBus' | 'source'>
+
 export function validateOrigin(
   consumer: IConstruct,
-  props: GivenConsumerProps,
-  { eventBus, customEventBus, source }: ConsumerSettings,
+  props: Pick<GivenConsumerProps, 'outbox' | 'eventBus' | 'customEventBus' | 'source'>,
+  { eventBus, customEventBus, source }: OriginOptions,
 ): string[] {
   const busProp = props.customEventBus === undefined ? 'eventBus' : 'customEventBus'
   const expected = `Expected \`outbox\`, or \`${busProp}\` and \`source\``
@@ -176,7 +178,12 @@ export function validateOrigin(
   ]
 }
 
-export function validateEvents({ eventTypes, allEvents, allEventsOf, filter }: ConsumerSettings): string[] {
+export function validateEvents({
+  eventTypes,
+  allEvents,
+  allEventsOf,
+  filter,
+}: Pick<ConsumerSettings, 'eventTypes' | 'allEvents' | 'allEventsOf' | 'filter'>): string[] {
   if (allEvents)
     return (eventTypes ?? allEventsOf) === undefined
       ? []

@@ -12,13 +12,19 @@ interface ShapedEvent {
   readonly aggregateType: unknown
 }
 
-function shapedEvents({ events = [] }: GivenConsumerProps, { source }: ConsumerSettings): ShapedEvent[] {
+function shapedEvents(
+  { events = [] }: Pick<GivenConsumerProps, 'events'>,
+  { source }: Pick<ConsumerSettings, 'source'>,
+): ShapedEvent[] {
   return events
     .filter((event) => ['flat', 'bare'].includes(String(member(event, 'shape'))))
     .map((event) => ({ source, type: member(event, 'type'), aggregateType: member(event, 'aggregateType') }))
 }
 
-export function validateShapes(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
+export function validateShapes(
+  props: Pick<GivenConsumerProps, 'events' | 'rule'>,
+  settings: Pick<ConsumerSettings, 'source' | 'filter' | 'fifo' | 'eventBus'>,
+): string[] {
   const [event] = shapedEvents(props, settings)
   if (event === undefined || props.rule !== undefined) return []
   const { filter, fifo, eventBus } = settings
@@ -38,15 +44,20 @@ const shapedEventsOf = new WeakMap<IConstruct, readonly ShapedEvent[]>()
 /** Synth only knows the definitions that a consumer lists. */
 export function noteShapes(
   consumer: IConstruct,
-  props: GivenConsumerProps,
-  settings: ConsumerSettings,
+  props: Pick<GivenConsumerProps, 'events'>,
+  settings: Pick<ConsumerSettings, 'source'>,
 ): void {
   shapedEventsOf.set(consumer, shapedEvents(props, settings))
 }
 
+type RuleOptions = Pick<
+  ConsumerSettings,
+  'source' | 'allEvents' | 'allEventsOf' | 'filter' | 'fifo' | 'eventBus'
+>
+
 export function missedShapeWarnings(
   consumers: readonly IConstruct[],
-  { source, allEvents, allEventsOf, filter, fifo, eventBus }: ConsumerSettings,
+  { source, allEvents, allEventsOf, filter, fifo, eventBus }: RuleOptions,
 ): Warning[] {
   const looksIntoDetail = filter !== undefined || (fifo && eventBus !== undefined)
   const missed = consumers

@@ -33,6 +33,8 @@ interface SubscriberSource {
   readonly queues: ConsumerQueues
 }
 
+type SubscriberOptions = Pick<ConsumerSettings, 'name' | 'fifo' | 'startFrom'>
+
 /**
  * The construct ID includes the settings whose change replaces the subscriber. Under the same logical ID,
  * CloudFormation would delete the old subscriber before it creates the new one. docs/decisions/0021-bus-migration.md
@@ -40,7 +42,7 @@ interface SubscriberSource {
  */
 export function consumerSubscriber(
   scope: Construct,
-  settings: ConsumerSettings,
+  settings: SubscriberOptions,
   source: SubscriberSource,
 ): ConsumerSubscriber {
   const id = `${settings.fifo ? 'Fifo' : ''}Subscriber${settings.startFrom === 'earliest' ? 'FromEarliest' : ''}`
@@ -70,7 +72,7 @@ class Subscriber extends Construct implements ConsumerSubscriber {
   constructor(
     scope: Construct,
     id: string,
-    { name: consumerName, fifo, startFrom }: ConsumerSettings,
+    { name: consumerName, fifo, startFrom }: SubscriberOptions,
     { bus, eventPattern, queues }: SubscriberSource,
   ) {
     super(scope, id)
@@ -193,7 +195,10 @@ export function validateSubscriberFilters(consumer: IConstruct, pattern: EventPa
       ]
 }
 
-export function validateStartFrom({ startFrom, customEventBus }: ConsumerSettings): string[] {
+export function validateStartFrom({
+  startFrom,
+  customEventBus,
+}: Pick<ConsumerSettings, 'startFrom' | 'customEventBus'>): string[] {
   if (startFrom === 'latest') return []
   if (startFrom !== 'earliest') return [validationError('startFrom', "be 'latest' or 'earliest'", startFrom)]
   return customEventBus === undefined

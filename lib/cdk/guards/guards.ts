@@ -20,7 +20,10 @@ import { fromOtherRoles, fromRoles } from './guarded-roles.js'
  * resources that the outbox creates are guarded, because other services may have rights to the user's. The redrive
  * queue needs no guard: its messages only name a dead row.
  */
-export function guardOutbox(outbox: OperatedOutbox, props: TransactionalOutboxProps): void {
+export function guardOutbox(
+  outbox: OperatedOutbox,
+  props: Pick<TransactionalOutboxProps, 'table' | 'eventBus' | 'customEventBus' | 'archive'>,
+): void {
   const { relayFunction, sweeperFunction, redriveFunction, customEventBus, source } = outbox
   const publishers = [relayFunction, sweeperFunction]
   guardQueue(outbox.deadLetterQueue, publishers)

@@ -93,7 +93,11 @@ const PERIOD: Duration = Duration.minutes(5)
  */
 export function outboxAlarms(
   outbox: MonitoredOutbox,
-  { oldestPendingAge, iteratorAge, handedOver }: MonitoringSettings,
+  {
+    oldestPendingAge,
+    iteratorAge,
+    handedOver,
+  }: Pick<MonitoringSettings, 'oldestPendingAge' | 'iteratorAge' | 'handedOver'>,
   { sweep, count, lasting }: AlarmPeriods,
   heartbeats: IMetric,
 ): Readonly<Record<OutboxAlarmName, AlarmPlan>> {

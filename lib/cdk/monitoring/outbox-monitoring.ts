@@ -132,7 +132,7 @@ function makeAlarm(
   scope: Construct,
   { owner, name }: { readonly owner: string; readonly name: string },
   plan: AlarmPlan,
-  { topic, notifyWhenOk }: MonitoringSettings,
+  { topic, notifyWhenOk }: Pick<MonitoringSettings, 'topic' | 'notifyWhenOk'>,
 ): Alarm {
   const anchor = kebabCase(name)
   const alarm = new Alarm(scope, `${name.charAt(0).toUpperCase()}${name.slice(1)}`, {

@@ -33,6 +33,10 @@ interface StreamingTable {
   readonly tableStreamArn: string
 }
 
+type OwnTableOptions = Pick<OutboxSettings, 'keys' | 'ttlAttribute' | 'encryptionKey'>
+
+export type TableOptions = Pick<OutboxSettings, 'name' | 'keys' | 'ttlAttribute'>
+
 /**
  * Returns the user's table if it has what the outbox needs. Creates a table if the user passed none.
  *
@@ -42,8 +46,8 @@ interface StreamingTable {
  */
 export function outboxTable(
   scope: Construct,
-  props: TransactionalOutboxProps,
-  settings: OutboxSettings,
+  props: Pick<TransactionalOutboxProps, 'table' | 'tableHas' | 'tableStreamArn' | 'archive'>,
+  settings: OwnTableOptions,
 ): StreamingTable {
   const { keys, ttlAttribute } = settings
   const table = props.table ?? ownTable(scope, settings)
@@ -89,7 +93,7 @@ function validateGivenStream({ tableName }: ITable, tableStreamArn: string | und
     : [validationError('tableStreamArn', 'be an ARN that ends in `:table/NAME/stream/TIME`', tableStreamArn)]
 }
 
-function ownTable(scope: Construct, settings: OutboxSettings): TableV2 {
+function ownTable(scope: Construct, settings: OwnTableOptions): TableV2 {
   return createTable(scope, 'Table', {
     ...ownTableProps(settings),
     dynamoStream: StreamViewType.NEW_IMAGE,
@@ -116,11 +120,7 @@ export function createTable(scope: Construct, id: string, props: TablePropsV2): 
  * Props of the tables that we create. They outlive their stack: the outbox's table also holds the aggregates, and
  * without an inbox's table, events would be handled again.
  */
-export function ownTableProps({
-  keys,
-  ttlAttribute,
-  encryptionKey,
-}: Pick<OutboxSettings, 'keys' | 'ttlAttribute' | 'encryptionKey'>): TablePropsV2 {
+export function ownTableProps({ keys, ttlAttribute, encryptionKey }: OwnTableOptions): TablePropsV2 {
   return {
     partitionKey: { name: keys.partitionKey, type: AttributeType.STRING },
     sortKey: keys.sortKey === undefined ? undefined : { name: keys.sortKey, type: AttributeType.STRING },
@@ -168,7 +168,7 @@ export function validateTableEncryption(scope: IConstruct, encryptionKey: IKey |
 }
 
 /** The environment variables that every function of the outbox gets. */
-export function tableEnvironment(settings: OutboxSettings, table: ITable): Record<string, string> {
+export function tableEnvironment(settings: TableOptions, table: ITable): Record<string, string> {
   return {
     [ENVIRONMENT.name]: settings.name,
     [ENVIRONMENT.tableName]: table.tableName,
