@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { untilInterrupted } from '../lib/cli/interrupt.js'
-import { chaosCommand } from './chaos/chaos-command.js'
+import { chaosCommand } from './chaos/command.js'
 import { goOffline } from './offline/environment.js'
 
 goOffline()

@@ -1,10 +1,24 @@
+import { execFileSync } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import type { Recorder } from './record-release/record-missing.js'
 import { recordMissing } from './record-release/record-missing.js'
-import { RECORDERS } from './record-release/recorders.js'
+import { recordRows } from './record-release/record-rows.js'
+import { recordTemplate } from './record-release/record-template.js'
 
 // Records what a release writes into users' tables, queues, buckets and stacks, in test/upgrade/releases/<version>.
 // Later versions are tested against these files. Run this once for each version, before you release it.
+
+/** The files that are recorded for each release. */
+const RECORDERS: readonly Recorder[] = [
+  { file: 'rows.json', record: recordRows },
+  { file: 'template.json', record: recordTemplate },
+  // Later releases run this commit's examples and tests.
+  {
+    file: 'commit.txt',
+    record: async () => execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }),
+  },
+]
 
 const manifest: unknown = JSON.parse(await readFile(new URL('../package.json', import.meta.url), 'utf8'))
 if (typeof manifest !== 'object' || manifest === null || !('version' in manifest))

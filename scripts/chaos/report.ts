@@ -1,7 +1,7 @@
-import type { ConsumerResult, HandlersVerdict } from './handlers/handler-verdict.js'
+import type { Verdicts } from './command.js'
+import type { ConsumerResult, HandlersVerdict } from './handlers/checks.js'
+import type { ChaosResult } from './outbox/checks.js'
 import { CONSUMERS } from './protocol.js'
-import type { Verdicts } from './run-chaos.js'
-import type { ChaosResult } from './verdict.js'
 
 const MEANING: readonly (readonly [keyof ChaosResult, string])[] = [
   ['committed', 'events that were committed'],

@@ -1,9 +1,8 @@
 import type { LocalCloud } from 'serverless-outbox/local'
 import type { Operator } from './operator.js'
+import { runCommand } from './operator.js'
 import type { OrdersClient } from './orders-client.js'
-import type { Progress } from './progress.js'
-import type { DemoResult } from './report.js'
-import { runCommand } from './run-command.js'
+import type { DemoResult, Progress } from './output.js'
 
 export interface HandlerStage {
   readonly cloud: LocalCloud

@@ -1,8 +1,8 @@
 import type { Ledger, LocalCloud } from 'serverless-outbox/local'
 import { METRIC } from '../../lib/telemetry/names.js'
-import type { HandmadeEvent } from './handmade-event.js'
+import type { HandmadeEvent } from './dead-letter-stage.js'
 import type { OrdersClient } from './orders-client.js'
-import type { Progress } from './progress.js'
+import type { Progress } from './output.js'
 
 export interface OutageStage {
   readonly cloud: LocalCloud

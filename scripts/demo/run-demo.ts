@@ -1,18 +1,13 @@
 import { Ledger, LocalCloud } from 'serverless-outbox/local'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
-import { ConsumerWatch } from './consumer-watch.js'
-import { runDeadLetter } from './dead-letter-stage.js'
-import { runDuplicates } from './duplicates-stage.js'
+import { HandmadeEvent, runDeadLetter } from './dead-letter-stage.js'
+import { MessageCopies, runDuplicates, runRepeatedRequest, runRepeats } from './duplicate-stages.js'
+import { ConsumerWatch } from './event-recorder.js'
 import { runFailingHandler } from './handler-stage.js'
-import { HandmadeEvent } from './handmade-event.js'
-import { MessageCopies } from './message-copies.js'
 import { Operator, type OutboxOutputs } from './operator.js'
 import { OrdersClient } from './orders-client.js'
 import { drain, runOutage } from './outage-stage.js'
-import { Progress } from './progress.js'
-import { runRepeats } from './repeats-stage.js'
-import { type DemoResult, deadLetterText, printTable } from './report.js'
-import { runRepeatedRequest } from './request-stage.js'
+import { type DemoResult, deadLetterText, Progress, printTable } from './output.js'
 
 export interface DemoOptions {
   readonly orders: number

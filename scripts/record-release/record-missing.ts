@@ -1,6 +1,5 @@
 import { access, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Recorder } from './recorder.js'
 
 /**
  * Records the files that the folder does not have yet. Existing files are never overwritten, because they describe what
@@ -29,4 +28,12 @@ async function exists(path: string): Promise<boolean> {
     () => true,
     () => false,
   )
+}
+
+/** Produces one file in a release's folder. */
+export interface Recorder {
+  /** The file's name. */
+  readonly file: string
+  /** Returns the file's content, as the current code produces it. */
+  readonly record: () => Promise<string>
 }

@@ -1,20 +1,28 @@
 import {
   type AttributeValue,
+  CreateTableCommand,
   DeleteTableCommand,
   type DynamoDBClient,
   GetItemCommand,
 } from '@aws-sdk/client-dynamodb'
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb'
-import { hmacContextSigner, Outbox, type OutboxEvent } from 'serverless-outbox'
+import {
+  defineEvent,
+  type EventDefinition,
+  hmacContextSigner,
+  Outbox,
+  type OutboxEvent,
+} from 'serverless-outbox'
+import { z } from 'zod'
 import { archivedLine } from '../../lib/archive/archived-event.js'
 import { storeDocumentClient } from '../../lib/aws/clients.js'
 import { keyAttributes, rowKey } from '../../lib/store/row.js'
 import type { TableLayout } from '../../lib/store/transition-writes.js'
 import type { Clock } from '../../lib/util/clock.js'
+import type { DynamoDbEngine } from '../../local/cloud/dynamodb/dynamodb-engine.js'
 import { startDynamoDbEngine } from '../../local/cloud/dynamodb/engine.js'
-import { createTable } from './create-table.js'
-import { engineClient } from './engine-client.js'
-import { liveThrough } from './live-through.js'
+import { inMemoryHandler } from '../../local/cloud/gateway/in-memory-handler.js'
+import { tableInput } from '../../test/support/table-input.js'
 import {
   type RecordedRow,
   type RecordedRows,
@@ -24,8 +32,7 @@ import {
   type RowForm,
   type RowState,
 } from './recorded-rows.js'
-import { RowLife } from './row-life.js'
-import { thingRecorded } from './thing-recorded.js'
+import { liveThrough, RowLife } from './row-driver.js'
 
 /** The local cloud's Region when the stacks don't specify one. */
 const REGION = 'us-east-1'
@@ -155,3 +162,25 @@ function makeEvent(state: RowState, form: RowForm, clock: Clock): OutboxEvent {
 function sorted(item: Readonly<Record<string, AttributeValue>>): Record<string, AttributeValue> {
   return Object.fromEntries(Object.entries(item).sort(([one], [other]) => (one < other ? -1 : 1)))
 }
+
+/** A table with the outbox's index. */
+export async function createTable(client: DynamoDBClient, { tableName, keys }: TableLayout): Promise<void> {
+  await client.send(new CreateTableCommand(tableInput(tableName, { keys })))
+}
+
+/** Creates a client that passes its serialised requests directly to the engine. */
+export function engineClient(engine: DynamoDbEngine, region: string): DynamoDBClient {
+  return new DynamoDBClient({
+    region,
+    credentials: { accessKeyId: 'recorder', secretAccessKey: 'recorder' },
+    requestHandler: inMemoryHandler(({ headers, body }) => engine.forward(headers, body)),
+  })
+}
+
+const schema = z.object({ text: z.string(), amounts: z.array(z.number()) })
+
+export const thingRecorded: EventDefinition<'ThingRecorded', typeof schema> = defineEvent('ThingRecorded', {
+  version: 1,
+  aggregateType: 'Thing',
+  schema,
+})

@@ -1,8 +1,8 @@
 import { jsonResponse, type LocalCloud } from 'serverless-outbox/local'
 import { describe, expect, it, vi } from 'vitest'
-import { type ChaosCommand, chaosCommand } from '../../scripts/chaos/chaos-command.js'
-import type { HandlersVerdict } from '../../scripts/chaos/handlers/handler-verdict.js'
-import type { ChaosResult } from '../../scripts/chaos/verdict.js'
+import { type ChaosCommand, chaosCommand } from '../../scripts/chaos/command.js'
+import type { HandlersVerdict } from '../../scripts/chaos/handlers/checks.js'
+import type { ChaosResult } from '../../scripts/chaos/outbox/checks.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 

@@ -1,7 +1,7 @@
 import { CfnResource, Duration, Stack } from 'aws-cdk-lib'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
-import { type Bundle, chaosFunction } from '../chaos-stack.js'
 import { CONSUMERS, type ConsumerName } from '../protocol.js'
+import { type Bundle, chaosFunction } from '../stack.js'
 
 /** Construct paths of a consumer's resources. */
 export function pathsOf(

@@ -1,0 +1,119 @@
+import { setImmediate as turn } from 'node:timers/promises'
+import type { LocalCloud } from 'serverless-outbox/local'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../../lib/cli/terminal.js'
+import type { HandlersVerdict } from './handlers/checks.js'
+import { addConsumers } from './handlers/consumers.js'
+import { HandlerRun } from './handlers/run.js'
+import type { ChaosOptions, Selection } from './options.js'
+import { parseOptions, USAGE } from './options.js'
+import type { Verdict } from './outbox/checks.js'
+import { makePlan } from './outbox/plan.js'
+import { ChaosRun } from './outbox/run.js'
+import { tableLines } from './report.js'
+import { addLedger, type ChaosCloud, type ChaosStack, startChaosCloud } from './stack.js'
+
+export interface ChaosCommand extends Pick<RunOptions, 'onStarted' | 'signal'> {
+  /** Called after the flags have been validated. */
+  readonly prepare?: () => void
+}
+
+/**
+ * Implements `npm run chaos`. Progress and problems go to stderr, and the result goes to stdout.
+ * @throws the signal's reason when it aborts
+ */
+export async function chaosCommand(
+  args: readonly string[],
+  terminal: Terminal,
+  { prepare, ...run }: ChaosCommand = {},
+): Promise<ExitCode> {
+  let options: ReturnType<typeof parseOptions>
+  try {
+    options = parseOptions(args)
+  } catch (error) {
+    for (const line of [messageOf(error), USAGE]) terminal.error(line)
+    return EXIT_CODE.usage
+  }
+  try {
+    prepare?.()
+    const { outbox, handlers } = await runChaos({ ...options, ...run, say: terminal.error })
+    const result = { ...outbox?.result, seed: options.seed, handlers: handlers?.result }
+    const faults = [...(outbox?.faults ?? []), ...(handlers?.faults ?? [])]
+    for (const line of options.json
+      ? [JSON.stringify(result)]
+      : tableLines({ outbox, handlers }, options.seed))
+      terminal.out(line)
+    for (const fault of faults) terminal.error(fault)
+    return faults.length === 0 ? EXIT_CODE.done : EXIT_CODE.failed
+  } catch (error) {
+    // If Ctrl-C ended a child process, this process only sees the signal in the next turn of the event loop.
+    await turn()
+    run.signal?.throwIfAborted()
+    terminal.error(messageOf(error))
+    return EXIT_CODE.failed
+  }
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+export interface RunOptions extends ChaosOptions, Selection {
+  /** Receives progress messages. @default - they are dropped */
+  readonly say?: (line: string) => void
+  /** Ends the run early. */
+  readonly signal?: AbortSignal
+  /** Called before each part's first event is written. Tests use it to break the outbox on purpose. */
+  readonly onStarted?: (cloud: LocalCloud) => void
+}
+
+/** A part that did not run has no verdict. */
+export interface Verdicts {
+  readonly outbox?: Verdict
+  readonly handlers?: HandlersVerdict
+}
+
+/**
+ * Runs an outbox under load while injecting faults, and checks the outcome. The first part follows events from the
+ * commit to the bus, and the second to their effects. Each part has its own local cloud.
+ * @throws the signal's reason when it aborts; Error when the run itself fails
+ */
+export async function runChaos(options: RunOptions): Promise<Verdicts> {
+  const { say = () => undefined, seed, events, kills, bus = 'classic', only } = options
+  say(`Seed ${seed}: ${events} events, ${kills} kills, ${bus} bus`)
+  const outbox =
+    only === 'handlers'
+      ? undefined
+      : await runPart(options, addLedger, (chaos) =>
+          new ChaosRun(chaos, makePlan(options), options, say).run(),
+        )
+  const handlers =
+    only === 'outbox'
+      ? undefined
+      : await runPart(options, addConsumers, (chaos) => new HandlerRun(chaos, options, say).run())
+  return { outbox, handlers }
+}
+
+async function runPart<Result>(
+  { seed, bus = 'classic', signal, onStarted }: RunOptions,
+  addTargets: ChaosStack['addTargets'],
+  run: (chaos: ChaosCloud) => Promise<Result>,
+): Promise<Result> {
+  const chaos = await startChaosCloud(seed, { bus, addTargets })
+  try {
+    signal?.throwIfAborted()
+    onStarted?.(chaos.cloud)
+    return await orAborted(run(chaos), signal)
+  } finally {
+    await chaos.stop()
+  }
+}
+
+async function orAborted<T>(awaited: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return awaited
+  // After an abort, the cloud stops and work in progress fails. That error is expected.
+  awaited.catch(() => undefined)
+  const aborted = new Promise<never>((_resolve, reject) => {
+    signal.addEventListener('abort', () => reject(signal.reason), { once: true })
+  })
+  return Promise.race([awaited, aborted])
+}

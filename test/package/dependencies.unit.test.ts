@@ -1,0 +1,54 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { missingPeer } from '../../lib/util/package-manifest.js'
+
+const { packages } = JSON.parse(
+  readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8'),
+) as {
+  readonly packages: Readonly<Record<string, { readonly version: string }>>
+}
+
+/** One version for each copy in the lock. */
+function versionsOf(name: RegExp): string[] {
+  return Object.entries(packages)
+    .filter(([path]) => name.test(path))
+    .map(([, { version }]) => version)
+}
+
+// A second copy would end up in every handler's bundle.
+it.each(['@aws-sdk/core', '@smithy/core'])('the lock has a single %s', (name) => {
+  expect(versionsOf(new RegExp(`/${name}$`))).toHaveLength(1)
+})
+
+// These two are on a later release. They share the core with the others, which the test above checks.
+it('all SDK clients are on one release, except those for streams and the custom event bus', () => {
+  const releases = new Set(versionsOf(/\/@aws-sdk\/(client|lib)-(?!dynamodb-streams$|eventbridgev2$)[\w-]+$/))
+  expect([...releases]).toHaveLength(1)
+})
+
+const { peerDependencies, peerDependenciesMeta } = JSON.parse(
+  readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),
+) as {
+  readonly peerDependencies: Readonly<Record<string, string>>
+  readonly peerDependenciesMeta: Readonly<Record<string, { readonly optional: boolean }>>
+}
+
+it('a peer that is not installed is named with what needs it, and the command that installs it', () => {
+  expect(missingPeer('fauxqs', 'the local cloud')).toBe(
+    `Expected \`fauxqs\` to be installed, because the local cloud needs it. Run: npm install --save-dev "fauxqs@${peerDependencies['fauxqs']}"`,
+  )
+})
+
+it('a name that is no peer is a fault of ours', () => {
+  expect(() => missingPeer('left-pad', 'nothing')).toThrow('to be a peer of this package')
+})
+
+it('nobody is made to install a peer', () => {
+  for (const name of Object.keys(peerDependencies))
+    expect(peerDependenciesMeta[name]).toEqual({ optional: true })
+})
+
+it('vitest is a peer without a range: npm 10 crashes on what the range would lead it to', () => {
+  expect(peerDependenciesMeta['vitest']).toEqual({ optional: true })
+  expect(peerDependencies).not.toHaveProperty('vitest')
+})
