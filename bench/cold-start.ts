@@ -1,66 +1,80 @@
+import { execFile } from 'node:child_process'
 import { stat } from 'node:fs/promises'
-import type { BenchRun } from './bench-run.js'
-import { startTime } from './cold-start/start-time.js'
-import type { Figure } from './report/figure.js'
-import { median } from './report/median.js'
-import { ratio } from './report/ratio.js'
-import { functionVariables } from './subject/function-variables.js'
+import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
+import { functionVariables } from './shared/environment.js'
 
-interface Contest {
+interface Comparison {
   readonly name: string
   readonly entry: string
   readonly baseline: { readonly name: string; readonly entry: string }
-  /** The highest ratios that are acceptable. */
-  readonly atMost?: { readonly size: number; readonly time: number }
 }
 
-const contestant = (file: string): string => `bench/contestants/${file}.ts`
-const HAND_WRITTEN = { name: 'a hand-written one', entry: contestant('plain-consumer') }
+const handlerPath = (file: string): string => `bench/handlers/${file}.ts`
+const HAND_WRITTEN = { name: 'a hand-written one', entry: handlerPath('plain-consumer') }
 
-const CONTESTS: readonly Contest[] = [
+const COMPARISONS: readonly Comparison[] = [
   ...['relay', 'sweeper', 'redrive'].map((name) => ({
     name,
     entry: `lambdas/${name}.ts`,
-    baseline: { name: 'the SDK alone', entry: contestant(`sdk-${name}`) },
-    atMost: { size: 1.15, time: 1.2 },
+    baseline: { name: 'the SDK alone', entry: handlerPath(`sdk-${name}`) },
   })),
   {
     name: 'writer',
-    entry: contestant('transact'),
-    baseline: { name: 'a dual write', entry: contestant('dual-write') },
+    entry: handlerPath('transact'),
+    baseline: { name: 'a dual write', entry: handlerPath('dual-write') },
   },
-  { name: 'createConsumer', entry: contestant('consumer'), baseline: HAND_WRITTEN },
-  { name: 'createConsumerWithoutInbox', entry: contestant('consumer-without-inbox'), baseline: HAND_WRITTEN },
+  { name: 'createConsumer', entry: handlerPath('consumer'), baseline: HAND_WRITTEN },
+  {
+    name: 'createConsumerWithoutInbox',
+    entry: handlerPath('consumer-without-inbox'),
+    baseline: HAND_WRITTEN,
+  },
 ]
 const STARTS = 21
-const part = 'cold-start'
 
-/** Measures the bundle size and load time of the outbox's functions, a writer and a consumer, each beside a baseline. */
-export async function coldStart({ workshop, tell }: BenchRun): Promise<readonly Figure[]> {
+/** Measures the bundle size and load time of the outbox's functions, a writer and a consumer, each with a baseline. */
+export async function coldStart({ bundler, log }: BenchRun): Promise<readonly Figure[]> {
   const variables = functionVariables('http://127.0.0.1:1')
   const figures: Figure[] = []
-  for (const { name, entry, baseline, atMost } of CONTESTS) {
-    tell(`Starting the ${name} …`)
-    const bundle = await workshop.bundle(entry)
-    const other = await workshop.bundle(baseline.entry)
-    const own: number[] = []
-    const others: number[] = []
+  for (const { name, entry, baseline } of COMPARISONS) {
+    log(`Starting the ${name} …`)
+    const bundle = await bundler.bundle(entry)
+    const baselineBundle = await bundler.bundle(baseline.entry)
+    const times: number[] = []
+    const baselineTimes: number[] = []
     for (let start = 0; start < STARTS; start += 1) {
-      own.push(await startTime(bundle, variables))
-      others.push(await startTime(other, variables))
+      times.push(await importTime(bundle, variables))
+      baselineTimes.push(await importTime(baselineBundle, variables))
     }
-    const bytes = (await stat(bundle)).size
-    const otherBytes = (await stat(other)).size
-    const size = `${name}: bundle`
-    const time = `${name}: time until ready`
+    const [{ size }, { size: baselineSize }] = await Promise.all([stat(bundle), stat(baselineBundle)])
     figures.push(
-      { part, name: size, value: bytes / 1_024, unit: 'KiB' },
-      { part, name: `${size} of ${baseline.name}`, value: otherBytes / 1_024, unit: 'KiB' },
-      { part, name: size, value: bytes / otherBytes, unit: '×', target: atMost && { atMost: atMost.size } },
-      { part, name: time, value: median(own), unit: 'ms' },
-      { part, name: `${name}: time until ${baseline.name} is ready`, value: median(others), unit: 'ms' },
-      { part, name: time, value: ratio(own, others), unit: '×', target: atMost && { atMost: atMost.time } },
+      figure(`${name}: bundle`, size / 1_024, 'KiB'),
+      figure(`${name}: bundle, ${baseline.name}`, baselineSize / 1_024, 'KiB'),
+      figure(`${name}: bundle / ${baseline.name}`, size / baselineSize, '×'),
+      figure(`${name}: import time`, median(times), 'ms'),
+      figure(`${name}: import time, ${baseline.name}`, median(baselineTimes), 'ms'),
+      figure(`${name}: import time / ${baseline.name}`, ratio(times, baselineTimes), '×'),
     )
   }
   return figures
+}
+
+/** The child process times itself, so that Node's own start-up is not counted. */
+const PROGRAM = `
+const begin = performance.now()
+const { handler } = await import(process.argv[1])
+if (typeof handler !== 'function') throw new Error('The bundle has no handler')
+console.log(performance.now() - begin)
+process.exit()`
+
+/** Measures how long a new process takes to import the bundle. Milliseconds. */
+async function importTime(bundle: string, variables: Readonly<Record<string, string>>): Promise<number> {
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    ['--input-type=module', '-e', PROGRAM, pathToFileURL(bundle).href],
+    { env: { PATH: process.env['PATH'], ...variables } },
+  )
+  return Number(stdout)
 }

@@ -1,24 +1,18 @@
 import { ENVIRONMENT } from '../lib/environment.js'
-import type { BenchRun } from './bench-run.js'
 import { PRICE } from './money/prices.js'
-import type { Figure } from './report/figure.js'
-import { median } from './report/median.js'
-import { ratio } from './report/ratio.js'
-import { CUSTOM_BUS_ARN } from './rows/names.js'
-import { streamBatch } from './rows/stream-batch.js'
-import { allCalls } from './services/all-calls.js'
-import type { BenchServices } from './services/bench-services.js'
-import { consumedBetween } from './services/consumed-between.js'
-import { startServices } from './services/start-services.js'
-import { stubTable } from './services/stub-table.js'
-import { cpuRounds } from './subject/cpu-rounds.js'
-import { functionVariables } from './subject/function-variables.js'
-import type { Subject } from './subject/subject.js'
+import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
+import { CUSTOM_BUS_ARN, functionVariables } from './shared/environment.js'
+import type { FunctionProcess } from './shared/function-process.js'
+import { measureCpu } from './shared/function-process.js'
+import { consumedBetween, totalCalls } from './shared/meter.js'
+import { streamBatch } from './shared/rows.js'
+import type { BenchServices } from './shared/services.js'
+import { startServices } from './shared/services.js'
+import { stubTable } from './shared/stubs.js'
 
-const PART = 'custom-bus'
 const NAMES = ['classic', 'custom', 'custom without strictOrder'] as const
 type Name = (typeof NAMES)[number]
-type Relays = Readonly<Record<Name, Subject>>
+type Relays = Readonly<Record<Name, FunctionProcess>>
 
 /** How long each AWS call takes while the backlog is measured. Milliseconds. */
 const LATENCY = 20
@@ -27,7 +21,7 @@ const ROUNDS = 7
 
 /** Compares a classic bus with a custom bus, using the same relay and the same batches. */
 export async function customBus(run: BenchRun): Promise<readonly Figure[]> {
-  run.tell('Relaying to both kinds of bus …')
+  run.log('Relaying to both kinds of bus …')
   return [
     ...(await withRelays(run, { batchSize: 1 }, callsAndCpu)),
     ...(await withRelays(run, { batchSize: 100 }, callsAndCpu)),
@@ -37,14 +31,14 @@ export async function customBus(run: BenchRun): Promise<readonly Figure[]> {
 }
 
 async function withRelays(
-  { workshop }: BenchRun,
+  { bundler }: BenchRun,
   { batchSize, latency }: { readonly batchSize: number; readonly latency?: number },
   measure: (relays: Relays, services: BenchServices, batchSize: number) => Promise<Figure[]>,
 ): Promise<Figure[]> {
   const { event, rows } = await streamBatch(0, batchSize)
   const services = await startServices({ dynamodb: stubTable(rows), latency })
-  const start = (variables: Readonly<Record<string, string>>): Promise<Subject> =>
-    workshop.subject({
+  const start = (variables: Readonly<Record<string, string>>): Promise<FunctionProcess> =>
+    bundler.start({
       entry: 'lambdas/relay.ts',
       variables: { ...functionVariables(services.endpoint), ...variables },
     })
@@ -68,12 +62,12 @@ async function callsAndCpu(relays: Relays, services: BenchServices, events: numb
   for (const name of NAMES) {
     const before = services.consumption()
     await relays[name].run(1)
-    const value = allCalls(consumedBetween(before, services.consumption(), events))
-    figures.push({ part: PART, name: `batches of ${events}, AWS calls per event: ${name}`, value, unit: '' })
+    const value = totalCalls(consumedBetween(before, services.consumption(), events))
+    figures.push(figure(`batches of ${events}, AWS calls per event: ${name}`, value))
   }
   const invocations = events === 1 ? 50 : 5
-  const times = await cpuRounds(byName((name) => ({ subject: relays[name], invocations, events })))
-  return [...figures, ...againstClassic(`batches of ${events}, CPU per event`, 'ms', times)]
+  const times = await measureCpu(byName((name) => ({ fn: relays[name], invocations, events })))
+  return [...figures, ...compareWithClassic(`batches of ${events}, CPU per event`, 'ms', times)]
 }
 
 async function backlogRate(relays: Relays, services: BenchServices): Promise<Figure[]> {
@@ -84,27 +78,22 @@ async function backlogRate(relays: Relays, services: BenchServices): Promise<Fig
       const { milliseconds } = await relays[name].run(10)
       if (round >= 0) rates[name].push(((services.accepted() - before) / milliseconds) * 1_000)
     }
-  return againstClassic(`backlog at ${LATENCY} ms per call`, 'events/s', rates)
+  return compareWithClassic(`backlog at ${LATENCY} ms per call`, 'events/s', rates)
 }
 
 function byName<Value>(make: (name: Name) => Value): Record<Name, Value> {
   return Object.fromEntries(NAMES.map((name) => [name, make(name)])) as Record<Name, Value>
 }
 
-function againstClassic(
+function compareWithClassic(
   what: string,
   unit: string,
   rounds: Readonly<Record<Name, readonly number[]>>,
 ): Figure[] {
   return NAMES.map((name) =>
     name === 'classic'
-      ? { part: PART, name: `${what}: classic`, value: median(rounds.classic), unit }
-      : {
-          part: PART,
-          name: `${what}: ${name} over classic`,
-          value: ratio(rounds[name], rounds.classic),
-          unit: '×',
-        },
+      ? figure(`${what}: classic`, median(rounds.classic), unit)
+      : figure(`${what}: ${name} / classic`, ratio(rounds[name], rounds.classic), '×'),
   )
 }
 
@@ -112,7 +101,6 @@ function againstClassic(
 function prices(): Figure[] {
   return [1, 2, 4, 16, 64].flatMap((kilobytes) =>
     [1, 2, 5].map((consumers) => ({
-      part: PART,
       name: `a million events of ${kilobytes} KB, consumers: ${consumers}`,
       value: kilobytes * (PRICE.customBusGigabyteIn + consumers * PRICE.customBusGigabyteOut),
       unit: 'USD',

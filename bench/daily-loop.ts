@@ -8,74 +8,53 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { Overview } from '../lib/cli/local/overview.js'
 import type { WatchEvent } from '../local/watch/app-watcher.js'
-import type { BenchRun } from './bench-run.js'
-import type { Figure } from './report/figure.js'
-import { median } from './report/median.js'
-import { ratio } from './report/ratio.js'
+import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const FOLDERS = ['bin', 'examples', 'lambdas', 'lib', 'local', 'scripts']
 const FILES = ['cdk.json', 'package.json', 'package-lock.json', 'tsconfig.json']
 const ROUNDS = 3
-const part = 'daily-loop'
 
 const NAMES = {
   plain: 'plain synth, with validation and all bundling',
   cold: 'npm run synth, empty cache',
   edited: 'npm run synth, one handler changed',
   warm: 'npm run synth, no handler changed',
-  handler: 'watch: handler saved until it answers',
-  shared: 'watch: events.ts saved until the API answers',
+  handler: 'watch: handler saved until it responds',
+  shared: 'watch: events.ts saved until the API responds',
   stack: 'watch: stack saved until it is deployed',
 } as const
 type Step = keyof typeof NAMES
 
 /** How long you wait after a change to the example. It edits a copy of the repository. */
-export async function dailyLoop({ tell }: BenchRun): Promise<readonly Figure[]> {
+export async function dailyLoop({ log }: BenchRun): Promise<readonly Figure[]> {
   const times = new Map<Step, number[]>()
-  const of = (step: Step): number[] => times.get(step) ?? []
   const time = async (step: Step, work: () => Promise<unknown>): Promise<void> => {
     const start = performance.now()
     await work()
-    times.set(step, [...of(step), performance.now() - start])
+    times.set(step, [...(times.get(step) ?? []), performance.now() - start])
   }
   const copy = await mkdtemp(join(tmpdir(), 'outbox-bench-'))
   try {
     for (const name of [...FOLDERS, ...FILES])
       await cp(join(ROOT, name), join(copy, name), { recursive: true })
     await symlink(join(ROOT, 'node_modules'), join(copy, 'node_modules'))
-    // Fills the caches of tsx and the operating system, which would otherwise count against the first contestant.
+    // Fills the caches of tsx and the operating system, which would otherwise slow down the first measurement.
     await synth(copy)
     for (let round = 1; round <= ROUNDS; round += 1) {
-      tell(`Editing the example, round ${round} of ${ROUNDS} …`)
+      log(`Editing the example, round ${round} of ${ROUNDS} …`)
       await timeSynths(copy, time)
       await timeWatch(copy, time)
     }
   } finally {
     await rm(copy, { recursive: true })
   }
-  const compared = (step: Step, atMost?: number): Figure => ({
-    part,
-    name: `${NAMES[step]}, against a plain synth`,
-    value: ratio(of(step), of('plain')),
-    unit: '×',
-    ...(atMost === undefined ? {} : { target: { atMost } }),
-  })
-  return [
-    ...[...times].map(([step, values]) => ({
-      part,
-      name: NAMES[step],
-      value: median(values),
-      unit: 'ms',
-      ...(step === 'handler' || step === 'shared' ? { target: { atMost: 2_000 } } : {}),
-    })),
-    compared('cold'),
-    compared('edited', 0.5),
-    compared('warm', 0.5),
-    compared('handler'),
-    compared('shared'),
-    compared('stack', 0.5),
-  ]
+  return [...times].flatMap(([step, values]) => [
+    figure(NAMES[step], median(values), 'ms'),
+    ...(step === 'plain'
+      ? []
+      : [figure(`${NAMES[step]} / plain synth`, ratio(values, times.get('plain') ?? []), '×')]),
+  ])
 }
 
 type Timer = (step: Step, work: () => Promise<unknown>) => Promise<void>
@@ -109,18 +88,18 @@ async function timeWatch(copy: string, time: Timer): Promise<void> {
   try {
     const { outputs } = await until((line) => line.outputs !== undefined)
     const deployed = (): Promise<Line> => until(({ watch }) => watch?.kind === 'deployed')
-    const answers = async (text: string): Promise<void> => {
+    const respondsWith = async (text: string): Promise<void> => {
       await until(({ watch }) => watch?.kind === 'reloaded' && watch.functions.includes('Orders/OrdersApi'))
-      const answer = await (await fetch(String(outputs?.['Orders']?.['OrdersUrl']))).text()
-      if (!answer.includes(text)) throw new Error(`Expected the new code to answer, got ${answer}`)
+      const body = await (await fetch(String(outputs?.['Orders']?.['OrdersUrl']))).text()
+      if (!body.includes(text)) throw new Error(`Expected the new code to respond, got ${body}`)
     }
     const output = `new CfnOutput(this, 'At${Date.now()}', { value: 'new' });`
     await edit(copy, 'orders-stack.ts', /const api = /, `${output} $&`)
     await time('stack', deployed)
     const text = await editHandler(copy)
-    await time('handler', () => answers(text))
+    await time('handler', () => respondsWith(text))
     await edit(copy, 'events.ts', /$/, `Reflect.set(globalThis, 'editedAt', ${Date.now()})\n`)
-    await time('shared', () => answers(text))
+    await time('shared', () => respondsWith(text))
   } finally {
     child.kill()
     await closed

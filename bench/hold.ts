@@ -16,8 +16,7 @@ import { z } from 'zod'
 import { chunk } from '../lib/util/collections.js'
 import { seededRandom } from '../local/cloud/time/seeded-random.js'
 import { handlerBundle } from '../scripts/handler-bundle.js'
-import type { BenchRun } from './bench-run.js'
-import type { Figure } from './report/figure.js'
+import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
 
 const EVENTS = 1_000
 const SEED = 1
@@ -28,23 +27,23 @@ const TIME_LIMIT = 600_000
 const counted = defineEvent('Counted', { version: 1, aggregateType: 'Counter', schema: z.object({}) })
 
 /** How fast a consumer with `hold` handles one aggregate's backlog, shuffled and in order. */
-export async function hold({ tell }: BenchRun): Promise<readonly Figure[]> {
+export async function hold({ log }: BenchRun): Promise<readonly Figure[]> {
   const versions = Array.from({ length: EVENTS }, (_, index) => index + 1)
   const random = seededRandom(SEED)
-  const mixed = versions
+  const shuffledVersions = versions
     .map((version) => ({ version, rank: random() }))
     .sort((a, b) => a.rank - b.rank)
     .map(({ version }) => version)
   const folder = await mkdtemp(join(tmpdir(), 'outbox-bench-hold-'))
   try {
     const assembly = await synthesise(folder)
-    tell(`Handling ${EVENTS} events of one aggregate in order, and then shuffled …`)
+    log(`Handling ${EVENTS} events of one aggregate in order, and then shuffled …`)
     const inOrder = await eventsPerSecond(assembly, versions)
-    const shuffled = await eventsPerSecond(assembly, mixed)
+    const shuffled = await eventsPerSecond(assembly, shuffledVersions)
     return [
-      { part: 'hold', name: 'in order', value: inOrder, unit: 'events/s' },
-      { part: 'hold', name: 'shuffled', value: shuffled, unit: 'events/s' },
-      { part: 'hold', name: 'shuffled, over in order', value: shuffled / inOrder, unit: '×' },
+      figure('in order', inOrder, 'events/s'),
+      figure('shuffled', shuffled, 'events/s'),
+      figure('shuffled / in order', shuffled / inOrder, '×'),
     ]
   } finally {
     await rm(folder, { recursive: true })
@@ -53,7 +52,7 @@ export async function hold({ tell }: BenchRun): Promise<readonly Figure[]> {
 
 async function synthesise(folder: string): Promise<string> {
   const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url))
-  const { code } = await handlerBundle(path('..'), path('contestants/holding-consumer.ts'))
+  const { code } = await handlerBundle(path('..'), path('handlers/holding-consumer.ts'))
   await mkdir(join(folder, 'code'))
   await writeFile(join(folder, 'code/index.mjs'), code)
   const app = new App({ outdir: join(folder, 'out'), context: { 'aws:cdk:enable-path-metadata': true } })

@@ -1,19 +1,16 @@
-import type { BenchRun } from './bench-run.js'
-import type { Figure } from './report/figure.js'
-import { median } from './report/median.js'
-import { ratio } from './report/ratio.js'
-import { startServices } from './services/start-services.js'
-import { stubTable } from './services/stub-table.js'
-import { type Contestant, cpuRounds } from './subject/cpu-rounds.js'
-import { functionVariables } from './subject/function-variables.js'
+import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
+import { functionVariables } from './shared/environment.js'
+import { measureCpu, type Workload } from './shared/function-process.js'
+import { startServices } from './shared/services.js'
+import { stubTable } from './shared/stubs.js'
 import { ORDERS } from './write.js'
 
 /** Invocations per round. */
 const INVOCATIONS = 100
 
 /** Compares a request's first call without a key, with one, and inside Powertools' idempotency utility. */
-export async function idempotency({ workshop, tell }: BenchRun): Promise<readonly Figure[]> {
-  tell('Writing orders with idempotency keys …')
+export async function idempotency({ bundler, log }: BenchRun): Promise<readonly Figure[]> {
+  log('Writing orders with idempotency keys …')
   let calls = 0
   // The stub remembers nothing, so every request is a first call.
   const services = await startServices({
@@ -24,35 +21,35 @@ export async function idempotency({ workshop, tell }: BenchRun): Promise<readonl
   })
   const variables = functionVariables(services.endpoint)
   const figures: Figure[] = []
-  const started: Contestant[] = []
-  const add = (name: string, value: number, unit: string): void =>
-    void figures.push({ part: 'idempotency', name, value, unit })
+  const started: Workload[] = []
 
-  async function start(name: string, file: string): Promise<Contestant> {
-    const subject = await workshop.subject({ entry: `bench/contestants/${file}.ts`, variables })
-    const contestant = { subject, invocations: INVOCATIONS, events: 1 }
-    started.push(contestant)
-    await subject.load(ORDERS)
+  async function start(name: string, file: string): Promise<Workload> {
+    const fn = await bundler.start({ entry: `bench/handlers/${file}.ts`, variables })
+    const workload = { fn, invocations: INVOCATIONS, events: 1 }
+    started.push(workload)
+    await fn.load(ORDERS)
     calls = 0
-    await subject.run(ORDERS.length)
-    add(`DynamoDB calls ${name}`, calls / ORDERS.length, 'calls')
-    return contestant
+    await fn.run(ORDERS.length)
+    figures.push(figure(`DynamoDB calls ${name}`, calls / ORDERS.length))
+    return workload
   }
 
   try {
-    const { plain, keyed, powertools } = await cpuRounds({
+    const { plain, keyed, powertools } = await measureCpu({
       plain: await start('without a key', 'transact'),
       keyed: await start('with a key', 'transact-with-key'),
       powertools: await start('inside Powertools', 'transact-in-powertools'),
     })
-    add('CPU without a key', median(plain), 'ms')
-    add('CPU with a key', median(keyed), 'ms')
-    add('CPU inside Powertools', median(powertools), 'ms')
-    add('CPU with a key, over without', ratio(keyed, plain), '×')
-    add('CPU with a key, over Powertools', ratio(keyed, powertools), '×')
-    return figures
+    return [
+      ...figures,
+      figure('CPU without a key', median(plain), 'ms'),
+      figure('CPU with a key', median(keyed), 'ms'),
+      figure('CPU inside Powertools', median(powertools), 'ms'),
+      figure('CPU with a key / without', ratio(keyed, plain), '×'),
+      figure('CPU with a key / inside Powertools', ratio(keyed, powertools), '×'),
+    ]
   } finally {
-    await Promise.all(started.map(({ subject }) => subject.stop()))
+    await Promise.all(started.map(({ fn }) => fn.stop()))
     await services.stop()
   }
 }

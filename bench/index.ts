@@ -1,65 +1,139 @@
 import { mkdir } from 'node:fs/promises'
-import { loadavg } from 'node:os'
+import { arch, cpus, loadavg, release, totalmem, type } from 'node:os'
 import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { textTable } from '../lib/cli/text.js'
 import { goOffline } from '../scripts/offline/environment.js'
+import { coldStart } from './cold-start.js'
+import { customBus } from './custom-bus.js'
+import { dailyLoop } from './daily-loop.js'
+import { delay } from './delay.js'
+import { drain } from './drain.js'
+import { hold } from './hold.js'
+import { idempotency } from './idempotency.js'
 import { PRICES_READ } from './money/prices.js'
-import { type BenchOptions, parseOptions, usage } from './options.js'
-import { PARTS } from './parts.js'
-import type { Figure } from './report/figure.js'
-import { figureLines } from './report/figure-lines.js'
-import { holds } from './report/holds.js'
-import { machine } from './report/machine.js'
-import { SharedMeasurements } from './shared-measurements.js'
-import { Workshop } from './subject/workshop.js'
+import { money } from './money.js'
+import { backlog, relay } from './relay.js'
+import type { BenchRun, Figure } from './shared/benchmark.js'
+import { Bundler } from './shared/function-process.js'
+import { startUp } from './start-up.js'
+import { units } from './units.js'
+import { write } from './write.js'
+
+/** The parts of the benchmark, in the order in which they run. */
+const PARTS: Readonly<Record<string, (run: BenchRun) => Promise<readonly Figure[]>>> = {
+  relay,
+  backlog,
+  'custom-bus': customBus,
+  write,
+  idempotency,
+  'cold-start': coldStart,
+  'start-up': startUp,
+  'daily-loop': dailyLoop,
+  units,
+  money,
+  delay,
+  drain,
+  hold,
+}
+const PART_NAMES = Object.keys(PARTS)
+
+const MAX_ROWS = 100_000
+const DEFAULT_ROWS = '1000,5000,20000'
+const PROFILES = fileURLToPath(new URL('../build/profiles', import.meta.url))
+
+const USAGE = `usage: npm run bench -- [--json] [--profile] [--rows N,N,…] [<part>…]
+  <part>     ${PART_NAMES.join(', ')}; default all of them
+  --rows     how many rows wait for the sweeper, 1 to ${MAX_ROWS} each; default ${DEFAULT_ROWS}
+  --profile  writes a CPU profile of each measured process to build/profiles; this distorts the figures
+  --json     prints the figures as one JSON object, without the table`
+
+interface Options {
+  readonly json: boolean
+  readonly profile: boolean
+  /** In ascending order. */
+  readonly rows: readonly number[]
+  /** The parts to run. If it is empty, all of them run. */
+  readonly parts: readonly string[]
+}
+
+type PartFigure = Figure & { readonly part: string }
+
+/** @throws Error saying which argument is wrong, and how */
+function parseOptions(): Options {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: {
+      json: { type: 'boolean', default: false },
+      profile: { type: 'boolean', default: false },
+      rows: { type: 'string', default: DEFAULT_ROWS },
+    },
+  })
+  for (const part of positionals)
+    if (!PART_NAMES.includes(part))
+      throw new Error(`Expected a part to be one of ${PART_NAMES.join(', ')}, got \`${part}\``)
+  const rows = values.rows.split(',').map(Number)
+  if (!rows.every((count) => Number.isInteger(count) && count >= 1 && count <= MAX_ROWS))
+    throw new Error(`Expected \`--rows\` to be whole numbers from 1 to ${MAX_ROWS}, got \`${values.rows}\``)
+  return { ...values, rows: rows.sort((a, b) => a - b), parts: positionals }
+}
+
+async function runParts({ parts, profile, rows }: Options): Promise<readonly PartFigure[]> {
+  if (profile) await mkdir(PROFILES, { recursive: true })
+  const bundler = await Bundler.open(profile ? PROFILES : undefined)
+  const figures: PartFigure[] = []
+  try {
+    for (const [part, measure] of Object.entries(PARTS)) {
+      if (parts.length > 0 && !parts.includes(part)) continue
+      const measured = await measure({ bundler, drainRows: rows, log: console.error })
+      const labelled = measured.map((figure) => ({ part, ...figure }))
+      figures.push(...labelled)
+      // A full run takes a long time, so each part's figures are printed as soon as they are ready.
+      console.error(table(labelled))
+    }
+    return figures
+  } finally {
+    await bundler.close()
+  }
+}
+
+function table(figures: readonly PartFigure[]): string {
+  const rows = figures.map(({ part, name, value, unit }) => [part, name, `${round(value)} ${unit}`])
+  return textTable(['PART', 'FIGURE', 'VALUE'], rows).join('\n')
+}
+
+/** Rounds to three significant digits. From 1,000 up, it rounds to a whole number. */
+function round(value: number): number {
+  return Math.abs(value) >= 1_000 ? Math.round(value) : Number(value.toPrecision(3))
+}
 
 goOffline()
 
-const PROFILES = fileURLToPath(new URL('../build/profiles', import.meta.url))
-
-const names = Object.keys(PARTS)
-let options: BenchOptions
+let options: Options
 try {
-  options = parseOptions(process.argv.slice(2), names)
+  options = parseOptions()
 } catch (error) {
   console.error(error instanceof Error ? error.message : error)
-  console.error(usage(names))
+  console.error(USAGE)
   process.exit(2)
 }
 
-if (options.profile) await mkdir(PROFILES, { recursive: true })
 const date = new Date().toISOString()
+const machine = {
+  processor: cpus()[0]?.model ?? 'unknown',
+  processors: cpus().length,
+  memoryGigabytes: Math.round(totalmem() / 1024 ** 3),
+  system: `${type()} ${release()} ${arch()}`,
+  node: process.version,
+}
 // The load is reported because other work on this machine slows the benchmarks down, and not evenly.
 const load = loadavg()
-const workshop = await Workshop.open(options.profile ? PROFILES : undefined)
-const figures: Figure[] = []
-try {
-  const run = { workshop, drainRows: options.rows, tell: (line: string) => console.error(line) }
-  const shared = new SharedMeasurements(run)
-  for (const name of options.parts) {
-    const measured = (await PARTS[name]?.(run, shared)) ?? []
-    figures.push(...measured)
-    // A full run takes a long time, so each part's figures are printed as soon as they are ready.
-    for (const line of figureLines(measured)) run.tell(line)
-  }
-} finally {
-  await workshop.close()
-}
+const figures = await runParts(options)
 
-const place = machine()
 if (!options.json) {
-  console.log(
-    `\n${date}, ${place.processors} × ${place.processor}, Node ${place.node}, load ${load[0]?.toFixed(1)}\n`,
-  )
-  for (const line of figureLines(figures)) console.log(line)
-  if (options.profile) console.log(`\nProfiles: ${PROFILES}`)
-  console.log()
+  const { processors, processor, node } = machine
+  console.log(`\n${date}, ${processors} × ${processor}, Node ${node}, load ${load[0]?.toFixed(1)}\n`)
+  console.log(`${table(figures)}\n`)
+  if (options.profile) console.log(`Profiles: ${PROFILES}\n`)
 }
-console.log(
-  JSON.stringify({
-    date,
-    machine: place,
-    pricesRead: PRICES_READ,
-    load,
-    figures: figures.map((figure) => ({ ...figure, holds: holds(figure) })),
-  }),
-)
+console.log(JSON.stringify({ date, machine, pricesRead: PRICES_READ, load, figures }))

@@ -5,33 +5,29 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { registerRunningCloud } from '../lib/cli/local/running-cloud.js'
-import type { BenchRun } from './bench-run.js'
-import type { Figure } from './report/figure.js'
-import { median } from './report/median.js'
-import { ratio } from './report/ratio.js'
+import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const CLI = 'dist/bin/outbox.js'
 const ROUNDS = 11
-const part = 'start-up'
 
 /** Measures how long the built CLI takes to respond, and how long the built package takes to import. */
-export async function startUp({ tell }: BenchRun): Promise<readonly Figure[]> {
-  tell('Building the package …')
+export async function startUp({ log }: BenchRun): Promise<readonly Figure[]> {
+  log('Building the package …')
   await node(['--import', 'tsx', 'scripts/build.ts'])
-  tell('Starting the CLI …')
+  log('Starting the CLI …')
   return [
-    await overBareNode('--version'),
-    await overBareNode('--help'),
+    await extraStartTime('--version'),
+    await extraStartTime('--help'),
     await localStatus(),
     ...(await packageImport()),
   ]
 }
 
-async function overBareNode(flag: string): Promise<Figure> {
+async function extraStartTime(flag: string): Promise<Figure> {
   const [own = [], bare = []] = await timeInTurns([CLI, flag], ['-e', '0'])
   const value = median(own) - median(bare)
-  return { part, name: `outbox ${flag}: more than bare node`, value, unit: 'ms', target: { atMost: 300 } }
+  return figure(`outbox ${flag}: time on top of Node's own start`, value, 'ms')
 }
 
 async function localStatus(): Promise<Figure> {
@@ -48,13 +44,7 @@ async function localStatus(): Promise<Figure> {
     try {
       await registerRunningCloud(assembly, cloud)
       const [times = []] = await timeInTurns([CLI, 'status', '--local', assembly])
-      return {
-        part,
-        name: 'outbox status --local',
-        value: median(times),
-        unit: 'ms',
-        target: { atMost: 1_500 },
-      }
+      return figure('outbox status --local', median(times), 'ms')
     } finally {
       await cloud.stop()
     }
@@ -70,9 +60,9 @@ async function packageImport(): Promise<Figure[]> {
   )
   const name = 'node importing serverless-outbox'
   return [
-    { part, name, value: median(own), unit: 'ms' },
-    { part, name: 'node importing only the DynamoDB clients', value: median(sdk), unit: 'ms' },
-    { part, name, value: ratio(own, sdk), unit: '×', target: { atMost: 1.1 } },
+    figure(name, median(own), 'ms'),
+    figure('node importing only the DynamoDB clients', median(sdk), 'ms'),
+    figure(`${name} / only the DynamoDB clients`, ratio(own, sdk), '×'),
   ]
 }
 

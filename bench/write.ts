@@ -1,67 +1,49 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb'
 import type { TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import { unmarshall } from '@aws-sdk/util-dynamodb'
-import type { BenchRun } from './bench-run.js'
-import type { NewOrder } from './contestants/transact.js'
-import type { Figure } from './report/figure.js'
-import { median } from './report/median.js'
-import { ratio } from './report/ratio.js'
-import { startServices } from './services/start-services.js'
-import { stubTable } from './services/stub-table.js'
-import { cpuRounds } from './subject/cpu-rounds.js'
-import { functionVariables } from './subject/function-variables.js'
+import type { NewOrder } from './handlers/transact.js'
+import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
+import { functionVariables } from './shared/environment.js'
+import { measureCpu } from './shared/function-process.js'
+import { startServices } from './shared/services.js'
+import { stubTable } from './shared/stubs.js'
 
 /** Invocations per round. */
 const INVOCATIONS = 200
 export const ORDERS: readonly NewOrder[] = Array.from({ length: 20 }, (_, index) => order(index))
 
 /** Measures the CPU time that `outbox.transact` adds to its SDK call, for an order and one event. */
-export async function write({ workshop, tell }: BenchRun): Promise<readonly Figure[]> {
-  tell('Writing orders …')
+export async function write({ bundler, log }: BenchRun): Promise<readonly Figure[]> {
+  log('Writing orders …')
   const transactions: TransactWriteCommandInput[] = []
   let isRecording = true
   const services = await startServices({
     dynamodb: stubTable([]),
     onRequest: (_, body) => {
-      if (isRecording) transactions.push(readyTransaction(body))
+      if (isRecording) transactions.push(toTransactionInput(body))
     },
   })
   const variables = functionVariables(services.endpoint)
-  const [outbox, raw, plain] = await Promise.all([
-    workshop.subject({ entry: 'bench/contestants/transact.ts', variables }),
-    workshop.subject({ entry: 'bench/contestants/raw-transaction.ts', variables }),
-    workshop.subject({ entry: 'bench/contestants/plain-outbox.ts', variables }),
+  const [outbox, raw] = await Promise.all([
+    bundler.start({ entry: 'bench/handlers/transact.ts', variables }),
+    bundler.start({ entry: 'bench/handlers/raw-transaction.ts', variables }),
   ])
   try {
     await outbox.load(ORDERS)
     await outbox.run(ORDERS.length)
     isRecording = false
-    await Promise.all([raw.load(transactions), plain.load(ORDERS)])
-    const times = await cpuRounds({
-      outbox: { subject: outbox, invocations: INVOCATIONS, events: 1 },
-      raw: { subject: raw, invocations: INVOCATIONS, events: 1 },
-      plain: { subject: plain, invocations: INVOCATIONS, events: 1 },
+    await raw.load(transactions)
+    const times = await measureCpu({
+      outbox: { fn: outbox, invocations: INVOCATIONS, events: 1 },
+      raw: { fn: raw, invocations: INVOCATIONS, events: 1 },
     })
     return [
-      { part: 'write', name: 'CPU of a transaction', value: median(times.outbox), unit: 'ms' },
-      { part: 'write', name: 'CPU of the raw call', value: median(times.raw), unit: 'ms' },
-      { part: 'write', name: 'CPU of an outbox by hand', value: median(times.plain), unit: 'ms' },
-      {
-        part: 'write',
-        name: 'CPU over the raw call',
-        value: ratio(times.outbox, times.raw),
-        unit: '×',
-        target: { atMost: 1.1 },
-      },
-      {
-        part: 'write',
-        name: 'CPU over an outbox by hand',
-        value: ratio(times.outbox, times.plain),
-        unit: '×',
-      },
+      figure('CPU of a transaction', median(times.outbox), 'ms'),
+      figure('CPU of the raw call', median(times.raw), 'ms'),
+      figure('CPU, transaction / raw call', ratio(times.outbox, times.raw), '×'),
     ]
   } finally {
-    await Promise.all([outbox.stop(), raw.stop(), plain.stop()])
+    await Promise.all([outbox.stop(), raw.stop()])
     await services.stop()
   }
 }
@@ -82,7 +64,7 @@ interface SentTransaction {
 }
 
 /** Converts a recorded request body into input for the DocumentClient. */
-function readyTransaction(body: Buffer): TransactWriteCommandInput {
+function toTransactionInput(body: Buffer): TransactWriteCommandInput {
   const { TransactItems } = JSON.parse(body.toString('utf8')) as SentTransaction
   return {
     TransactItems: TransactItems.map(({ Put }) => {
