@@ -15,7 +15,7 @@ const ENTRIES = {
 const BUNDLED = { 'p-map': 'license', 'parse-duration': 'License' }
 
 /**
- * Builds the entry points as CommonJS, because Jest has a module loader of its own that cannot require an ES module.
+ * Builds the entry points as CommonJS, because Jest uses its own module loader, which cannot require an ES module.
  * The `exports` in package.json give these files to Jest only. The entry points share chunks, so each class exists once.
  */
 export async function buildForJest(root: string): Promise<void> {
@@ -60,7 +60,7 @@ function keepModuleUrls(root: string): Plugin {
 }
 
 /**
- * Rolldown takes a required package as a whole to be its default export, as Node does. But the CommonJS build of a dual
+ * Rolldown treats a whole required package as its default export, as Node does. But the CommonJS build of a dual
  * package, such as fast-xml-builder, has that export in `default`. Without the `1`, rolldown's helper looks there.
  */
 const readDefaultExports: Plugin = {

@@ -13,9 +13,9 @@ try {
   try {
     const page = await browser.newPage({ viewport: { width: 1280, height: 1020 } })
     await page.goto(console.url)
-    const press = async (name: string, answer: string): Promise<void> => {
+    const press = async (name: string, status: string): Promise<void> => {
       await page.getByRole('button', { name, exact: true }).click()
-      await page.getByRole('status').filter({ hasText: answer }).waitFor()
+      await page.getByRole('status').filter({ hasText: status }).waitFor()
     }
     await press('Place an order', '201')
     await press('Pay the last order', '200')

@@ -2,7 +2,7 @@
 // running. The usual remedy is `exec`, which Windows lacks. So long-running scripts preload this file, which passes the
 // signal on once the shell is gone.
 
-/** Milliseconds. Short enough that the CLI takes this signal and one sent to the whole process group as the same. */
+/** Milliseconds. Short enough that the CLI treats this signal and one sent to the whole process group as one. */
 const INTERVAL = 250
 
 const shell = process.ppid

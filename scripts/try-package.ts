@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { goOffline } from './offline/environment.js'
 import { chooseSteps, STEP_NAMES } from './try-package/steps.js'
-import { handOver } from './try-package/tarball.js'
+import { copyTarball } from './try-package/tarball.js'
 import { runSteps, type Step, type Trial } from './try-package/trial.js'
 
 const usage = `usage: npm run try-package -- [STEP...] [--skip STEP,...] [--json] [--keep] [--out FOLDER]
@@ -26,7 +26,7 @@ try {
   options = values
   steps = chooseSteps(positionals, values.skip?.split(',') ?? [])
   if (values.out !== undefined)
-    steps = { ...chooseSteps(['pack'], []), ...steps, out: handOver(resolve(values.out)) }
+    steps = { ...chooseSteps(['pack'], []), ...steps, out: copyTarball(resolve(values.out)) }
 } catch (error) {
   console.error(error instanceof Error ? error.message : error)
   console.error(usage)
@@ -43,9 +43,9 @@ const trial: Trial = {
   tarball: '',
 }
 try {
-  const verdict = await runSteps(steps, trial, (line) => console.error(line))
-  if (options.json) console.log(JSON.stringify(verdict))
-  if (!verdict.passed) process.exitCode = 1
+  const result = await runSteps(steps, trial, (line) => console.error(line))
+  if (options.json) console.log(JSON.stringify(result))
+  if (!result.passed) process.exitCode = 1
 } finally {
   if (options.keep) console.error(`kept: ${base}`)
   else await rm(base, { recursive: true })

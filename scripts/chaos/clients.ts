@@ -1,20 +1,21 @@
 import pMap from 'p-map'
 import type { LocalCloud } from 'serverless-outbox/local'
-import type { WriteOrder, WriteRequest, WriteResponse, Written } from './protocol.js'
+import { groupBy } from '../../lib/util/collections.js'
+import type { BrokenRow, PlannedWrite, WriteRequest, WriteResponse } from './protocol.js'
 import { FUNCTIONS } from './stack.js'
 
 const CONCURRENT_ACCOUNTS = 8
 
-/** Every so many requests, a client sends its request twice at once. */
-const IMPATIENT_EVERY = 5
-/** Every so many requests, a client acts as if the response was lost, and sends its request again. */
+/** Every nth request is sent twice at the same time. */
+const CONCURRENT_REPEAT_EVERY = 5
+/** Every nth request is sent again after its response, as if that response had been lost. */
 const LOST_RESPONSE_EVERY = 4
 
 /** The writer's third call is the commit. Before that, it looks for the key's record and reads the account. */
 const COMMIT = 3
 
 /** The writer's clients. They give each request an idempotency key, and repeat it until they get a response. */
-export class Writers {
+export class WriterClients {
   /** For each key, the event IDs in each response. */
   readonly answers: Map<string, (readonly string[])[]> = new Map()
   readonly #cloud: LocalCloud
@@ -45,24 +46,26 @@ export class Writers {
    * Writes the transactions, and returns the broken rows among them.
    * @throws Error when a write fails for any reason other than an injected crash
    */
-  async write(orders: readonly WriteOrder[]): Promise<Written[]> {
-    const written = await pMap(byAccount(orders), (ofAccount) => this.#writeInTurn(ofAccount), {
+  async write(writes: readonly PlannedWrite[]): Promise<BrokenRow[]> {
+    // Concurrent transactions on the same account would conflict.
+    const byAccount = groupBy(writes, ({ aggregateId }) => aggregateId)
+    const written = await pMap(byAccount.values(), (ofAccount) => this.#writeInSequence(ofAccount), {
       concurrency: CONCURRENT_ACCOUNTS,
     })
     return written.flat()
   }
 
-  async #writeInTurn(orders: readonly WriteOrder[]): Promise<Written[]> {
-    const written: Written[] = []
-    for (const order of orders) {
+  async #writeInSequence(writes: readonly PlannedWrite[]): Promise<BrokenRow[]> {
+    const written: BrokenRow[] = []
+    for (const write of writes) {
       const number = this.answers.size + 1
-      const request = { ...order, key: `request-${number}` }
+      const request = { ...write, key: `request-${number}` }
       // A broken row is written by hand, without a key.
-      const isEvery = (nth: number): boolean => order.role !== 'broken' && number % nth === 0
+      const isEvery = (nth: number): boolean => write.role !== 'broken' && number % nth === 0
       this.answers.set(request.key, [])
       const [{ broken }] = await Promise.all([
         this.#send(request),
-        isEvery(IMPATIENT_EVERY) && this.#send(request),
+        isEvery(CONCURRENT_REPEAT_EVERY) && this.#send(request),
       ])
       if (isEvery(LOST_RESPONSE_EVERY)) await this.#send(request)
       if (broken !== undefined) written.push(broken)
@@ -84,15 +87,4 @@ export class Writers {
       this.#crashes -= 1
     }
   }
-}
-
-/** Groups the transactions by account, because concurrent ones on the same account would conflict. */
-function byAccount(orders: readonly WriteOrder[]): WriteOrder[][] {
-  const groups = new Map<string, WriteOrder[]>()
-  for (const order of orders) {
-    const group = groups.get(order.aggregateId)
-    if (group === undefined) groups.set(order.aggregateId, [order])
-    else group.push(order)
-  }
-  return [...groups.values()]
 }

@@ -1,15 +1,13 @@
-import { setImmediate as turn } from 'node:timers/promises'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../../lib/cli/terminal.js'
-import type { HandlersVerdict } from './handlers/checks.js'
 import { addConsumers } from './handlers/consumers.js'
 import { HandlerRun } from './handlers/run.js'
 import type { ChaosOptions, Selection } from './options.js'
 import { parseOptions, USAGE } from './options.js'
-import type { Verdict } from './outbox/checks.js'
 import { makePlan } from './outbox/plan.js'
-import { ChaosRun } from './outbox/run.js'
-import { tableLines } from './report.js'
+import { OutboxRun } from './outbox/run.js'
+import { type Reports, tableLines } from './report.js'
 import { addLedger, type ChaosCloud, type ChaosStack, startChaosCloud } from './stack.js'
 
 export interface ChaosCommand extends Pick<RunOptions, 'onStarted' | 'signal'> {
@@ -35,18 +33,18 @@ export async function chaosCommand(
   }
   try {
     prepare?.()
-    const { outbox, handlers } = await runChaos({ ...options, ...run, say: terminal.error })
+    const { outbox, handlers } = await runChaos({ ...options, ...run, log: terminal.error })
     const result = { ...outbox?.result, seed: options.seed, handlers: handlers?.result }
-    const faults = [...(outbox?.faults ?? []), ...(handlers?.faults ?? [])]
+    const problems = [...(outbox?.problems ?? []), ...(handlers?.problems ?? [])]
     for (const line of options.json
       ? [JSON.stringify(result)]
       : tableLines({ outbox, handlers }, options.seed))
       terminal.out(line)
-    for (const fault of faults) terminal.error(fault)
-    return faults.length === 0 ? EXIT_CODE.done : EXIT_CODE.failed
+    for (const problem of problems) terminal.error(problem)
+    return problems.length === 0 ? EXIT_CODE.done : EXIT_CODE.failed
   } catch (error) {
     // If Ctrl-C ended a child process, this process only sees the signal in the next turn of the event loop.
-    await turn()
+    await nextTurn()
     run.signal?.throwIfAborted()
     terminal.error(messageOf(error))
     return EXIT_CODE.failed
@@ -57,19 +55,13 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
-export interface RunOptions extends ChaosOptions, Selection {
+interface RunOptions extends ChaosOptions, Selection {
   /** Receives progress messages. @default - they are dropped */
-  readonly say?: (line: string) => void
+  readonly log?: (line: string) => void
   /** Ends the run early. */
   readonly signal?: AbortSignal
   /** Called before each part's first event is written. Tests use it to break the outbox on purpose. */
   readonly onStarted?: (cloud: LocalCloud) => void
-}
-
-/** A part that did not run has no verdict. */
-export interface Verdicts {
-  readonly outbox?: Verdict
-  readonly handlers?: HandlersVerdict
 }
 
 /**
@@ -77,19 +69,19 @@ export interface Verdicts {
  * commit to the bus, and the second to their effects. Each part has its own local cloud.
  * @throws the signal's reason when it aborts; Error when the run itself fails
  */
-export async function runChaos(options: RunOptions): Promise<Verdicts> {
-  const { say = () => undefined, seed, events, kills, bus = 'classic', only } = options
-  say(`Seed ${seed}: ${events} events, ${kills} kills, ${bus} bus`)
+async function runChaos(options: RunOptions): Promise<Reports> {
+  const { log = () => undefined, seed, events, kills, bus = 'classic', only } = options
+  log(`Seed ${seed}: ${events} events, ${kills} kills, ${bus} bus`)
   const outbox =
     only === 'handlers'
       ? undefined
       : await runPart(options, addLedger, (chaos) =>
-          new ChaosRun(chaos, makePlan(options), options, say).run(),
+          new OutboxRun(chaos, makePlan(options), options, log).run(),
         )
   const handlers =
     only === 'outbox'
       ? undefined
-      : await runPart(options, addConsumers, (chaos) => new HandlerRun(chaos, options, say).run())
+      : await runPart(options, addConsumers, (chaos) => new HandlerRun(chaos, options, log).run())
   return { outbox, handlers }
 }
 
@@ -102,13 +94,13 @@ async function runPart<Result>(
   try {
     signal?.throwIfAborted()
     onStarted?.(chaos.cloud)
-    return await orAborted(run(chaos), signal)
+    return await unlessAborted(run(chaos), signal)
   } finally {
     await chaos.stop()
   }
 }
 
-async function orAborted<T>(awaited: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+async function unlessAborted<T>(awaited: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return awaited
   // After an abort, the cloud stops and work in progress fails. That error is expected.
   awaited.catch(() => undefined)

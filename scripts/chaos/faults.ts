@@ -17,7 +17,7 @@ const STUBBORN_FOR = 3 * 60_000
 export class FailingEntries {
   readonly #now: () => number
   readonly #firstSeen = new Map<string, number>()
-  #isMended = false
+  #isRepaired = false
 
   constructor(now: () => number) {
     this.#now = now
@@ -25,29 +25,29 @@ export class FailingEntries {
 
   /** EventBridge accepts the refused events from now on. */
   repair(): void {
-    this.#isMended = true
+    this.#isRepaired = true
   }
 
   readonly interceptor: Interceptor = async (call, next) => {
     if (call.operation !== 'PutEvents') return next()
     const entries = call.input['Entries'] as readonly Entry[]
-    const codes = entries.map((entry) => this.#codeOf(String(entry['Detail'])))
+    const codes = entries.map((entry) => this.#errorCodeFor(String(entry['Detail'])))
     if (codes.every((code) => code === undefined)) return next()
     const passing = entries.filter((_, index) => codes[index] === undefined)
     const response = passing.length === 0 ? undefined : await next({ ...call.input, Entries: passing })
     if (response !== undefined && response.statusCode >= 400) return response
-    const answer: { Entries: Entry[] } =
+    const body: { Entries: Entry[] } =
       response === undefined ? { Entries: [] } : JSON.parse(response.body.toString('utf8'))
     const results = codes.map((code) =>
-      code === undefined ? answer.Entries.shift() : { ErrorCode: code, ErrorMessage: 'Chaos.' },
+      code === undefined ? body.Entries.shift() : { ErrorCode: code, ErrorMessage: 'Chaos.' },
     )
     const failed = results.filter((result) => result !== undefined && 'ErrorCode' in result)
     return jsonResponse({ FailedEntryCount: failed.length, Entries: results })
   }
 
-  #codeOf(detail: string): string | undefined {
+  #errorCodeFor(detail: string): string | undefined {
     const role = roleOf(detail)
-    if (role === 'refused') return this.#isMended ? undefined : 'MalformedDetail'
+    if (role === 'refused') return this.#isRepaired ? undefined : 'MalformedDetail'
     const eventId = role === 'stubborn' ? eventIdOf(detail) : undefined
     if (eventId === undefined) return undefined
     const first = this.#firstSeen.get(eventId) ?? this.#now()

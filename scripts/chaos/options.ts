@@ -6,7 +6,7 @@ export interface ChaosOptions {
   readonly events: number
   /**
    * How many times the relay, the sweeper or the redrive function is killed in the middle of a call. The
-   * handlers' part plans as many kills of its own.
+   * handlers' part plans the same number of kills for the consumers.
    */
   readonly kills: number
   /** Seeds every random decision. */
@@ -39,7 +39,7 @@ const NUMBERS = {
 /** @throws Error saying which flag is wrong, and how */
 export function parseOptions(args: readonly string[]): ChaosOptions & Selection & { readonly json: boolean } {
   const { values } = parseArgs({
-    args: withNegatives(args),
+    args: joinNegativeValues(args),
     options: {
       events: { type: 'string' },
       kills: { type: 'string' },
@@ -74,7 +74,7 @@ export function parseOptions(args: readonly string[]): ChaosOptions & Selection 
 }
 
 /** Joins `--seed -1` into one argument. Otherwise the parser would read `-1` as a flag, and print a long error. */
-function withNegatives(args: readonly string[]): string[] {
+function joinNegativeValues(args: readonly string[]): string[] {
   const joined: string[] = []
   for (const arg of args) {
     const flag = joined.at(-1)

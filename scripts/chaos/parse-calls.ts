@@ -1,15 +1,15 @@
 import type { CommittedEvent } from './outbox/checks.js'
 
-// Reads events from raw requests and responses. The attribute names follow the documented table layout.
+// Finds events in the raw requests and responses of AWS calls. The attribute names follow the documented table layout.
 
 type Json = Readonly<Record<string, unknown>>
 type AttributeValues = Readonly<Record<string, { readonly S?: string } | undefined>>
 
 const PREFIX = 'OUTBOX#'
 
-/** The events of a TransactWriteItems, by id. */
+/** The events in a TransactWriteItems request, each with its ID. */
 export function committedEvents({ TransactItems: items }: Json): (readonly [string, CommittedEvent])[] {
-  return list(items).flatMap(({ Put }) => {
+  return asList(items).flatMap(({ Put }) => {
     const { pk, sk, obDetail, obSeq } = ((Put as Json | undefined)?.['Item'] ?? {}) as AttributeValues
     const aggregate = pk?.S
     const eventId = sk?.S
@@ -19,9 +19,9 @@ export function committedEvents({ TransactItems: items }: Json): (readonly [stri
 }
 
 /** The IDs of the events that a PutEvents response reports as accepted. Heartbeats have no ID, and are left out. */
-export function sentEvents({ Entries: entries }: Json, answer: Uint8Array): string[] {
-  const results = list(parsed(answer)['Entries'])
-  return list(entries).flatMap(({ Detail: detail }, index) => {
+export function sentEvents({ Entries: entries }: Json, response: Uint8Array): string[] {
+  const results = asList(parseObject(response)['Entries'])
+  return asList(entries).flatMap(({ Detail: detail }, index) => {
     const result = results[index]
     const eventId = result === undefined || 'ErrorCode' in result ? undefined : eventIdOf(String(detail))
     return eventId === undefined ? [] : [eventId]
@@ -30,7 +30,7 @@ export function sentEvents({ Entries: entries }: Json, answer: Uint8Array): stri
 
 /** Reads the ID from an event's `detail`, or from the whole EventBridge envelope. */
 export function eventIdOf(text: string): string | undefined {
-  const { detail, metadata } = parsed(text)
+  const { detail, metadata } = parseObject(text)
   const { eventId } = ((detail as Json | undefined)?.['metadata'] ?? metadata ?? {}) as Json
   return typeof eventId === 'string' ? eventId : undefined
 }
@@ -39,10 +39,10 @@ export function eventIdOf(text: string): string | undefined {
  * The events that a BatchExecuteStatement tries to mark as published. If you pass the response, it returns only those
  * that DynamoDB marked, or whose condition failed, which is taken to mean that they are already published.
  */
-export function markedEvents({ Statements: statements }: Json, answer?: Uint8Array): string[] {
-  const results = answer === undefined ? undefined : list(parsed(answer)['Responses'])
-  return list(statements).flatMap(({ Statement: text, Parameters: parameters }, index) => {
-    const [status, ...others] = list(parameters)
+export function markedEvents({ Statements: statements }: Json, response?: Uint8Array): string[] {
+  const results = response === undefined ? undefined : asList(parseObject(response)['Responses'])
+  return asList(statements).flatMap(({ Statement: text, Parameters: parameters }, index) => {
+    const [status, ...others] = asList(parameters)
     if (!/ SET "obStatus"=\?/.test(String(text)) || status?.['S'] !== 'PUBLISHED') return []
     const code = (results?.[index]?.['Error'] as Json | undefined)?.['Code']
     if (results !== undefined && code !== undefined && code !== 'ConditionalCheckFailed') return []
@@ -54,13 +54,13 @@ export function markedEvents({ Statements: statements }: Json, answer?: Uint8Arr
 }
 
 /** The event that a message of the dead-letter queue is about. */
-export function noticedEvent(body: string): string | undefined {
-  const { notice, event } = parsed(Buffer.from(body))
+export function eventIdOfNotice(body: string): string | undefined {
+  const { notice, event } = parseObject(Buffer.from(body))
   const eventId = (event as Json | undefined)?.['eventId']
   return notice === 'outbox-dead-letter' && typeof eventId === 'string' ? eventId : undefined
 }
 
-function parsed(text: Uint8Array | string): Json {
+function parseObject(text: Uint8Array | string): Json {
   try {
     const value: unknown = JSON.parse(typeof text === 'string' ? text : Buffer.from(text).toString('utf8'))
     return typeof value === 'object' && value !== null ? (value as Json) : {}
@@ -69,6 +69,6 @@ function parsed(text: Uint8Array | string): Json {
   }
 }
 
-function list(value: unknown): readonly Json[] {
+function asList(value: unknown): readonly Json[] {
   return Array.isArray(value) ? (value as readonly Json[]) : []
 }

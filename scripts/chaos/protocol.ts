@@ -1,7 +1,7 @@
 import { defineEvent } from 'serverless-outbox'
 import { z } from 'zod'
 
-// What a chaos run and its functions have in common.
+// The events and types that a chaos run shares with its Lambda functions.
 
 const schema = z.strictObject({ role: z.string(), entry: z.int() })
 
@@ -17,7 +17,7 @@ export const reminder = defineEvent('Reminder', { version: 1, aggregateType: 'Re
  */
 export type Role = 'usual' | 'broken' | 'refused' | 'stubborn'
 
-export interface WriteOrder {
+export interface PlannedWrite {
   readonly aggregateId: string
   /** How many events the transaction has. */
   readonly events: number
@@ -27,17 +27,17 @@ export interface WriteOrder {
 }
 
 /** What a client sends to the writer. A repeat has the same key. */
-export interface WriteRequest extends WriteOrder {
+export interface WriteRequest extends PlannedWrite {
   readonly key: string
 }
 
 export interface WriteResponse {
   readonly eventIds: readonly string[]
   /** Only for the role `broken`. */
-  readonly broken?: Written
+  readonly broken?: BrokenRow
 }
 
-export interface Written {
+export interface BrokenRow {
   readonly key: { readonly pk: string; readonly sk: string }
   /** The intended detail, before it was corrupted. */
   readonly detail: string
@@ -51,11 +51,11 @@ export type ConsumerName = (typeof CONSUMERS)[number]
 export type Answer = 'ok' | 'fail' | 'later' | 'reject' | 'hang' | 'crash'
 
 /** A handler reads this key, followed by the event's ID, to get its `Answer`. */
-export const QUESTION_PREFIX = 'DEPENDENCY#'
+export const DEPENDENCY_PREFIX = 'DEPENDENCY#'
 
 /** This key, followed by the aggregate's ID, lists the IDs of the events that took effect, in order. */
 export const EFFECTS_PREFIX = 'EFFECTS#'
 
-export function forEachConsumer<Value>(make: (name: ConsumerName) => Value): Record<ConsumerName, Value> {
+export function byConsumer<Value>(make: (name: ConsumerName) => Value): Record<ConsumerName, Value> {
   return Object.fromEntries(CONSUMERS.map((name) => [name, make(name)])) as Record<ConsumerName, Value>
 }

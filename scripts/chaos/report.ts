@@ -1,9 +1,14 @@
-import type { Verdicts } from './command.js'
-import type { ConsumerResult, HandlersVerdict } from './handlers/checks.js'
-import type { ChaosResult } from './outbox/checks.js'
+import type { ConsumerResult, HandlersReport } from './handlers/checks.js'
+import type { OutboxReport, OutboxResult } from './outbox/checks.js'
 import { CONSUMERS } from './protocol.js'
 
-const MEANING: readonly (readonly [keyof ChaosResult, string])[] = [
+/** A part that did not run has no report. */
+export interface Reports {
+  readonly outbox?: OutboxReport
+  readonly handlers?: HandlersReport
+}
+
+const OUTBOX_FIELDS: readonly (readonly [keyof OutboxResult, string])[] = [
   ['committed', 'events that were committed'],
   ['delivered', "events that reached a consumer's queue"],
   ['deadLettered', 'events with a notice in the dead-letter queue'],
@@ -19,7 +24,7 @@ const MEANING: readonly (readonly [keyof ChaosResult, string])[] = [
   ['lost', 'committed events that neither arrived nor became dead letters'],
 ]
 
-const CONSUMER_MEANING: readonly (readonly [keyof ConsumerResult, string])[] = [
+const CONSUMER_FIELDS: readonly (readonly [keyof ConsumerResult, string])[] = [
   ['handled', 'events that took effect'],
   ['dead', 'events that can never succeed, and are dead letters'],
   ['failed', 'tries that failed'],
@@ -32,7 +37,7 @@ const CONSUMER_MEANING: readonly (readonly [keyof ConsumerResult, string])[] = [
   ['lost', 'committed events with neither an effect nor a dead letter'],
 ]
 
-export function tableLines({ outbox, handlers }: Verdicts, seed: number): string[] {
+export function tableLines({ outbox, handlers }: Reports, seed: number): string[] {
   return [
     ...(outbox === undefined ? [] : outboxLines(outbox.result)),
     ...(handlers === undefined ? [] : handlerLines(handlers.result)),
@@ -41,22 +46,22 @@ export function tableLines({ outbox, handlers }: Verdicts, seed: number): string
   ]
 }
 
-function outboxLines(result: ChaosResult): string[] {
+function outboxLines(result: OutboxResult): string[] {
   return [
     '',
-    ...MEANING.map(
+    ...OUTBOX_FIELDS.map(
       ([name, meaning]) => `  ${name.padEnd(15)}${String(result[name]).padStart(6)}   ${meaning}`,
     ),
   ]
 }
 
-function handlerLines({ consumers }: HandlersVerdict['result']): string[] {
+function handlerLines({ consumers }: HandlersReport['result']): string[] {
   const row = (name: string, cells: readonly (string | number)[]): string =>
     `  ${name.padEnd(11)}${cells.map((cell) => String(cell).padStart(10)).join('')}`
   return [
     '',
     row('', CONSUMERS),
-    ...CONSUMER_MEANING.map(([name, meaning]) => {
+    ...CONSUMER_FIELDS.map(([name, meaning]) => {
       const cells = CONSUMERS.map((consumer) => consumers[consumer][name])
       return `${row(name, cells)}   ${meaning}`
     }),

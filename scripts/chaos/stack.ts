@@ -43,7 +43,7 @@ export interface ChaosStack {
  * Synthesises a stack into the folder. It has an outbox, a function that writes events, and the targets. The outbox's
  * handlers must already be bundled.
  */
-export async function synthChaosStack(folder: string, { bus, addTargets }: ChaosStack): Promise<string> {
+async function synthChaosStack(folder: string, { bus, addTargets }: ChaosStack): Promise<string> {
   // The CDK's template validation takes seconds to load its WebAssembly engine. test/deployment runs it instead.
   process.env['CDK_VALIDATION'] = 'false'
   const bundle: Bundle = async (entryPoint) => {
@@ -87,7 +87,7 @@ export function chaosFunction(stack: Stack, id: string, code: Code): LambdaFunct
   })
 }
 
-/** The construct path of the queue that the ledger watches. */
+/** The construct path of the queue whose messages the ledger records. */
 export const LEDGER_QUEUE = 'Chaos/Outbox/Ledger/Queue'
 
 /** Sends every event to the ledger's queue, on either bus. The ledger sees each message arrive, so nothing reads them. */
@@ -102,7 +102,7 @@ export async function addLedger(
   return {}
 }
 
-/** The stack in the local cloud. */
+/** The stack, running in a local cloud. */
 export interface ChaosCloud {
   readonly cloud: LocalCloud
   readonly outputs: OutboxOutputs

@@ -2,12 +2,12 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, GetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { Outbox, type OutboxEvent, type PutAction } from 'serverless-outbox'
 import {
+  type BrokenRow,
   booked,
+  type PlannedWrite,
   reminder,
-  type WriteOrder,
   type WriteRequest,
   type WriteResponse,
-  type Written,
 } from './protocol.js'
 
 // A service that uses the outbox. It is a Lambda function, so that the local cloud can kill it like the others.
@@ -16,21 +16,21 @@ const client = DynamoDBDocumentClient.from(new DynamoDBClient({}))
 const outbox = Outbox.fromEnvironment({ client })
 const TableName = process.env['OUTBOX_TABLE_NAME'] ?? ''
 
-/** Each event has the request's key as its correlation ID, so that the verdict can count a request's effects. */
-export async function handler({ key, ...order }: WriteRequest): Promise<WriteResponse> {
-  if (order.role === 'broken') {
-    const { account, events } = await book(order, key)
+/** Each event has the request's key as its correlation ID, so that the checks can count a request's effects. */
+export async function handler({ key, ...write }: WriteRequest): Promise<WriteResponse> {
+  if (write.role === 'broken') {
+    const { account, events } = await book(write, key)
     return { eventIds: idsOf(events), broken: await writeBroken(account, events) }
   }
   return outbox.transact(
     async (tx) => {
       const { account, events } =
-        order.dueInSeconds === undefined ? await book(order, key) : remind(order, key)
+        write.dueInSeconds === undefined ? await book(write, key) : remind(write, key)
       if (account !== undefined) tx.put(account)
       tx.publish(...events)
       return { eventIds: idsOf(events) }
     },
-    { idempotency: { key, input: order } },
+    { idempotency: { key, input: write } },
   )
 }
 
@@ -40,7 +40,7 @@ interface Change {
 }
 
 async function book(
-  { aggregateId, role, events }: WriteOrder,
+  { aggregateId, role, events }: PlannedWrite,
   correlationId: string,
 ): Promise<Required<Change>> {
   const Key = { pk: `ACCOUNT#${aggregateId}`, sk: 'ACCOUNT' }
@@ -58,7 +58,7 @@ async function book(
   }
 }
 
-function remind({ aggregateId, role, dueInSeconds = 0 }: WriteOrder, correlationId: string): Change {
+function remind({ aggregateId, role, dueInSeconds = 0 }: PlannedWrite, correlationId: string): Change {
   const availableAt = new Date(Date.now() + dueInSeconds * 1_000)
   return { events: [reminder.create({ aggregateId, availableAt, correlationId, data: { role, entry: 0 } })] }
 }
@@ -68,7 +68,7 @@ function idsOf(events: readonly OutboxEvent[]): string[] {
 }
 
 /** Writes a row whose detail is invalid JSON. A service that writes rows itself can bypass the library's checks. */
-async function writeBroken(account: PutAction, events: readonly OutboxEvent[]): Promise<Written> {
+async function writeBroken(account: PutAction, events: readonly OutboxEvent[]): Promise<BrokenRow> {
   const rows = await outbox
     .batch()
     .add(...events)

@@ -4,48 +4,13 @@ import { orderPaid } from '../../examples/orders/events.js'
 import type { Item, Operator } from './operator.js'
 import type { Progress } from './output.js'
 
-export interface DeadLetterStage {
-  readonly cloud: LocalCloud
-  readonly operator: Operator
-  readonly handmade: HandmadeEvent
-  readonly progress: Progress
-  /** Prints a dead letter's notice as it appears in the queue. */
-  readonly show: (body: string) => void
-}
-
-/** Long enough for several sweeps and their backoff. Simulated minutes. */
-const PATIENCE = 30
-
-/** Shows the hand-entered event's dead letter, repairs it and redrives it. Returns 1 if it then arrives, else 0. */
-export async function runDeadLetter({
-  cloud,
-  operator,
-  handmade,
-  progress,
-  show,
-}: DeadLetterStage): Promise<number> {
-  progress.tell('\nSomeone enters a payment by hand in the DynamoDB console, and forgets a brace.')
-  progress.tell('That event cannot be sent, but it blocks no others. Its notice is in the dead-letter queue:')
-  for (const body of await operator.readDeadLetters()) show(body)
-  await handmade.repair()
-  await operator.redriveAll()
-  progress.tell('An operator fixes the row and chooses "Start DLQ redrive" in the SQS console.')
-  for (let waited = 0; waited < PATIENCE && handmade.arrivals() === 0; waited += 1)
-    await cloud.clock.advance('1m')
-  const redriven = handmade.arrivals() > 0
-  progress.tell(
-    redriven ? 'The consumers have now received it, with its original ID.' : 'The event did not arrive.',
-  )
-  return redriven ? 1 : 0
-}
-
 interface Detail {
   readonly metadata: Readonly<Record<string, unknown>>
   readonly data: { readonly total: { readonly cents: number; readonly currency: string } }
 }
 
 /** An event entered by hand in the DynamoDB console, with a typo that makes it impossible to send. */
-export class HandmadeEvent {
+export class BrokenEvent {
   readonly #operator: Operator
   readonly #ledger: Ledger
   readonly #clock: LocalCloud['clock']
@@ -93,4 +58,41 @@ export class HandmadeEvent {
   arrivals(): number {
     return this.#ledger.arrivalsOf(String(this.#row?.['sk'])).length
   }
+}
+
+export interface DeadLetterStage {
+  readonly cloud: LocalCloud
+  readonly operator: Operator
+  readonly brokenEvent: BrokenEvent
+  readonly progress: Progress
+  /** Prints a dead letter's notice as it appears in the queue. */
+  readonly show: (body: string) => void
+}
+
+/** Long enough for several sweeps and their backoff. */
+const MAX_WAIT_MINUTES = 30
+
+/** Shows the hand-entered event's dead letter, repairs it and redrives it. Returns 1 if it then arrives, else 0. */
+export async function runDeadLetter({
+  cloud,
+  operator,
+  brokenEvent,
+  progress,
+  show,
+}: DeadLetterStage): Promise<number> {
+  progress.print('\nSomeone enters a payment by hand in the DynamoDB console, and forgets a brace.')
+  progress.print(
+    'That event cannot be sent, but it blocks no others. Its notice is in the dead-letter queue:',
+  )
+  for (const body of await operator.readDeadLetters()) show(body)
+  await brokenEvent.repair()
+  await operator.redriveAll()
+  progress.print('An operator fixes the row and chooses "Start DLQ redrive" in the SQS console.')
+  for (let waited = 0; waited < MAX_WAIT_MINUTES && brokenEvent.arrivals() === 0; waited += 1)
+    await cloud.clock.advance('1m')
+  const redriven = brokenEvent.arrivals() > 0
+  progress.print(
+    redriven ? 'The consumers have now received it, with its original ID.' : 'The event did not arrive.',
+  )
+  return redriven ? 1 : 0
 }

@@ -7,6 +7,8 @@ import type { Operator } from './operator.js'
 import type { OrdersClient } from './orders-client.js'
 import type { DemoResult, Progress } from './output.js'
 
+// The stages in which something happens twice: a client's request, the relay's call, and a consumer's message.
+
 interface RequestStage {
   readonly cloud: LocalCloud
   readonly client: OrdersClient
@@ -28,7 +30,7 @@ export async function runRepeatedRequest({
   progress,
 }: RequestStage): Promise<Pick<DemoResult, 'repeated'>> {
   const key = randomUUID()
-  progress.tell(
+  progress.print(
     '\nA client places an order with an Idempotency-Key. The API is killed right after its commit.',
   )
   cloud.faults.crash(API, { call: COMMIT, when: 'after' })
@@ -37,7 +39,7 @@ export async function runRepeatedRequest({
     await Promise.all(Array.from({ length: REPEATS }, () => client.place(key))),
   )
   if (others.length > 0) throw new Error(`A repeated request placed ${others.length + 1} orders`)
-  progress.tell(
+  progress.print(
     `The client got an error, and repeats its request ${REPEATS} times. Each repeat returns the first order.`,
   )
   await client.pay(orderId)
@@ -62,7 +64,7 @@ export async function runRepeats(
   orders: number,
 ): Promise<Pick<DemoResult, 'deduplicated'>> {
   if (orders === 0) return { deduplicated: 0 }
-  progress.tell('\nEventBridge accepts events, but some of its responses get lost.')
+  progress.print('\nEventBridge accepts events, but some of its responses get lost.')
   const endLosses = cloud.faults.inject({
     service: 'events',
     operation: 'PutEvents',
@@ -74,7 +76,7 @@ export async function runRepeats(
   await cloud.clock.advance('1m')
   endLosses()
 
-  progress.tell('Then the relay is killed right after it has sent events, before it can record that.')
+  progress.print('Then the relay is killed right after it has sent events, before it can record that.')
   const endKills = killBeforeNextMark(cloud)
   await progress.each('  Paying them', orders, 1, (index) => client.pay(ids[index] ?? ''))
   await cloud.clock.advance('1m')
@@ -82,11 +84,11 @@ export async function runRepeats(
 
   const deduplicated = cloud.deduplicatedEvents().length
   const { duplicates } = ledger.balance()
-  progress.tell(
+  progress.print(
     `The relay had to send them again. The bus dropped ${deduplicated} repeats, and delivered ${duplicates} duplicates.`,
   )
   if (deduplicated === 0)
-    progress.tell('A custom event bus drops them all. Try: npm run demo -- --bus custom')
+    progress.print('A custom event bus drops them all. Try: npm run demo -- --bus custom')
   return { deduplicated }
 }
 
@@ -118,7 +120,7 @@ export async function runDuplicates({
   outputs,
 }: DuplicatesStage): Promise<Pick<DemoResult, 'redelivered' | 'shipped' | 'mailed'>> {
   const again = copies.all()
-  progress.tell(
+  progress.print(
     `\nSQS can deliver a message twice. Shipping and notifications now get ${again.length} duplicates.`,
   )
   for (const { queueUrl, body } of again) await operator.send(queueUrl, body)
@@ -127,7 +129,7 @@ export async function runDuplicates({
   const skipped = points.reduce((sum, { value, count }) => sum + value * count, 0)
   const shipped = await operator.count(outputs['ShippingTableName'] ?? '', 'SHIPMENT#')
   const mailed = await operator.depth(outputs['MailQueueUrl'] ?? '')
-  progress.tell(
+  progress.print(
     `The inboxes skipped ${skipped}. ${shipped} orders are shipped and ${mailed} mails sent: one for each payment.`,
   )
   return { redelivered: again.length, shipped, mailed }
@@ -140,7 +142,7 @@ export interface MessageCopy {
 }
 
 /** The most copies to keep per queue. */
-const MOST = 10
+const MAX_COPIES = 10
 
 /** Keeps some of the messages that EventBridge sends to the queues, so that the demo can deliver them again. */
 export class MessageCopies {
@@ -153,7 +155,7 @@ export class MessageCopies {
         const queueUrl = String(call.input['QueueUrl'])
         const copies = this.#copies.get(queueUrl)
         for (const { MessageBody } of sentMessages(call))
-          if (copies !== undefined && copies.length < MOST)
+          if (copies !== undefined && copies.length < MAX_COPIES)
             copies.push({ queueUrl, body: String(MessageBody) })
       },
     })

@@ -19,7 +19,7 @@ type Stages = Pick<
 type Json = Readonly<Record<string, unknown>>
 
 /** Watches the gateway's calls to record when each event was committed, and when the audit consumer handled it. */
-export class ConsumerWatch {
+export class EventRecorder {
   readonly #deadLetterQueueUrl: string
   readonly #committedAt: Map<string, number> = new Map()
   readonly #consumedAt: Map<string, number> = new Map()
@@ -30,7 +30,7 @@ export class ConsumerWatch {
   constructor(cloud: LocalCloud, deadLetterQueueUrl: string) {
     this.#deadLetterQueueUrl = deadLetterQueueUrl
     cloud.listen({
-      onCall: (call) => this.#read(call),
+      onCall: (call) => this.#onCall(call),
       onEvent: ({ detailText }) => {
         const { metadata } = JSON.parse(detailText) as { metadata?: { eventId?: string } }
         if (metadata?.eventId !== undefined) this.#published.add(metadata.eventId)
@@ -38,8 +38,8 @@ export class ConsumerWatch {
     })
   }
 
-  /** @throws Error after `timeoutMs` */
-  async complete(ledger: Ledger, { timeoutMs }: { readonly timeoutMs: number }): Promise<void> {
+  /** Waits until the audit consumer has handled every committed event. @throws Error after `timeoutMs` */
+  async waitForAll(ledger: Ledger, { timeoutMs }: { readonly timeoutMs: number }): Promise<void> {
     await ledger.complete({ timeoutMs })
     await new Promise<void>((resolve, reject) => {
       const timer = setTimeout(
@@ -80,7 +80,7 @@ export class ConsumerWatch {
     }
   }
 
-  #read({ operation, input, errorCode, caller }: RecordedCall): void {
+  #onCall({ operation, input, errorCode, caller }: RecordedCall): void {
     if (errorCode !== undefined) return
     const now = Date.now()
     if (operation === 'TransactWriteItems') {

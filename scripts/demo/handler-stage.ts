@@ -12,12 +12,12 @@ export interface HandlerStage {
   readonly outputs: Readonly<Record<string, string>>
 }
 
-/** Longer than the longest wait between two tries. Simulated minutes. */
-const PATIENCE = 20
+/** Longer than the longest wait between two tries. */
+const MAX_WAIT_MINUTES = 20
 
 const CONSUMER = ['--consumer', 'notifications']
 
-/** Lets the mails of some orders fail: the last one for its address, and the others because the mail service is down. */
+/** Makes some orders' emails fail. The last one has a bad address, and the others are sent during an outage. */
 export async function runFailingHandler(
   stage: HandlerStage,
   orders: number,
@@ -31,8 +31,8 @@ export async function runFailingHandler(
 /** Returns how many mails went out after the outage. @throws Error if an event became a dead letter */
 async function runMailOutage(stage: HandlerStage, orders: number): Promise<number> {
   const { cloud, client, operator, progress, outputs } = stage
-  const before = await mails(stage)
-  progress.tell(`\nThe mail service goes down for a simulated hour, and ${orders} more orders are paid.`)
+  const before = await countMails(stage)
+  progress.print(`\nThe mail service goes down for a simulated hour, and ${orders} more orders are paid.`)
   const end = cloud.faults.inject({
     service: 'sqs',
     resource: outputs['MailQueueUrl'],
@@ -43,16 +43,16 @@ async function runMailOutage(stage: HandlerStage, orders: number): Promise<numbe
   await cloud.clock.advance('1h')
   const waiting = await operator.depth(outputs['NotificationsQueueUrl'] ?? '')
   const dead = await operator.depth(cloud.physicalId('Orders/Notifications/Consumer/DeadLetterQueue'))
-  progress.tell(
+  progress.print(
     `  The handler keeps trying, with growing waits: ${waiting} events wait, and ${dead} are dead letters.`,
   )
   if (dead > 0) throw new Error('Events died while the mail service was down')
   end()
   let waited = 0
-  for (; waited < PATIENCE && (await mails(stage)) < before + orders; waited += 1)
+  for (; waited < MAX_WAIT_MINUTES && (await countMails(stage)) < before + orders; waited += 1)
     await cloud.clock.advance('1m')
-  const sent = (await mails(stage)) - before
-  progress.tell(
+  const sent = (await countMails(stage)) - before
+  progress.print(
     `The mail service is back. ${waited} min later, ${sent} mails are sent. Nobody had to do anything.`,
   )
   return sent
@@ -61,35 +61,35 @@ async function runMailOutage(stage: HandlerStage, orders: number): Promise<numbe
 /** Returns 1 if the dead letter showed its reason and the redrive sent the mail, else 0. */
 async function runBadAddress(stage: HandlerStage): Promise<number> {
   const { cloud, client, operator, progress, outputs } = stage
-  const before = await mails(stage)
+  const before = await countMails(stage)
   const orderId = await client.place()
   const setAddress = (address: string): Promise<void> =>
     operator.create({ pk: `ORDER#${orderId}`, address }, outputs['AddressTableName'])
-  progress.tell(
+  progress.print(
     "\nSupport mistypes an order's email address. No retry can fix that, so the handler gives up at once:",
   )
   await setAddress('ada.example.com')
   await client.pay(orderId)
   await cloud.clock.advance('1m')
-  const listed = await show(stage, ['list', ...CONSUMER, '--status', 'dead'])
-  progress.tell('Support corrects the address, and an operator redrives the event:')
+  const listed = await showCommand(stage, ['list', ...CONSUMER, '--status', 'dead'])
+  progress.print('Support corrects the address, and an operator redrives the event:')
   await setAddress('ada@example.com')
-  await show(stage, ['redrive', ...CONSUMER, '--all', '--yes'])
+  await showCommand(stage, ['redrive', ...CONSUMER, '--all', '--yes'])
   await cloud.clock.advance('1m')
-  const isSent = (await mails(stage)) === before + 1
-  progress.tell(isSent ? 'The mail is sent.' : 'The mail was not sent.')
+  const isSent = (await countMails(stage)) === before + 1
+  progress.print(isSent ? 'The mail is sent.' : 'The mail was not sent.')
   return isSent && listed.includes('AddressRejected') ? 1 : 0
 }
 
 /** Runs a command, and shows it with its output. @throws Error if it fails */
-async function show({ cloud, progress }: HandlerStage, args: readonly string[]): Promise<string> {
+async function showCommand({ cloud, progress }: HandlerStage, args: readonly string[]): Promise<string> {
   const { code, lines } = await runCommand(cloud, 'Orders', args)
   const text = [`$ outbox ${args.join(' ')}`, ...lines].join('\n')
-  progress.tell(`\n${text.replaceAll(/^/gm, '    ')}\n`)
+  progress.print(`\n${text.replaceAll(/^/gm, '    ')}\n`)
   if (code !== 0) throw new Error(`The command ended with exit code ${code}`)
   return text
 }
 
-function mails({ operator, outputs }: HandlerStage): Promise<number> {
+function countMails({ operator, outputs }: HandlerStage): Promise<number> {
   return operator.depth(outputs['MailQueueUrl'] ?? '')
 }

@@ -154,7 +154,7 @@ export class Operator {
   }
 
   /** Whether any row is still PENDING. */
-  async seesPendingRow(): Promise<boolean> {
+  async hasPendingRow(): Promise<boolean> {
     const pages = paginateScan(
       { client: this.#documents },
       {

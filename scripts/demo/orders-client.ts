@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Ledger } from 'serverless-outbox/local'
 
-interface Answer {
+interface OrderResponse {
   readonly order: { readonly orderId: string }
   readonly eventId: string
 }
@@ -31,7 +31,7 @@ export class OrdersClient {
     await this.#post(`orders/${orderId}/pay`, { paymentId: randomUUID() })
   }
 
-  async #post(path: string, body: object, key?: string): Promise<Answer> {
+  async #post(path: string, body: object, key?: string): Promise<OrderResponse> {
     const response = await fetch(new URL(path, this.#url), {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...(key && { 'idempotency-key': key }) },
@@ -39,8 +39,8 @@ export class OrdersClient {
     })
     if (!response.ok)
       throw new Error(`POST /${path} was answered with ${response.status}: ${await response.text()}`)
-    const answer = (await response.json()) as Answer
-    this.#ledger.acknowledge(answer.eventId)
-    return answer
+    const result = (await response.json()) as OrderResponse
+    this.#ledger.acknowledge(result.eventId)
+    return result
   }
 }

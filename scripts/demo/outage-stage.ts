@@ -1,6 +1,6 @@
 import type { Ledger, LocalCloud } from 'serverless-outbox/local'
 import { METRIC } from '../../lib/telemetry/names.js'
-import type { HandmadeEvent } from './dead-letter-stage.js'
+import type { BrokenEvent } from './dead-letter-stage.js'
 import type { OrdersClient } from './orders-client.js'
 import type { Progress } from './output.js'
 
@@ -8,14 +8,13 @@ export interface OutageStage {
   readonly cloud: LocalCloud
   readonly ledger: Ledger
   readonly client: OrdersClient
-  readonly handmade: HandmadeEvent
+  readonly brokenEvent: BrokenEvent
   readonly progress: Progress
 }
 
-/** How long the outage lasts. Simulated minutes. */
-const OUTAGE = 10
-/** How long to wait for missing events. Simulated minutes. */
-const PATIENCE = 60
+const OUTAGE_MINUTES = 10
+/** How long to wait for missing events. */
+const MAX_WAIT_MINUTES = 60
 
 const CONCURRENT_CALLERS = 8
 
@@ -24,32 +23,34 @@ const CONCURRENT_CALLERS = 8
  * by hand, with a typo. Returns the number of events committed during the outage.
  */
 export async function runOutage(
-  { cloud, ledger, client, handmade, progress }: OutageStage,
+  { cloud, ledger, client, brokenEvent, progress }: OutageStage,
   orders: number,
 ): Promise<number> {
   const before = ledger.balance()
-  progress.tell(`\nEventBridge goes down for ${OUTAGE} simulated minutes. Customers can still order,`)
-  progress.tell('because each event is saved with its order and waits in the table.')
+  progress.print(
+    `\nEventBridge goes down for ${OUTAGE_MINUTES} simulated minutes. Customers can still order,`,
+  )
+  progress.print('because each event is saved with its order and waits in the table.')
   const end = cloud.faults.outage('events')
   const first = cloud.clock.now()
   const order = async (index: number): Promise<void> => {
     const orderId = await client.place()
     if (index < orders - 1) await client.pay(orderId)
-    else await handmade.enter(orderId)
+    else await brokenEvent.enter(orderId)
   }
   const half = Math.ceil(orders / 2)
   await progress.each('  Orders while it is down', half, CONCURRENT_CALLERS, order)
-  await cloud.clock.advance(`${OUTAGE / 2}m`)
+  await cloud.clock.advance(`${OUTAGE_MINUTES / 2}m`)
   await progress.each('  Some more', orders - half, CONCURRENT_CALLERS, (index) => order(half + index))
-  await cloud.clock.advance(`${OUTAGE / 2}m`)
+  await cloud.clock.advance(`${OUTAGE_MINUTES / 2}m`)
 
   const { acknowledged, arrived } = ledger.balance()
   const committed = acknowledged - before.acknowledged
-  progress.tell(
+  progress.print(
     `  Every request succeeded: ${committed} events are committed, and ${arrived - before.arrived} have arrived.`,
   )
   const age = minutes(cloud.clock.now() - first)
-  progress.tell(
+  progress.print(
     `  The oldest has waited ${age}. ` +
       `The metric ${METRIC.oldestPendingAge} shows ${await pendingAge(cloud)}, ` +
       'so that is the one to alarm on.',
@@ -58,12 +59,15 @@ export async function runOutage(
   return committed
 }
 
-/** Advances the clock until at most `but` events are missing, or `PATIENCE` runs out. */
-export async function drain({ cloud, ledger, progress }: OutageStage, but: number): Promise<void> {
-  const missing = (): number => ledger.balance().lost.length - but
+/** Advances the clock until at most `allowedMissing` events are missing, or the wait times out. */
+export async function waitForBacklog(
+  { cloud, ledger, progress }: OutageStage,
+  allowedMissing: number,
+): Promise<void> {
+  const missing = (): number => ledger.balance().lost.length - allowedMissing
   let waited = 0
-  for (; waited < PATIENCE && missing() > 0; waited += 1) await cloud.clock.advance('1m')
-  progress.tell(
+  for (; waited < MAX_WAIT_MINUTES && missing() > 0; waited += 1) await cloud.clock.advance('1m')
+  progress.print(
     missing() > 0
       ? `EventBridge is back, but after ${waited} min ${missing()} events have not arrived.`
       : `EventBridge is back. ${waited} min later, all of those events have arrived except one (see below).`,

@@ -2,16 +2,17 @@ import pMap from 'p-map'
 
 /** Reports progress on stderr. A terminal gets a live counter, and other outputs get one line per stage. */
 export class Progress {
-  say(text: string): void {
+  /** Announces a step that takes a while. */
+  begin(text: string): void {
     process.stderr.write(`${text} …\n`)
   }
 
-  /** Prints the text as it is, without the ellipsis that `say` adds. */
-  tell(text: string): void {
+  /** Prints the text as it is. */
+  print(text: string): void {
     process.stderr.write(`${text}\n`)
   }
 
-  complain(error: unknown): void {
+  printError(error: unknown): void {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
   }
 
@@ -28,7 +29,7 @@ export class Progress {
       if (process.stderr.isTTY)
         process.stderr.write(`\r${text} … ${done}/${count}${done === count ? '\n' : ''}`)
     }
-    if (!process.stderr.isTTY) this.say(`${text}: ${count}`)
+    if (!process.stderr.isTTY) this.begin(`${text}: ${count}`)
     show()
     return pMap(
       Array.from({ length: count }, (_, index) => index),
@@ -74,7 +75,7 @@ export interface DemoResult {
   readonly latencyMs: { readonly p50: number; readonly p99: number }
 }
 
-const MEANING: readonly (readonly [keyof Omit<DemoResult, 'latencyMs'>, string])[] = [
+const FIELDS: readonly (readonly [keyof Omit<DemoResult, 'latencyMs'>, string])[] = [
   ['committed', 'events confirmed to callers'],
   ['duringOutage', 'of them, while EventBridge was down'],
   ['published', 'of them, accepted by EventBridge'],
@@ -101,7 +102,7 @@ export function deadLetterText(body: string): string {
 
 export function printTable(result: DemoResult): void {
   console.log()
-  for (const [name, meaning] of MEANING)
+  for (const [name, meaning] of FIELDS)
     console.log(`  ${name.padEnd(13)}${String(result[name]).padStart(7)}   ${meaning}`)
   const { p50, p99 } = result.latencyMs
   console.log(

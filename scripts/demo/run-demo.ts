@@ -1,12 +1,12 @@
 import { Ledger, LocalCloud } from 'serverless-outbox/local'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
-import { HandmadeEvent, runDeadLetter } from './dead-letter-stage.js'
+import { BrokenEvent, runDeadLetter } from './dead-letter-stage.js'
 import { MessageCopies, runDuplicates, runRepeatedRequest, runRepeats } from './duplicate-stages.js'
-import { ConsumerWatch } from './event-recorder.js'
+import { EventRecorder } from './event-recorder.js'
 import { runFailingHandler } from './handler-stage.js'
 import { Operator, type OutboxOutputs } from './operator.js'
 import { OrdersClient } from './orders-client.js'
-import { drain, runOutage } from './outage-stage.js'
+import { runOutage, waitForBacklog } from './outage-stage.js'
 import { type DemoResult, deadLetterText, Progress, printTable } from './output.js'
 
 export interface DemoOptions {
@@ -20,18 +20,18 @@ export interface DemoOptions {
 
 const CONCURRENT_CALLERS = 8
 
-/** How long to wait for the last event. Milliseconds. */
-const PATIENCE = 60_000
+/** How long to wait for the last event. */
+const TIMEOUT_MS = 60_000
 
-const MOST_DURING_OUTAGE = 20
+const MAX_DURING_OUTAGE = 20
 const MAX_REPEATED_ORDERS = 5
 const MAX_FAILING_ORDERS = 4
-const HANDMADE_EVENTS = 1
+const BROKEN_EVENTS = 1
 
 /** True when nothing is lost, and a custom bus has delivered no duplicate. */
 export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Promise<boolean> {
   const progress = new Progress()
-  progress.say(`Starting the local cloud from ${assembly}`)
+  progress.begin(`Starting the local cloud from ${assembly}`)
   const cloud = await LocalCloud.start({ assembly, authoriser: simulatedAuthoriser() })
   const stopOnSignal = (): void => {
     void cloud.stop().finally(() => process.exit(130))
@@ -43,21 +43,21 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
   const operator = new Operator(cloud, outputs as unknown as OutboxOutputs)
   try {
     const ledger = new Ledger(cloud, outputs['AuditQueueUrl'] ?? '')
-    const consumer = new ConsumerWatch(cloud, outputs['DeadLetterQueueUrl'] ?? '')
+    const recorder = new EventRecorder(cloud, outputs['DeadLetterQueueUrl'] ?? '')
     const client = new OrdersClient(outputs['OrdersUrl'] ?? '', ledger)
     const copies = new MessageCopies(cloud, [
       outputs['ShippingQueueUrl'] ?? '',
       outputs['NotificationsQueueUrl'] ?? '',
     ])
-    const handmade = new HandmadeEvent(operator, ledger, cloud.clock)
+    const brokenEvent = new BrokenEvent(operator, ledger, cloud.clock)
 
-    const late = ordersDuringOutage(orders)
-    const repeated = Math.min(MAX_REPEATED_ORDERS, Math.floor((orders - late) / 2))
-    const failing = Math.min(MAX_FAILING_ORDERS, Math.floor((orders - late - repeated) / 2))
-    const withKey = Math.min(1, Math.floor((orders - late - repeated - failing) / 2))
+    const outageOrders = ordersDuringOutage(orders)
+    const repeated = Math.min(MAX_REPEATED_ORDERS, Math.floor((orders - outageOrders) / 2))
+    const failing = Math.min(MAX_FAILING_ORDERS, Math.floor((orders - outageOrders - repeated) / 2))
+    const withKey = Math.min(1, Math.floor((orders - outageOrders - repeated - failing) / 2))
     const ids = await progress.each(
       'Placing orders',
-      orders - late - repeated - failing - withKey,
+      orders - outageOrders - repeated - failing - withKey,
       CONCURRENT_CALLERS,
       () => client.place(),
     )
@@ -65,25 +65,25 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
       client.pay(ids[index] ?? ''),
     )
     if (ids.length > 0) {
-      progress.say('Waiting until audit has them all')
+      progress.begin('Waiting until audit has them all')
       // A timeout does not stop the demo. Missing events are counted and reported below.
-      await consumer.complete(ledger, { timeoutMs: PATIENCE }).catch(progress.complain)
+      await recorder.waitForAll(ledger, { timeoutMs: TIMEOUT_MS }).catch(progress.printError)
     }
-    const latencyMs = consumer.latency()
+    const latencyMs = recorder.latency()
 
     const requests = withKey === 0 ? { repeated: 0 } : await runRepeatedRequest({ cloud, client, progress })
     const repeats = await runRepeats({ cloud, ledger, client, progress }, repeated)
-    const outage = { cloud, ledger, client, handmade, progress }
-    const duringOutage = await runOutage(outage, late)
-    await drain(outage, HANDMADE_EVENTS)
+    const outage = { cloud, ledger, client, brokenEvent, progress }
+    const duringOutage = await runOutage(outage, outageOrders)
+    await waitForBacklog(outage, BROKEN_EVENTS)
     // With `--json`, a program reads stdout, so the notice goes to stderr with the rest of the narration.
-    const show = (body: string): void => (json ? progress.tell : console.log)(deadLetterText(body))
-    const redriven = await runDeadLetter({ cloud, operator, handmade, progress, show })
+    const show = (body: string): void => (json ? progress.print : console.log)(deadLetterText(body))
+    const redriven = await runDeadLetter({ cloud, operator, brokenEvent, progress, show })
     const mails = await runFailingHandler({ cloud, client, operator, progress, outputs }, failing)
     const effects = await runDuplicates({ cloud, operator, copies, progress, outputs })
 
     const consumed = await operator.count(outputs['AuditTableName'] ?? '', 'EVENT#')
-    const result = consumer.result(ledger, consumed, {
+    const result = recorder.result(ledger, consumed, {
       latencyMs,
       duringOutage,
       redriven,
@@ -109,7 +109,7 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
 
 /** How many of the orders are placed while EventBridge is down. */
 function ordersDuringOutage(orders: number): number {
-  return Math.min(MOST_DURING_OUTAGE, Math.ceil(orders / 5))
+  return Math.min(MAX_DURING_OUTAGE, Math.ceil(orders / 5))
 }
 
 /** Each order has two events. Each event must arrive unchanged and take effect once, and no others may arrive. */
@@ -122,7 +122,7 @@ function passed(result: DemoResult, orders: number): boolean {
     result.consumed === result.committed &&
     result.shipped === orders &&
     result.mailed === orders &&
-    result.deadLettered === HANDMADE_EVENTS &&
-    result.redriven === HANDMADE_EVENTS
+    result.deadLettered === BROKEN_EVENTS &&
+    result.redriven === BROKEN_EVENTS
   )
 }

@@ -7,16 +7,16 @@ const EXAMPLE = 'Orders'
 const OUTBOX = 'Outbox/'
 
 /** Matches a consumer of any name, because the same code creates the grants for all of them. */
-const A_CONSUMER = /^Outbox\/[^/]+\/(Queue|UndeliveredQueue|DeadLetterQueue)$/
+const CONSUMER_QUEUE = /^Outbox\/[^/]+\/(Queue|UndeliveredQueue|DeadLetterQueue)$/
 
 /** Likewise, the same code creates the grants for every kind of subscriber. */
-const A_SUBSCRIBER = /^Outbox\/[^/]+\/(Fifo)?Subscriber(FromEarliest)?\//
+const SUBSCRIBER = /^Outbox\/[^/]+\/(Fifo)?Subscriber(FromEarliest)?\//
 
 /** Matches the parts of a consumer's keeper, wherever the consumer is. */
-const A_KEEPER = /^.+\/(Keeper(Role|ScheduleRole|Logs)?|DeadLetterBucket|DeadLetterQueue)(?=$|\/)/
+const KEEPER_PART = /^.+\/(Keeper(Role|ScheduleRole|Logs)?|DeadLetterBucket|DeadLetterQueue)(?=$|\/)/
 
 /** What a handler needs for `hold` and `retry`. The same code grants it to every handler. */
-const A_RETRY = /^sqs:(ChangeMessageVisibility on .+\/Queue|SendMessage on .+\/DeadLetterQueue)$/
+const RETRY_GRANT = /^sqs:(ChangeMessageVisibility on .+\/Queue|SendMessage on .+\/DeadLetterQueue)$/
 
 const MAPPING = /^arn:[^:]+:lambda:[^:]+:\d+:event-source-mapping:/
 
@@ -27,27 +27,27 @@ const MAPPING = /^arn:[^:]+:lambda:[^:]+:\d+:event-source-mapping:/
 export function grantKey({ stackName, holder, principal, action, resource }: Grant): string | undefined {
   // A mapping's ID differs in each local cloud.
   const named = MAPPING.test(resource) ? 'the event source mapping' : resource
-  const within = (path: string): string =>
+  const normalise = (path: string): string =>
     (path.startsWith(`${stackName}/`) ? path.slice(stackName.length + 1) : path)
-      .replace(A_SUBSCRIBER, 'Outbox/Consumer/Subscriber/')
+      .replace(SUBSCRIBER, 'Outbox/Consumer/Subscriber/')
       .replace('UndeliveredFifoQueue', 'UndeliveredQueue')
-      .replace(A_CONSUMER, 'Outbox/Consumer/$1')
-  const owner = within(holder)
+      .replace(CONSUMER_QUEUE, 'Outbox/Consumer/$1')
+  const owner = normalise(holder)
   if (/\/Keeper(Schedule)?Role$/.test(owner)) {
-    const ofKeeper = (path: string): string => path.replace(A_KEEPER, 'Outbox/Consumer/$1')
+    const ofKeeper = (path: string): string => path.replace(KEEPER_PART, 'Outbox/Consumer/$1')
     // The dead-letter queue may be the user's own.
-    const target = action.startsWith('sqs:') ? 'Outbox/Consumer/DeadLetterQueue' : ofKeeper(within(named))
+    const target = action.startsWith('sqs:') ? 'Outbox/Consumer/DeadLetterQueue' : ofKeeper(normalise(named))
     return `${ofKeeper(owner)}: ${action} on ${target}`
   }
-  if (owner.endsWith('/ServiceRole') && A_RETRY.test(`${action} on ${within(named)}`))
+  if (owner.endsWith('/ServiceRole') && RETRY_GRANT.test(`${action} on ${normalise(named)}`))
     return `a handler: ${action} on Outbox/Consumer/${named.split('/').at(-1)}`
   if (stackName !== EXAMPLE && !owner.startsWith(OUTBOX)) return undefined
   const who = principal === undefined ? owner : `${principal} by the policy of ${owner}`
-  return `${who}: ${action} on ${ownTable(action, within(named))}`
+  return `${who}: ${action} on ${asOutboxTable(action, normalise(named))}`
 }
 
 /** Treats a table that a test supplies as the outbox's own table, because the same code creates the grants. */
-function ownTable(action: string, path: string): string {
+function asOutboxTable(action: string, path: string): string {
   const isForeign = action.startsWith('dynamodb:') && !path.startsWith(OUTBOX)
   return isForeign ? path.replace(/^[^/]+/, `${OUTBOX}Table`) : path
 }

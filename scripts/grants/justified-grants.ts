@@ -1,18 +1,18 @@
-const BY_CDK = 'aws-cdk-lib gives it along with the action that is used.'
+const BY_CDK = 'aws-cdk-lib grants it together with an action that is used.'
 const LAMBDA_POLLS =
-  "Lambda's own poller asks for it: https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-configure.html"
+  "Lambda's poller requires it: https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-configure.html"
 const BY_POWERTOOLS =
-  'Powertools reads the record of an event where DynamoDB does not send it along with the failed condition.'
-const IN_MEMORY = 'The local cloud keeps the logs of functions in memory, so no function writes one.'
-const OWN_INTERFACES =
-  "Lambda makes a function's network interfaces in its role's name, and the local cloud has no network."
-const BY_CLI = 'The test of two Regions redrives by the CLI; redriven.int.test.ts does by the queue.'
+  'Powertools reads the inbox record if DynamoDB does not return it with the failed condition.'
+const IN_MEMORY = 'The local cloud keeps function logs in memory, so no function calls CloudWatch Logs.'
+const NO_NETWORK =
+  "Lambda uses the function's role to create network interfaces, and the local cloud has no network."
+const BY_CLI = 'The two-Region test redrives with the CLI. The single-Region tests use the redrive function.'
 const EVERY_WRITE =
-  'grantWrite lets a service write as it needs to; test/local/cloud/iam/writers.int.test.ts tries each.'
+  'grantWrite allows every kind of write, and test/local/cloud/iam/writers.int.test.ts tries each.'
 
 /** Grants that no test uses, each with its reason. An entry that is not needed is an error. */
 export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
-  ...ofHandlers(
+  ...forEachFunction(
     [
       'ec2:AssignPrivateIpAddresses on *',
       'ec2:CreateNetworkInterface on *',
@@ -21,7 +21,7 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
       'ec2:DescribeSubnets on *',
       'ec2:UnassignPrivateIpAddresses on *',
     ],
-    OWN_INTERFACES,
+    NO_NETWORK,
   ),
   'Outbox/RedriveRole: dynamodb:BatchGetItem on Outbox/Table/Table': BY_CLI,
   'Outbox/RedriveRole: dynamodb:UpdateItem on Outbox/Table/Table': BY_CLI,
@@ -42,7 +42,7 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
 }
 
 /** Justifies the same grants for the relay, the sweeper and the redrive function. */
-function ofHandlers(grants: readonly string[], reason: string): Readonly<Record<string, string>> {
+function forEachFunction(grants: readonly string[], reason: string): Readonly<Record<string, string>> {
   const roles = ['RelayRole', 'SweeperRole', 'RedriveRole']
   return Object.fromEntries(
     roles.flatMap((role) => grants.map((grant) => [`Outbox/${role}: ${grant}`, reason])),

@@ -1,5 +1,5 @@
 // Preload this with `node --require`. It refuses every connection and name lookup that would leave this machine,
-// before the system hears of it. Many callers swallow that error, so it also appends each refusal to the file named
+// before it reaches the system. Many callers swallow that error, so it also appends each refusal to the file named
 // by REFUSED_HOSTS_FILE. It is JavaScript because it runs before any TypeScript loader.
 const dns = require('node:dns')
 const { appendFileSync } = require('node:fs')

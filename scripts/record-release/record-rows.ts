@@ -2,17 +2,11 @@ import {
   type AttributeValue,
   CreateTableCommand,
   DeleteTableCommand,
-  type DynamoDBClient,
+  DynamoDBClient,
   GetItemCommand,
 } from '@aws-sdk/client-dynamodb'
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb'
-import {
-  defineEvent,
-  type EventDefinition,
-  hmacContextSigner,
-  Outbox,
-  type OutboxEvent,
-} from 'serverless-outbox'
+import { defineEvent, hmacContextSigner, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { z } from 'zod'
 import { archivedLine } from '../../lib/archive/archived-event.js'
 import { storeDocumentClient } from '../../lib/aws/clients.js'
@@ -32,7 +26,7 @@ import {
   type RowForm,
   type RowState,
 } from './recorded-rows.js'
-import { liveThrough, RowLife } from './row-driver.js'
+import { RowDriver } from './row-driver.js'
 
 /** The local cloud's Region when the stacks don't specify one. */
 const REGION = 'us-east-1'
@@ -48,6 +42,12 @@ const LAYOUTS: readonly TableLayout[] = [
   },
   { tableName: 'recorded-without-sort-key', keys: { partitionKey: 'Id' }, ttlAttribute: 'ttl' },
 ]
+
+const thingRecorded = defineEvent('ThingRecorded', {
+  version: 1,
+  aggregateType: 'Thing',
+  schema: z.object({ text: z.string(), amounts: z.array(z.number()) }),
+})
 
 /** Returns the content of `rows.json`: rows, notices and archive lines, as this version writes them. */
 export async function recordRows(): Promise<string> {
@@ -84,7 +84,7 @@ async function recordTable(
   layout: TableLayout,
   clock: Clock,
 ): Promise<RecordedTable> {
-  await createTable(client, layout)
+  await client.send(new CreateTableCommand(tableInput(layout.tableName, { keys: layout.keys })))
   try {
     const rows: RecordedRow[] = []
     for (const state of ROW_STATES)
@@ -120,8 +120,8 @@ async function recordRow(
   })
   await outbox.transact((tx) => tx.publish(event))
   const key = rowKey(event, keys)
-  const life = new RowLife(documents, layout, key, clock)
-  await liveThrough(state, life)
+  const driver = new RowDriver(documents, layout, key, clock)
+  await driver.moveTo(state)
   const { Item } = await client.send(
     new GetItemCommand({
       TableName: tableName,
@@ -135,7 +135,7 @@ async function recordRow(
     form,
     eventId: event.eventId,
     item: sorted(Item),
-    notices: life.notices,
+    notices: driver.notices,
     ...(state === 'archivable' ? { archivedLine: archivedLine(unmarshall(Item), event) } : {}),
   }
 }
@@ -163,24 +163,11 @@ function sorted(item: Readonly<Record<string, AttributeValue>>): Record<string, 
   return Object.fromEntries(Object.entries(item).sort(([one], [other]) => (one < other ? -1 : 1)))
 }
 
-/** A table with the outbox's index. */
-export async function createTable(client: DynamoDBClient, { tableName, keys }: TableLayout): Promise<void> {
-  await client.send(new CreateTableCommand(tableInput(tableName, { keys })))
-}
-
 /** Creates a client that passes its serialised requests directly to the engine. */
-export function engineClient(engine: DynamoDbEngine, region: string): DynamoDBClient {
+function engineClient(engine: DynamoDbEngine, region: string): DynamoDBClient {
   return new DynamoDBClient({
     region,
     credentials: { accessKeyId: 'recorder', secretAccessKey: 'recorder' },
     requestHandler: inMemoryHandler(({ headers, body }) => engine.forward(headers, body)),
   })
 }
-
-const schema = z.object({ text: z.string(), amounts: z.array(z.number()) })
-
-export const thingRecorded: EventDefinition<'ThingRecorded', typeof schema> = defineEvent('ThingRecorded', {
-  version: 1,
-  aggregateType: 'Thing',
-  schema,
-})

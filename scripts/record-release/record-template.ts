@@ -5,7 +5,7 @@ import { recordedStack } from './recorded-stack.js'
 export async function recordTemplate(): Promise<string> {
   const stack = recordedStack()
   const app = stack.node.root
-  if (!App.isApp(app)) throw new Error(`Expected the stack ${stack.stackName} to be of an App, got none`)
+  if (!App.isApp(app)) throw new Error(`Expected the stack ${stack.stackName} to belong to an App`)
   const template: unknown = app.synth().getStackArtifact(stack.artifactId).template
   return `${JSON.stringify(template, undefined, 2)}\n`
 }

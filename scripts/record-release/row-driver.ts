@@ -17,8 +17,11 @@ import type { RowState } from './recorded-rows.js'
 const MINUTE = 60_000
 const DAY_SECONDS = 24 * 60 * 60
 
+const FAILURE = { code: 'InternalException', message: 'It failed, "so" to say.' }
+const REJECTION = { code: 'MalformedDetail', message: 'Detail is malformed.' }
+
 /** Moves a row through its states on a real engine, as the relay, the sweeper and the redrive function would. */
-export class RowLife {
+export class RowDriver {
   /** The bodies of the notices that were sent, in order. */
   readonly notices: string[] = []
   readonly #key: RowKey
@@ -32,13 +35,45 @@ export class RowLife {
     this.#apply = { store, clock, random: () => 0.5, until: Number.POSITIVE_INFINITY }
   }
 
-  async claim(): Promise<void> {
+  /** Takes a fresh or scheduled row through the steps that lead to `state`. */
+  async moveTo(state: RowState): Promise<void> {
+    switch (state) {
+      case 'fresh':
+      case 'scheduled':
+        return
+      case 'handedOver':
+        return this.#settle({ kind: 'postponed', error: FAILURE })
+      case 'claimed':
+        return this.#claim()
+      case 'backingOff':
+        await this.#settle({ kind: 'attempt-failed', error: FAILURE })
+        await this.#claim()
+        return this.#settle({ kind: 'attempt-failed', error: FAILURE })
+      case 'noticeOwed':
+        return this.#settle({ kind: 'rejected', error: REJECTION }, { isNoticeOwed: true })
+      case 'dead':
+        // The row dies twice, so that it has a history.
+        await this.#settle({ kind: 'rejected', error: REJECTION })
+        await this.#redrive()
+        await this.#claim()
+        return this.#settle({ kind: 'rejected', error: REJECTION })
+      case 'redriven':
+        await this.#settle({ kind: 'rejected', error: REJECTION })
+        return this.#redrive()
+      case 'published':
+        return this.#settle({ kind: 'published' })
+      case 'archivable':
+        return this.#settle({ kind: 'published' }, { isArchived: true })
+    }
+  }
+
+  async #claim(): Promise<void> {
     const { rows } = await claimRows([await this.#read()], 2 * MINUTE, this.#apply)
     if (rows.length !== 1) throw new Error('The row could not be claimed')
   }
 
   /** Writes a delivery's outcome to the row. If the row dies, its notice is sent, unless `isNoticeOwed` is set. */
-  async settle(
+  async #settle(
     outcome: Outcome,
     { isArchived = false, isNoticeOwed = false }: { isArchived?: boolean; isNoticeOwed?: boolean } = {},
   ): Promise<void> {
@@ -49,7 +84,7 @@ export class RowLife {
       isArchived,
       backoff: { base: MINUTE, cap: 15 * MINUTE },
     })
-    if (settlement?.change === undefined) throw new Error(`\`${outcome.kind}\` is no step of a row`)
+    if (settlement?.change === undefined) throw new Error(`\`${outcome.kind}\` does not change a row`)
     const [result] = await applyChanges([settlement.change], this.#apply)
     if (result?.kind !== 'done') throw new Error(`\`${outcome.kind}\` could not be written`)
     const death = deathOf(settlement)
@@ -64,7 +99,7 @@ export class RowLife {
   }
 
   /** Passes the last notice to the redrive function, as if it came from the redrive queue. */
-  async redrive(): Promise<void> {
+  async #redrive(): Promise<void> {
     const { tableName, keys } = this.#table
     const redrive = new Redrive({ ...this.#apply, telemetry: silentTelemetry, tableName, keys })
     const record = {
@@ -109,40 +144,5 @@ export class RowLife {
       { step: 'initialize' },
     )
     return new DeadLetterQueue({ client, queueUrl: 'https://sqs/dead-letters' })
-  }
-}
-
-const FAILURE = { code: 'InternalException', message: 'It failed, "so" to say.' }
-const REFUSAL = { code: 'MalformedDetail', message: 'Detail is malformed.' }
-
-/** Takes a fresh or scheduled row through the steps that lead to `state`. */
-export async function liveThrough(state: RowState, life: RowLife): Promise<void> {
-  switch (state) {
-    case 'fresh':
-    case 'scheduled':
-      return
-    case 'handedOver':
-      return life.settle({ kind: 'postponed', error: FAILURE })
-    case 'claimed':
-      return life.claim()
-    case 'backingOff':
-      await life.settle({ kind: 'attempt-failed', error: FAILURE })
-      await life.claim()
-      return life.settle({ kind: 'attempt-failed', error: FAILURE })
-    case 'noticeOwed':
-      return life.settle({ kind: 'rejected', error: REFUSAL }, { isNoticeOwed: true })
-    case 'dead':
-      // The row dies twice, so that it has a history.
-      await life.settle({ kind: 'rejected', error: REFUSAL })
-      await life.redrive()
-      await life.claim()
-      return life.settle({ kind: 'rejected', error: REFUSAL })
-    case 'redriven':
-      await life.settle({ kind: 'rejected', error: REFUSAL })
-      return life.redrive()
-    case 'published':
-      return life.settle({ kind: 'published' })
-    case 'archivable':
-      return life.settle({ kind: 'published' }, { isArchived: true })
   }
 }

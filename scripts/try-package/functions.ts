@@ -7,7 +7,7 @@ import { json } from 'node:stream/consumers'
 import type { TransactWriteItemsInput } from '@aws-sdk/client-dynamodb'
 import { build } from 'esbuild'
 import { LOOPBACK_ONLY } from '../offline/environment.js'
-import { copyApp, newProject, npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
+import { copyIntoApp, newProject, npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
 
 /** Modules that must not end up in a service's bundle. */
 const UNWANTED =
@@ -16,7 +16,7 @@ const UNWANTED =
 /** Bundles a service that writes events, and checks what went into the bundle. */
 export async function bundleService(trial: Trial): Promise<string> {
   const { metafile } = await build({
-    entryPoints: [await copyApp(trial, 'service.ts')],
+    entryPoints: [await copyIntoApp(trial, 'service.ts')],
     absWorkingDir: trial.folder,
     bundle: true,
     minify: true,
@@ -51,8 +51,8 @@ export async function installOldSdks(trial: Trial): Promise<string> {
 }
 
 export async function useOldClients(trial: Trial): Promise<string> {
-  await copyApp(trial, 'events.mjs')
-  const program = await copyApp(trial, 'old-client.mjs')
+  await copyIntoApp(trial, 'events.mjs')
+  const program = await copyIntoApp(trial, 'old-client.mjs')
   for (const version of OLD_SDKS)
     for (const kind of ['plain', 'document'])
       await expectTransaction(
@@ -71,7 +71,7 @@ assert.deepEqual(await handler(JSON.parse(process.argv[2])), { batchItemFailures
 export async function runFunctions(trial: Trial): Promise<string> {
   const runtime = sdkFolder(trial, LAMBDA_SDK)
   await npmInstall(trial.folder, [testedVersion('esbuild')])
-  for (const file of ['events.mjs', 'function.mjs', 'functions-app.mjs']) await copyApp(trial, file)
+  for (const file of ['events.mjs', 'function.mjs', 'functions-app.mjs']) await copyIntoApp(trial, file)
   const printed = await runCommand('node', ['functions-app.mjs', join(runtime, 'out')], { cwd: trial.folder })
   const { bundles, event }: { bundles: [way: string, file: string][]; event: unknown } = JSON.parse(printed)
   // Runs as a module, because a script would define a global `require` that an ESM function does not have.

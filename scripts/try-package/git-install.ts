@@ -3,12 +3,12 @@ import { cp, readFile, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { PEERS } from './install.js'
-import { copyApp, newProject, npmInstall, runCommand, type Step, type Trial } from './trial.js'
+import { copyIntoApp, newProject, npmInstall, runCommand, type Step, type Trial } from './trial.js'
 import { runLocalCloud } from './use.js'
 
 interface Manager {
   readonly command: string
-  /** The package that brings the command. npm comes with Node. */
+  /** The package that provides the command. npm comes with Node. */
   readonly from?: string
   /** The arguments that run a package's command in a project. */
   readonly exec: readonly string[]
@@ -134,12 +134,12 @@ export function installFromGit(name: keyof typeof MANAGERS): Step {
     const commit = await runCommand('git', ['rev-parse', 'HEAD'], { cwd: cloneOf(trial) })
     for (const [file, text] of Object.entries(settings?.(url, commit) ?? {}))
       await writeFile(join(project.cwd, file), text)
-    const begun = performance.now()
+    const start = performance.now()
     await runCommand(command, ['add', `serverless-outbox@${url}${name === 'yarn1' ? '#yarn1' : ''}`], project)
-    const seconds = Math.round((performance.now() - begun) / 1000)
+    const seconds = Math.round((performance.now() - start) / 1000)
 
     for (const file of ['events.mjs', 'orders.test.mjs'])
-      await copyApp({ ...trial, folder: project.cwd }, file)
+      await copyIntoApp({ ...trial, folder: project.cwd }, file)
     // Plug'n'Play has no node_modules: Yarn must start Node.
     const node = (...args: string[]): Promise<string> =>
       name === 'yarn' ? runCommand(command, ['node', ...args], project) : runCommand('node', args, project)
@@ -154,7 +154,7 @@ export function installFromGit(name: keyof typeof MANAGERS): Step {
 export async function runInPlugAndPlay(trial: Trial): Promise<string> {
   const project = await projectFor(MANAGERS.yarn, join(trial.folder, '../pnp'), trial)
   await runCommand('yarn', ['add', `serverless-outbox@file:${trial.tarball}`, ...PEERS], project)
-  await runCommand('yarn', ['node', await copyApp({ ...trial, folder: project.cwd }, 'app.mjs')], project)
+  await runCommand('yarn', ['node', await copyIntoApp({ ...trial, folder: project.cwd }, 'app.mjs')], project)
   const program = await runCommand('yarn', ['bin', 'outbox'], project)
   const loader = await runCommand('yarn', ['node', '-p', 'process.env.NODE_OPTIONS'], project)
   return runLocalCloud(program, project.cwd, loader)

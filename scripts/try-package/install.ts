@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { copyApp, npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
+import { copyIntoApp, npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
 
 /** Packages that must not be installed along with this one: a bundler, and the optional peer dependencies. */
 const ABSENT = [
@@ -28,7 +28,11 @@ export async function installPackage({ folder, tarball }: Trial): Promise<string
  * The error that a user should see when a peer is missing. A static import fails with Node's own message. Otherwise,
  * the error says what to install.
  */
-const MISSING: readonly (readonly [command: string, args: readonly string[], words: string])[] = [
+const MISSING_PEER_ERRORS: readonly (readonly [
+  command: string,
+  args: readonly string[],
+  expected: string,
+])[] = [
   ['node', ['-e', "import('serverless-outbox/cdk')"], "Cannot find package 'aws-cdk-lib'"],
   ['node', ['-e', "import('serverless-outbox/opentelemetry')"], "Cannot find package '@opentelemetry/api'"],
   ['node', ['-e', "import('serverless-outbox/testing/vitest')"], "Cannot find package 'vitest'"],
@@ -48,18 +52,19 @@ const MISSING: readonly (readonly [command: string, args: readonly string[], wor
 ]
 
 /** Without any peers, checks that an app's unit tests run in node:test, and that errors name the missing peer. */
-export async function missPeers(trial: Trial): Promise<string> {
+export async function checkWithoutPeers(trial: Trial): Promise<string> {
   const { folder } = trial
-  await copyApp(trial, 'events.mjs')
-  await runCommand('node', ['--test', await copyApp(trial, 'orders.test.mjs')], { cwd: folder })
+  await copyIntoApp(trial, 'events.mjs')
+  await runCommand('node', ['--test', await copyIntoApp(trial, 'orders.test.mjs')], { cwd: folder })
   await mkdir(join(folder, 'empty'))
   await writeFile(join(folder, 'empty/manifest.json'), '{ "version": "48.0.0", "artifacts": {} }\n')
-  for (const [command, args, words] of MISSING) {
-    const told = await runCommand(command, args, { cwd: folder }).then(
+  for (const [command, args, expected] of MISSING_PEER_ERRORS) {
+    const message = await runCommand(command, args, { cwd: folder }).then(
       () => 'no error',
       (error: unknown) => String(error),
     )
-    if (!told.includes(words)) throw new Error(`Expected \`${words}\` of what needs it, got ${told}`)
+    if (!message.includes(expected))
+      throw new Error(`Expected \`${expected}\` of what needs it, got ${message}`)
   }
   return 'unit tests run in node:test; a missing peer is named by what needs it'
 }

@@ -1,7 +1,15 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { paste, TESTING_PAGE, TESTS } from './test-runners.js'
-import { copyApp, newProject, npmInstall, runCommand, type Step, type Trial, testedVersion } from './trial.js'
+import { pasteCodeBlocks, TESTING_PAGE, TESTS } from './test-runners.js'
+import {
+  copyIntoApp,
+  newProject,
+  npmInstall,
+  runCommand,
+  type Step,
+  type Trial,
+  testedVersion,
+} from './trial.js'
 
 /** What differs between the Jest settings of `cdk init`'s templates. */
 interface JestTemplate {
@@ -9,7 +17,7 @@ interface JestTemplate {
   readonly packages: readonly string[]
 }
 
-/** What most apps have. */
+/** The Jest set-up that most apps have. */
 export const TS_JEST: JestTemplate = {
   transformer: 'ts-jest',
   packages: [
@@ -39,7 +47,7 @@ const COMPILER_OPTIONS = {
 const projectOf = ({ folder }: Trial, transformer: string): string =>
   join(folder, transformer.replace(/\W/g, ''))
 
-/** Runs the tests of the page about testing in a CommonJS app, with the Jest settings that `cdk init` writes. */
+/** Runs the tests of docs/testing.md in a CommonJS app, with the Jest settings that `cdk init` writes. */
 export function runJest({ transformer, packages }: JestTemplate): Step {
   return async (trial) => {
     // The project is nested in the first app, so that it can resolve the package and the CDK from there.
@@ -57,8 +65,9 @@ export function runJest({ transformer, packages }: JestTemplate): Step {
 
     const inTests = { ...trial, folder: join(cwd, 'test') }
     await mkdir(inTests.folder)
-    for (const page of ['docs/getting-started.md', TESTING_PAGE]) await paste(inTests, page, forJest)
-    const tests = [...TESTS.map((file) => `test/${file}`), await copyApp(inTests, 'stack.test.ts')]
+    for (const page of ['docs/getting-started.md', TESTING_PAGE])
+      await pasteCodeBlocks(inTests, page, forJest)
+    const tests = [...TESTS.map((file) => `test/${file}`), await copyIntoApp(inTests, 'stack.test.ts')]
     await jest(cwd, ['--runTestsByPath', ...tests])
     return `a writer, a consumer, a stack and the whole app are tested with ${transformer}, without settings`
   }
@@ -83,7 +92,7 @@ function forJest(code: string): string {
   return code.replace(/^import .+ from 'vitest'\n/m, '').replaceAll(/(from '\.[^']*)\.js'/g, "$1'")
 }
 
-/** Uses one process, because CI runs other steps beside the trial. */
+/** Uses one process, because CI runs other steps at the same time. */
 async function jest(cwd: string, args: readonly string[]): Promise<void> {
   await runCommand('npx', ['--no-install', 'jest', '--runInBand', ...args], { cwd })
 }

@@ -1,29 +1,29 @@
 import { bundleService, installOldSdks, runFunctions, useOldClients } from './functions.js'
 import { commitSources, installFromGit, runInPlugAndPlay } from './git-install.js'
-import { installPackage, installPeers, missPeers } from './install.js'
+import { checkWithoutPeers, installPackage, installPeers } from './install.js'
 import { runExampleTests, runJest, SWC_JEST, TS_JEST } from './jest.js'
-import { checkImports, lintPackage, pack, readFiles } from './tarball.js'
+import { checkFiles, checkImports, lintPackage, pack } from './tarball.js'
 import { runVitest, synthesiseTutorial } from './test-runners.js'
 import type { Step } from './trial.js'
 import { resolveTypes, TEMPLATES, tryTemplate } from './typescript.js'
-import { bundleApp, requireIt, runCli, startLocally, synthesise } from './use.js'
+import { bundleApp, checkRequire, runCli, startLocally, synthesise } from './use.js'
 
 type PlannedStep = readonly [name: string, step: Step, needs?: string]
 
 /** In the order in which they run. */
 const PLAN: readonly PlannedStep[] = [
   ['pack', pack],
-  ['files', readFiles, 'pack'],
+  ['files', checkFiles, 'pack'],
   ['lint', lintPackage, 'pack'],
   ['imports', checkImports, 'pack'],
   ['install', installPackage, 'pack'],
-  ['alone', missPeers, 'install'],
+  ['alone', checkWithoutPeers, 'install'],
   ['bundle', bundleService, 'install'],
   ['cli', runCli, 'install'],
   ['peers', installPeers, 'install'],
   ['synth', synthesise, 'peers'],
   ['types', resolveTypes, 'peers'],
-  ['require', requireIt, 'peers'],
+  ['require', checkRequire, 'peers'],
   ['local', startLocally, 'synth'],
   ['bundled-app', bundleApp, 'peers'],
   ['old-sdks', installOldSdks, 'peers'],
@@ -46,8 +46,8 @@ const PLAN: readonly PlannedStep[] = [
 export const STEP_NAMES: readonly string[] = PLAN.map(([name]) => name)
 
 /**
- * The chosen steps and the steps that they need, in order.
- * @param only all steps, if it is empty
+ * Returns the chosen steps and the steps that they need, in order.
+ * @param only the steps to run; an empty list means all of them
  * @throws Error for an unknown name
  */
 export function chooseSteps(only: readonly string[], skip: readonly string[]): Record<string, Step> {

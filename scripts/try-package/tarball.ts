@@ -22,8 +22,8 @@ export async function pack(trial: Trial): Promise<string> {
   // This unpacks into `package`, the folder name that npm uses in tarballs.
   await runCommand('tar', ['-xzf', trial.tarball], { cwd: to })
   const paths = packed.files.map(({ path }) => path)
-  const strange = strangeFiles(paths)
-  if (strange.length > 0) throw new Error(`The package holds what it should not: ${strange.join(', ')}`)
+  const unexpected = unexpectedFiles(paths)
+  if (unexpected.length > 0) throw new Error(`The package holds what it should not: ${unexpected.join(', ')}`)
   const kilobytes = (bytes: number): string => `${Math.round(bytes / 1024)} KiB`
   return `${packed.filename}: ${paths.length} files, ${kilobytes(packed.size)}, ${kilobytes(packed.unpackedSize)} unpacked`
 }
@@ -35,12 +35,12 @@ const EXPECTED =
 const UNWANTED = /(^|\/)(tests?|bench|fixtures?|__tests__)\/|\.(test|spec|bench)\.|\.map$/
 
 /** Returns the paths that the package should not contain. */
-export function strangeFiles(paths: readonly string[]): readonly string[] {
+export function unexpectedFiles(paths: readonly string[]): readonly string[] {
   return paths.filter((path) => !EXPECTED.test(path) || UNWANTED.test(path))
 }
 
 /** Checks that the packed files and the lockfile contain no traces of the machine that produced them. */
-export async function readFiles({ unpacked, repository }: Trial): Promise<string> {
+export async function checkFiles({ unpacked, repository }: Trial): Promise<string> {
   const entries = await readdir(unpacked, { recursive: true, withFileTypes: true })
   const files = entries
     .filter((entry) => entry.isFile())
@@ -129,7 +129,7 @@ export async function checkImports({ unpacked, repository }: Trial): Promise<str
 }
 
 /** Copies the tested tarball to a folder and reports its hash, so that a release publishes exactly what was tested. */
-export function handOver(folder: string): Step {
+export function copyTarball(folder: string): Step {
   return async ({ tarball }) => {
     await mkdir(folder, { recursive: true })
     const to = join(folder, basename(tarball))

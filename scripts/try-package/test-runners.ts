@@ -7,11 +7,11 @@ export const TESTING_PAGE = 'docs/testing.md'
 /** The tests of that page that work in both runners. */
 export const TESTS = ['write-note.test.ts', 'previews.test.ts', 'app.test.ts']
 
-/** Builds the app of the tutorial, which the page about testing continues. */
+/** Builds the app of the tutorial, which docs/testing.md builds on. */
 export async function synthesiseTutorial(trial: Trial): Promise<string> {
   const { folder, repository } = trial
   await npmInstall(folder, ['esbuild', 'tsx', 'zod'].map(testedVersion))
-  await paste(trial, 'docs/getting-started.md')
+  await pasteCodeBlocks(trial, 'docs/getting-started.md')
   await runCommand(join(repository, 'node_modules/.bin/cdk'), ['synth', '--quiet'], { cwd: folder })
   return 'the app of the tutorial synthesises'
 }
@@ -21,7 +21,7 @@ export async function runVitest(trial: Trial): Promise<string> {
   const [, vitest] = /npm install --save-dev (vitest[^`]*)/.exec(page) ?? []
   if (vitest === undefined) throw new Error(`${TESTING_PAGE} does not say how to install vitest`)
   await npmInstall(trial.folder, [vitest])
-  await paste(trial, TESTING_PAGE)
+  await pasteCodeBlocks(trial, TESTING_PAGE)
   // The Jest projects in the subfolders have tests of the same names.
   const tests = [...TESTS, 'fixture.test.ts', '--exclude', '*/**']
   await runCommand('npx', ['--no-install', 'vitest', 'run', ...tests], {
@@ -31,7 +31,7 @@ export async function runVitest(trial: Trial): Promise<string> {
 }
 
 /** Writes each file that a page shows into the app, as a reader would. */
-export async function paste(
+export async function pasteCodeBlocks(
   { folder, repository }: Trial,
   page: string,
   edit = (code: string): string => code,

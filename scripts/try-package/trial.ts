@@ -22,30 +22,30 @@ export type Step = (trial: Trial) => Promise<string>
 /**
  * Runs the steps in order. It stops at the first failure, because steps depend on the output of earlier ones.
  *
- * @param tell receives one line for each step
+ * @param log receives one line for each step
  */
 export async function runSteps(
   all: Readonly<Record<string, Step>>,
   trial: Trial,
-  tell: (line: string) => void,
-): Promise<Verdict> {
+  log: (line: string) => void,
+): Promise<TrialResult> {
   const steps: Record<string, string> = {}
   for (const [name, step] of Object.entries(all)) {
-    const begun = performance.now()
+    const start = performance.now()
     try {
       steps[name] = await step(trial)
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error)
-      tell(`${name.padEnd(11)} FAILED: ${reason}`)
+      log(`${name.padEnd(11)} FAILED: ${reason}`)
       return { passed: false, steps, failed: name, reason }
     }
-    tell(`${name.padEnd(11)} ${steps[name]} (${((performance.now() - begun) / 1000).toFixed(1)} s)`)
+    log(`${name.padEnd(11)} ${steps[name]} (${((performance.now() - start) / 1000).toFixed(1)} s)`)
   }
   return { passed: true, steps }
 }
 
 /** The result of a trial: a summary of each step that passed, and the name and reason of the step that failed. */
-type Verdict =
+type TrialResult =
   | { readonly passed: true; readonly steps: Readonly<Record<string, string>> }
   | {
       readonly passed: false
@@ -54,7 +54,7 @@ type Verdict =
       readonly reason: string
     }
 
-const MOST_OUTPUT_BYTES = 64 * 1024 * 1024
+const MAX_OUTPUT_BYTES = 64 * 1024 * 1024
 
 /** Runs a command, and returns its stdout. @throws Error with the command's output, if it fails */
 export async function runCommand(
@@ -67,7 +67,7 @@ export async function runCommand(
       cwd,
       // Clears Node's settings, so that nothing from this repository leaks into the user's app.
       env: { ...process.env, NODE_PATH: '', NODE_OPTIONS: '', CDK_VALIDATION: 'false', ...env },
-      maxBuffer: MOST_OUTPUT_BYTES,
+      maxBuffer: MAX_OUTPUT_BYTES,
     })
     return stdout.trim()
   } catch (error) {
@@ -94,7 +94,7 @@ export async function npmInstall(folder: string, packages: readonly string[]): P
 }
 
 /** Copies a file from scripts/try-package/app into the user's app. @returns its new path */
-export async function copyApp({ folder, repository }: Trial, file: string): Promise<string> {
+export async function copyIntoApp({ folder, repository }: Trial, file: string): Promise<string> {
   const to = join(folder, file)
   await copyFile(join(repository, 'scripts/try-package/app', file), to)
   return to

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { copyApp, newProject, npmInstall, runCommand, type Step, type Trial } from './trial.js'
+import { copyIntoApp, newProject, npmInstall, runCommand, type Step, type Trial } from './trial.js'
 
 /**
  * The settings that differ between versions of `cdk init`'s TypeScript template. They were read from each version's
@@ -70,7 +70,7 @@ export function tryTemplate({ cdk, typescript, nodeTypes, options, runner }: Tem
       typeRoots: ['./node_modules/@types'],
     }
     await writeFile(join(cwd, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
-    for (const file of ['types.ts', 'service.ts']) await copyApp({ ...trial, folder: cwd }, file)
+    for (const file of ['types.ts', 'service.ts']) await copyIntoApp({ ...trial, folder: cwd }, file)
     await runCommand(join(cwd, 'node_modules/.bin/tsc'), ['--noEmit'], { cwd })
     await runCommand(join(cwd, 'node_modules/.bin', runner), [...flags, 'types.ts'], { cwd })
     return `compiles with TypeScript ${typescript} as ${options['module']}, and synthesises in ${runner}`
@@ -90,7 +90,7 @@ export async function resolveTypes(trial: Trial): Promise<string> {
     join(folder, 'mixed.ts'),
     "import { Outbox } from 'serverless-outbox'\nexport const outbox: import('./required.cjs').Outbox = Outbox.fromEnvironment()\n",
   )
-  const files = [await copyApp(trial, 'types.ts'), await copyApp(trial, 'service.ts'), 'mixed.ts']
+  const files = [await copyIntoApp(trial, 'types.ts'), await copyIntoApp(trial, 'service.ts'), 'mixed.ts']
   for (const [module, moduleResolution] of RESOLUTIONS)
     await runCommand(
       join(repository, 'node_modules/.bin/tsc'),

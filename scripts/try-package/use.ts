@@ -6,12 +6,12 @@ import { createInterface } from 'node:readline'
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { build } from 'esbuild'
 import type { Overview } from '../../lib/cli/local/overview.js'
-import { copyApp, runCommand, type Trial } from './trial.js'
+import { copyIntoApp, runCommand, type Trial } from './trial.js'
 
 /** Runs `cdk synth` on an app with an outbox and a consumer. The package ships its handlers, so nothing is bundled. */
 export async function synthesise(trial: Trial): Promise<string> {
   const { folder, repository } = trial
-  await copyApp(trial, 'app.mjs')
+  await copyIntoApp(trial, 'app.mjs')
   await writeFile(join(folder, 'cdk.json'), '{ "app": "node app.mjs" }\n')
   const cdk = join(repository, 'node_modules/.bin/cdk')
   const resources = await runCommand(cdk, ['synth', '--quiet'], { cwd: folder })
@@ -37,13 +37,13 @@ const FIND_SECOND_COPIES = `
 
 /**
  * Checks that CommonJS code can `require` the package, which Node can do since 20.19 and 22.12. Neither Node nor a
- * bundler may take the CommonJS build, which is for Jest only.
+ * bundler may load the CommonJS build, which is for Jest only.
  */
-export async function requireIt({ folder }: Trial): Promise<string> {
+export async function checkRequire({ folder }: Trial): Promise<string> {
   const copies = await runCommand('node', ['-e', FIND_SECOND_COPIES], { cwd: folder })
   if (copies !== '')
     throw new Error(`Expected require() and import to load the same module, got two of ${copies}`)
-  // With conditions of its own, esbuild no longer prefers ES modules.
+  // With custom conditions, esbuild no longer prefers ES modules.
   const { metafile } = await build({
     stdin: { contents: "require('serverless-outbox')", resolveDir: folder },
     conditions: [],
@@ -65,8 +65,8 @@ export async function runCli({ folder, repository }: Trial): Promise<string> {
   }
   const outbox = (...args: readonly string[]): Promise<string> =>
     runCommand('npx', ['--no-install', 'outbox', ...args], { cwd: folder })
-  const told = await outbox('--version')
-  if (told !== version) throw new Error(`Expected outbox --version to print ${version}, got ${told}`)
+  const printed = await outbox('--version')
+  if (printed !== version) throw new Error(`Expected outbox --version to print ${version}, got ${printed}`)
   const byPackageName = await runCommand(join(folder, 'node_modules/.bin/serverless-outbox'), ['--version'], {
     cwd: folder,
   })
@@ -75,7 +75,7 @@ export async function runCli({ folder, repository }: Trial): Promise<string> {
   const help = await outbox('--help')
   for (const command of ['status', 'redrive', 'replay', 'takeover', 'doctor', 'local'])
     if (!help.includes(command)) throw new Error(`Expected outbox --help to name ${command}, got none`)
-  return `outbox ${told} tells its commands`
+  return `outbox ${printed} tells its commands`
 }
 
 /**
@@ -93,22 +93,22 @@ export async function runLocalCloud(program: string, cwd: string, nodeOptions = 
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   const ended = once(child, 'exit')
-  let told = ''
+  let stderr = ''
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    told += text
+    stderr += text
   })
   try {
     for await (const line of createInterface({ input: child.stdout })) {
       if (!line.includes('"endpoint"')) continue
       const overview: Overview = JSON.parse(line)
       await invokeSweeper(overview)
-      const outboxes = await seeConsole(overview.console ?? '')
+      const outboxes = await loadConsole(overview.console ?? '')
       child.kill('SIGINT')
       const [code] = await ended
-      if (code !== 0) throw new Error(`Expected outbox local to end with 0, got ${code}: ${told}`)
+      if (code !== 0) throw new Error(`Expected outbox local to end with 0, got ${code}: ${stderr}`)
       return `outbox local runs the sweeper, shows ${outboxes} outbox in its console, and ends when it is asked to`
     }
-    throw new Error(`outbox local ended by itself: ${told}`)
+    throw new Error(`outbox local ended by itself: ${stderr}`)
   } finally {
     child.kill()
   }
@@ -124,7 +124,7 @@ async function invokeSweeper({ endpoint, region, credentials, functions }: Overv
 }
 
 /** Loads the page and its first state update, and stays connected. @returns how many outboxes it shows */
-async function seeConsole(url: string): Promise<number> {
+async function loadConsole(url: string): Promise<number> {
   for (const path of ['', 'page.js', 'page.css']) {
     const { status } = await fetch(new URL(path, url))
     if (status !== 200) throw new Error(`Expected the console to have /${path}, got ${status}`)
@@ -143,7 +143,7 @@ async function seeConsole(url: string): Promise<number> {
 
 /** Some people bundle the CDK app itself. The constructs must then find the handlers from outside the package. */
 export async function bundleApp(trial: Trial): Promise<string> {
-  const entryPoints = [await copyApp(trial, 'app.mjs')]
+  const entryPoints = [await copyIntoApp(trial, 'app.mjs')]
   const external = ['aws-cdk-lib', 'constructs']
   for (const format of ['cjs', 'esm'] as const) {
     const outfile = join(trial.folder, 'bundled', format === 'cjs' ? 'app.cjs' : 'app.mjs')

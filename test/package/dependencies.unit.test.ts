@@ -16,7 +16,7 @@ function versionsOf(name: RegExp): string[] {
 }
 
 // A second copy would end up in every handler's bundle.
-it.each(['@aws-sdk/core', '@smithy/core'])('the lock has a single %s', (name) => {
+it.each(['@aws-sdk/core', '@smithy/core'])('the lock file has only one copy of %s', (name) => {
   expect(versionsOf(new RegExp(`/${name}$`))).toHaveLength(1)
 })
 
@@ -33,22 +33,22 @@ const { peerDependencies, peerDependenciesMeta } = JSON.parse(
   readonly peerDependenciesMeta: Readonly<Record<string, { readonly optional: boolean }>>
 }
 
-it('a peer that is not installed is named with what needs it, and the command that installs it', () => {
+it('missingPeer names the peer, what needs it, and the command that installs it', () => {
   expect(missingPeer('fauxqs', 'the local cloud')).toBe(
     `Expected \`fauxqs\` to be installed, because the local cloud needs it. Run: npm install --save-dev "fauxqs@${peerDependencies['fauxqs']}"`,
   )
 })
 
-it('a name that is no peer is a fault of ours', () => {
+it('missingPeer throws for a package that is not a peer', () => {
   expect(() => missingPeer('left-pad', 'nothing')).toThrow('to be a peer of this package')
 })
 
-it('nobody is made to install a peer', () => {
+it('every peer dependency is optional', () => {
   for (const name of Object.keys(peerDependencies))
     expect(peerDependenciesMeta[name]).toEqual({ optional: true })
 })
 
-it('vitest is a peer without a range: npm 10 crashes on what the range would lead it to', () => {
+it('vitest is a peer without a version range, because npm 10 crashes while resolving one', () => {
   expect(peerDependenciesMeta['vitest']).toEqual({ optional: true })
   expect(peerDependencies).not.toHaveProperty('vitest')
 })

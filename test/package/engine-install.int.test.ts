@@ -9,92 +9,18 @@ import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { dynoxideBinary, ENGINE_SYSTEMS } from '../../local/cloud/dynamodb/dynoxide.js'
 
-const { name, version, optionalDependencies } = JSON.parse(readFileSync('package.json', 'utf8'))
-const lock = JSON.parse(readFileSync('package-lock.json', 'utf8'))
-const PINNED = optionalDependencies['@dynoxide/linux-x64']
-const VERSIONS = [PINNED, '1.99.0']
-
-/** Our manifest and lock, with the engines as the only dependencies. */
-const manifest = { name, version, optionalDependencies }
-const engines = Object.entries(lock.packages).filter(([path]) => path.includes('/@dynoxide/'))
-const CLONE = {
-  'package.json': JSON.stringify(manifest),
-  'package-lock.json': JSON.stringify({
-    ...lock,
-    packages: { '': manifest, ...Object.fromEntries(engines) },
-  }),
-}
-
-/** Runs npm as if on that system, and returns the content of the engine that the local cloud would start there. */
-async function install(command: string[], cwd: string, system: string, registry: string) {
-  const [platform, arch = ''] = system.split('-')
-  const flags = [
-    `--os=${platform}`,
-    `--cpu=${arch}`,
-    `--registry=${registry}`,
-    '--cache=../cache',
-    '--no-audit',
-  ]
-  await promisify(execFile)('npm', [...command, ...flags], { cwd })
-  const binary = dynoxideBinary(platform as NodeJS.Platform, arch, join(cwd, 'index.js'))
-  // The tests' own node_modules may be on the search path too.
-  return binary?.startsWith(cwd) ? readFileSync(binary, 'utf8') : undefined
-}
-
-// Every other test runs on the real engine for Linux x64, whose hash in the lock no stand-in can match.
-it.each(ENGINE_SYSTEMS.filter((system) => system !== 'linux-x64'))(
-  'npm ci in a clone on %s installs only that engine, at the pinned version, and changes no file',
-  async (system) => {
-    const { url, downloads } = await startEngineRegistry(ENGINE_SYSTEMS, VERSIONS)
-    const clone = folderWith(CLONE)
-    expect(await install(['ci'], clone, system, url)).toBe(`@dynoxide/${system}@${PINNED}`)
-    expect(downloads).toEqual([`@dynoxide/${system}@${PINNED}`])
-    for (const [file, text] of Object.entries(CLONE))
-      expect(readFileSync(join(clone, file), 'utf8')).toBe(text)
-  },
-)
-
-it('npm ci in a clone succeeds when the registry lacks the engine', async () => {
-  const { url } = await startEngineRegistry([], VERSIONS)
-  expect(await install(['ci'], folderWith(CLONE), 'darwin-arm64', url)).toBeUndefined()
-})
-
-function asTarball(): string {
-  const file = join(folderWith({}), 'outbox.tgz')
-  writeFileSync(file, tarballOf({ 'package.json': CLONE['package.json'] }))
-  return file
-}
-
-function asGitUrl(): string {
-  const cwd = folderWith(CLONE)
-  const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.org']
-  for (const args of [['init'], ['add', '.'], [...author, 'commit', '--no-gpg-sign', '-m', 'Test']])
-    execFileSync('git', args, { cwd, stdio: 'ignore' })
-  return `git+file://${cwd}`
-}
-
-it.each([
-  ['a tarball', 'darwin-arm64', asTarball],
-  ['git', 'win32-x64', asGitUrl],
-])('an app that installs the package from %s on %s gets that engine', async (_, system, source) => {
-  const { url, downloads } = await startEngineRegistry(ENGINE_SYSTEMS, VERSIONS)
-  const app = folderWith({ 'package.json': '{}' })
-  expect(await install(['install', source()], app, system, url)).toBe(`@dynoxide/${system}@${PINNED}`)
-  expect(downloads).toEqual([`@dynoxide/${system}@${PINNED}`])
-})
-
 /** An npm registry on loopback. It stops when the test ends. */
-export interface EngineRegistry {
+interface EngineRegistry {
   readonly url: string
   /** The packages whose tarballs were downloaded, such as `@dynoxide/darwin-x64@1.2.1`. */
   readonly downloads: readonly string[]
 }
 
 /**
- * Serves stand-ins for dynoxide's packages, laid out as its makers publish them. A stand-in's executable only holds
+ * Serves stand-ins for dynoxide's packages, with the same layout as the real ones. A stand-in's executable only holds
  * the name and version of its package.
  */
-export async function startEngineRegistry(
+async function startEngineRegistry(
   systems: readonly string[],
   versions: readonly string[],
 ): Promise<EngineRegistry> {
@@ -140,13 +66,87 @@ function filesOf(system: string, version: string): Record<string, string> {
 }
 
 /** Writes files into a new folder called `package`, as in npm's tarballs, and returns that folder. */
-export function folderWith(files: Readonly<Record<string, string>>): string {
+function folderWith(files: Readonly<Record<string, string>>): string {
   const folder = join(mkdtempSync(join(tmpdir(), 'engine-')), 'package')
   mkdirSync(folder)
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
   return folder
 }
 
-export function tarballOf(files: Readonly<Record<string, string>>): Buffer {
+function tarballOf(files: Readonly<Record<string, string>>): Buffer {
   return execFileSync('tar', ['-czf', '-', 'package'], { cwd: join(folderWith(files), '..') })
 }
+
+const { name, version, optionalDependencies } = JSON.parse(readFileSync('package.json', 'utf8'))
+const lock = JSON.parse(readFileSync('package-lock.json', 'utf8'))
+const PINNED = optionalDependencies['@dynoxide/linux-x64']
+const VERSIONS = [PINNED, '1.99.0']
+
+/** Our manifest and lock, with the engines as the only dependencies. */
+const manifest = { name, version, optionalDependencies }
+const engines = Object.entries(lock.packages).filter(([path]) => path.includes('/@dynoxide/'))
+const CLONE = {
+  'package.json': JSON.stringify(manifest),
+  'package-lock.json': JSON.stringify({
+    ...lock,
+    packages: { '': manifest, ...Object.fromEntries(engines) },
+  }),
+}
+
+/** Runs npm as if on that system, and returns the content of the engine that the local cloud would start there. */
+async function install(command: string[], cwd: string, system: string, registry: string) {
+  const [platform, arch = ''] = system.split('-')
+  const flags = [
+    `--os=${platform}`,
+    `--cpu=${arch}`,
+    `--registry=${registry}`,
+    '--cache=../cache',
+    '--no-audit',
+  ]
+  await promisify(execFile)('npm', [...command, ...flags], { cwd })
+  const binary = dynoxideBinary(platform as NodeJS.Platform, arch, join(cwd, 'index.js'))
+  // The tests' own node_modules may be on the search path too.
+  return binary?.startsWith(cwd) ? readFileSync(binary, 'utf8') : undefined
+}
+
+// Every other test runs on the real engine for Linux x64, and no stand-in could match its hash in the lock.
+it.each(ENGINE_SYSTEMS.filter((system) => system !== 'linux-x64'))(
+  'npm ci in a clone on %s installs only that engine, at the pinned version, and changes no file',
+  async (system) => {
+    const { url, downloads } = await startEngineRegistry(ENGINE_SYSTEMS, VERSIONS)
+    const clone = folderWith(CLONE)
+    expect(await install(['ci'], clone, system, url)).toBe(`@dynoxide/${system}@${PINNED}`)
+    expect(downloads).toEqual([`@dynoxide/${system}@${PINNED}`])
+    for (const [file, text] of Object.entries(CLONE))
+      expect(readFileSync(join(clone, file), 'utf8')).toBe(text)
+  },
+)
+
+it('npm ci in a clone succeeds when the registry lacks the engine', async () => {
+  const { url } = await startEngineRegistry([], VERSIONS)
+  expect(await install(['ci'], folderWith(CLONE), 'darwin-arm64', url)).toBeUndefined()
+})
+
+function asTarball(): string {
+  const file = join(folderWith({}), 'outbox.tgz')
+  writeFileSync(file, tarballOf({ 'package.json': CLONE['package.json'] }))
+  return file
+}
+
+function asGitUrl(): string {
+  const cwd = folderWith(CLONE)
+  const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.org']
+  for (const args of [['init'], ['add', '.'], [...author, 'commit', '--no-gpg-sign', '-m', 'Test']])
+    execFileSync('git', args, { cwd, stdio: 'ignore' })
+  return `git+file://${cwd}`
+}
+
+it.each([
+  ['a tarball', 'darwin-arm64', asTarball],
+  ['git', 'win32-x64', asGitUrl],
+])('an app that installs the package from %s on %s gets that engine', async (_, system, source) => {
+  const { url, downloads } = await startEngineRegistry(ENGINE_SYSTEMS, VERSIONS)
+  const app = folderWith({ 'package.json': '{}' })
+  expect(await install(['install', source()], app, system, url)).toBe(`@dynoxide/${system}@${PINNED}`)
+  expect(downloads).toEqual([`@dynoxide/${system}@${PINNED}`])
+})

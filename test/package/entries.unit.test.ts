@@ -10,7 +10,7 @@ const { exports, peerDependenciesMeta } = JSON.parse(readFileSync(`${root}packag
   readonly peerDependenciesMeta: Readonly<Record<string, unknown>>
 }
 
-/** What is imported wherever the entry point is imported: not what is loaded when it is needed. */
+/** Returns the peers that the entry point imports statically. Dynamic imports don't count. */
 async function peersOf(entry: string): Promise<string[]> {
   const source = entry.replace('./dist/', root).replace(/\.js$/, '.ts')
   const { metafile } = await build({
@@ -21,7 +21,7 @@ async function peersOf(entry: string): Promise<string[]> {
     platform: 'node',
     format: 'esm',
     packages: 'external',
-    // `import.meta.resolve` and the like are looked at by nobody.
+    // Only the imports matter here, so warnings about `import.meta.resolve` and the like are hidden.
     logLevel: 'silent',
   })
   const reached = new Set([relative('.', source).replaceAll(sep, '/')])
@@ -34,7 +34,7 @@ async function peersOf(entry: string): Promise<string[]> {
   )
 }
 
-it('each entry point imports its own peers and no other: those who write, consume and test unit by unit need none', async () => {
+it('each entry point imports only the peers that it needs, and the main one needs none', async () => {
   const imported: Record<string, readonly string[]> = {}
   for (const [name, target] of Object.entries(exports))
     if (typeof target !== 'string') imported[name] = await peersOf(target.default)
@@ -48,7 +48,7 @@ it('each entry point imports its own peers and no other: those who write, consum
   })
 })
 
-it('no other entry point has anything of OpenTelemetry: neither on demand, nor as a type', () => {
+it('only lib/opentelemetry imports OpenTelemetry, even dynamically or as a type', () => {
   const files = ['bin', 'lambdas', 'lib', 'local'].flatMap((folder) =>
     readdirSync(`${root}${folder}`, { recursive: true, encoding: 'utf8' })
       .filter((file) => /\.tsx?$/.test(file))

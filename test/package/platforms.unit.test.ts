@@ -13,7 +13,7 @@ it.each<[NodeJS.Platform, string, string]>([
   ['linux', 'x64', 'npm install --include=optional'],
   ['darwin', 'x64', 'npm install --include=optional'],
   ['win32', 'arm64', 'No DynamoDB engine is included'],
-])('without a DynamoDB engine, %s-%s gets its own command', (platform, arch, command) => {
+])('the missing-engine error on %s-%s gives advice for that system', (platform, arch, command) => {
   const message = missingEngine(platform, arch)
   expect(message).toContain(command)
   expect(message.match(/\w+-(arm64|x64)/g)).toEqual([`${platform}-${arch}`])
@@ -32,7 +32,7 @@ it.each(ENGINE_SYSTEMS)('the manifest and the lock pin the engine for %s to the 
   })
 })
 
-it("npm scripts use only what Windows' cmd.exe understands too", () => {
+it("npm scripts use only syntax that also works in Windows' cmd.exe", () => {
   const portable = /^(npm|node|tsx|vitest|tsc|biome|knip|cdk)( [\w./:=-]+| "[^"$%`]+")*$/
   const commands = Object.values<string>(scripts).flatMap((script) => script.split(' && '))
   expect(commands.filter((command) => !portable.test(command))).toEqual([])

@@ -8,7 +8,7 @@ const PROGRAM = `
   process.on('SIGTERM', () => { console.log('stopped cleanly'); clearTimeout(busy) })
   console.error('running')`
 
-it('a script gets SIGTERM when npm ends the shell that runs it', async () => {
+it('a script gets SIGTERM when npm kills the shell that runs it', async () => {
   // The second command keeps the shell from replacing itself with Node.
   const script = 'node --import tsx --import ./scripts/end-with-shell.ts -e "$0"; true'
   const shell = spawn('sh', ['-c', script, PROGRAM])

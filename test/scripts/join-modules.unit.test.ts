@@ -4,7 +4,7 @@ import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { joinModules } from '../../scripts/join-modules.js'
 
-// Inside the repository, where the dependencies and `sideEffects: false` are found.
+// The folder is inside the repository, so that esbuild finds the dependencies and `sideEffects: false`.
 mkdirSync('build', { recursive: true })
 const folder = mkdtempSync('build/joined-')
 beforeAll(() => joinModules(process.cwd(), folder))
@@ -31,7 +31,7 @@ it.each(['defineEvent', 'hmacContextSigner, isOutboxError, on', 'Outbox', 'creat
   },
 )
 
-it('a bundle leaves out the DynamoDB commands that nobody sends', async () => {
+it('a bundle leaves out the DynamoDB commands that the package never sends', async () => {
   const { outputFiles } = await build({
     entryPoints: [`${folder}/index.js`],
     bundle: true,

@@ -14,7 +14,7 @@ import { LOOPBACK_ONLY } from '../../scripts/offline/environment.js'
 const run = promisify(execFile)
 const newFolder = (): Promise<string> => mkdtemp(join(tmpdir(), 'offline-'))
 
-it("npm run synth contacts nobody, even with a developer's credentials", async () => {
+it("npm run synth makes no AWS call, even with a developer's credentials", async () => {
   const requests: string[] = []
   const aws = createServer((request, response) => {
     requests.push(`${request.method} ${request.url}`)
@@ -43,7 +43,7 @@ it("npm run synth contacts nobody, even with a developer's credentials", async (
   expect(requests).toEqual([])
 })
 
-it('the guard refuses and records connections and lookups', async () => {
+it('loopback-only.cjs refuses and records connections and lookups of outside hosts', async () => {
   const file = join(await newFolder(), 'refused')
   // The network is replaced before the guard loads, so even a broken guard sends nothing.
   const script = `
@@ -67,7 +67,7 @@ it('the guard refuses and records connections and lookups', async () => {
   ])
 })
 
-it('the guard is loaded in the processes and the worker threads that a test starts', async () => {
+it('loopback-only.cjs is loaded in the processes and the worker threads that a test starts', async () => {
   const loaded = 'Object.keys(require.cache).join()'
   expect((await run(process.execPath, ['-p', loaded])).stdout).toContain('loopback-only.cjs')
   const code = `require('worker_threads').parentPort.postMessage(${loaded})`

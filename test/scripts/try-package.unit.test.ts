@@ -4,13 +4,13 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { chooseSteps } from '../../scripts/try-package/steps.js'
-import { findTraces, strangeFiles } from '../../scripts/try-package/tarball.js'
+import { findTraces, unexpectedFiles } from '../../scripts/try-package/tarball.js'
 import { runSteps } from '../../scripts/try-package/trial.js'
 
 const trial = { folder: '/nowhere', unpacked: '/nowhere', repository: '/nowhere', tarball: '' }
 
-it('a step that fails ends the trial, with its name and its reason', async () => {
-  const told: string[] = []
+it('runSteps stops at a failing step, and reports its name and error', async () => {
+  const lines: string[] = []
   const steps = {
     pack: async () => 'packed',
     synth: async () => {
@@ -18,19 +18,19 @@ it('a step that fails ends the trial, with its name and its reason', async () =>
     },
     types: async () => 'never',
   }
-  expect(await runSteps(steps, trial, (line) => told.push(line))).toEqual({
+  expect(await runSteps(steps, trial, (line) => lines.push(line))).toEqual({
     passed: false,
     steps: { pack: 'packed' },
     failed: 'synth',
     reason: 'no stack',
   })
-  expect(told.map((line) => line.split(' (')[0])).toEqual([
+  expect(lines.map((line) => line.split(' (')[0])).toEqual([
     'pack        packed',
     'synth       FAILED: no stack',
   ])
 })
 
-it('what came of each step is told when all pass', async () => {
+it('runSteps returns the summary of each step when all pass', async () => {
   expect(await runSteps({ pack: async () => 'packed' }, trial, () => {})).toEqual({
     passed: true,
     steps: { pack: 'packed' },
@@ -43,7 +43,7 @@ it.each([
   ['an address in a lock', '    "resolved": "https://example.org/x",'],
   ['a source map', 'export {}\n//# sourceMappingURL=index.js.map\n'],
   ['a folder of this machine', `// ${fileURLToPath(new URL('../../lib/index.ts', import.meta.url))}`],
-])('%s is found', (name, text) => {
+])('findTraces finds %s in %j', (name, text) => {
   expect(findTraces(text)).toEqual([name])
 })
 
@@ -52,11 +52,11 @@ it.each([
   'the text `//# sourceMappingURL=` within a line',
   'const resolved = { "resolved": 1 }',
   'npm install ./serverless-outbox-0.1.0.tgz',
-])('%s is none', (text) => {
+])('findTraces finds nothing in %j', (text) => {
   expect(findTraces(text)).toEqual([])
 })
 
-it('the docs show the bundling settings that are tried', async () => {
+it('docs/deploying.md shows the bundling settings that the trial tests', async () => {
   const read = async (path: string): Promise<string> =>
     (await readFile(new URL(`../../${path}`, import.meta.url), 'utf8')).replaceAll(/^ +/gm, '')
   const [, settings] =
@@ -65,7 +65,7 @@ it('the docs show the bundling settings that are tried', async () => {
   expect(await read('docs/deploying.md')).toContain(settings)
 })
 
-it('a chosen step brings the steps that it needs, even skipped ones', () => {
+it('chooseSteps adds the steps that a chosen step needs, even skipped ones, and rejects unknown names', () => {
   expect(Object.keys(chooseSteps(['local', 'git-npm'], ['peers', 'git-npm']))).toEqual([
     'pack',
     'install',
@@ -76,14 +76,14 @@ it('a chosen step brings the steps that it needs, even skipped ones', () => {
   expect(() => chooseSteps([], ['gti'])).toThrow('There is no step called `gti`')
 })
 
-// It starts npm, which on Windows takes a shell.
-it('the package takes nothing of the repository that it should not hold', { timeout: 60_000 }, async () => {
+// This uses `exec`, because npm needs a shell on Windows.
+it('npm pack includes only the expected files', { timeout: 60_000 }, async () => {
   const { stdout } = await promisify(exec)('npm pack --dry-run --ignore-scripts --json')
   const [packed]: readonly { readonly files: readonly { readonly path: string }[] }[] = JSON.parse(stdout)
   const paths = packed?.files.map(({ path }) => path) ?? []
   expect(paths).toContain('README.md')
-  expect(strangeFiles(paths)).toEqual([])
-  expect(strangeFiles(['dist/lib/index.js.map', 'lib/index.ts'])).toEqual([
+  expect(unexpectedFiles(paths)).toEqual([])
+  expect(unexpectedFiles(['dist/lib/index.js.map', 'lib/index.ts'])).toEqual([
     'dist/lib/index.js.map',
     'lib/index.ts',
   ])

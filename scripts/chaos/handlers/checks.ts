@@ -1,21 +1,21 @@
 import type { CommittedEvent } from '../outbox/checks.js'
-import { fault, missing } from '../outbox/checks.js'
-import { CONSUMERS, type ConsumerName, forEachConsumer } from '../protocol.js'
+import { countMismatch, describeProblem } from '../outbox/checks.js'
+import { byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
 
 /** A message that is in a consumer's dead-letter queue or bucket at the end. */
-export interface ObservedLetter {
+export interface ObservedDeadLetter {
   readonly eventId: string
   readonly body: string
   readonly reason?: string
 }
 
-/** The evidence about one consumer. None of it comes from the consumer's logs or metrics, or from the commands. */
+/** What a run observed of one consumer. None of it comes from the consumer's logs or metrics, or from the commands. */
 export interface ConsumerObservations {
   /** For each aggregate, the IDs of the events that took effect, in order. */
   readonly effects: readonly (readonly string[])[]
-  readonly letters: readonly ObservedLetter[]
+  readonly letters: readonly ObservedDeadLetter[]
   /** The events that the handler never accepts. */
-  readonly doomed: ReadonlySet<string>
+  readonly alwaysFailing: ReadonlySet<string>
   /** The events that were a dead letter at some time. */
   readonly died: ReadonlySet<string>
   /** In a FIFO queue, the sequence number of each event's first message. */
@@ -38,94 +38,95 @@ export interface ConsumerResult
   readonly lost: number
 }
 
-export interface HandlersVerdict {
+export interface HandlersReport {
   readonly result: { readonly committed: number; readonly consumers: Record<ConsumerName, ConsumerResult> }
   /** One line for each problem. Empty if all guarantees held. */
-  readonly faults: readonly string[]
+  readonly problems: readonly string[]
 }
 
 type Committed = ReadonlyMap<string, CommittedEvent>
 
 /** How long to wait for the queues to empty, in simulated time. A held message can be hidden for up to 11 hours. */
-const PATIENCE_MINUTES = 900
+const MAX_WAIT_MINUTES = 900
 const STEP_MINUTES = 2
 
 interface Queues {
-  readonly pass: (minutes: number) => Promise<void>
+  readonly advance: (minutes: number) => Promise<void>
   readonly depth: (name: ConsumerName) => Promise<number>
-  readonly seesPendingRow: () => Promise<boolean>
+  readonly hasPendingRow: () => Promise<boolean>
 }
 
-/** Lets time pass until no row is pending and no consumer has a message. Returns a fault if that takes too long. */
-export async function workLeft({ pass, depth, seesPendingRow }: Queues): Promise<string[]> {
+/** Advances the clock until no row is pending and no consumer has a message. Returns a problem if that takes too long. */
+export async function waitForEmptyQueues({ advance, depth, hasPendingRow }: Queues): Promise<string[]> {
   let depths: readonly number[] = []
-  for (let minutes = 0; minutes < PATIENCE_MINUTES; minutes += STEP_MINUTES) {
-    await pass(STEP_MINUTES)
+  for (let minutes = 0; minutes < MAX_WAIT_MINUTES; minutes += STEP_MINUTES) {
+    await advance(STEP_MINUTES)
     depths = await Promise.all(CONSUMERS.map(depth))
-    if (depths.every((messages) => messages === 0) && !(await seesPendingRow())) return []
+    if (depths.every((messages) => messages === 0) && !(await hasPendingRow())) return []
   }
   const left = CONSUMERS.map((name, place) => `${name} ${depths[place]}`).join(', ')
-  return [`Work was left after ${PATIENCE_MINUTES} min of the cloud's time. Messages: ${left}`]
+  return [`Work was left after ${MAX_WAIT_MINUTES} min of the cloud's time. Messages: ${left}`]
 }
 
 /**
  * Checks that each committed event took effect in each consumer, or is a dead letter for a good reason.
  *
- * @param stuck what `workLeft` returned during the run
+ * @param stuck what `waitForEmptyQueues` returned during the run
  */
-export function judgeHandlers(
+export function checkHandlers(
   committed: Committed,
   observations: Readonly<Record<ConsumerName, ConsumerObservations>>,
   expectedEvents: number,
   stuck: readonly string[],
-): HandlersVerdict {
-  const verdicts = forEachConsumer((name) => judgeConsumer(name, committed, observations[name]))
+): HandlersReport {
+  const reports = byConsumer((name) => checkConsumer(name, committed, observations[name]))
   return {
-    result: { committed: committed.size, consumers: forEachConsumer((name) => verdicts[name].result) },
-    faults: [
-      ...CONSUMERS.flatMap((name) => verdicts[name].faults.map((line) => `${name}: ${line}`)),
-      ...missing('events committed for the handlers', committed.size, expectedEvents),
+    result: { committed: committed.size, consumers: byConsumer((name) => reports[name].result) },
+    problems: [
+      ...CONSUMERS.flatMap((name) => reports[name].problems.map((line) => `${name}: ${line}`)),
+      ...countMismatch('events committed for the handlers', committed.size, expectedEvents),
       ...stuck,
     ],
   }
 }
 
-function judgeConsumer(
+function checkConsumer(
   name: ConsumerName,
   committed: Committed,
   observed: ConsumerObservations,
-): { result: ConsumerResult; faults: string[] } {
-  const { effects, letters, doomed, failed, hung, killed, moved, redriven } = observed
+): { result: ConsumerResult; problems: string[] } {
+  const { effects, letters, alwaysFailing, failed, hung, killed, moved, redriven } = observed
   const handled = new Set<string>()
   const repeats: string[] = []
   for (const eventId of effects.flat()) {
     if (handled.has(eventId)) repeats.push(eventId)
     handled.add(eventId)
   }
-  const lettered = new Set(letters.map(({ eventId }) => eventId))
+  const deadLettered = new Set(letters.map(({ eventId }) => eventId))
   const unhandled = [...committed.keys()].filter((eventId) => !handled.has(eventId))
-  const dead = unhandled.filter((eventId) => lettered.has(eventId))
-  const lost = unhandled.filter((eventId) => !lettered.has(eventId))
+  const dead = unhandled.filter((eventId) => deadLettered.has(eventId))
+  const lost = unhandled.filter((eventId) => !deadLettered.has(eventId))
   const earlier = earlierEvents(committed)
   // Without this rule, a consumer that made every event a dead letter would pass.
-  const mustDie = (eventId: string): boolean =>
-    doomed.has(eventId) || (name === 'Hold' && earlier(eventId).some((other) => doomed.has(other)))
+  const mayStayDead = (eventId: string): boolean =>
+    alwaysFailing.has(eventId) ||
+    (name === 'Hold' && earlier(eventId).some((other) => alwaysFailing.has(other)))
   const reordered = effects.flatMap((list) => {
     const firsts = [...new Set(list)]
     if (name === 'Hold') return firsts.filter((eventId, place) => earlier(eventId).length !== place)
-    return name === 'Fifo' ? overtaken(firsts, observed) : []
+    return name === 'Fifo' ? outOfQueueOrder(firsts, observed) : []
   })
-  const lettersThat = (test: (letter: ObservedLetter) => boolean): string[] =>
+  const lettersWhere = (test: (letter: ObservedDeadLetter) => boolean): string[] =>
     letters.filter(test).map(({ eventId }) => eventId)
-  const problems = {
+  const idsByProblem = {
     lost,
     'took effect again': name === 'Outside' ? [] : repeats,
     'took effect out of order': reordered,
     'took effect although nobody committed it': [...handled].filter((eventId) => !committed.has(eventId)),
-    'took effect although its handler failed': [...handled].filter((eventId) => doomed.has(eventId)),
-    'stayed dead after the repair and a redrive': dead.filter((eventId) => !mustDie(eventId)),
-    'died without a reason': lettersThat(({ reason }) => reason === undefined),
-    'died with other bytes': lettersThat(({ eventId, body }) => {
+    'took effect although its handler failed': [...handled].filter((eventId) => alwaysFailing.has(eventId)),
+    'stayed dead after the repair and a redrive': dead.filter((eventId) => !mayStayDead(eventId)),
+    'died without a reason': lettersWhere(({ reason }) => reason === undefined),
+    'died with other bytes': lettersWhere(({ eventId, body }) => {
       const event = committed.get(eventId)
       return event === undefined || !body.includes(event.detail)
     }),
@@ -143,7 +144,7 @@ function judgeConsumer(
       reordered: reordered.length,
       lost: lost.length,
     },
-    faults: Object.entries(problems).flatMap(([what, ids]) => fault(ids.length, what, ids)),
+    problems: Object.entries(idsByProblem).flatMap(([what, ids]) => describeProblem(what, ids)),
   }
 }
 
@@ -159,7 +160,7 @@ function earlierEvents(committed: Committed): (eventId: string) => string[] {
 }
 
 /** The events that took effect after one that was behind them in the queue. A dead letter gives up its place. */
-function overtaken(handled: readonly string[], { queued, died }: ConsumerObservations): string[] {
+function outOfQueueOrder(handled: readonly string[], { queued, died }: ConsumerObservations): string[] {
   let latest = -1n
   return handled.filter((eventId) => {
     if (died.has(eventId)) return false

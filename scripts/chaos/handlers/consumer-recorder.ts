@@ -8,12 +8,12 @@ import { sentMessages } from '../../../local/cloud/recording/spy-log.js'
 import type { Operator } from '../../demo/operator.js'
 import { eventIdOf } from '../parse-calls.js'
 import { type ConsumerName, EFFECTS_PREFIX } from '../protocol.js'
-import type { ConsumerObservations, ObservedLetter } from './checks.js'
+import type { ConsumerObservations, ObservedDeadLetter } from './checks.js'
 import { pathsOf } from './consumers.js'
 import type { Dependency } from './dependency.js'
 
-/** Watches one consumer's calls during the run, and reads its table, dead-letter queue and bucket at the end. */
-export class WatchedConsumer {
+/** Records one consumer's calls during the run, and reads its table, dead-letter queue and bucket at the end. */
+export class ConsumerRecorder {
   readonly #cloud: LocalCloud
   readonly #name: ConsumerName
   readonly #queueUrl: string
@@ -46,15 +46,18 @@ export class WatchedConsumer {
   }
 
   /** Empties the dead-letter queue, so call it only at the end. */
-  async observations(operator: Operator, { doomed, answers }: Dependency): Promise<ConsumerObservations> {
+  async observations(
+    operator: Operator,
+    { alwaysFailing, answers }: Dependency,
+  ): Promise<ConsumerObservations> {
     const queued = await operator.takeMessages(this.#deadLetterQueueUrl)
     return {
       effects: await this.#effects(),
       letters: [
-        ...queued.map(({ Body = '', MessageAttributes }) => letter(Body, MessageAttributes)),
+        ...queued.map(({ Body = '', MessageAttributes }) => deadLetter(Body, MessageAttributes)),
         ...(await this.#keptLetters()),
       ],
-      doomed,
+      alwaysFailing,
       died: this.#died,
       queued: this.#queued,
       failed: answers.fail + answers.later + answers.reject,
@@ -99,16 +102,16 @@ export class WatchedConsumer {
     }
   }
 
-  async #keptLetters(): Promise<ObservedLetter[]> {
+  async #keptLetters(): Promise<ObservedDeadLetter[]> {
     const client = new S3Client({ ...this.#cloud.clientConfig, forcePathStyle: true })
     const Bucket = this.#bucket
-    const letters: ObservedLetter[] = []
+    const letters: ObservedDeadLetter[] = []
     try {
       for await (const { Contents = [] } of paginateListObjectsV2({ client }, { Bucket }))
         for (const { Key } of Contents) {
           const { Body } = await client.send(new GetObjectCommand({ Bucket, Key }))
           const { body, attributes }: KeptLetter = JSON.parse((await Body?.transformToString()) ?? '')
-          letters.push(letter(body, attributes))
+          letters.push(deadLetter(body, attributes))
         }
       return letters
     } finally {
@@ -117,9 +120,9 @@ export class WatchedConsumer {
   }
 }
 
-function letter(
+function deadLetter(
   body: string,
   attributes: Readonly<Record<string, { readonly StringValue?: string }>> = {},
-): ObservedLetter {
+): ObservedDeadLetter {
   return { eventId: eventIdOf(body) ?? '', body, reason: attributes['reason']?.StringValue }
 }

@@ -9,11 +9,11 @@ import {
   RetryLaterError,
   type Transaction,
 } from 'serverless-outbox'
-import { type Answer, booked, type ConsumerName, EFFECTS_PREFIX, QUESTION_PREFIX } from '../protocol.js'
+import { type Answer, booked, type ConsumerName, DEPENDENCY_PREFIX, EFFECTS_PREFIX } from '../protocol.js'
 
 // The function of all four consumers. Its effect is not idempotent, so an event that takes effect twice is listed twice.
 
-/** Longer than the function's timeout. The handler ignores its signal, and goes on in a later invocation. */
+/** Longer than the function's timeout. The handler ignores its signal, and continues during a later invocation. */
 const HANG_MILLISECONDS = 20_000
 
 const client = DynamoDBDocumentClient.from(new DynamoDBClient({}))
@@ -21,7 +21,7 @@ const TableName = process.env['OUTBOX_INBOX_TABLE_NAME'] ?? ''
 
 /** The run intercepts this call, and decides how the handler behaves. */
 async function callDependency({ eventId }: ConsumedEvent): Promise<void> {
-  const { Item } = await client.send(new GetCommand({ TableName, Key: { pk: QUESTION_PREFIX + eventId } }))
+  const { Item } = await client.send(new GetCommand({ TableName, Key: { pk: DEPENDENCY_PREFIX + eventId } }))
   const answer: Answer = Item?.['answer']
   if (answer === 'fail') throw new Error('The dependency is down')
   if (answer === 'later') throw new RetryLaterError('RateLimited', { seconds: 90 })

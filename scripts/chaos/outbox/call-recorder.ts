@@ -6,7 +6,7 @@ import type {
   LocalCloud,
   RecordedCall,
 } from 'serverless-outbox/local'
-import { committedEvents, markedEvents, noticedEvent, sentEvents } from '../parse-calls.js'
+import { committedEvents, eventIdOfNotice, markedEvents, sentEvents } from '../parse-calls.js'
 import type { CommittedEvent, ObservedInvocation } from './checks.js'
 
 interface Invocation extends ObservedInvocation {
@@ -18,17 +18,17 @@ interface Invocation extends ObservedInvocation {
   readonly marked: Set<string>
 }
 
-export interface WitnessOptions {
+export interface CallRecorderOptions {
   /** The logical IDs of the functions that deliver events. */
   readonly workers: readonly string[]
   readonly deadLetterQueueUrl: string
 }
 
 /**
- * Observes each call, both as the service handled it and as the caller saw it, and each invocation from start to end.
+ * Records each call, both as the service handled it and as the caller saw it, and each invocation from start to end.
  * It never reads the table, metrics or logs.
  */
-export class Witness {
+export class CallRecorder {
   readonly committed: Map<string, CommittedEvent> = new Map()
   /** The first notice that the dead-letter queue accepted for each event. */
   readonly notices: Map<string, { readonly at: number; readonly body: string }> = new Map()
@@ -40,11 +40,11 @@ export class Witness {
   readonly #byRequest = new Map<string, Invocation>()
   /** The accepted events of each call, keyed by its input. `#onCall` learns later whether the response arrived. */
   readonly #accepted = new WeakMap<object, readonly string[]>()
-  readonly #options: WitnessOptions
+  readonly #options: CallRecorderOptions
   readonly #now: () => number
   #ticks = 0
 
-  constructor(cloud: Pick<LocalCloud, 'clock' | 'intercept' | 'listen'>, options: WitnessOptions) {
+  constructor(cloud: Pick<LocalCloud, 'clock' | 'intercept' | 'listen'>, options: CallRecorderOptions) {
     this.#options = options
     this.#now = () => cloud.clock.now()
     cloud.intercept(this.#intercept)
@@ -60,12 +60,12 @@ export class Witness {
 
   /** Records that the invocation making this call is about to be killed. */
   killed(call: ApiCall): void {
-    const invocation = this.#workOf(call)
+    const invocation = this.#invocationOf(call)
     if (invocation !== undefined) invocation.killed = true
   }
 
   /** Records that a row was repaired. The new detail must arrive instead of the one that was committed. */
-  mended(eventId: string, detail: string): void {
+  repaired(eventId: string, detail: string): void {
     const event = this.committed.get(eventId)
     if (event !== undefined) this.committed.set(eventId, { ...event, detail })
   }
@@ -79,7 +79,7 @@ export class Witness {
       for (const [eventId, event] of committedEvents(input)) this.#commit(eventId, event)
     else if (operation === 'PutEvents') this.#onAccepted(call, response, signal.aborted)
     else if (operation === 'BatchExecuteStatement')
-      for (const eventId of markedEvents(input, response.body)) this.#workOf(call)?.marked.add(eventId)
+      for (const eventId of markedEvents(input, response.body)) this.#invocationOf(call)?.marked.add(eventId)
     else if (operation === 'SendMessage') this.#onMessage(input)
     return response
   }
@@ -90,20 +90,20 @@ export class Witness {
   }
 
   #onAccepted(call: ApiCall, response: GatewayResponse, hungUp: boolean): void {
-    const invocation = this.#workOf(call)
+    const invocation = this.#invocationOf(call)
     if (invocation === undefined) return
     const eventIds = sentEvents(call.input, response.body)
-    for (const eventId of eventIds) increase(invocation.accepted, eventId)
-    if (hungUp) for (const eventId of eventIds) increase(invocation.unanswered, eventId)
+    for (const eventId of eventIds) increment(invocation.accepted, eventId)
+    if (hungUp) for (const eventId of eventIds) increment(invocation.unanswered, eventId)
     else this.#accepted.set(call.input, eventIds)
   }
 
   #onCall(call: RecordedCall): void {
     const { operation, input, errorCode } = call
-    const invocation = this.#workOf(call)
+    const invocation = this.#invocationOf(call)
     if (operation === 'PutEvents' && errorCode === 'ConnectionReset')
       for (const eventId of this.#accepted.get(input) ?? [])
-        if (invocation !== undefined) increase(invocation.unanswered, eventId)
+        if (invocation !== undefined) increment(invocation.unanswered, eventId)
     if (operation === 'BatchExecuteStatement')
       for (const eventId of markedEvents(input)) invocation?.markTried.add(eventId)
   }
@@ -111,7 +111,7 @@ export class Witness {
   #onMessage(input: ApiCall['input']): void {
     if (input['QueueUrl'] !== this.#options.deadLetterQueueUrl) return
     const body = String(input['MessageBody'])
-    const eventId = noticedEvent(body)
+    const eventId = eventIdOfNotice(body)
     if (eventId !== undefined && !this.notices.has(eventId))
       this.notices.set(eventId, { at: this.#now(), body })
   }
@@ -138,12 +138,12 @@ export class Witness {
     this.#current.set(change.environmentId, invocation)
   }
 
-  #workOf({ caller }: Pick<ApiCall, 'caller'>): Invocation | undefined {
+  #invocationOf({ caller }: Pick<ApiCall, 'caller'>): Invocation | undefined {
     if (caller.environmentId === undefined || !this.#options.workers.includes(caller.name)) return undefined
     return this.#current.get(caller.environmentId)
   }
 }
 
-function increase(counts: Map<string, number>, name: string): void {
+function increment(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1)
 }

@@ -33,7 +33,7 @@ export interface ObservedArrival {
   readonly at: number
 }
 
-/** The evidence for the verdict. None of it comes from the outbox's own reporting. */
+/** What a run observed. None of it comes from the outbox's own reporting. */
 export interface Observations {
   readonly committed: ReadonlyMap<string, CommittedEvent>
   /** In order. */
@@ -51,7 +51,7 @@ export interface Observations {
   readonly repeats: number
 }
 
-export interface ChaosResult {
+export interface OutboxResult {
   readonly committed: number
   readonly delivered: number
   readonly lost: number
@@ -70,10 +70,10 @@ export interface ChaosResult {
   readonly notOnce: number
 }
 
-export interface Verdict {
-  readonly result: ChaosResult
+export interface OutboxReport {
+  readonly result: OutboxResult
   /** One line for each problem. Empty if all guarantees held. */
-  readonly faults: readonly string[]
+  readonly problems: readonly string[]
 }
 
 export interface Expected {
@@ -86,9 +86,9 @@ export interface Expected {
 const MAX_NAMED = 3
 
 /** Compares the events that arrived with those that were committed. */
-export function judge(observations: Observations, expected: Expected): Verdict {
+export function checkOutbox(observations: Observations, expected: Expected): OutboxReport {
   const { committed, arrivals, notices, inDeadLetterQueue, invocations, kills, repeats } = observations
-  const arrivalsOf = byEvent(arrivals)
+  const arrivalsOf = groupBy(arrivals, ({ eventId }) => eventId)
   const ids = [...committed.keys()]
   const lost = ids.filter((eventId) => !arrivalsOf.has(eventId) && !inDeadLetterQueue.has(eventId))
   const phantom = [...arrivalsOf.keys()].filter((eventId) => !committed.has(eventId))
@@ -99,14 +99,14 @@ export function judge(observations: Observations, expected: Expected): Verdict {
   )
   const redriven = [...notices].filter(([eventId, at]) => arrivalsOf.get(eventId)?.some((one) => one.at > at))
   const notOnce = requestsNotOnce(observations)
-  const result: ChaosResult = {
+  const result: OutboxResult = {
     committed: committed.size,
     delivered: ids.filter((eventId) => arrivalsOf.has(eventId)).length,
     lost: lost.length,
     phantom: phantom.length,
     duplicates: sum([...arrivalsOf.values()].map((list) => list.length - 1)),
     duplicateBound: sum([...bounds.values()]),
-    reordered: reversals(arrivalsOf, committed),
+    reordered: countReordered(arrivalsOf, committed),
     deadLettered: notices.size,
     redriven: redriven.length,
     kills,
@@ -117,14 +117,14 @@ export function judge(observations: Observations, expected: Expected): Verdict {
   }
   return {
     result,
-    faults: [
-      ...fault(lost.length, 'lost', lost),
-      ...fault(phantom.length, 'came although nobody committed it', phantom),
-      ...fault(altered.length, 'came with other bytes', namesOf(altered)),
-      ...fault(unexplained.length, 'came more often than anything explains', namesOf(unexplained)),
-      ...fault(notOnce.length, 'did not have one effect and one answer', notOnce, 'request'),
-      ...missing('events committed', result.committed, expected.events),
-      ...missing('kills that hit a call', kills, expected.kills),
+    problems: [
+      ...describeProblem('lost', lost),
+      ...describeProblem('came although nobody committed it', phantom),
+      ...describeProblem('came with other bytes', keysOf(altered)),
+      ...describeProblem('came more often than anything explains', keysOf(unexplained)),
+      ...describeProblem('did not have one effect and one answer', notOnce, 'request'),
+      ...countMismatch('events committed', result.committed, expected.events),
+      ...countMismatch('kills that hit a call', kills, expected.kills),
     ],
   }
 }
@@ -135,23 +135,12 @@ function requestsNotOnce({ committed, answers }: Observations): string[] {
     [...committed],
     ([, { detail }]) => /"correlationId":"([^"]*)"/.exec(detail)?.[1] ?? '',
   )
-  return namesOf(
+  return keysOf(
     [...answers].filter(([key, responses]) => {
-      const effect = String(namesOf(effects.get(key) ?? []).sort())
+      const effect = String(keysOf(effects.get(key) ?? []).sort())
       return responses.some((eventIds) => String(eventIds.toSorted()) !== effect)
     }),
   )
-}
-
-/** Groups arrivals by event, in the order of each event's first arrival. */
-function byEvent(arrivals: readonly ObservedArrival[]): ReadonlyMap<string, readonly ObservedArrival[]> {
-  const lists = new Map<string, ObservedArrival[]>()
-  for (const arrival of arrivals) {
-    const list = lists.get(arrival.eventId)
-    if (list === undefined) lists.set(arrival.eventId, [arrival])
-    else list.push(arrival)
-  }
-  return lists
 }
 
 /** `detail` is the last member of EventBridge's envelope. */
@@ -160,7 +149,7 @@ function isUnchanged(list: readonly ObservedArrival[], event: CommittedEvent | u
 }
 
 /** Counts the events that first arrived after a later event of the same aggregate. */
-function reversals(
+function countReordered(
   arrivalsOf: ReadonlyMap<string, unknown>,
   committed: ReadonlyMap<string, CommittedEvent>,
 ): number {
@@ -176,17 +165,20 @@ function reversals(
   return count
 }
 
-export function fault(count: number, what: string, ids: readonly string[], noun = 'event'): string[] {
+/** Describes the affected IDs in one line. Returns no line if there are none. */
+export function describeProblem(what: string, ids: readonly string[], noun = 'event'): string[] {
+  const count = ids.length
   if (count === 0) return []
   const named = ids.slice(0, MAX_NAMED).join(', ')
   return [`${count} ${noun}${count === 1 ? '' : 's'} ${what}: ${named}${count > MAX_NAMED ? ', …' : ''}`]
 }
 
-export function missing(what: string, count: number, wanted: number): string[] {
+/** Returns a line if a count differs from what the run asked for. */
+export function countMismatch(what: string, count: number, wanted: number): string[] {
   return count === wanted ? [] : [`Expected ${wanted} ${what}, got ${count}`]
 }
 
-function namesOf(entries: readonly (readonly [string, unknown])[]): string[] {
+function keysOf(entries: readonly (readonly [string, unknown])[]): string[] {
   return entries.map(([eventId]) => eventId)
 }
 

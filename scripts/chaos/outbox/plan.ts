@@ -9,14 +9,14 @@ export interface PlannedKill {
   readonly victim: Victim
   /** Whether the kill targets any call, or only one that changes something. */
   readonly aim: 'any' | 'effect'
-  /** How many matching calls to let through first. */
+  /** How many matching calls to skip first. */
   readonly skip: number
   /** Before the call reaches the service, or after it took effect. */
   readonly when: 'before' | 'after'
 }
 
 /** The schedule of faults for a run. Waves are numbered from 0. */
-export interface ChaosPlan {
+export interface Plan {
   readonly waves: number
   readonly kills: readonly PlannedKill[]
   readonly redriveKills: readonly PlannedKill[]
@@ -33,20 +33,20 @@ export interface ChaosPlan {
   readonly repair: number
 }
 
-/** There are more waves than kills, so that most kills hit a wave of their own. */
+/** There are more waves than kills, so that most waves have at most one kill. */
 const WAVES_PER_KILL = 1.25
-const FEWEST_WAVES = 8
-const MOST_WAVES = 60
+const MIN_WAVES = 8
+const MAX_WAVES = 60
 
 /**
  * The share of kills that target a call that changes something. The two limits below bound how many such calls, or
- * calls of any kind, are let through first.
+ * calls of any kind, are skipped first.
  */
 const EFFECT_SHARE = 0.7
-const MOST_EFFECTS_BEFORE = 4
-const MOST_CALLS_BEFORE = 12
+const MAX_EFFECTS_BEFORE = 4
+const MAX_CALLS_BEFORE = 12
 /** Each kill delays the redrive by minutes, and SQS delivers a redrive message at most five times. */
-const MOST_REDRIVE_KILLS = 2
+const MAX_REDRIVE_KILLS = 2
 
 /** The relay's share of the kills that don't target the redrive function. The sweeper gets the rest. */
 const RELAY_SHARE = 0.6
@@ -54,23 +54,23 @@ const RELAY_SHARE = 0.6
 /** Outage lengths in minutes. The longest outlasts the relay's retries, so that the sweeper has to take over. */
 const OUTAGES = [4, 8, 15, RELAY_GIVES_UP_MINUTES + 25] as const
 
-export function makePlan({ events, kills, seed }: ChaosOptions): ChaosPlan {
+export function makePlan({ events, kills, seed }: ChaosOptions): Plan {
   const random = seededRandom(seed)
   const below = (limit: number): number => Math.floor(random() * limit)
   const when = (): 'before' | 'after' => (random() < 0.5 ? 'before' : 'after')
   const waves = Math.min(
-    Math.max(FEWEST_WAVES, Math.ceil(kills * WAVES_PER_KILL)),
-    MOST_WAVES,
-    Math.floor(events / 2) + FEWEST_WAVES,
+    Math.max(MIN_WAVES, Math.ceil(kills * WAVES_PER_KILL)),
+    MAX_WAVES,
+    Math.floor(events / 2) + MIN_WAVES,
   )
   const redriveKills = Array.from(
-    { length: Math.min(MOST_REDRIVE_KILLS, Math.floor(kills / 5)) },
+    { length: Math.min(MAX_REDRIVE_KILLS, Math.floor(kills / 5)) },
     (): PlannedKill => ({ victim: 'redrive', aim: 'any', skip: below(3), when: when() }),
   )
   const others = Array.from({ length: kills - redriveKills.length }, (): PlannedKill => {
     const victim = random() < RELAY_SHARE ? 'relay' : 'sweeper'
     const aim = random() < EFFECT_SHARE ? 'effect' : 'any'
-    const skip = below(aim === 'effect' ? MOST_EFFECTS_BEFORE : MOST_CALLS_BEFORE)
+    const skip = below(aim === 'effect' ? MAX_EFFECTS_BEFORE : MAX_CALLS_BEFORE)
     return { victim, aim, skip, when: when() }
   })
   const third = Math.floor(waves / 3)

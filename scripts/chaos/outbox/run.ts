@@ -1,23 +1,23 @@
 import { Ledger } from 'serverless-outbox/local'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
 import { Operator } from '../../demo/operator.js'
-import { Writers } from '../clients.js'
+import { WriterClients } from '../clients.js'
 import { FailingEntries, Outage } from '../faults.js'
 import { Load } from '../load.js'
 import type { ChaosOptions } from '../options.js'
-import { noticedEvent } from '../parse-calls.js'
-import type { Written } from '../protocol.js'
+import { eventIdOfNotice } from '../parse-calls.js'
+import type { BrokenRow } from '../protocol.js'
 import type { ChaosCloud } from '../stack.js'
 import { FUNCTIONS, LEDGER_QUEUE } from '../stack.js'
-import { Witness } from './call-recorder.js'
-import { judge, type Verdict } from './checks.js'
+import { CallRecorder } from './call-recorder.js'
+import { checkOutbox, type OutboxReport } from './checks.js'
 import { Killer } from './killer.js'
-import type { ChaosPlan } from './plan.js'
+import type { Plan } from './plan.js'
 
 /** Mixed into the seed, so that the pauses have their own random sequence. */
-const PAUSES = 0x9a5e
-const SHORTEST_PAUSE_SECONDS = 15
-const LONGEST_PAUSE_SECONDS = 90
+const SEED_SALT = 0x9a5e
+const MIN_PAUSE_SECONDS = 15
+const MAX_PAUSE_SECONDS = 90
 
 /** The share of calls that each fault affects. These faults are active during the whole run. */
 const PARTIAL_SHARE = 0.05
@@ -26,50 +26,53 @@ const LOST_COMMIT_ANSWER_SHARE = 0.05
 const THROTTLED_MARK_SHARE = 0.01
 
 /** How long to wait for missing events, in simulated time. This is several times the outbox's longest wait. */
-const PATIENCE_MINUTES = 240
+const MAX_WAIT_MINUTES = 240
 /** How often to scan the table while events are missing, because they may never arrive. Minutes. */
-const LOOK_EVERY = 5
+const SCAN_EVERY_MINUTES = 5
 
 const POISON_EVENTS = 2
 
 /** The most unscheduled sweeps in a row. */
-const MOST_SWEEPS = 20
-/** Up to this many kills can wait for the scheduled sweeps. */
-const FEW_KILLS = 3
+const MAX_SWEEPS = 20
+/** Extra sweeps run only while the sweeper has more kills pending than this. */
+const MAX_PENDING_KILLS = 3
 
-type Say = (line: string) => void
+type Log = (line: string) => void
 
-/** One chaos run. It writes events in waves with pauses in between, then advances time until no work is left. */
-export class ChaosRun {
+/**
+ * The first part of a chaos run, from the commit to the bus. It writes events in waves with pauses in between, then
+ * advances the clock until no work is left.
+ */
+export class OutboxRun {
   readonly #chaos: ChaosCloud
-  readonly #plan: ChaosPlan
+  readonly #plan: Plan
   readonly #options: ChaosOptions
-  readonly #say: Say
+  readonly #log: Log
   readonly #ledger: Ledger
-  readonly #witness: Witness
+  readonly #recorder: CallRecorder
   readonly #killer: Killer
   readonly #failing: FailingEntries
   readonly #outage: Outage
-  readonly #writers: Writers
+  readonly #clients: WriterClients
   readonly #operator: Operator
   readonly #load: Load
-  #broken: readonly Written[] = []
+  #broken: readonly BrokenRow[] = []
   #isRepaired = false
 
-  constructor(chaos: ChaosCloud, plan: ChaosPlan, options: ChaosOptions, say: Say) {
+  constructor(chaos: ChaosCloud, plan: Plan, options: ChaosOptions, log: Log) {
     const { cloud, outputs } = chaos
     this.#chaos = chaos
     this.#plan = plan
     this.#options = options
-    this.#say = say
+    this.#log = log
     this.#ledger = new Ledger(cloud, LEDGER_QUEUE)
     this.#killer = new Killer(cloud, ({ victim, when }, call) => {
-      this.#witness.killed(call)
-      say(`  the ${victim} dies ${when} its ${call.operation}`)
+      this.#recorder.killed(call)
+      log(`  the ${victim} dies ${when} its ${call.operation}`)
     })
-    // Interceptors are added outermost first. The witness must see what took effect before the caller was killed.
+    // Interceptors are added outermost first. The recorder must see what took effect before the caller was killed.
     cloud.intercept(this.#killer.interceptor)
-    this.#witness = new Witness(cloud, {
+    this.#recorder = new CallRecorder(cloud, {
       workers: [FUNCTIONS.relay, FUNCTIONS.sweeper].map((path) => cloud.logicalId(path)),
       deadLetterQueueUrl: outputs.DeadLetterQueueUrl,
     })
@@ -77,32 +80,32 @@ export class ChaosRun {
     cloud.intercept(this.#failing.interceptor)
     this.#outage = new Outage(cloud.clock)
     cloud.intercept(this.#outage.interceptor)
-    this.#writers = new Writers(cloud)
+    this.#clients = new WriterClients(cloud)
     this.#operator = new Operator(cloud, outputs)
     this.#load = new Load(options.seed, options.events)
   }
 
-  async run(): Promise<Verdict> {
+  async run(): Promise<OutboxReport> {
     const { cloud } = this.#chaos
     const began = { real: Date.now(), virtual: cloud.clock.now() }
     this.#injectFaults()
     await this.#writeAll()
-    await this.#settle()
-    const { committed, notices, invocations } = this.#witness
+    await this.#waitUntilDone()
+    const { committed, notices, invocations } = this.#recorder
     const remaining = await this.#operator.emptyDeadLetterQueue()
     this.#operator.close()
     const minutes = Math.round((cloud.clock.now() - began.virtual) / 60_000)
-    this.#say(`${minutes} min of the cloud's time took ${Math.round((Date.now() - began.real) / 1_000)} s`)
-    return judge(
+    this.#log(`${minutes} min of the cloud's time took ${Math.round((Date.now() - began.real) / 1_000)} s`)
+    return checkOutbox(
       {
         committed,
         arrivals: this.#ledger.arrivals(),
         notices: new Map([...notices].map(([eventId, { at }]) => [eventId, at])),
-        inDeadLetterQueue: new Set(remaining.flatMap((body) => noticedEvent(body) ?? [])),
+        inDeadLetterQueue: new Set(remaining.flatMap((body) => eventIdOfNotice(body) ?? [])),
         invocations,
-        kills: this.#killer.struck,
-        answers: this.#writers.answers,
-        repeats: this.#writers.repeats,
+        kills: this.#killer.hits,
+        answers: this.#clients.answers,
+        repeats: this.#clients.repeats,
       },
       this.#options,
     )
@@ -122,25 +125,25 @@ export class ChaosRun {
   async #writeAll(): Promise<void> {
     const { waves, outage } = this.#plan
     const { clock } = this.#chaos.cloud
-    const random = seededRandom(this.#options.seed ^ PAUSES)
+    const random = seededRandom(this.#options.seed ^ SEED_SALT)
     for (let wave = 0; wave < waves; wave += 1) {
       if (wave === outage.wave) {
         this.#outage.begin(outage.kind, outage.minutes)
-        this.#say(`EventBridge is down for ${outage.minutes} min (${outage.kind})`)
+        this.#log(`EventBridge is down for ${outage.minutes} min (${outage.kind})`)
       }
-      this.#killer.release(this.#killsOf(wave))
+      this.#killer.schedule(this.#killsOf(wave))
       await this.#writeWave(wave)
-      const seconds = SHORTEST_PAUSE_SECONDS + random() * (LONGEST_PAUSE_SECONDS - SHORTEST_PAUSE_SECONDS)
+      const seconds = MIN_PAUSE_SECONDS + random() * (MAX_PAUSE_SECONDS - MIN_PAUSE_SECONDS)
       await clock.advance(`${Math.round(seconds)}s`)
       this.#killer.endRound()
       // The schedule alone would be too slow for many kills.
-      await this.#sweepMore(FEW_KILLS)
+      await this.#runExtraSweeps(MAX_PENDING_KILLS)
       if (wave >= this.#plan.repair) await this.#repair()
-      this.#tell(`wave ${wave + 1} of ${waves}`)
+      this.#logProgress(`wave ${wave + 1} of ${waves}`)
     }
   }
 
-  #killsOf(wave: number): ChaosPlan['kills'] {
+  #killsOf(wave: number): Plan['kills'] {
     const { kills, waves } = this.#plan
     const until = (waveEnd: number): number => Math.ceil((kills.length * waveEnd) / waves)
     return kills.slice(until(wave), until(wave + 1))
@@ -148,84 +151,84 @@ export class ChaosRun {
 
   async #writeWave(wave: number): Promise<void> {
     const { waves, poison, writerCrashes } = this.#plan
-    if (wave === poison.broken) this.#broken = await this.#writers.write([this.#load.poison('broken')])
-    if (wave === poison.refused) await this.#writers.write([this.#load.poison('refused')])
+    if (wave === poison.broken) this.#broken = await this.#clients.write([this.#load.poison('broken')])
+    if (wave === poison.refused) await this.#clients.write([this.#load.poison('refused')])
     const crash = writerCrashes.get(wave)
-    const cancel = crash === undefined ? undefined : this.#writers.crash(crash)
-    await this.#writers.write(this.#load.take(Math.ceil(this.#remaining / (waves - wave))))
+    const cancel = crash === undefined ? undefined : this.#clients.crash(crash)
+    await this.#clients.write(this.#load.take(Math.ceil(this.#remaining / (waves - wave))))
     cancel?.()
   }
 
   /** Once both poison events have a dead-letter notice, fixes the causes and redrives them. */
   async #repair(): Promise<void> {
-    const { notices } = this.#witness
+    const { notices } = this.#recorder
     if (this.#isRepaired || notices.size < POISON_EVENTS) return
     this.#isRepaired = true
     for (const row of this.#broken) {
       await this.#operator.repair(row.key, row.detail)
-      this.#witness.mended(row.key.sk, row.detail)
+      this.#recorder.repaired(row.key.sk, row.detail)
     }
     this.#failing.repair()
-    this.#killer.release(this.#plan.redriveKills)
+    this.#killer.schedule(this.#plan.redriveKills)
     await this.#operator.redriveAll()
-    this.#say('The causes are repaired, the dead letters are redriven')
+    this.#log('The causes are repaired, the dead letters are redriven')
   }
 
-  async #settle(): Promise<void> {
+  async #waitUntilDone(): Promise<void> {
     const { clock } = this.#chaos.cloud
-    for (let minute = 1; minute <= PATIENCE_MINUTES; minute += 1) {
+    for (let minute = 1; minute <= MAX_WAIT_MINUTES; minute += 1) {
       await clock.advance('1m')
       this.#killer.endRound()
       await this.#repair()
-      if (await this.#isSettled(minute)) return
+      if (await this.#isDone(minute)) return
       await this.#keepBusy()
-      if (minute % LOOK_EVERY === 0) this.#tell('waiting for the rest')
+      if (minute % SCAN_EVERY_MINUTES === 0) this.#logProgress('waiting for the rest')
     }
-    this.#say(`Given up after ${PATIENCE_MINUTES} min of the cloud's time`)
+    this.#log(`Given up after ${MAX_WAIT_MINUTES} min of the cloud's time`)
   }
 
   /** True when no kills, repairs, pending rows or redrives are left. */
-  async #isSettled(minute: number): Promise<boolean> {
+  async #isDone(minute: number): Promise<boolean> {
     if (this.#killer.left > 0 || !this.#isRepaired) return false
-    if (this.#missing > 0 && minute % LOOK_EVERY !== 0) return false
-    return !(await this.#operator.seesPendingRow()) && !(await this.#operator.isRedriving())
+    if (this.#missing > 0 && minute % SCAN_EVERY_MINUTES !== 0) return false
+    return !(await this.#operator.hasPendingRow()) && !(await this.#operator.isRedriving())
   }
 
   /** Creates work for the functions, because the remaining kills need calls to hit. */
   async #keepBusy(): Promise<void> {
     // The relay has work only while there are new events.
-    if (this.#missing === 0) this.#killer.spare('relay', 'sweeper')
-    await this.#sweepMore(0)
+    if (this.#missing === 0) this.#killer.reassign('relay', 'sweeper')
+    await this.#runExtraSweeps(0)
     if (this.#killer.leftOf('redrive') === 0) return
     // Sends each notice again, like an operator who is not sure that the redrive worked.
-    for (const { body } of this.#witness.notices.values()) await this.#operator.redrive(body)
+    for (const { body } of this.#recorder.notices.values()) await this.#operator.redrive(body)
   }
 
   /** Invokes the sweeper outside its schedule, until at most `left` of its kills remain. */
-  async #sweepMore(left: number): Promise<void> {
-    for (let sweeps = 0; sweeps < MOST_SWEEPS && this.#killer.leftOf('sweeper') > left; sweeps += 1) {
+  async #runExtraSweeps(left: number): Promise<void> {
+    for (let sweeps = 0; sweeps < MAX_SWEEPS && this.#killer.leftOf('sweeper') > left; sweeps += 1) {
       await this.#chaos.cloud.invoke(FUNCTIONS.sweeper, {})
       this.#killer.endRound('sweeper')
     }
   }
 
   get #remaining(): number {
-    return this.#options.events - this.#witness.committed.size
+    return this.#options.events - this.#recorder.committed.size
   }
 
   get #missing(): number {
     let missing = 0
-    for (const eventId of this.#witness.committed.keys())
+    for (const eventId of this.#recorder.committed.keys())
       if (this.#ledger.arrivalsOf(eventId).length === 0) missing += 1
     return missing
   }
 
-  #tell(what: string): void {
-    const { committed } = this.#witness
+  #logProgress(what: string): void {
+    const { committed } = this.#recorder
     const { events, kills } = this.#options
     const arrived = committed.size - this.#missing
-    this.#say(
-      `${what}: ${committed.size} of ${events} committed, ${arrived} arrived, ${this.#killer.struck} of ${kills} kills`,
+    this.#log(
+      `${what}: ${committed.size} of ${events} committed, ${arrived} arrived, ${this.#killer.hits} of ${kills} kills`,
     )
   }
 }

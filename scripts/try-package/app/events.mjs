@@ -1,4 +1,4 @@
-// The events of a user who has no library of schemas.
+// An event that is defined without a schema library.
 import { defineEvent } from 'serverless-outbox'
 
 const jsonSchema = () => ({ type: 'object' })

@@ -1,4 +1,4 @@
-// A service that has an older SDK than the package, and hands over its own client.
+// A service that has an older SDK than the package, and passes in its own client.
 import { createRequire } from 'node:module'
 import { Outbox } from 'serverless-outbox'
 import { orderPlaced } from './events.mjs'

@@ -1,4 +1,4 @@
-// A user's unit test, without vitest: the shapes and the recorder belong to no test runner.
+// A user's unit tests in node:test. They show that the test kit does not depend on vitest.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createConsumer, on } from 'serverless-outbox'
@@ -7,7 +7,7 @@ import { orderPlaced } from './events.mjs'
 
 const placed = orderPlaced.create({ aggregateId: 'o-1', data: { total: 1 } })
 
-test('what a command would commit is recorded', async () => {
+test('recordOutbox records the events of a transaction', async () => {
   const { outbox, events } = recordOutbox()
   await outbox.transact((tx) => {
     tx.put({ Item: { pk: 'ORDER#o-1', sk: 'ORDER' } })
@@ -19,7 +19,7 @@ test('what a command would commit is recorded', async () => {
   )
 })
 
-test('a consumer gets what Lambda brings', async () => {
+test('a consumer handles the event in an SQS batch', async () => {
   const totals = []
   const handler = createConsumer({
     name: 'Totals',

@@ -6,7 +6,7 @@ import * as testing from 'serverless-outbox/testing'
 
 export const props: TransactionalOutboxProps = { source: 'trial' }
 export const names: readonly unknown[] = [TransactionalOutbox, LocalCloud, isOutboxError, testing]
-export type Told = OutboxError['code']
+export type ErrorCode = OutboxError['code']
 
 // @ts-expect-error This would compile if the package's types had resolved to `any`.
 export const wrong: TransactionalOutboxProps = { source: 1 }

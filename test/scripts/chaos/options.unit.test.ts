@@ -1,16 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { chaosCommand } from '../../../scripts/chaos/command.js'
 import { parseOptions } from '../../../scripts/chaos/options.js'
-import { makePlan } from '../../../scripts/chaos/outbox/plan.js'
 
-describe('the flags of chaos', () => {
-  it('has defaults, and a new seed each time', () => {
+describe('chaos options', () => {
+  it('default to 500 events, 20 kills and a new seed each time', () => {
     const { seed, ...others } = parseOptions([])
     expect(others).toEqual({ events: 500, kills: 20, json: false })
     expect(parseOptions([]).seed).not.toBe(seed)
   })
 
-  it('takes numbers', () => {
+  it('accept whole numbers up to their limits', () => {
     expect(parseOptions(['--events', '60', '--kills=0', '--seed', '4294967295', '--json'])).toEqual({
       events: 60,
       kills: 0,
@@ -19,7 +18,7 @@ describe('the flags of chaos', () => {
     })
   })
 
-  it('takes a bus and a part', () => {
+  it('accept a bus and a part', () => {
     expect(parseOptions(['--bus', 'custom', '--only', 'handlers'])).toMatchObject({
       bus: 'custom',
       only: 'handlers',
@@ -38,34 +37,14 @@ describe('the flags of chaos', () => {
     [['--seed'], "Option '--seed <value>' argument missing"],
     [['--event', '5'], "Unknown option '--event'"],
     [['500'], "Unexpected argument '500'. This command does not take positional arguments"],
-  ])(
-    '%j is refused with one clear line, the usage and exit code 2, before anything starts',
-    async (args, line) => {
-      const errors: string[] = []
-      const code = await chaosCommand(
-        args,
-        { out: () => expect.unreachable(), error: (text) => errors.push(text) },
-        { prepare: () => expect.unreachable() },
-      )
-      expect(code).toBe(2)
-      expect(errors).toEqual([line, expect.stringMatching(/^usage: npm run chaos/)])
-    },
-  )
-})
-
-describe('the plan of chaos', () => {
-  it('is the same for the same seed, and another one for another', () => {
-    const options = { events: 500, kills: 20, seed: 11 }
-    expect(makePlan(options)).toEqual(makePlan(options))
-    expect(makePlan({ ...options, seed: 12 })).not.toEqual(makePlan(options))
-  })
-
-  it.each([0, 1, 5, 20, 300])('has %i kills in all', (kills) => {
-    for (let seed = 0; seed < 20; seed += 1) {
-      const plan = makePlan({ events: 60, kills, seed })
-      expect(plan.kills.length + plan.redriveKills.length).toBe(kills)
-      expect(plan.repair).toBeLessThan(plan.waves)
-      expect(plan.writerCrashes.has(plan.poison.broken)).toBe(false)
-    }
+  ])('reject %j with an error, the usage and exit code 2, before anything starts', async (args, line) => {
+    const errors: string[] = []
+    const code = await chaosCommand(
+      args,
+      { out: () => expect.unreachable(), error: (text) => errors.push(text) },
+      { prepare: () => expect.unreachable() },
+    )
+    expect(code).toBe(2)
+    expect(errors).toEqual([line, expect.stringMatching(/^usage: npm run chaos/)])
   })
 })

@@ -8,14 +8,15 @@ import { TRANSITIONS, type TransitionName, type TransitionValues } from '../../.
 import {
   committedEvents,
   eventIdOf,
+  eventIdOfNotice,
   markedEvents,
-  noticedEvent,
   sentEvents,
 } from '../../../scripts/chaos/parse-calls.js'
 import { makeDeath } from '../../support/delivery/dead-letters.js'
 import { thingHappened } from '../../support/events.js'
 
-// The witness reads what the product writes: when that changes, it must be told here, not by a bound that is too wide.
+// The chaos run parses the outbox's raw calls. If their format changes, these tests fail. Otherwise the run could
+// silently allow too many duplicates.
 
 const VALUES: TransitionValues = {
   seenStatus: 'PENDING',
@@ -36,7 +37,7 @@ const VALUES: TransitionValues = {
 }
 const LAYOUT = { tableName: 'Table', keys: DEFAULT_KEYS, ttlAttribute: 'expiresAt' }
 
-function onTheWire(transition: TransitionName, eventId: string): Readonly<Record<string, unknown>> {
+function statementFor(transition: TransitionName, eventId: string): Readonly<Record<string, unknown>> {
   const key = { partition: 'OUTBOX#Thing#1', sort: eventId }
   const { Statement, Parameters } = new TransitionStatements(LAYOUT).of(TRANSITIONS[transition], key, VALUES)
   return { Statement, Parameters: Parameters.map((value) => marshall({ value })['value']) }
@@ -44,8 +45,8 @@ function onTheWire(transition: TransitionName, eventId: string): Readonly<Record
 
 const bytes = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value))
 
-describe('what the witness reads', () => {
-  it('a row in a transaction is a committed event', () => {
+describe("parsing the outbox's calls", () => {
+  it("committedEvents finds the event rows among a transaction's items", () => {
     const event = thingHappened.create({ aggregateId: '1', aggregateVersion: 3, data: { text: 'x' } })
     const origin = { keys: DEFAULT_KEYS, source: 's', region: 'r', now: 0, correlationId: 'c' }
     const row = newRow(event, { eventIndex: 0, eventCount: 1 }, origin)
@@ -59,18 +60,18 @@ describe('what the witness reads', () => {
     expect(eventIdOf(row['obDetail'] ?? '')).toBe(event.eventId)
   })
 
-  it('the mark of a published event is known among all other steps', () => {
+  it('markedEvents finds only the statements that mark a row as published', () => {
     const marks: readonly TransitionName[] = ['publish', 'publishForArchive']
     const others = (Object.keys(TRANSITIONS) as TransitionName[]).filter((name) => !marks.includes(name))
     const Statements = [
-      ...others.filter((name) => name !== 'redrive').map((name) => onTheWire(name, name)),
-      ...marks.map((name) => onTheWire(name, name)),
+      ...others.filter((name) => name !== 'redrive').map((name) => statementFor(name, name)),
+      ...marks.map((name) => statementFor(name, name)),
     ]
     expect(markedEvents({ Statements })).toEqual(marks)
   })
 
-  it('a mark counts when the table took it or had it already', () => {
-    const Statements = ['a', 'b', 'c'].map((eventId) => onTheWire('publish', eventId))
+  it('markedEvents counts a statement that succeeded or failed its condition, but not one that conflicted', () => {
+    const Statements = ['a', 'b', 'c'].map((eventId) => statementFor('publish', eventId))
     const Responses = [
       {},
       { Error: { Code: 'ConditionalCheckFailed' } },
@@ -79,16 +80,16 @@ describe('what the witness reads', () => {
     expect(markedEvents({ Statements }, bytes({ Responses }))).toEqual(['a', 'b'])
   })
 
-  it('an entry counts when EventBridge took it, and a heartbeat is no event', () => {
+  it('sentEvents finds the accepted entries, without heartbeats', () => {
     const entry = (eventId: string): object => ({ Detail: JSON.stringify({ metadata: { eventId } }) })
     const Entries = [entry('a'), entry('b'), { Detail: '{}' }]
-    const answer = { Entries: [{ EventId: '1' }, { ErrorCode: 'InternalFailure' }, { EventId: '2' }] }
-    expect(sentEvents({ Entries }, bytes(answer))).toEqual(['a'])
+    const response = { Entries: [{ EventId: '1' }, { ErrorCode: 'InternalFailure' }, { EventId: '2' }] }
+    expect(sentEvents({ Entries }, bytes(response))).toEqual(['a'])
   })
 
-  it('a notice tells its event, and what the mapping says of records is no notice', () => {
+  it("eventIdOfNotice reads a dead-letter notice, and ignores Lambda's failure records", () => {
     const death = makeDeath()
-    expect(noticedEvent(notice(death, { tableName: 'Table' }).body)).toBe(death.row.identity.eventId)
-    expect(noticedEvent('{"DDBStreamBatchInfo":{}}')).toBeUndefined()
+    expect(eventIdOfNotice(notice(death, { tableName: 'Table' }).body)).toBe(death.row.identity.eventId)
+    expect(eventIdOfNotice('{"DDBStreamBatchInfo":{}}')).toBeUndefined()
   })
 })

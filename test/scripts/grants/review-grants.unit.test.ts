@@ -2,18 +2,18 @@ import { describe, expect, it } from 'vitest'
 import type { Grant } from '../../../local/cloud/index.js'
 import { reviewGrants } from '../../../scripts/grants/review-grants.js'
 
-const grant = (over: Partial<Grant> = {}): Grant => ({
+const grant = (overrides: Partial<Grant> = {}): Grant => ({
   stackName: 'Orders',
   holder: 'Orders/Outbox/RelayRole',
   action: 'sqs:SendMessage',
   resource: 'Orders/Outbox/DeadLetterQueue',
   used: false,
-  ...over,
+  ...overrides,
 })
 const KEY = 'Outbox/RelayRole: sqs:SendMessage on Outbox/DeadLetterQueue'
 
-describe('a grant', () => {
-  it('that no app used is unused, under one name in all of them', () => {
+describe('reviewGrants', () => {
+  it('reports a grant once if several apps have it and none used it', () => {
     const other = grant({
       stackName: 'Shop',
       holder: 'Shop/Outbox/RelayRole',
@@ -22,7 +22,7 @@ describe('a grant', () => {
     expect(reviewGrants([grant(), other], {})).toEqual({ grants: 1, unjustified: [KEY], stale: [] })
   })
 
-  it('that one app used is used', () => {
+  it('counts a grant as used if any app used it', () => {
     expect(reviewGrants([grant({ used: true }), grant()], {})).toEqual({
       grants: 1,
       unjustified: [],
@@ -30,7 +30,7 @@ describe('a grant', () => {
     })
   })
 
-  it('that is justified is not told of', () => {
+  it('does not report an unused grant that has a justification', () => {
     expect(reviewGrants([grant()], { [KEY]: 'AWS asks for it' })).toMatchObject({
       unjustified: [],
       stale: [],
@@ -38,19 +38,19 @@ describe('a grant', () => {
   })
 
   it.each<[string, readonly Grant[]]>([
-    ['is used after all', [grant({ used: true })]],
-    ['is no longer there', []],
-  ])('that is justified and %s makes its justification stale', (_, grants) => {
+    ['is used', [grant({ used: true })]],
+    ['no longer exists', []],
+  ])('reports a justification as stale if its grant %s', (_, grants) => {
     expect(reviewGrants(grants, { [KEY]: 'AWS asks for it' }).stale).toEqual([KEY])
   })
 
-  it("of a test's own template does not count, nor that of a test's function", () => {
+  it("ignores grants that come from a test's own template or function", () => {
     const own = grant({ stackName: 'Shop', holder: 'Role' })
     const writer = grant({ stackName: 'Shop', holder: 'Shop/Writer/ServiceRole', action: 'dynamodb:PutItem' })
     expect(reviewGrants([own, writer], {}).grants).toBe(0)
   })
 
-  it("of a resource's policy names whom it is for", () => {
+  it('names the principal of a grant in a resource policy', () => {
     const policy = grant({ holder: 'Orders/Shipping/Queue', principal: 'events.amazonaws.com' })
     expect(reviewGrants([policy], {}).unjustified).toEqual([
       'events.amazonaws.com by the policy of Shipping/Queue: sqs:SendMessage on Outbox/DeadLetterQueue',

@@ -12,7 +12,7 @@ async function releasesFolder(): Promise<string> {
   return folder
 }
 
-it('what is recorded of a release is never written again; what is missing is', async () => {
+it('recordMissing writes only the missing files, and fails if there are none', async () => {
   const folder = join(await releasesFolder(), '1.0.0')
   expect(await recordMissing(folder, [recorder('a.json', 'first')])).toEqual(['a.json'])
   const both = [recorder('a.json', 'changed'), recorder('b.json', 'later')]
@@ -24,7 +24,7 @@ it('what is recorded of a release is never written again; what is missing is', a
   expect(await readFile(join(folder, 'b.json'), 'utf8')).toBe('later')
 })
 
-it('a recorder that fails leaves no folder that looks recorded', async () => {
+it('recordMissing can record a file after an earlier attempt failed', async () => {
   const folder = join(await releasesFolder(), '1.0.0')
   const fails = { file: 'a.json', record: () => Promise.reject(new Error('no engine')) }
   await expect(recordMissing(folder, [fails])).rejects.toThrow('no engine')

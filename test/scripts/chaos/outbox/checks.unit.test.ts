@@ -5,9 +5,9 @@ import type {
   ObservedArrival,
   ObservedInvocation,
 } from '../../../../scripts/chaos/outbox/checks.js'
-import { duplicateBounds, judge } from '../../../../scripts/chaos/outbox/checks.js'
+import { checkOutbox, duplicateBounds } from '../../../../scripts/chaos/outbox/checks.js'
 
-interface Given {
+interface InvocationOptions {
   readonly begin?: number
   readonly end?: number
   readonly killed?: boolean
@@ -17,10 +17,10 @@ interface Given {
   readonly marked?: readonly string[]
 }
 
-/** One that ran by itself and marked nothing, unless said otherwise. */
-export function anInvocation(given: Given): ObservedInvocation {
-  const { begin = 1, end = begin + 1, killed = false } = given
-  const { accepted, unanswered = {}, markTried = given.marked ?? [], marked = [] } = given
+/** By default, the invocation overlaps no other and marks nothing. */
+function makeInvocation(options: InvocationOptions): ObservedInvocation {
+  const { begin = 1, end = begin + 1, killed = false } = options
+  const { accepted, unanswered = {}, markTried = options.marked ?? [], marked = [] } = options
   return {
     begin,
     end,
@@ -46,7 +46,7 @@ const A = event('1.0')
 const B = event('1.1')
 
 /** Two events of an account, which arrived in order. */
-const GOOD: Observations = {
+const HEALTHY_RUN: Observations = {
   committed: new Map([
     ['a', A],
     ['b', B],
@@ -60,12 +60,12 @@ const GOOD: Observations = {
   repeats: 0,
 }
 
-const judged = (changed: Partial<Observations> = {}): ReturnType<typeof judge> =>
-  judge({ ...GOOD, ...changed }, { events: 2, kills: 1, seed: 7 })
+const check = (changed: Partial<Observations> = {}): ReturnType<typeof checkOutbox> =>
+  checkOutbox({ ...HEALTHY_RUN, ...changed }, { events: 2, kills: 1, seed: 7 })
 
-describe('the verdict of a chaos run', () => {
-  it('finds nothing where everything arrived once', () => {
-    expect(judged()).toEqual({
+describe('checkOutbox', () => {
+  it('reports no problems when every event arrived once', () => {
+    expect(check()).toEqual({
       result: {
         committed: 2,
         delivered: 2,
@@ -82,13 +82,13 @@ describe('the verdict of a chaos run', () => {
         repeats: 0,
         notOnce: 0,
       },
-      faults: [],
+      problems: [],
     })
   })
 
   it.each([
     [
-      'one effect and the same answer twice',
+      'one effect and the same response twice',
       [
         ['a', 'b'],
         ['b', 'a'],
@@ -96,141 +96,153 @@ describe('the verdict of a chaos run', () => {
       0,
     ],
     ['a second effect', [['a'], ['a']], 1],
-    ['different answers', [['a', 'b'], ['c']], 1],
-  ])('judges a request with %s', (_, responses, notOnce) => {
+    ['different responses', [['a', 'b'], ['c']], 1],
+  ])('checks idempotency for a request with %s', (_, responses, notOnce) => {
     const detail = '{"correlationId":"request-1"}'
     const committed = new Map(['a', 'b'].map((eventId) => [eventId, event('1.0', detail)]))
     const arrivals = [arrival('a', detail), arrival('b', detail)]
-    expect(judged({ committed, arrivals, answers: new Map([['request-1', responses]]) })).toMatchObject({
+    expect(check({ committed, arrivals, answers: new Map([['request-1', responses]]) })).toMatchObject({
       result: { notOnce },
-      faults: Array(notOnce).fill('1 request did not have one effect and one answer: request-1'),
+      problems: Array(notOnce).fill('1 request did not have one effect and one answer: request-1'),
     })
   })
 
-  it('calls lost what neither arrived nor lies in the dead-letter queue', () => {
-    const arrivals = GOOD.arrivals.slice(0, 1)
-    expect(judged({ arrivals })).toMatchObject({
+  it('counts an event as lost if it neither arrived nor is in the dead-letter queue', () => {
+    const arrivals = HEALTHY_RUN.arrivals.slice(0, 1)
+    expect(check({ arrivals })).toMatchObject({
       result: { lost: 1, delivered: 1 },
-      faults: ['1 event lost: b'],
+      problems: ['1 event lost: b'],
     })
-    // Told once, taken out of the queue, and gone.
+    // The event had a notice, but that is no longer in the queue.
     const notices = new Map([['b', 0]])
-    expect(judged({ arrivals, notices }).result).toMatchObject({ lost: 1, deadLettered: 1, redriven: 0 })
+    expect(check({ arrivals, notices }).result).toMatchObject({ lost: 1, deadLettered: 1, redriven: 0 })
     const inDeadLetterQueue = new Set(['b'])
-    expect(judged({ arrivals, notices, inDeadLetterQueue })).toMatchObject({
+    expect(check({ arrivals, notices, inDeadLetterQueue })).toMatchObject({
       result: { lost: 0, delivered: 1, deadLettered: 1 },
-      faults: [],
+      problems: [],
     })
   })
 
-  it('calls redriven what arrived after it was told dead', () => {
+  it('counts an event as redriven if it arrived after its dead-letter notice', () => {
     const arrivals = [arrival('a', A.detail, 50), arrival('b', B.detail, 200)]
     const notices = new Map([
       ['a', 100],
       ['b', 100],
     ])
-    expect(judged({ arrivals, notices }).result).toMatchObject({ deadLettered: 2, redriven: 1 })
+    expect(check({ arrivals, notices }).result).toMatchObject({ deadLettered: 2, redriven: 1 })
   })
 
-  it('calls a phantom what nobody committed', () => {
-    const arrivals = [...GOOD.arrivals, arrival('x', '{}')]
-    expect(judged({ arrivals })).toMatchObject({
+  it('counts an event as a phantom if it arrived but was never committed', () => {
+    const arrivals = [...HEALTHY_RUN.arrivals, arrival('x', '{}')]
+    expect(check({ arrivals })).toMatchObject({
       result: { phantom: 1, delivered: 2 },
-      faults: ['1 event came although nobody committed it: x'],
+      problems: ['1 event came although nobody committed it: x'],
     })
   })
 
-  it('sees a single changed byte, also of an arrival that comes later', () => {
-    const arrivals = [...GOOD.arrivals, arrival('b', '{"of": "1.1"}')]
-    const invocations = [anInvocation({ accepted: { b: 1 }, killed: true })]
-    expect(judged({ arrivals, invocations })).toMatchObject({
+  it('reports a single changed byte, even in a duplicate', () => {
+    const arrivals = [...HEALTHY_RUN.arrivals, arrival('b', '{"of": "1.1"}')]
+    const invocations = [makeInvocation({ accepted: { b: 1 }, killed: true })]
+    expect(check({ arrivals, invocations })).toMatchObject({
       result: { altered: 1 },
-      faults: ['1 event came with other bytes: b'],
+      problems: ['1 event came with other bytes: b'],
     })
   })
 
-  it('takes duplicates that are explained, and no other', () => {
-    const arrivals = [...GOOD.arrivals, arrival('b', B.detail)]
+  it('accepts a duplicate only if that same event was in flight during a kill', () => {
+    const arrivals = [...HEALTHY_RUN.arrivals, arrival('b', B.detail)]
     const killed = (eventId: string): Pick<Observations, 'invocations'> => ({
-      invocations: [anInvocation({ accepted: { [eventId]: 1 }, killed: true })],
+      invocations: [makeInvocation({ accepted: { [eventId]: 1 }, killed: true })],
     })
-    expect(judged({ arrivals, ...killed('b') })).toMatchObject({
+    expect(check({ arrivals, ...killed('b') })).toMatchObject({
       result: { duplicates: 1, duplicateBound: 1 },
-      faults: [],
+      problems: [],
     })
-    expect(judged({ arrivals }).faults).toEqual(['1 event came more often than anything explains: b'])
-    // The sum would be right, but it was another event that was in flight.
-    expect(judged({ arrivals, ...killed('a') })).toMatchObject({
+    expect(check({ arrivals }).problems).toEqual(['1 event came more often than anything explains: b'])
+    // The totals match, but a different event was in flight.
+    expect(check({ arrivals, ...killed('a') })).toMatchObject({
       result: { duplicates: 1, duplicateBound: 1 },
-      faults: ['1 event came more often than anything explains: b'],
+      problems: ['1 event came more often than anything explains: b'],
     })
   })
 
-  it('counts events that came after a later one of their aggregate, by first arrival', () => {
+  it('counts an event as reordered if it first arrived after a later event of its aggregate', () => {
     const committed = new Map([
-      ...GOOD.committed,
+      ...HEALTHY_RUN.committed,
       ['c', event('2.0')],
       ['other', { ...A, aggregate: 'OUTBOX#x#2' }],
     ])
     const inOrder = (...ids: string[]): readonly ObservedArrival[] =>
       ids.map((id) => arrival(id, committed.get(id)?.detail ?? ''))
     const reordered = (...ids: string[]): number =>
-      judged({ committed, arrivals: inOrder(...ids) }).result.reordered
+      check({ committed, arrivals: inOrder(...ids) }).result.reordered
     expect(reordered('a', 'b', 'c', 'a', 'other')).toBe(0)
     expect(reordered('c', 'a', 'other', 'b')).toBe(2)
     expect(reordered('b', 'a', 'c')).toBe(1)
   })
 
-  it('wants as many events and kills as were asked for', () => {
-    expect(judged({ kills: 0 }).faults).toEqual(['Expected 1 kills that hit a call, got 0'])
+  it('reports a run with fewer events or kills than were requested', () => {
+    expect(check({ kills: 0 }).problems).toEqual(['Expected 1 kills that hit a call, got 0'])
     const committed = new Map([['a', A]])
-    const arrivals = GOOD.arrivals.slice(0, 1)
-    expect(judged({ committed, arrivals }).faults).toEqual(['Expected 2 events committed, got 1'])
+    const arrivals = HEALTHY_RUN.arrivals.slice(0, 1)
+    expect(check({ committed, arrivals }).problems).toEqual(['Expected 2 events committed, got 1'])
   })
 })
 
 const accepted = { e: 1 }
 
-describe('how often an event may come more than once', () => {
+describe('duplicateBounds', () => {
   it.each([
-    ['sent and marked', anInvocation({ accepted, marked: ['e'] }), 0],
-    ['sent, and nobody tried to mark it', anInvocation({ accepted }), 0],
     [
-      'sent and marked by one that was killed after that',
-      anInvocation({ accepted, marked: ['e'], killed: true }),
+      'allows no duplicate of an event that was sent and marked',
+      makeInvocation({ accepted, marked: ['e'] }),
       0,
     ],
-    ['sent by one that was killed before the mark', anInvocation({ accepted, killed: true }), 1],
-    ['sent, and the mark failed', anInvocation({ accepted, markTried: ['e'] }), 1],
+    ['allows no duplicate if the invocation never tried to mark the row', makeInvocation({ accepted }), 0],
     [
-      'sent in a call whose answer was lost, and again',
-      anInvocation({ accepted: { e: 2 }, unanswered: { e: 1 }, marked: ['e'] }),
+      'allows no duplicate if the invocation was killed after marking the row',
+      makeInvocation({ accepted, marked: ['e'], killed: true }),
+      0,
+    ],
+    [
+      'allows one duplicate if the invocation was killed before marking the row',
+      makeInvocation({ accepted, killed: true }),
+      1,
+    ],
+    ['allows one duplicate if marking the row failed', makeInvocation({ accepted, markTried: ['e'] }), 1],
+    [
+      'allows one duplicate if a response was lost and the event was sent again',
+      makeInvocation({ accepted: { e: 2 }, unanswered: { e: 1 }, marked: ['e'] }),
       1,
     ],
     [
-      'sent in a call whose answer was lost because the caller was killed',
-      anInvocation({ accepted, unanswered: { e: 1 }, killed: true }),
+      'allows only one duplicate if a kill caused the lost response',
+      makeInvocation({ accepted, unanswered: { e: 1 }, killed: true }),
       1,
     ],
-    ['sent twice without a reason', anInvocation({ accepted: { e: 2 }, marked: ['e'] }), 0],
+    [
+      'allows no duplicate if the event was sent twice for no reason',
+      makeInvocation({ accepted: { e: 2 }, marked: ['e'] }),
+      0,
+    ],
   ])('%s', (_, invocation, bound) => {
     expect(duplicateBounds([invocation]).get('e') ?? 0).toBe(bound)
   })
 
-  it('two workers that have it at once may both send it', () => {
-    const one = anInvocation({ begin: 1, end: 4, accepted, marked: ['e'] })
-    const other = anInvocation({ begin: 3, end: 6, accepted, marked: ['e'] })
+  it('allows one duplicate if two invocations had the event at the same time', () => {
+    const one = makeInvocation({ begin: 1, end: 4, accepted, marked: ['e'] })
+    const other = makeInvocation({ begin: 3, end: 6, accepted, marked: ['e'] })
     expect(duplicateBounds([other, one])).toEqual(new Map([['e', 1]]))
   })
 
-  it('one worker after the other may not, unless the first was killed', () => {
-    const after = anInvocation({ begin: 3, end: 4, accepted, marked: ['e'] })
-    expect(duplicateBounds([anInvocation({ accepted, marked: ['e'] }), after]).size).toBe(0)
-    expect(duplicateBounds([anInvocation({ accepted, killed: true }), after])).toEqual(new Map([['e', 1]]))
+  it('allows no duplicate from consecutive invocations, unless the first was killed', () => {
+    const after = makeInvocation({ begin: 3, end: 4, accepted, marked: ['e'] })
+    expect(duplicateBounds([makeInvocation({ accepted, marked: ['e'] }), after]).size).toBe(0)
+    expect(duplicateBounds([makeInvocation({ accepted, killed: true }), after])).toEqual(new Map([['e', 1]]))
   })
 
-  it('is counted for each event by itself', () => {
-    const killed = anInvocation({ accepted: { a: 1, b: 1, c: 1 }, marked: ['b'], killed: true })
+  it('counts each event separately', () => {
+    const killed = makeInvocation({ accepted: { a: 1, b: 1, c: 1 }, marked: ['b'], killed: true })
     expect(duplicateBounds([killed, killed])).toEqual(
       new Map([
         ['a', 2],
