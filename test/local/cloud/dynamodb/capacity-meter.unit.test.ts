@@ -6,7 +6,7 @@ import {
 } from '../../../../local/cloud/dynamodb/consumed-capacity.js'
 import { jsonResponse } from '../../../../local/cloud/gateway/gateway-message.js'
 
-describe('the capacity that a call consumed', () => {
+describe('capacityMeter', () => {
   it.each([
     [
       'GetItem',
@@ -28,7 +28,7 @@ describe('the capacity that a call consumed', () => {
       },
     ],
     [
-      // It was made before: then it costs reads.
+      // A repeated transaction consumes read units.
       'TransactWriteItems',
       {},
       [
@@ -47,12 +47,12 @@ describe('the capacity that a call consumed', () => {
       { TableName: 'a', CapacityUnits: 1 },
       { readUnits: 0, writeUnits: 1, tables: { a: { readUnits: 0, writeUnits: 1 } } },
     ],
-  ])('of %s is that of each table', (operation, input, ConsumedCapacity, expected) => {
+  ])('records the capacity of %s for each table', (operation, input, ConsumedCapacity, expected) => {
     const { asked, measure } = capacityMeter(operation, input)
     expect(asked).toBe('TOTAL')
     const { response, capacity } = takeConsumedCapacity(measure(jsonResponse({ ConsumedCapacity, Count: 1 })))
     expect(capacity).toEqual(expected)
-    // The caller did not ask.
+    // The caller did not ask for the capacity, so the response must not have it.
     expect(JSON.parse(response.body.toString())).toEqual({ Count: 1 })
     expect(Object.keys(response.headers)).not.toContain(CONSUMED_CAPACITY_HEADER)
   })
@@ -61,26 +61,26 @@ describe('the capacity that a call consumed', () => {
     ['BatchExecuteStatement', { Statements: [{ Statement: 'select * from "a"' }] }],
     ['ExecuteStatement', { Statement: 'SELECT * FROM a' }],
     ['ExecuteTransaction', { TransactStatements: [{ Statement: 'SELECT * FROM a' }] }],
-  ])('of %s that selects is one of reads', (operation, input) => {
+  ])('counts a SELECT in %s as a read', (operation, input) => {
     const ConsumedCapacity = [{ TableName: 'a', CapacityUnits: 1 }]
-    const answer = capacityMeter(operation, input).measure(jsonResponse({ ConsumedCapacity }))
-    expect(takeConsumedCapacity(answer).capacity).toMatchObject({ readUnits: 1, writeUnits: 0 })
+    const body = capacityMeter(operation, input).measure(jsonResponse({ ConsumedCapacity }))
+    expect(takeConsumedCapacity(body).capacity).toMatchObject({ readUnits: 1, writeUnits: 0 })
   })
 
-  it('is left to a caller who asked', () => {
+  it('keeps ConsumedCapacity in the response if the caller asked for it', () => {
     const { asked, measure } = capacityMeter('GetItem', { ReturnConsumedCapacity: 'INDEXES' })
     expect(asked).toBeUndefined()
-    const answer = { ConsumedCapacity: { TableName: 'a', CapacityUnits: 1 } }
-    const { response, capacity } = takeConsumedCapacity(measure(jsonResponse(answer)))
-    expect(JSON.parse(response.body.toString())).toEqual(answer)
+    const body = { ConsumedCapacity: { TableName: 'a', CapacityUnits: 1 } }
+    const { response, capacity } = takeConsumedCapacity(measure(jsonResponse(body)))
+    expect(JSON.parse(response.body.toString())).toEqual(body)
     expect(capacity).toMatchObject({ readUnits: 1 })
   })
 
   it.each([
-    ['the engine does not tell', 'GetItem', jsonResponse({})],
+    ['the engine reports none', 'GetItem', jsonResponse({})],
     ['the call failed', 'GetItem', jsonResponse({ ConsumedCapacity: { CapacityUnits: 1 } }, 400)],
-    ['there is none', 'ListTables', jsonResponse({ ConsumedCapacity: { CapacityUnits: 1 } })],
-  ])('is unknown when %s', (_, operation, response) => {
+    ['the operation consumes none', 'ListTables', jsonResponse({ ConsumedCapacity: { CapacityUnits: 1 } })],
+  ])('records no capacity when %s', (_, operation, response) => {
     expect(takeConsumedCapacity(capacityMeter(operation, {}).measure(response)).capacity).toBeUndefined()
   })
 })

@@ -5,18 +5,18 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { startDynoxide } from '../../../../local/cloud/dynamodb/engine.js'
 import { isRunning } from '../../../support/processes.js'
 
-/** Writes down its own process ID and its parent's, instead of being a database. */
-const PROGRAM = `#!/bin/sh
+/** A fake engine that saves its process ID and its parent's. */
+const SAVE_PROCESS_IDS = `#!/bin/sh
 echo "$$ $PPID" > "$0.ids"
 echo "listening on $2"
 exec sleep 600
 `
 
-it('on Windows, starts the engine without a shell and stops it without a process group', async () => {
+it('on Windows, startDynoxide starts the engine without a shell and stops it without a process group', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'engine-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const binary = join(folder, 'dynoxide.exe')
-  await writeFile(binary, PROGRAM, { mode: 0o755 })
+  await writeFile(binary, SAVE_PROCESS_IDS, { mode: 0o755 })
   const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
   onTestFinished(() => platform.mockRestore())
 

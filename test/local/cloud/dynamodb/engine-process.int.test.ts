@@ -9,21 +9,21 @@ import { QUEUES, TABLE } from '../../../support/local/templates.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
 import { enginesOf, isRunning } from '../../../support/processes.js'
 
-/** The engine of the package, even when the tests run on another one. */
-const ownEngine = { dynamodbEndpoint: '' }
-const names = async (cloud: LocalCloud): Promise<readonly string[]> =>
+/** An empty endpoint selects the bundled engine, even when the other tests run on a different one. */
+const bundledEngine = { dynamodbEndpoint: '' }
+const listTables = async (cloud: LocalCloud): Promise<readonly string[]> =>
   (await new DynamoDBClient(cloud.clientConfig).send(new ListTablesCommand({}))).TableNames ?? []
 
-describe('the engine that the local cloud starts', () => {
-  it('ends with it', async () => {
-    const cloud = await startCloud({ Table: TABLE }, ownEngine)
+describe('the bundled DynamoDB engine', () => {
+  it('stops with the local cloud', async () => {
+    const cloud = await startCloud({ Table: TABLE }, bundledEngine)
     const [engine = 0] = await enginesOf(process.pid)
     expect(await isRunning(engine)).toBe(true)
     await cloud.stop()
     expect(await enginesOf(process.pid)).toEqual([])
   })
 
-  it('does not stay when the start fails half-way', async () => {
+  it('stops when the local cloud fails to start', async () => {
     const broken = {
       Table: TABLE,
       Queue: {
@@ -32,14 +32,14 @@ describe('the engine that the local cloud starts', () => {
         DependsOn: 'Table',
       },
     }
-    await expect(startCloud(broken, ownEngine)).rejects.toThrow(/VisibilityTimeout/)
+    await expect(startCloud(broken, bundledEngine)).rejects.toThrow(/VisibilityTimeout/)
     expect(await enginesOf(process.pid)).toEqual([])
   })
 
   it('does not outlive a process that is killed', async () => {
     const assembly = await writeAssembly({ stacks: { Shop: { template: { Resources: { Table: TABLE } } } } })
     const script = `
-      import { startEnforcedCloud } from './test/support/enforced-cloud.js'
+      import { startEnforcedCloud } from './test/support/cloud/enforced-cloud.js'
       await startEnforcedCloud({ assembly: ${JSON.stringify(assembly.directory)}, dynamodbEndpoint: '' })
       console.log('started')
     `
@@ -56,36 +56,36 @@ describe('the engine that the local cloud starts', () => {
   })
 
   it('is not started for an app without tables', async () => {
-    await startCloud(QUEUES, ownEngine)
+    await startCloud(QUEUES, bundledEngine)
     expect(await enginesOf(process.pid)).toEqual([])
   })
 })
 
-describe('a DynamoDB that others use, too', () => {
-  it('gets tables of unique names, which are deleted at the end', async () => {
-    const shared = await startCloud({ Other: TABLE }, ownEngine)
-    const before = await names(shared)
+describe('a shared DynamoDB endpoint', () => {
+  it('gets tables with unique names, which are deleted when their cloud stops', async () => {
+    const shared = await startCloud({ Other: TABLE }, bundledEngine)
+    const before = await listTables(shared)
     const options = { dynamodbEndpoint: shared.endpoint }
     const first = await startCloud({ Table: TABLE }, options)
     const second = await startCloud({ Table: TABLE }, options)
-    expect(new Set(await names(shared))).toEqual(
+    expect(new Set(await listTables(shared))).toEqual(
       new Set([...before, first.physicalId('Table'), second.physicalId('Table')]),
     )
     await first.stop()
     await second.stop()
-    expect(await names(shared)).toEqual(before)
+    expect(await listTables(shared)).toEqual(before)
   })
 
-  it('keeps a table that it had before, whose name the template fixes', async () => {
+  it('keeps an existing table, and the start fails, if the template uses the same name', async () => {
     const fixed = { ...TABLE, Properties: { ...TABLE.Properties, TableName: 'orders' } }
-    const shared = await startCloud({ Other: fixed }, ownEngine)
+    const shared = await startCloud({ Other: fixed }, bundledEngine)
     await expect(startCloud({ Table: fixed }, { dynamodbEndpoint: shared.endpoint })).rejects.toThrow(
       /already has a table 'orders'\. It was left unchanged/,
     )
-    expect(await names(shared)).toEqual(['orders'])
+    expect(await listTables(shared)).toEqual(['orders'])
   })
 
-  it('that does not answer is named with the way out', async () => {
+  it('fails the start with an error that says how to fix it, if it is unreachable or not a URL', async () => {
     const gone = await startCloud({})
     await gone.stop()
     await expect(startCloud({ Table: TABLE }, { dynamodbEndpoint: gone.endpoint })).rejects.toThrow(

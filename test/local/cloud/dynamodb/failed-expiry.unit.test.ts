@@ -1,26 +1,19 @@
 import { setImmediate as turn } from 'node:timers/promises'
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { AwsError } from '../../../../local/cloud/core/errors.js'
 import type { DynamoDbEngine } from '../../../../local/cloud/dynamodb/dynamodb-engine.js'
 import { ExpirySweep, TimeToLive } from '../../../../local/cloud/dynamodb/time-to-live.js'
 import { WriteGate } from '../../../../local/cloud/dynamodb/write-gate.js'
 import { type GatewayResponse, jsonResponse } from '../../../../local/cloud/gateway/gateway-message.js'
-import { type StreamWorld, streamWorld } from '../streams/stream-world.js'
-
-interface Subject extends StreamWorld {
-  readonly items: Map<string, unknown>
-  /** Deletions of these partition keys fail, as often as the number says. */
-  readonly failing: Map<string, number>
-  /** Of each record of the stream the partition key, and who deleted. */
-  readonly removed: () => readonly unknown[]
-}
+import { setUpStream } from '../streams/stream-world.js'
 
 /** Three items that expired a minute ago. */
-async function start(): Promise<Subject> {
-  const world = await streamWorld()
-  const { clock, environment, streams, engine } = world
+async function setUp() {
+  const setup = await setUpStream()
+  const { clock, environment, streams, engine } = setup
   const expiresAt = { N: String(Math.floor(clock.now() / 1000) - 60) }
   const items = new Map(['a', 'b', 'c'].map((pk) => [pk, { pk: { S: pk }, sk: { S: '1' }, expiresAt }]))
+  /** How many more times the deletion of a partition key fails. */
   const failing = new Map<string, number>()
   const table: DynamoDbEngine = {
     shared: false,
@@ -35,7 +28,7 @@ async function start(): Promise<Subject> {
         failing.set(pk, left - 1)
         throw new AwsError('InternalServerError', `${pk} cannot be deleted`, 500)
       }
-      // Those that go through take longer than the one that fails.
+      // Successful deletions finish after the failed one.
       await turn()
       items.delete(pk)
       engine.write({ eventName: 'REMOVE', keys: input.Key, oldImage: input.Key })
@@ -57,11 +50,12 @@ async function start(): Promise<Subject> {
   onTestFinished(() => sweep.stop())
   timeToLive.provision('orders', 'expiresAt')
   return {
-    ...world,
+    ...setup,
     items,
     failing,
+    /** The partition key and the identity type of each stream record. */
     removed: () =>
-      world.stream.log
+      setup.stream.log
         .shards()
         .flatMap((shard) => shard.after(0n, 100))
         .map(({ record }) => [Object(record['dynamodb']).Keys.pk.S, Object(record['userIdentity']).Type])
@@ -69,23 +63,25 @@ async function start(): Promise<Subject> {
   }
 }
 
-it('tells of the deletions that went through by whom they were, although one failed', async () => {
-  const { clock, failing, removed, write, recorder } = await start()
-  failing.set('a', 1)
-  await clock.advance('61m')
-  // Whatever is left in the engine's stream comes now, as anybody's.
-  await write()
-  expect(removed()).toEqual([
-    ['b', 'Service'],
-    ['c', 'Service'],
-  ])
-  expect(recorder.warnings).toEqual([expect.stringContaining('a cannot be deleted')])
-})
+describe('ExpirySweep', () => {
+  it("marks the successful deletions with the service's identity even if another one fails", async () => {
+    const { clock, failing, removed, write, recorder } = await setUp()
+    failing.set('a', 1)
+    await clock.advance('61m')
+    // Flush the engine's stream. A record that was still there would lack the service's identity.
+    await write()
+    expect(removed()).toEqual([
+      ['b', 'Service'],
+      ['c', 'Service'],
+    ])
+    expect(recorder.warnings).toEqual([expect.stringContaining('a cannot be deleted')])
+  })
 
-it('tries again what could not be deleted, also if nobody writes to the table', async () => {
-  const { clock, failing, items, removed } = await start()
-  failing.set('a', 2)
-  await clock.advance('6h')
-  expect([...items.keys()]).toEqual([])
-  expect(removed()).toEqual(['a', 'b', 'c'].map((pk) => [pk, 'Service']))
+  it('retries a failed deletion even if the table gets no more writes', async () => {
+    const { clock, failing, items, removed } = await setUp()
+    failing.set('a', 2)
+    await clock.advance('6h')
+    expect([...items.keys()]).toEqual([])
+    expect(removed()).toEqual(['a', 'b', 'c'].map((pk) => [pk, 'Service']))
+  })
 })

@@ -12,8 +12,8 @@ import { TABLE } from '../../../support/local/templates.js'
 const item = (sk: string) => ({ pk: { S: 'a' }, sk: { S: sk }, stock: { N: '1' } })
 const ALL_OLD = { ReturnValuesOnConditionCheckFailure: 'ALL_OLD' } as const
 
-it('a statement whose condition fails returns the item, if it asks for it and the item exists', async () => {
-  // An empty endpoint selects the bundled engine, which leaves these items out.
+it('a statement whose condition fails returns the existing item if it asks for ALL_OLD', async () => {
+  // An empty endpoint selects the bundled engine. It omits these items, so the local cloud has to add them.
   const cloud = await startCloud({ Table: TABLE }, { dynamodbEndpoint: '' })
   const client = new DynamoDBClient(cloud.clientConfig)
   const TableName = cloud.physicalId('Table')

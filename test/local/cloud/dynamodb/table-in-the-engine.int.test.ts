@@ -44,7 +44,7 @@ async function firstRecords(cloud: LocalCloud, streamArn: string): Promise<reado
   return []
 }
 
-describe('a table of the template', () => {
+describe('a table from the template', () => {
   it('exists with its keys, index, stream and time to live', async () => {
     const cloud = await startCloud({ Table: TABLE }, { region: 'eu-west-1' })
     const client = new DynamoDBClient(cloud.clientConfig)
@@ -72,7 +72,7 @@ describe('a table of the template', () => {
     const streamArn = cloud.attribute('Table', 'StreamArn')
     expect(streamArn).toMatch(/^arn:aws:dynamodb:eu-west-1:000000000000:table\/.+\/stream\/.+$/)
 
-    // What looks like an engine's name in an item is the user's and stays.
+    // Text in an item is the user's data and must not change, even if it looks like the engine's region.
     const text = '"awsRegion":"dynoxide" and arn:aws:dynamodb:dynoxide:000000000000:table/x, 🎉'
     const Item = { ...key, awsRegion: { S: 'ddblocal' }, text: { S: text } }
     await client.send(new PutItemCommand({ TableName: cloud.physicalId('Table'), Item }))
@@ -112,7 +112,7 @@ describe('a table of the template', () => {
     expect(items).toEqual([{ ...key, obShard: { S: 'P' }, obDue: { S: '1' } }])
   })
 
-  it('takes bodies larger than a function payload', async () => {
+  it("accepts a request larger than Lambda's payload limit", async () => {
     const cloud = await startCloud({ Table: TABLE })
     const client = new DynamoDBClient(cloud.clientConfig)
     const TableName = cloud.physicalId('Table')
@@ -127,7 +127,7 @@ describe('a table of the template', () => {
     expect(responses?.filter(({ Error: error }) => error !== undefined)).toEqual([])
   })
 
-  // AWS refuses the whole batch, so code must never put one item into a batch twice: an engine has to show it.
+  // AWS refuses the whole batch. The engine must too, or tests would miss code that repeats an item.
   it('refuses the same item twice in one batch of statements', async () => {
     const cloud = await startCloud({ Table: TABLE })
     const client = new DynamoDBClient(cloud.clientConfig)
@@ -143,7 +143,7 @@ describe('a table of the template', () => {
     })
   })
 
-  it('makes AWS::DynamoDB::Table with provisioned throughput and a local index', async () => {
+  it('can be an AWS::DynamoDB::Table with provisioned throughput and a local index', async () => {
     const cloud = await startCloud({
       Table: {
         Type: 'AWS::DynamoDB::Table',

@@ -7,9 +7,7 @@ import {
 } from '../../../../local/cloud/lambda/event-source-mapping/queue/batches.js'
 import { ManualClock } from './manual-clock.js'
 
-interface Script {
-  readonly collect: () => Promise<readonly string[]>
-  readonly stopping: AbortController
+interface Calls {
   /** How many messages each receive asked for. */
   readonly receives: number[]
   readonly deleted: string[]
@@ -18,9 +16,9 @@ interface Script {
 
 const bodiesOf = (messages: readonly Message[]): string[] => messages.map(({ Body }) => Body ?? '')
 
-/** A queue that answers each receive as told: bodies, an error, or what a function does. */
-function scripted(
-  answers: readonly (
+/** A collector whose queue responds to each receive with the next entry: bodies, an error, or a function's result. */
+function setUp(
+  responses: readonly (
     | readonly string[]
     | Error
     | ((
@@ -30,11 +28,11 @@ function scripted(
       ) => readonly string[] | Promise<readonly string[]>)
   )[],
   settings: Partial<CollectorSettings> = {},
-): Script {
+) {
   const clock = new ManualClock()
   const stopping = new AbortController()
-  const left = [...answers]
-  const script: Pick<Script, 'receives' | 'deleted' | 'released'> = {
+  const remaining = [...responses]
+  const calls: Calls = {
     receives: [],
     deleted: [],
     released: [],
@@ -49,46 +47,46 @@ function scripted(
     },
     {
       receive: async (maximum, signal) => {
-        script.receives.push(maximum)
-        const answer = left.shift()
-        if (answer === undefined) throw new Error('one receive too many')
-        if (answer instanceof Error) throw answer
-        const bodies = typeof answer === 'function' ? await answer(clock, stopping, signal) : answer
+        calls.receives.push(maximum)
+        const response = remaining.shift()
+        if (response === undefined) throw new Error('one receive too many')
+        if (response instanceof Error) throw response
+        const bodies = typeof response === 'function' ? await response(clock, stopping, signal) : response
         return bodies.map((Body) => ({ Body }))
       },
       delete: async (messages) => {
-        script.deleted.push(...bodiesOf(messages))
+        calls.deleted.push(...bodiesOf(messages))
         return messages.length
       },
-      release: async (messages) => void script.released.push(...bodiesOf(messages)),
+      release: async (messages) => void calls.released.push(...bodiesOf(messages)),
     },
     clock,
     { count: () => undefined },
   )
-  return { ...script, stopping, collect: async () => bodiesOf(await collector.collect(stopping.signal)) }
+  return { ...calls, stopping, collect: async () => bodiesOf(await collector.collect(stopping.signal)) }
 }
 
-describe('without a window', () => {
-  it('a batch is what one receive gives', async () => {
-    const { collect, receives } = scripted([['a', 'b']], { batchSize: 5 })
+describe('BatchCollector without a batching window', () => {
+  it('returns the messages of one receive', async () => {
+    const { collect, receives } = setUp([['a', 'b']], { batchSize: 5 })
     expect(await collect()).toEqual(['a', 'b'])
     expect(receives).toEqual([5])
   })
 
-  it('receives go on until there is something', async () => {
-    expect(await scripted([[], [], ['a']]).collect()).toEqual(['a'])
+  it('keeps receiving until there is a message', async () => {
+    expect(await setUp([[], [], ['a']]).collect()).toEqual(['a'])
   })
 })
 
-describe('with a window', () => {
-  it('receives go on until the batch is full', async () => {
-    const { collect, receives } = scripted([['a', 'b'], ['c']], { batchSize: 3, batchingWindowSeconds: 60 })
+describe('BatchCollector with a batching window', () => {
+  it('keeps receiving until the batch is full', async () => {
+    const { collect, receives } = setUp([['a', 'b'], ['c']], { batchSize: 3, batchingWindowSeconds: 60 })
     expect(await collect()).toEqual(['a', 'b', 'c'])
     expect(receives).toEqual([3, 1])
   })
 
-  it('begins with the first message, and ends after its time, in the middle of a receive', async () => {
-    const { collect, receives } = scripted(
+  it('starts the window at the first message, and aborts a receive when the window ends', async () => {
+    const { collect, receives } = setUp(
       [
         (clock) => {
           clock.advance(3_600_000)
@@ -99,9 +97,9 @@ describe('with a window', () => {
           return ['b']
         },
         async (clock, _stop, signal) => {
-          const hungUp = new Promise((resolve) => signal.addEventListener('abort', resolve))
+          const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve))
           clock.advance(1)
-          await hungUp
+          await aborted
           return []
         },
       ],
@@ -111,42 +109,44 @@ describe('with a window', () => {
     expect(receives).toEqual([10, 9, 8])
   })
 
-  it('is not waited for when the batch has as many bytes as an invocation takes', async () => {
-    const { collect } = scripted([['x'.repeat(1_000_000)], ['x'.repeat(6_000_000)]], {
+  it('returns early when the batch reaches the payload limit', async () => {
+    const { collect } = setUp([['x'.repeat(1_000_000)], ['x'.repeat(6_000_000)]], {
       batchingWindowSeconds: 300,
     })
     expect((await collect()).map(({ length }) => length)).toEqual([1_000_000, 6_000_000])
   })
 
-  it('an error ends it with what is there', async () => {
-    const { collect } = scripted([['a'], new Error('down')], { batchingWindowSeconds: 10 })
+  it('returns the collected messages when a later receive fails', async () => {
+    const { collect } = setUp([['a'], new Error('down')], { batchingWindowSeconds: 10 })
     expect(await collect()).toEqual(['a'])
   })
 })
 
-it('an error without a message is thrown', async () => {
-  await expect(scripted([new Error('down')]).collect()).rejects.toThrow('down')
+describe('BatchCollector', () => {
+  it('throws when a receive fails before any message was collected', async () => {
+    await expect(setUp([new Error('down')]).collect()).rejects.toThrow('down')
+  })
+
+  it('deletes filtered-out messages, which neither fill the batch nor start the window', async () => {
+    const { collect, deleted } = setUp(
+      [
+        (clock) => {
+          clock.advance(60_000)
+          return ['{"a":2}']
+        },
+        ['{"a":1}', '{"a":2}'],
+        ['{"a":1}'],
+      ],
+      { batchSize: 2, batchingWindowSeconds: 30, filters: [compilePattern({ body: { a: [1] } })] },
+    )
+    expect(await collect()).toEqual(['{"a":1}', '{"a":1}'])
+    expect(deleted).toEqual(['{"a":2}', '{"a":2}'])
+  })
 })
 
-it('messages that no filter lets through are deleted, and do not fill the batch or begin the window', async () => {
-  const { collect, deleted } = scripted(
-    [
-      (clock) => {
-        clock.advance(60_000)
-        return ['{"a":2}']
-      },
-      ['{"a":1}', '{"a":2}'],
-      ['{"a":1}'],
-    ],
-    { batchSize: 2, batchingWindowSeconds: 30, filters: [compilePattern({ body: { a: [1] } })] },
-  )
-  expect(await collect()).toEqual(['{"a":1}', '{"a":1}'])
-  expect(deleted).toEqual(['{"a":2}', '{"a":2}'])
-})
-
-describe('when the mapping is disabled', () => {
-  it('what was received is given back', async () => {
-    const { collect, released } = scripted(
+describe('BatchCollector of a disabled mapping', () => {
+  it('releases the messages that it has received', async () => {
+    const { collect, released } = setUp(
       [
         ['a'],
         (_clock, stop) => {
@@ -160,8 +160,8 @@ describe('when the mapping is disabled', () => {
     expect(released).toEqual(['a', 'b'])
   })
 
-  it('nothing more is received', async () => {
-    const { collect, stopping, receives } = scripted([])
+  it('receives no more messages', async () => {
+    const { collect, stopping, receives } = setUp([])
     stopping.abort()
     expect(await collect()).toEqual([])
     expect(receives).toEqual([])

@@ -1,17 +1,5 @@
-import { afterEach, describe, expect, it } from 'vitest'
-import { createFunction, type FixtureOptions, type FunctionFixture } from './function-fixture.js'
-
-const fixtures: FunctionFixture[] = []
-
-async function start(source: string, options: Omit<FixtureOptions, 'files'> = {}): Promise<FunctionFixture> {
-  const fixture = await createFunction({ ...options, files: { 'index.mjs': source } })
-  fixtures.push(fixture)
-  return fixture
-}
-
-afterEach(async () => {
-  await Promise.all(fixtures.splice(0).map((fixture) => fixture.end()))
-})
+import { describe, expect, it } from 'vitest'
+import { setUpFunction } from './function-fixture.js'
 
 const COUNTER = `
   let calls = 0
@@ -19,7 +7,7 @@ const COUNTER = `
   export const handler = async () => ({ calls: ++calls, loaded: globalThis.loaded })
 `
 
-/** Says that it runs, then waits for ever. */
+/** If the event has `wait`, this handler logs a line and then waits forever. */
 const ENDLESS = `
   export const handler = async (event) => {
     if (event.wait) { console.log('waiting ' + event.wait); await new Promise((resolve) => setInterval(resolve, 1e9)) }
@@ -27,10 +15,10 @@ const ENDLESS = `
   }
 `
 
-describe('environment variables', () => {
-  it('are those of the template and of Lambda, nothing of the shell', async () => {
+describe("a function's environment variables", () => {
+  it('come from the template and from Lambda, never from the shell', async () => {
     process.env['SHELL_SECRET'] = 'leaks'
-    const { invoke, folder } = await start('export const handler = async () => process.env', {
+    const { invoke, folder } = await setUpFunction('export const handler = async () => process.env', {
       properties: { Environment: { Variables: { TABLE: 'orders', AWS_REGION: 'ignored' } } },
     })
     const environment = await invoke({})
@@ -66,7 +54,7 @@ describe('environment variables', () => {
   })
 
   it('are not shared between environments', async () => {
-    const { lambda, logLine } = await start(`
+    const { lambda, logLine } = await setUpFunction(`
       export const handler = async ({ wait }) => {
         const before = process.env.MARK
         process.env.MARK = 'set'
@@ -81,21 +69,21 @@ describe('environment variables', () => {
     await first
   })
 
-  it('give each invocation its own trace id', async () => {
-    const { invoke } = await start('export const handler = async () => process.env._X_AMZN_TRACE_ID')
+  it('have a new trace ID for each invocation', async () => {
+    const { invoke } = await setUpFunction('export const handler = async () => process.env._X_AMZN_TRACE_ID')
     expect(await invoke({})).not.toBe(await invoke({}))
   })
 })
 
-describe('reuse', () => {
-  it('keeps an environment warm', async () => {
-    const { invoke } = await start(COUNTER)
+describe('concurrent and repeated invocations', () => {
+  it('reuse a warm environment', async () => {
+    const { invoke } = await setUpFunction(COUNTER)
     expect(await invoke({})).toEqual({ calls: 1, loaded: 1 })
     expect(await invoke({})).toEqual({ calls: 2, loaded: 1 })
   })
 
-  it('keeps it after an error of the handler', async () => {
-    const { lambda, invoke } = await start(`
+  it('reuse the environment after the handler threw', async () => {
+    const { lambda, invoke } = await setUpFunction(`
       let calls = 0
       export const handler = async ({ fail }) => { calls += 1; if (fail) throw new TypeError('bad event'); return calls }`)
     const { outcome } = await lambda.invoke('{"fail":true}')
@@ -110,8 +98,8 @@ describe('reuse', () => {
     expect(await invoke({})).toBe(2)
   })
 
-  it('starts a second environment while the first is busy, never two invocations in one', async () => {
-    const { lambda, logLine } = await start(ENDLESS)
+  it('get a second environment while the first is busy', async () => {
+    const { lambda, logLine } = await setUpFunction(ENDLESS)
     const busy = lambda.invoke('{"wait":"here"}')
     await logLine('waiting here')
     expect((await lambda.invoke('{}')).outcome).toEqual({ kind: 'response', payload: '"done"' })
@@ -119,8 +107,8 @@ describe('reuse', () => {
     await busy
   })
 
-  it('lets invocations wait in line when no more environments may start', async () => {
-    const { lambda, logLine } = await start(ENDLESS, { maximumEnvironments: 1 })
+  it('wait in line when no more environments may start', async () => {
+    const { lambda, logLine } = await setUpFunction(ENDLESS, { maximumEnvironments: 1 })
     const busy = lambda.invoke('{"wait":"a"}')
     await logLine('waiting a')
     const next = lambda.invoke('{}')
@@ -129,8 +117,10 @@ describe('reuse', () => {
     expect((await next).outcome).toEqual({ kind: 'response', payload: '"done"' })
   })
 
-  it('throttles above the reserved concurrency', async () => {
-    const { lambda, logLine } = await start(ENDLESS, { properties: { ReservedConcurrentExecutions: 1 } })
+  it('are throttled above the reserved concurrency', async () => {
+    const { lambda, logLine } = await setUpFunction(ENDLESS, {
+      properties: { ReservedConcurrentExecutions: 1 },
+    })
     const busy = lambda.invoke('{"wait":"a"}')
     await logLine('waiting a')
     await expect(lambda.invoke('{}')).rejects.toMatchObject({
@@ -142,9 +132,9 @@ describe('reuse', () => {
   })
 })
 
-describe('time-out', () => {
-  it('ends the worker; the next invocation gets a fresh environment', async () => {
-    const { clock, lambda, logLine, invoke } = await start(
+describe("a function's timeout", () => {
+  it('kills the worker, and the next invocation gets a fresh environment', async () => {
+    const { clock, lambda, logLine, invoke } = await setUpFunction(
       `let calls = 0
        export const handler = async ({ spin }) => { calls += 1; if (spin) { console.log('spinning'); for (;;); } return calls }`,
       { properties: { Timeout: 7 } },
@@ -165,54 +155,56 @@ describe('time-out', () => {
     expect(await invoke({})).toBe(1)
   })
 
-  it('also ends a module that never finishes loading', async () => {
-    const { clock, lambda } = await start('await new Promise(() => {}); export const handler = async () => 1')
+  it('also stops a module that never finishes loading', async () => {
+    const { clock, lambda } = await setUpFunction(
+      'await new Promise(() => {}); export const handler = async () => 1',
+    )
     const invocation = lambda.invoke('{}')
     await clock.advance('40s')
     expect((await invocation).outcome).toMatchObject({ error: { errorType: 'Sandbox.Timedout' } })
   })
 
-  it('tells the handler how much time remains', async () => {
-    const { invoke } = await start('export const handler = async (e, c) => c.getRemainingTimeInMillis()')
+  it('shows in getRemainingTimeInMillis', async () => {
+    const { invoke } = await setUpFunction(
+      'export const handler = async (e, c) => c.getRemainingTimeInMillis()',
+    )
     const remaining = await invoke({})
     expect(remaining).toBeGreaterThan(20_000)
     expect(remaining).toBeLessThanOrEqual(30_000)
   })
 })
 
-describe('crash', () => {
+describe('a crash of a function', () => {
   it.each([
-    ['process.exit', 'process.exit(3)', 'Runtime.ExitError', 'Runtime exited with error: exit status 3'],
+    ['process.exit(3)', 'process.exit(3)', 'Runtime.ExitError', 'Runtime exited with error: exit status 3'],
     ['process.exit(0)', 'process.exit(0)', 'Runtime.ExitError', 'Runtime exited with error: exit status 0'],
-    ['a signal to itself', "process.kill(process.pid, 'SIGKILL')", 'Runtime.ExitError', 'signal: killed'],
+    ['SIGKILL', "process.kill(process.pid, 'SIGKILL')", 'Runtime.ExitError', 'signal: killed'],
+    ['an uncaught exception', "setImmediate(() => { throw new RangeError('later') })", 'RangeError', 'later'],
     [
-      'an exception nobody caught',
-      "setImmediate(() => { throw new RangeError('later') })",
-      'RangeError',
-      'later',
-    ],
-    [
-      'a rejection nobody caught',
+      'an unhandled rejection',
       "void Promise.reject(new Error('lost'))",
       'Runtime.UnhandledPromiseRejection',
       'lost',
     ],
-  ])('%s ends the invocation, not the local cloud', async (_name, statement, errorType, message) => {
-    const { lambda, invoke } = await start(`
+  ])(
+    'fails the invocation and replaces the environment after %s',
+    async (_name, statement, errorType, message) => {
+      const { lambda, invoke } = await setUpFunction(`
       let calls = 0
       export const handler = async ({ crash }) => {
         calls += 1
         if (crash) { ${statement}; await new Promise((resolve) => setInterval(resolve, 1e9)) }
         return calls
       }`)
-    expect(await invoke({})).toBe(1)
-    const { outcome } = await lambda.invoke('{"crash":true}')
-    expect(outcome).toMatchObject({ error: { errorType, errorMessage: expect.stringContaining(message) } })
-    expect(await invoke({})).toBe(1)
-  })
+      expect(await invoke({})).toBe(1)
+      const { outcome } = await lambda.invoke('{"crash":true}')
+      expect(outcome).toMatchObject({ error: { errorType, errorMessage: expect.stringContaining(message) } })
+      expect(await invoke({})).toBe(1)
+    },
+  )
 
-  it('kill ends every environment at once, in the middle of an invocation', async () => {
-    const { lambda, logLine, invoke } = await start(ENDLESS)
+  it('fails all running invocations when the function is killed', async () => {
+    const { lambda, logLine, invoke } = await setUpFunction(ENDLESS)
     const first = lambda.invoke('{"wait":"one"}')
     const second = lambda.invoke('{"wait":"two"}')
     await Promise.all([logLine('waiting one'), logLine('waiting two')])
@@ -228,8 +220,8 @@ describe('crash', () => {
     expect(await invoke({})).toBe('done')
   })
 
-  it('a function that takes more memory than it has ends alone', async () => {
-    const { lambda } = await start(
+  it('is reported as Runtime.OutOfMemory when the function exceeds its memory', async () => {
+    const { lambda } = await setUpFunction(
       `export const handler = async () => { const all = []; for (;;) all.push(new Array(1e5).fill({ a: 1 })) }`,
       { properties: { MemorySize: 128 } },
     )
@@ -237,9 +229,9 @@ describe('crash', () => {
   })
 })
 
-describe('context and logs', () => {
-  it('has the documented members', async () => {
-    const { lambda } = await start(
+describe('an invocation', () => {
+  it('passes the event and the documented context to the handler', async () => {
+    const { lambda } = await setUpFunction(
       'export const handler = async (event, { getRemainingTimeInMillis, ...context }) => ({ event, context })',
     )
     const { requestId, outcome } = await lambda.invoke('{"a":[1]}')
@@ -258,8 +250,8 @@ describe('context and logs', () => {
     })
   })
 
-  it('has every line before the invocation ends, from stdout and stderr, in order', async () => {
-    const { invoke, logLines } = await start(`
+  it('logs all lines of stdout and stderr in order before it returns', async () => {
+    const { invoke, logLines } = await setUpFunction(`
       export const handler = async () => {
         console.log('one\\ntwo'); console.error('three'); process.stdout.write(new TextEncoder().encode('föur\\n'))
       }`)
@@ -267,8 +259,8 @@ describe('context and logs', () => {
     expect(logLines).toEqual(['one', 'two', 'three', 'föur'])
   })
 
-  it('logs why an invocation failed', async () => {
-    const { lambda, logLines } = await start(
+  it('logs the error that the handler threw', async () => {
+    const { lambda, logLines } = await setUpFunction(
       "export const handler = async () => { throw new Error('no luck') }",
     )
     const { requestId } = await lambda.invoke('{}')
@@ -278,36 +270,36 @@ describe('context and logs', () => {
   })
 })
 
-describe('payloads', () => {
+describe("a function's payload check", () => {
   it('refuses a request over 6 MB', async () => {
-    const { lambda } = await start(COUNTER)
+    const { lambda } = await setUpFunction(COUNTER)
     await expect(lambda.invoke(JSON.stringify('x'.repeat(6 * 1024 * 1024)))).rejects.toMatchObject({
       code: 'RequestTooLargeException',
       statusCode: 413,
     })
   })
 
-  it('refuses what is not JSON', async () => {
-    const { lambda } = await start(COUNTER)
+  it('refuses a request that is not JSON', async () => {
+    const { lambda } = await setUpFunction(COUNTER)
     await expect(lambda.invoke('{')).rejects.toMatchObject({ code: 'InvalidRequestContentException' })
   })
 
   it.each([
     ['over 6 MB', "'x'.repeat(6 * 1024 * 1024)", 'Function.ResponseSizeTooLarge'],
     ['a BigInt', '1n', 'Error'],
-    ['a circle', '(() => { const a = {}; a.a = a; return a })()', 'Error'],
+    ['circular', '(() => { const a = {}; a.a = a; return a })()', 'Error'],
   ])('turns a response that is %s into an error', async (_name, expression, errorType) => {
-    const { lambda } = await start(`export const handler = async () => (${expression})`)
+    const { lambda } = await setUpFunction(`export const handler = async () => (${expression})`)
     expect((await lambda.invoke('{}')).outcome).toMatchObject({ kind: 'error', error: { errorType } })
   })
 
-  it.each(['undefined', '() => 1'])('answers null for %s', async (expression) => {
-    const { invoke } = await start(`export const handler = async () => (${expression})`)
+  it.each(['undefined', '() => 1'])('responds with null if the handler returns %s', async (expression) => {
+    const { invoke } = await setUpFunction(`export const handler = async () => (${expression})`)
     expect(await invoke({})).toBeNull()
   })
 
-  it('reports a thrown value that is no Error by its type', async () => {
-    const { lambda } = await start("export const handler = async () => { throw 'text' }")
+  it('reports the type of a thrown value that is not an Error', async () => {
+    const { lambda } = await setUpFunction("export const handler = async () => { throw 'text' }")
     expect((await lambda.invoke('{}')).outcome).toEqual({
       kind: 'error',
       error: { errorType: 'string', errorMessage: 'text', trace: [] },
@@ -315,8 +307,8 @@ describe('payloads', () => {
   })
 })
 
-it('stop ends what runs and refuses what comes after', async () => {
-  const { lambda, logLine } = await start(ENDLESS)
+it('stopping a function fails its running invocations and refuses new ones', async () => {
+  const { lambda, logLine } = await setUpFunction(ENDLESS)
   const busy = lambda.invoke('{"wait":"a"}')
   await logLine('waiting a')
   await lambda.stop()

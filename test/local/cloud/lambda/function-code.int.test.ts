@@ -23,7 +23,7 @@ const exporting = (value: string) => `exports.value = '${value}'`
 const MODULES = ['shared', 'own', 'replaced', 'versioned', 'dependent', '/opt/nodejs/utils.js']
 const EXPECTED = ['layer', 'function', 'later layer', 'node24', 'later layer', 'utils']
 
-async function app(utils: string, more = {}): Promise<WrittenAssembly> {
+async function writeApp(utils: string, more = {}): Promise<WrittenAssembly> {
   const resources = {
     Base: layer(`base-${utils}`),
     Later: layer('later'),
@@ -87,7 +87,7 @@ let assembly: WrittenAssembly
 let cloud: LocalCloud
 
 beforeAll(async () => {
-  assembly = await app('utils')
+  assembly = await writeApp('utils')
   cloud = await startEnforcedCloud({ assembly: assembly.directory })
 })
 
@@ -96,50 +96,50 @@ afterAll(async () => {
   await assembly.remove()
 })
 
-async function result(name: string, payload: unknown = {}): Promise<unknown> {
+async function invoke(name: string, payload: unknown = {}): Promise<unknown> {
   const invoked = await cloud.invoke(name, payload)
   return invoked.kind === 'success' ? invoked.payload : invoked.errorMessage
 }
 
-it.each(['Requires', 'Imports'])("a function that %s modules finds them in Lambda's order", async (name) => {
-  expect(await result(name, MODULES)).toEqual(EXPECTED)
+it.each(['Requires', 'Imports'])("the function `%s` finds modules in Lambda's search order", async (name) => {
+  expect(await invoke(name, MODULES)).toEqual(EXPECTED)
 })
 
 it('a function and a layer can be zip files', async () => {
-  expect(await result('FromZip')).toBe('zipped')
+  expect(await invoke('FromZip')).toBe('zipped')
 })
 
-it('inline code runs, and has the AWS SDK', async () => {
-  expect(await result('Inline')).toBe(cloud.accountId)
+it('inline code can load the AWS SDK', async () => {
+  expect(await invoke('Inline')).toBe(cloud.accountId)
 })
 
-it("a layer from an ARN is skipped with a line, and the function gets no other's layers", async () => {
+it("a layer given by ARN is skipped with a warning, and other functions' layers stay hidden", async () => {
   expect(cloud.warnings()).toContain(
-    `Skipped layer ${FOREIGN_LAYER} of function Foreign: its code is not in the app.`,
+    `Skipped layer ${FOREIGN_LAYER} of function Foreign: its code is not in the writeApp.`,
   )
   for (const name of ['shared', '/opt/nodejs/utils.js'])
-    expect(await result('Foreign', { name })).toContain(`Cannot find module '${name}'`)
+    expect(await invoke('Foreign', { name })).toContain(`Cannot find module '${name}'`)
 })
 
 it.each(['its runtime is python3.13', 'it is a container image', 'is in a bucket, not in the app'])(
-  'a function is skipped when %s',
+  'a function is skipped with the warning `%s`',
   (reason) => {
     expect(cloud.warnings().join('\n')).toContain(reason)
   },
 )
 
-it('a deployment gives functions a changed layer, and an unchanged one whose first assembly is gone', async () => {
-  const next = await app('changed', { Added: functionResource('requires', layers('Later')) })
+it('a deployment updates a changed layer, and keeps an unchanged layer whose old assembly is gone', async () => {
+  const next = await writeApp('changed', { Added: functionResource('requires', layers('Later')) })
   onTestFinished(next.remove)
   await rm(join(assembly.directory, 'asset.later'), { recursive: true })
   await cloud.deploy(next.directory)
   expect(cloud.physicalId('Base')).toMatch(/:layer:Base:2$/)
-  expect(await result('Imports', ['/opt/nodejs/utils.js'])).toEqual(['changed'])
-  expect(await result('Added', ['replaced'])).toEqual(['later layer'])
+  expect(await invoke('Imports', ['/opt/nodejs/utils.js'])).toEqual(['changed'])
+  expect(await invoke('Added', ['replaced'])).toEqual(['later layer'])
 })
 
-it('the temporary files go when the cloud stops', async () => {
-  const folder = String(await result('Folder'))
+it('temporary code folders are removed when the cloud stops', async () => {
+  const folder = String(await invoke('Folder'))
   expect(existsSync(folder)).toBe(true)
   await cloud.stop()
   expect(existsSync(folder)).toBe(false)

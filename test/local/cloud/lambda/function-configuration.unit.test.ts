@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { functionConfiguration } from '../../../../local/cloud/lambda/function/function-configuration.js'
 
 const IDENTITY = { functionName: 'f', functionArn: 'arn:f', logicalId: 'F', taskRoot: 'asset' }
@@ -6,10 +6,12 @@ const IDENTITY = { functionName: 'f', functionArn: 'arn:f', logicalId: 'F', task
 const timeoutOf = (Timeout: number): number =>
   functionConfiguration({ Runtime: 'nodejs24.x', Handler: 'index.handler', Timeout }, IDENTITY).timeoutSeconds
 
-it.each([1, 901, 1800])('accepts a timeout of %i seconds', (seconds) => {
-  expect(timeoutOf(seconds)).toBe(seconds)
-})
+describe('functionConfiguration', () => {
+  it.each([1, 901, 1800])('accepts a timeout of %i seconds', (seconds) => {
+    expect(timeoutOf(seconds)).toBe(seconds)
+  })
 
-it.each([0, 1801])('rejects a timeout of %i seconds', (seconds) => {
-  expect(() => timeoutOf(seconds)).toThrow('`Timeout`')
+  it.each([0, 1801])('rejects a timeout of %i seconds', (seconds) => {
+    expect(() => timeoutOf(seconds)).toThrow('`Timeout`')
+  })
 })

@@ -1,12 +1,13 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { onTestFinished } from 'vitest'
 import { functionConfiguration } from '../../../../local/cloud/lambda/function/function-configuration.js'
 import { LambdaFunction } from '../../../../local/cloud/lambda/function/lambda-function.js'
 import { Activity, HeldCalls } from '../../../../local/cloud/time/activity.js'
 import { VirtualClock } from '../../../../local/cloud/time/virtual-clock.js'
 
-export interface FunctionFixture {
+export interface FunctionSetup {
   readonly lambda: LambdaFunction
   readonly clock: VirtualClock
   readonly activity: Activity
@@ -15,21 +16,22 @@ export interface FunctionFixture {
   /** Resolves with the first log line that contains the text, past or future. */
   readonly logLine: (containing: string) => Promise<string>
   readonly invoke: (event: unknown) => Promise<unknown>
-  readonly end: () => Promise<void>
 }
 
-export interface FixtureOptions {
-  /** File name to content, in the function's code folder. */
-  readonly files: Readonly<Record<string, string>>
-  /** Over those of a plain Node.js function whose handler is `index.handler`. */
+export interface FunctionOptions {
+  /** Overrides the properties of a plain Node.js function whose handler is `index.handler`. */
   readonly properties?: Readonly<Record<string, unknown>>
   readonly maximumEnvironments?: number
 }
 
-/** A function from source text, in a folder of its own. */
-export async function createFunction(options: FixtureOptions): Promise<FunctionFixture> {
+/** Creates a function in a temporary folder, and removes it after the test. `code` is its `index.mjs`, or its files. */
+export async function setUpFunction(
+  code: string | Readonly<Record<string, string>>,
+  options: FunctionOptions = {},
+): Promise<FunctionSetup> {
   const folder = await mkdtemp(join(tmpdir(), 'function-'))
-  for (const [name, content] of Object.entries(options.files)) await writeFile(join(folder, name), content)
+  const files = typeof code === 'string' ? { 'index.mjs': code } : code
+  for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content)
   const logLines: string[] = []
   const watchers = new Set<() => void>()
   const configuration = functionConfiguration(
@@ -61,6 +63,11 @@ export async function createFunction(options: FixtureOptions): Promise<FunctionF
       },
     },
   })
+  onTestFinished(async () => {
+    await lambda.stop()
+    clock.stop()
+    await rm(folder, { recursive: true })
+  })
   return {
     lambda,
     clock,
@@ -82,11 +89,6 @@ export async function createFunction(options: FixtureOptions): Promise<FunctionF
       const { outcome } = await lambda.invoke(JSON.stringify(event))
       if (outcome.kind === 'error') throw new Error(JSON.stringify(outcome.error))
       return JSON.parse(outcome.payload)
-    },
-    end: async () => {
-      await lambda.stop()
-      clock.stop()
-      await rm(folder, { recursive: true })
     },
   }
 }

@@ -1,24 +1,15 @@
 import { once } from 'node:events'
 import { request } from 'node:http'
-import { afterEach, describe, expect, it } from 'vitest'
-import {
-  type FunctionUrlServer,
-  startFunctionUrl,
-} from '../../../../local/cloud/lambda/function-url/function-url-server.js'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { startFunctionUrl } from '../../../../local/cloud/lambda/function-url/function-url-server.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
-import { createFunction, type FixtureOptions, type FunctionFixture } from './function-fixture.js'
+import { type FunctionOptions, setUpFunction } from './function-fixture.js'
 import { functionResource } from './lambda-resources.js'
 
-interface UrlFixture extends FunctionFixture {
-  readonly url: string
-}
-
-const running: { readonly fixture: FunctionFixture; readonly server: FunctionUrlServer }[] = []
-
-async function start(source: string, options: Omit<FixtureOptions, 'files'> = {}): Promise<UrlFixture> {
-  const fixture = await createFunction({ ...options, files: { 'index.mjs': source } })
+async function setUp(source: string, options: FunctionOptions = {}) {
+  const setup = await setUpFunction(source, options)
   const server = await startFunctionUrl({
-    ...fixture,
+    ...setup,
     authType: () => 'NONE',
     access: {
       accountId: '000000000000',
@@ -26,22 +17,15 @@ async function start(source: string, options: Omit<FixtureOptions, 'files'> = {}
       callerOf: () => ({ kind: 'user', name: 'user' }),
     },
   })
-  running.push({ fixture, server })
-  return { ...fixture, url: server.url }
+  onTestFinished(() => server.stop())
+  return { ...setup, server, url: server.url }
 }
-
-afterEach(async () => {
-  for (const { fixture, server } of running.splice(0)) {
-    await server.stop()
-    await fixture.end()
-  }
-})
 
 const ECHO = 'export const handler = async (event) => event'
 
-describe('the event', () => {
-  it('is a request in payload format 2.0', async () => {
-    const { url, clock } = await start(ECHO)
+describe('the event of a function URL', () => {
+  it('describes the request in payload format 2.0', async () => {
+    const { url, clock } = await setUp(ECHO)
     await clock.advance('3d')
     const before = Math.floor(clock.now())
     const response = await fetch(`${url}orders/1%2F2?b=2&a=x%20y&b=3`, {
@@ -86,8 +70,8 @@ describe('the event', () => {
     })
   })
 
-  it('has no member for what the request has not', async () => {
-    const { url } = await start(ECHO)
+  it('omits the body, cookies and query parameters if the request has none', async () => {
+    const { url } = await setUp(ECHO)
     const event: unknown = await (await fetch(url)).json()
     expect(event).toMatchObject({ rawPath: '/', rawQueryString: '', isBase64Encoded: false })
     expect(event).not.toHaveProperty('body')
@@ -102,8 +86,8 @@ describe('the event', () => {
     ['text/plain', { 'content-encoding': 'gzip' }, true],
     ['text/csv; charset=utf-8', {}, false],
     ['application/cloudevents+json', {}, false],
-  ])('has the body of %s %j as base64: %s', async (type, headers, isBase64Encoded) => {
-    const { url } = await start(ECHO)
+  ])('for content type %s and headers %j, has isBase64Encoded %s', async (type, headers, isBase64Encoded) => {
+    const { url } = await setUp(ECHO)
     const bytes = Buffer.from('some bytes')
     const response = await fetch(url, {
       method: 'PUT',
@@ -117,9 +101,9 @@ describe('the event', () => {
   })
 })
 
-describe('the response', () => {
-  it("has the answer's status, headers, cookies and body", async () => {
-    const { url } = await start(`export const handler = async () => ({
+describe('the response of a function URL', () => {
+  it('has the status, headers, cookies and body that the handler returned', async () => {
+    const { url } = await setUp(`export const handler = async () => ({
       statusCode: 201, headers: { 'X-Number': 3, 'content-type': 'text/plain' }, cookies: ['a=1; Secure', 'b=2'], body: 'made' })`)
     const response = await fetch(url)
     expect(response.status).toBe(201)
@@ -131,20 +115,20 @@ describe('the response', () => {
   })
 
   it('has the bytes of a base64 body', async () => {
-    const { url } = await start(
+    const { url } = await setUp(
       "export const handler = async () => ({ statusCode: 200, body: '/wAB', isBase64Encoded: true })",
     )
     expect([...new Uint8Array(await (await fetch(url)).arrayBuffer())]).toEqual([255, 0, 1])
   })
 
   it('is 502 when the function fails', async () => {
-    const { url } = await start("export const handler = async () => { throw new Error('secret reason') }")
+    const { url } = await setUp("export const handler = async () => { throw new Error('secret reason') }")
     const response = await fetch(url)
     expect([response.status, await response.text()]).toEqual([502, 'Internal Server Error'])
   })
 
-  it('is 502 when the function is killed meanwhile', async () => {
-    const { url, logLine, lambda } = await start(
+  it('is 502 when the function is killed during the request', async () => {
+    const { url, logLine, lambda } = await setUp(
       "export const handler = async () => { console.log('here'); await new Promise((resolve) => setInterval(resolve, 1e9)) }",
     )
     const responding = fetch(url)
@@ -154,7 +138,7 @@ describe('the response', () => {
   })
 
   it('is 429 when the function is throttled', async () => {
-    const { url } = await start(ECHO, { properties: { ReservedConcurrentExecutions: 0 } })
+    const { url } = await setUp(ECHO, { properties: { ReservedConcurrentExecutions: 0 } })
     expect((await fetch(url)).status).toBe(429)
   })
 
@@ -163,20 +147,20 @@ describe('the response', () => {
     // As JSON text a quote takes two bytes.
     ['that is over 6 MB only inside the event', '"'.repeat(4 * 1024 * 1024)],
   ])('is 413 for a body %s', async (_name, body) => {
-    const { url } = await start(ECHO)
+    const { url } = await setUp(ECHO)
     expect((await fetch(url, { method: 'POST', body })).status).toBe(413)
   })
 })
 
-it('stop ends an open connection at once', async () => {
-  const { url, logLine } = await start(
+it('stopping a function URL resets its open connections', async () => {
+  const { url, logLine, server } = await setUp(
     "export const handler = async () => { console.log('here'); await new Promise((resolve) => setInterval(resolve, 1e9)) }",
   )
   const client = request(url)
   const failed = once(client, 'error')
   client.end()
   await logLine('here')
-  await running[0]?.server.stop()
+  await server.stop()
   expect(await failed).toMatchObject([{ code: 'ECONNRESET' }])
 })
 
@@ -187,7 +171,7 @@ describe('AWS::Lambda::Url', () => {
     Properties: { TargetFunctionArn: { 'Fn::GetAtt': ['Echo', 'Arn'] }, ...properties },
   })
 
-  it('has its attributes, and takes unsigned requests as those of the account', async () => {
+  it('has its attributes, and treats unsigned requests as coming from the account', async () => {
     const cloud = await startCloud(
       {
         Echo: functionResource('echo'),

@@ -23,7 +23,6 @@ import { functionResource, logLineOf } from './lambda-resources.js'
 const ASSETS = {
   echo: {
     'index.mjs': `
-      import { writeFileSync, watch, existsSync } from 'node:fs'
       let calls = 0
       export const handler = async (event, context) => {
         calls += 1
@@ -36,41 +35,41 @@ const ASSETS = {
   },
 }
 
-interface Seen {
+interface EchoResult {
   readonly calls: number
   readonly colour?: string
   readonly memory: string
   readonly left: number
 }
 
-async function start(
+async function setUp(
   properties: Readonly<Record<string, unknown>> = {},
   more: Readonly<Record<string, unknown>> = {},
 ): Promise<{
   cloud: LocalCloud
   lambda: LambdaClient
   FunctionName: string
-  seen: (event?: unknown) => Promise<Seen>
+  invoke: (event?: unknown) => Promise<EchoResult>
 }> {
   const cloud = await startCloud({ Echo: functionResource('echo', properties), ...more }, { assets: ASSETS })
   const lambda = new LambdaClient({ ...cloud.clientConfig, maxAttempts: 1 })
   const FunctionName = cloud.physicalId('Echo')
-  const seen = async (event: unknown = {}): Promise<Seen> => {
+  const invoke = async (event: unknown = {}): Promise<EchoResult> => {
     const { Payload: payload } = await lambda.send(
       new InvokeCommand({ FunctionName, Payload: JSON.stringify(event) }),
     )
     return JSON.parse(Buffer.from(payload ?? []).toString())
   }
-  return { cloud, lambda, FunctionName, seen }
+  return { cloud, lambda, FunctionName, invoke }
 }
 
 const notFound = { name: 'ResourceNotFoundException', $metadata: { httpStatusCode: 404 } }
 
 describe('UpdateFunctionConfiguration', () => {
-  it('counts in new execution environments', async () => {
-    const { lambda, FunctionName, seen } = await start({ Environment: { Variables: { COLOUR: 'red' } } })
-    expect(await seen()).toMatchObject({ calls: 1, colour: 'red', memory: '256' })
-    expect((await seen()).calls).toBe(2)
+  it('applies to the next invocation, in a new execution environment', async () => {
+    const { lambda, FunctionName, invoke } = await setUp({ Environment: { Variables: { COLOUR: 'red' } } })
+    expect(await invoke()).toMatchObject({ calls: 1, colour: 'red', memory: '256' })
+    expect((await invoke()).calls).toBe(2)
     const updated = await lambda.send(
       new UpdateFunctionConfigurationCommand({
         FunctionName,
@@ -89,18 +88,18 @@ describe('UpdateFunctionConfiguration', () => {
       LastUpdateStatus: 'Successful',
     })
     await waitUntilFunctionUpdatedV2({ client: lambda, maxWaitTime: 10 }, { FunctionName })
-    const after = await seen()
+    const after = await invoke()
     expect(after).toMatchObject({ calls: 1, colour: 'blue', memory: '512' })
     expect(after.left).toBeGreaterThan(60_000)
   })
 
-  it('leaves an invocation under way as it began', async () => {
-    const { cloud, lambda, FunctionName, seen } = await start({
+  it('does not affect a running invocation', async () => {
+    const { cloud, lambda, FunctionName, invoke } = await setUp({
       Environment: { Variables: { COLOUR: 'red' } },
     })
-    let letGo = (): void => {}
+    let release = (): void => {}
     const held = new Promise<void>((resolve) => {
-      letGo = resolve
+      release = resolve
     })
     cloud.intercept(async (call, next) => {
       if (call.operation === 'GetCallerIdentity') await held
@@ -108,7 +107,7 @@ describe('UpdateFunctionConfiguration', () => {
     })
     const signature = 'AWS4-HMAC-SHA256 Credential=k/20260101/us-east-1/sts/aws4_request, Signature=0'
     const hold = `${cloud.endpoint}/?X-Amz-Credential=${encodeURIComponent(signature.split('Credential=')[1] ?? '')}`
-    const running = seen({ hold })
+    const running = invoke({ hold })
     await logLineOf(cloud, 'holding')
     await lambda.send(
       new UpdateFunctionConfigurationCommand({
@@ -116,13 +115,13 @@ describe('UpdateFunctionConfiguration', () => {
         Environment: { Variables: { COLOUR: 'blue' } },
       }),
     )
-    letGo()
+    release()
     expect((await running).colour).toBe('red')
-    expect(await seen()).toMatchObject({ calls: 1, colour: 'blue' })
+    expect(await invoke()).toMatchObject({ calls: 1, colour: 'blue' })
   })
 
-  it('takes the revision that it is meant for', async () => {
-    const { lambda, FunctionName } = await start()
+  it('refuses an outdated RevisionId', async () => {
+    const { lambda, FunctionName } = await setUp()
     const { RevisionId } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
     const update = (Description: string) =>
       lambda.send(new UpdateFunctionConfigurationCommand({ FunctionName, RevisionId, Description }))
@@ -138,8 +137,8 @@ describe('UpdateFunctionConfiguration', () => {
     ['Timeout', { Timeout: 1801 }],
     ['MemorySize', { MemorySize: 64 }],
     ['Runtime', { Runtime: 'nodejs22.x' as const }],
-  ])('refuses a change by the name of its member: %s', async (member, change) => {
-    const { lambda, FunctionName } = await start()
+  ])('refuses an invalid change of %s, and names the field', async (member, change) => {
+    const { lambda, FunctionName } = await setUp()
     await expect(
       lambda.send(new UpdateFunctionConfigurationCommand({ FunctionName, ...change })),
     ).rejects.toMatchObject({
@@ -150,8 +149,8 @@ describe('UpdateFunctionConfiguration', () => {
 })
 
 describe('reserved concurrency', () => {
-  it('is put, told, counts at once, and is taken away', async () => {
-    const { lambda, FunctionName, seen } = await start()
+  it('can be set, read and deleted, and applies immediately', async () => {
+    const { lambda, FunctionName, invoke } = await setUp()
     const get = async () =>
       (await lambda.send(new GetFunctionConcurrencyCommand({ FunctionName }))).ReservedConcurrentExecutions
     expect(await get()).toBeUndefined()
@@ -160,17 +159,17 @@ describe('reserved concurrency', () => {
     )
     expect(put.ReservedConcurrentExecutions).toBe(0)
     expect(await get()).toBe(0)
-    await expect(seen()).rejects.toMatchObject({ name: 'TooManyRequestsException' })
+    await expect(invoke()).rejects.toMatchObject({ name: 'TooManyRequestsException' })
     const { Concurrency } = await lambda.send(new GetFunctionCommand({ FunctionName }))
     expect(Concurrency).toEqual({ ReservedConcurrentExecutions: 0 })
     const deleted = await lambda.send(new DeleteFunctionConcurrencyCommand({ FunctionName }))
     expect(deleted.$metadata.httpStatusCode).toBe(204)
     expect(await get()).toBeUndefined()
-    expect((await seen()).calls).toBe(1)
+    expect((await invoke()).calls).toBe(1)
   })
 
-  it('leaves 100 of the account unreserved', async () => {
-    const { lambda, FunctionName } = await start(
+  it("must leave 100 of the account's concurrency unreserved", async () => {
+    const { lambda, FunctionName } = await setUp(
       {},
       { Other: functionResource('echo', { ReservedConcurrentExecutions: 500 }) },
     )
@@ -184,10 +183,10 @@ describe('reserved concurrency', () => {
   })
 })
 
-describe('what belongs to a function', () => {
-  it('is told: retries, URL and policy', async () => {
+describe("a function's related settings", () => {
+  it('can be read: retry configuration, URL and policy', async () => {
     const Echo = { Ref: 'Echo' }
-    const { cloud, lambda, FunctionName } = await start(
+    const { cloud, lambda, FunctionName } = await setUp(
       {},
       {
         Retries: {
@@ -242,19 +241,19 @@ describe('what belongs to a function', () => {
     })
   })
 
-  it('is not found where there is nothing', async () => {
-    const { lambda, FunctionName } = await start()
-    const asked = [
+  it('give ResourceNotFoundException if they do not exist', async () => {
+    const { lambda, FunctionName } = await setUp()
+    const requests = [
       lambda.send(new GetFunctionEventInvokeConfigCommand({ FunctionName })),
       lambda.send(new GetFunctionUrlConfigCommand({ FunctionName })),
       lambda.send(new GetPolicyCommand({ FunctionName })),
-      lambda.send(new GetFunctionConcurrencyCommand({ FunctionName: 'nobody' })),
+      lambda.send(new GetFunctionConcurrencyCommand({ FunctionName: 'missing' })),
     ]
-    await Promise.all(asked.map((each) => expect(each).rejects.toMatchObject(notFound)))
+    await Promise.all(requests.map((each) => expect(each).rejects.toMatchObject(notFound)))
   })
 
-  it('are its tags', async () => {
-    const { cloud, lambda } = await start({ Tags: [{ Key: 'team', Value: 'orders' }] })
+  it('include tags, which can be listed, added and removed', async () => {
+    const { cloud, lambda } = await setUp({ Tags: [{ Key: 'team', Value: 'orders' }] })
     const Resource = cloud.attribute('Echo', 'Arn')
     const tags = async () => (await lambda.send(new ListTagsCommand({ Resource }))).Tags
     expect(await tags()).toEqual({ team: 'orders' })

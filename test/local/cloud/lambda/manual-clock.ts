@@ -5,12 +5,12 @@ interface Sleeper {
   readonly wake: () => void
 }
 
-/** Time that stands still until the test moves it. */
+/** A clock that moves only when the test moves it. */
 export class ManualClock implements Clock {
   #now: number
   readonly #sleepers = new Set<Sleeper>()
   readonly #watchers = new Set<() => void>()
-  /** How long each sleeper wanted to sleep, in order. */
+  /** The duration of each sleep, in the order of the calls. */
   readonly sleeps: number[] = []
 
   constructor(start: number = Date.now()) {
@@ -40,19 +40,19 @@ export class ManualClock implements Clock {
     })
   }
 
-  /** How many sleep. */
+  /** The number of pending sleeps. */
   get sleeping(): number {
     return this.#sleepers.size
   }
 
-  /** Wakes in order whoever is due by then. */
+  /** Moves the time, and ends the sleeps that are due, earliest first. */
   advance(milliseconds: number): void {
     this.#now += milliseconds
     const due = [...this.#sleepers].filter(({ until }) => until <= this.#now)
     for (const sleeper of due.sort((a, b) => a.until - b.until)) sleeper.wake()
   }
 
-  /** Waits until somebody sleeps, then moves on to when the first one is due and wakes it. */
+  /** Waits for a sleep, then moves the time to the earliest one and ends it. */
   async wakeNext(): Promise<void> {
     await this.untilSleeping()
     const [first] = [...this.#sleepers].sort((a, b) => a.until - b.until)
@@ -62,8 +62,8 @@ export class ManualClock implements Clock {
   }
 
   /**
-   * Resolves once somebody sleeps, at once if somebody does already.
-   * @param milliseconds for exactly how long from now. @default - any time
+   * Resolves as soon as there is a pending sleep.
+   * @param milliseconds the exact time that the sleep must have left. @default - any time
    */
   async untilSleeping(milliseconds?: number): Promise<void> {
     const isSleeping = (): boolean =>

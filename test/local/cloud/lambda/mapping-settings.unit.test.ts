@@ -12,8 +12,8 @@ const filters = (...patterns: readonly unknown[]): unknown => ({
   Filters: patterns.map((pattern) => ({ Pattern: JSON.stringify(pattern) })),
 })
 
-describe('defaults', () => {
-  it("are Lambda's for a stream", () => {
+describe('mappingSettings defaults', () => {
+  it("match Lambda's for a stream", () => {
     expect(mappingSettings(STREAM)).toMatchObject({
       enabled: true,
       batchSize: 100,
@@ -31,7 +31,7 @@ describe('defaults', () => {
     })
   })
 
-  it("are Lambda's for a queue", () => {
+  it("match Lambda's for a queue", () => {
     expect(mappingSettings(QUEUE)).toMatchObject({
       enabled: true,
       batchSize: 10,
@@ -42,7 +42,7 @@ describe('defaults', () => {
   })
 })
 
-it('takes numbers and booleans as text, as CloudFormation does', () => {
+it('mappingSettings accepts numbers and booleans as strings, like CloudFormation', () => {
   const settings = mappingSettings({
     ...STREAM,
     Enabled: 'false',
@@ -57,7 +57,7 @@ it('takes numbers and booleans as text, as CloudFormation does', () => {
   })
 })
 
-describe('a stream mapping at its bounds', () => {
+describe("mappingSettings at Lambda's limits", () => {
   it.each([
     ['BatchSize', 10_000],
     ['MaximumBatchingWindowInSeconds', 300],
@@ -67,16 +67,16 @@ describe('a stream mapping at its bounds', () => {
     ['MaximumRecordAgeInSeconds', 60],
     ['MaximumRecordAgeInSeconds', 604_800],
     ['MaximumRecordAgeInSeconds', -1],
-  ])('takes %s %i', (name, value) => {
+  ])('accepts %s %i for a stream', (name, value) => {
     expect(() => mappingSettings({ ...STREAM, [name]: value })).not.toThrow()
   })
 
-  it('needs no window for a large batch', () => {
+  it('accepts a large batch without a window for a stream', () => {
     expect(mappingSettings({ ...STREAM, BatchSize: 1000 }).batchSize).toBe(1000)
   })
 })
 
-describe('what Lambda refuses', () => {
+describe('mappingSettings validation', () => {
   it.each([
     ['BatchSize', 0],
     ['BatchSize', 10_001],
@@ -91,7 +91,7 @@ describe('what Lambda refuses', () => {
     ['StartingPosition', 'AT_TIMESTAMP'],
     ['FunctionName', ''],
     ['Enabled', 'yes'],
-  ])('of a stream: %s %s', (name, value) => {
+  ])('refuses %s %s for a stream', (name, value) => {
     expect(() => mappingSettings({ ...STREAM, [name]: value })).toThrow(
       expect.objectContaining({
         code: 'InvalidParameterValueException',
@@ -106,15 +106,19 @@ describe('what Lambda refuses', () => {
       { ...QUEUE, BatchSize: 11 },
       'Maximum batch window in seconds must be greater than 0 if maximum batch size is greater than 10',
     ],
-    ['a large batch of a FIFO queue', { ...FIFO, BatchSize: 11 }, '10'],
+    ['a large FIFO batch', { ...FIFO, BatchSize: 11 }, '10'],
     [
-      'a window of a FIFO queue',
+      'a FIFO batching window',
       { ...FIFO, MaximumBatchingWindowInSeconds: 1 },
       'Batching window is not supported for FIFO queues',
     ],
-    ['one poller', { ...QUEUE, ScalingConfig: { MaximumConcurrency: 1 } }, 'MaximumConcurrency'],
-    ['another source', { ...QUEUE, EventSourceArn: 'arn:aws:kinesis:eu-west-1:1:stream/a' }, 'kinesis'],
-  ])('of a queue: %s', (_name, properties, message) => {
+    [
+      'a MaximumConcurrency of 1',
+      { ...QUEUE, ScalingConfig: { MaximumConcurrency: 1 } },
+      'MaximumConcurrency',
+    ],
+    ['a Kinesis ARN', { ...QUEUE, EventSourceArn: 'arn:aws:kinesis:eu-west-1:1:stream/a' }, 'kinesis'],
+  ])('refuses %s for a queue', (_name, properties, message) => {
     expect(() => mappingSettings(properties)).toThrow(
       expect.objectContaining({
         code: 'InvalidParameterValueException',
@@ -123,12 +127,12 @@ describe('what Lambda refuses', () => {
     )
   })
 
-  it('takes a large batch of a standard queue with a window', () => {
+  it('accepts a large batch with a window for a standard queue', () => {
     const settings = mappingSettings({ ...QUEUE, BatchSize: 10_000, MaximumBatchingWindowInSeconds: 1 })
     expect(settings).toMatchObject({ batchSize: 10_000, batchingWindowSeconds: 1 })
   })
 
-  it('an on-failure destination that is no queue', () => {
+  it('refuses an on-failure destination that is not a queue', () => {
     const Destination = 'arn:aws:sns:eu-west-1:123456789012:failures'
     expect(() => mappingSettings({ ...STREAM, DestinationConfig: { OnFailure: { Destination } } })).toThrow(
       Destination,
@@ -136,10 +140,10 @@ describe('what Lambda refuses', () => {
   })
 })
 
-describe('filters', () => {
+describe("a mapping's filters", () => {
   const inserts = { eventName: ['INSERT'] }
 
-  it('are up to five', () => {
+  it('are limited to five', () => {
     const FilterCriteria = filters(inserts, inserts, inserts, inserts, inserts)
     expect(mappingSettings({ ...STREAM, FilterCriteria }).filters).toHaveLength(5)
     expect(() =>
@@ -147,7 +151,7 @@ describe('filters', () => {
     ).toThrow('Invalid filter pattern definition')
   })
 
-  it('have up to 4,096 characters', () => {
+  it('are limited to 4,096 characters each', () => {
     const named = (length: number): unknown => ({
       eventName: ['x'.repeat(length - '{"eventName":[""]}'.length)],
     })
@@ -160,27 +164,33 @@ describe('filters', () => {
     [{ ApproximateCreationDateTime: [{ numeric: ['<', 1_700_000_000] }] }, false],
     [{ NewImage: { n: { N: [{ numeric: ['>', 1] }] } } }, false],
     [{ NewImage: { n: { N: ['2'] } } }, true],
-  ])('on a stream may be numeric, but an N attribute is a string: %j', (dynamodb, expected) => {
-    const [filter] = mappingSettings({ ...STREAM, FilterCriteria: filters({ dynamodb }) }).filters
-    const record = { ApproximateCreationDateTime: 1_800_000_000, NewImage: { n: { N: '2' } } }
-    expect(filter?.matches({ dynamodb: record })).toBe(expected)
-  })
+  ])(
+    'treat an N attribute as a string, and other numbers as numbers: %j matches: %s',
+    (dynamodb, expected) => {
+      const [filter] = mappingSettings({ ...STREAM, FilterCriteria: filters({ dynamodb }) }).filters
+      const record = { ApproximateCreationDateTime: 1_800_000_000, NewImage: { n: { N: '2' } } }
+      expect(filter?.matches({ dynamodb: record })).toBe(expected)
+    },
+  )
 
-  it.each(['{', '[]', '{"eventName":"INSERT"}'])('that are no pattern are refused: %s', (Pattern) => {
-    expect(() => mappingSettings({ ...STREAM, FilterCriteria: { Filters: [{ Pattern }] } })).toThrow(
-      expect.objectContaining({ code: 'InvalidParameterValueException' }),
-    )
-  })
+  it.each(['{', '[]', '{"eventName":"INSERT"}'])(
+    'are refused if they are not a valid pattern: %s',
+    (Pattern) => {
+      expect(() => mappingSettings({ ...STREAM, FilterCriteria: { Filters: [{ Pattern }] } })).toThrow(
+        expect.objectContaining({ code: 'InvalidParameterValueException' }),
+      )
+    },
+  )
 })
 
-describe('metrics', () => {
-  it('of the number of events are recorded only when they are asked for', () => {
+describe("a mapping's MetricsConfig", () => {
+  it('turns on event counts only if it lists EventCount', () => {
     expect(mappingSettings(STREAM).countsEvents).toBe(false)
     expect(mappingSettings({ ...STREAM, MetricsConfig: { Metrics: [] } }).countsEvents).toBe(false)
     expect(mappingSettings({ ...QUEUE, MetricsConfig: { Metrics: ['EventCount'] } }).countsEvents).toBe(true)
   })
 
-  it.each(['KafkaMetrics', 'ErrorCount', 7])('of another kind are refused: %s', (metric) => {
+  it.each(['KafkaMetrics', 'ErrorCount', 7])('refuses the metric %s', (metric) => {
     expect(() => mappingSettings({ ...STREAM, MetricsConfig: { Metrics: [metric] } })).toThrow(
       expect.objectContaining({ message: expect.stringContaining('EventCount') }),
     )

@@ -7,27 +7,27 @@ import { functionConfiguration } from '../../../../local/cloud/lambda/function/f
 import type { Invocation } from '../../../../local/cloud/lambda/function/lambda-function.js'
 import type { MetricDatum } from '../../../../local/cloud/recording/spy-log.js'
 import { insert } from '../streams/stream-fixture.js'
-import { type StreamWorld, streamWorld } from '../streams/stream-world.js'
-import type { Ending, MappingSetup, MappingSubject } from './stream-mapping-contract.js'
+import { type StreamSetup, setUpStream } from '../streams/stream-world.js'
+import type { Ending, MappingOptions, MappingUnderTest } from './stream-mapping-contract.js'
 
 const TIMEOUT = 30_000
-const GIVEN_UP = 'arn:aws:sqs:eu-west-1:123456789012:given-up'
+const ON_FAILURE_QUEUE = 'arn:aws:sqs:eu-west-1:123456789012:given-up'
 
-export interface MappingWorld extends MappingSubject {
-  readonly world: StreamWorld
+export interface MappingSetup extends MappingUnderTest {
+  readonly source: StreamSetup
   readonly managed: ManagedMapping
-  /** Of the mapping. */
+  /** The mapping's properties. */
   readonly properties: JsonRecord
   readonly environment: MappingEnvironment
   readonly metrics: readonly MetricDatum[]
 }
 
-/** The mapping itself, without an engine and without workers. */
-export async function mappingWorld({ mapping = {}, streams = {} }: MappingSetup): Promise<MappingWorld> {
-  const world = await streamWorld(streams)
-  const { clock, environment } = world
+/** A real stream mapping with a fake DynamoDB engine and a fake function. */
+export async function setUpMapping({ mapping = {}, streams = {} }: MappingOptions): Promise<MappingSetup> {
+  const source = await setUpStream(streams)
+  const { clock, environment } = source
   const metrics: MetricDatum[] = []
-  world.recorder.listen({ onMetric: (datum) => metrics.push(datum) })
+  source.recorder.listen({ onMetric: (datum) => metrics.push(datum) })
   const invocations: string[][] = []
   let endings: Ending[] = []
   let throttled = false
@@ -51,26 +51,26 @@ export async function mappingWorld({ mapping = {}, streams = {} }: MappingSetup)
       invocations.push(keys)
       const ending = endings.shift() ?? 'success'
       const requestId = `request-${invocations.length}`
-      const error = { errorType: 'Error', errorMessage: 'told to fail', trace: [] }
+      const error = { errorType: 'Error', errorMessage: 'failed on purpose', trace: [] }
       if (ending === 'time-out') await clock.sleep(TIMEOUT, new AbortController().signal)
       if (ending === 'throw' || ending === 'time-out') return { requestId, outcome: { kind: 'error', error } }
-      const answer = answerOf(ending, (sk) => records[keys.indexOf(sk)]?.dynamodb.SequenceNumber)
-      return { requestId, outcome: { kind: 'response', payload: JSON.stringify(answer) } }
+      const response = responseOf(ending, (sk) => records[keys.indexOf(sk)]?.dynamodb.SequenceNumber)
+      return { requestId, outcome: { kind: 'response', payload: JSON.stringify(response) } }
     },
   }
   const properties = {
-    EventSourceArn: world.stream.arn,
+    EventSourceArn: source.stream.arn,
     FunctionName: 'reader',
     StartingPosition: 'TRIM_HORIZON',
     Enabled: false,
-    DestinationConfig: { OnFailure: { Destination: GIVEN_UP } },
+    DestinationConfig: { OnFailure: { Destination: ON_FAILURE_QUEUE } },
     ...mapping,
   }
   const mappingEnvironment: MappingEnvironment = {
     local: environment,
     clock,
     functions: { find: () => lambda },
-    streams: world.streams,
+    streams: source.streams,
     redelivery: streams.redelivery ?? 0,
   }
   const managed = await newMapping(properties, mappingEnvironment)
@@ -80,34 +80,34 @@ export async function mappingWorld({ mapping = {}, streams = {} }: MappingSetup)
     await clock.advance('5s')
   }
   return {
-    world,
+    source,
     managed,
     properties,
     environment: mappingEnvironment,
     metrics,
     write: async (pk, sk, attributes = {}) => {
       const { keys } = insert(pk, sk)
-      await world.write({ eventName: 'INSERT', keys, newImage: { ...keys, ...attributes } })
+      await source.write({ eventName: 'INSERT', keys, newImage: { ...keys, ...attributes } })
     },
     setEnabled: (Enabled) => update({ Enabled }),
     update,
     advance: (duration) => clock.advance(duration),
-    ends: (...next) => {
+    setEndings: (...next) => {
       endings = [...next]
     },
     throttle: async (isThrottled) => {
       throttled = isThrottled
     },
     invocations,
-    givenUp: async () => world.messages.map((message) => JSON.parse(message)),
+    failureMessages: async () => source.messages.map((message) => JSON.parse(message)),
   }
 }
 
-function answerOf(
+function responseOf(
   ending: Exclude<Ending, 'throw' | 'time-out'>,
   identifier: (sk: string) => string | undefined,
 ): unknown {
   if (ending === 'success') return null
-  if ('answer' in ending) return ending.answer
+  if ('response' in ending) return ending.response
   return { batchItemFailures: ending.failed.map((sk) => ({ itemIdentifier: identifier(sk) })) }
 }

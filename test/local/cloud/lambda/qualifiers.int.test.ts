@@ -3,10 +3,9 @@ import { expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { functionResource } from './lambda-resources.js'
 
-const ASSETS = { echo: { 'index.mjs': 'export const handler = async () => "done"' } }
 const FUNCTION = 'arn:aws:lambda:us-east-1:000000000000:function:work'
 
-async function invoker() {
+async function setUpAlias() {
   const cloud = await startCloud(
     {
       Echo: functionResource('echo', { FunctionName: 'work' }),
@@ -20,7 +19,7 @@ async function invoker() {
         },
       },
     },
-    { assets: ASSETS },
+    { assets: { echo: { 'index.mjs': 'export const handler = async () => "done"' } } },
   )
   const lambda = new LambdaClient(cloud.clientConfig)
   return {
@@ -30,8 +29,8 @@ async function invoker() {
   }
 }
 
-it('a function is invoked by its aliases and versions, and by no others', async () => {
-  const { cloud, invoke } = await invoker()
+it("Invoke accepts a function's aliases and versions, and refuses unknown ones", async () => {
+  const { cloud, invoke } = await setUpAlias()
   expect(cloud.physicalId('Alias')).toBe(`${FUNCTION}:live`)
   expect(cloud.attribute('Alias', 'AliasArn')).toBe(`${FUNCTION}:live`)
   expect(cloud.physicalId('Version')).toBe(`${FUNCTION}:1`)

@@ -3,8 +3,8 @@ import { BatchConcurrency } from '../../../../local/cloud/lambda/event-source-ma
 
 const MINUTE = 60_000
 
-describe('batches of a queue at once', () => {
-  it('are five at first, and 300 more after each minute in which all were busy', () => {
+describe('BatchConcurrency', () => {
+  it('allows five batches at first, and 300 more after each fully busy minute', () => {
     const concurrency = new BatchConcurrency()
     expect([concurrency.isFull(4, 0), concurrency.isFull(5, 0)]).toEqual([false, true])
     expect(concurrency.untilMore(10_000)).toBe(50_000)
@@ -13,7 +13,7 @@ describe('batches of a queue at once', () => {
     expect([concurrency.isFull(305, 2 * MINUTE), concurrency.isFull(605, 2 * MINUTE)]).toEqual([false, true])
   })
 
-  it('are never more than 1,250', () => {
+  it('never allows more than 1,250 batches', () => {
     const concurrency = new BatchConcurrency()
     for (let minute = 0; minute < 10; minute += 1) concurrency.isFull(1250, minute * MINUTE)
     expect(concurrency.isFull(1249, 10 * MINUTE)).toBe(false)
@@ -21,7 +21,7 @@ describe('batches of a queue at once', () => {
     expect(concurrency.untilMore(20 * MINUTE)).toBeUndefined()
   })
 
-  it('begin anew once nothing is under way', () => {
+  it('goes back to five once no batch is running', () => {
     const concurrency = new BatchConcurrency()
     concurrency.isFull(5, 0)
     expect(concurrency.isFull(5, MINUTE)).toBe(false)
@@ -29,7 +29,7 @@ describe('batches of a queue at once', () => {
     expect(concurrency.isFull(5, 2 * MINUTE)).toBe(true)
   })
 
-  it("are as many as the mapping's MaximumConcurrency", () => {
+  it("respects the mapping's MaximumConcurrency", () => {
     const concurrency = new BatchConcurrency(2)
     expect([concurrency.isFull(1, 0), concurrency.isFull(2, 0)]).toEqual([false, true])
     expect(concurrency.isFull(2, MINUTE)).toBe(true)

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { compileFilters } from '../../../../local/cloud/lambda/event-source-mapping/mapping-settings.js'
 import { passesFilters } from '../../../../local/cloud/lambda/event-source-mapping/queue/queue-records.js'
 
@@ -15,27 +15,29 @@ function passes(message: object, ...patterns: readonly unknown[]): boolean {
   return passesFilters({ ...MESSAGE, ...message }, { filters, eventSourceArn: 'arn:aws:sqs:eu-west-1:1:q' })
 }
 
-it.each([
-  ['a member of a JSON body', { body: { type: ['OrderPlaced'] } }, true],
-  ['a number of a JSON body', { body: { cents: [{ numeric: ['>', 499] }] } }, true],
-  ['another value', { body: { type: ['OrderPaid'] } }, false],
-  ['an attribute', { attributes: { ApproximateReceiveCount: ['1'] } }, true],
-  ['a message attribute', { messageAttributes: { region: { stringValue: ['eu'] } } }, true],
-  ['the JSON body as text', { body: [MESSAGE.Body] }, false],
-])('%s', (_name, pattern, expected) => {
-  expect(passes({}, pattern)).toBe(expected)
-})
+describe('passesFilters', () => {
+  it.each([
+    ['matches a field of a JSON body', { body: { type: ['OrderPlaced'] } }, true],
+    ['matches a number in a JSON body', { body: { cents: [{ numeric: ['>', 499] }] } }, true],
+    ['does not match a different value', { body: { type: ['OrderPaid'] } }, false],
+    ['matches a system attribute', { attributes: { ApproximateReceiveCount: ['1'] } }, true],
+    ['matches a message attribute', { messageAttributes: { region: { stringValue: ['eu'] } } }, true],
+    ['does not match a JSON body as text', { body: [MESSAGE.Body] }, false],
+  ])('%s', (_name, pattern, expected) => {
+    expect(passes({}, pattern)).toBe(expected)
+  })
 
-it('a body that is no JSON matches as text only', () => {
-  expect(passes({ Body: 'hello' }, { body: ['hello'] })).toBe(true)
-  expect(passes({ Body: 'hello' }, { body: { type: ['hello'] } })).toBe(false)
-  expect(passes({ Body: '{broken' }, { body: [{ prefix: '{' }] })).toBe(true)
-})
+  it('matches a non-JSON body only as text', () => {
+    expect(passes({ Body: 'hello' }, { body: ['hello'] })).toBe(true)
+    expect(passes({ Body: 'hello' }, { body: { type: ['hello'] } })).toBe(false)
+    expect(passes({ Body: '{broken' }, { body: [{ prefix: '{' }] })).toBe(true)
+  })
 
-it('one of several filters is enough', () => {
-  expect(passes({}, { body: { type: ['OrderPaid'] } }, { body: { type: ['OrderPlaced'] } })).toBe(true)
-})
+  it('passes a message that matches one of several filters', () => {
+    expect(passes({}, { body: { type: ['OrderPaid'] } }, { body: { type: ['OrderPlaced'] } })).toBe(true)
+  })
 
-it('without a filter everything passes', () => {
-  expect(passes({ Body: 'anything' })).toBe(true)
+  it('passes every message if there is no filter', () => {
+    expect(passes({ Body: 'anything' })).toBe(true)
+  })
 })

@@ -6,6 +6,7 @@ import {
   SendMessageBatchCommand,
   type SendMessageBatchRequestEntry,
 } from '@aws-sdk/client-sqs'
+import { onTestFinished } from 'vitest'
 import type { QueueStatistics } from '../../../../local/cloud/fauxqs/worker-message.js'
 import type { EventSourceMapping } from '../../../../local/cloud/lambda/event-source-mapping/event-source-mapping.js'
 import { mappingSettings } from '../../../../local/cloud/lambda/event-source-mapping/mapping-settings.js'
@@ -13,22 +14,22 @@ import { startQueueMapping } from '../../../../local/cloud/lambda/event-source-m
 import { FunctionRegistry } from '../../../../local/cloud/lambda/function/function-registry.js'
 import type { MetricDatum } from '../../../../local/cloud/recording/spy-log.js'
 import type { StreamNotifications } from '../../../../local/cloud/streams/stream-registry.js'
-import { type QueueWorld, startQueueWorld } from '../sqs/queue-world.js'
-import { createFunction, type FunctionFixture } from './function-fixture.js'
+import { type SqsAndS3Setup, setUpSqsAndS3 } from '../sqs/queue-world.js'
+import { type FunctionSetup, setUpFunction } from './function-fixture.js'
 
-export interface QueueFixture extends Omit<FunctionFixture, 'clock'>, QueueWorld {
+export interface QueueMappingSetup extends Omit<FunctionSetup, 'clock'>, SqsAndS3Setup {
   readonly mapping: EventSourceMapping
-  /** Of the mapping. */
+  /** The metrics that the mapping has recorded. */
   readonly metrics: readonly MetricDatum[]
   readonly send: (...messages: readonly Omit<SendMessageBatchRequestEntry, 'Id'>[]) => Promise<void>
-  /** Bodies of the messages that a receiver gets now, and of those that it gets later: somebody held them. */
-  readonly inQueue: () => Promise<{ readonly ready: readonly string[]; readonly held: readonly string[] }>
+  /** Drains the queue. `ready` has the bodies that were visible, and `held` those that were in flight. */
+  readonly drainQueue: () => Promise<{ readonly ready: readonly string[]; readonly held: readonly string[] }>
   readonly counts: () => Promise<QueueStatistics | undefined>
   readonly createQueue: () => Promise<void>
   readonly deleteQueue: () => Promise<void>
 }
 
-export interface QueueFixtureOptions {
+export interface QueueMappingOptions {
   /** The function's `index.mjs`. */
   readonly source: string
   readonly functionProperties?: Readonly<Record<string, unknown>>
@@ -38,20 +39,19 @@ export interface QueueFixtureOptions {
   readonly queueName?: string
 }
 
-/** Long enough for every message that the function may hold to be visible again. */
+/** Long enough for every in-flight message to become visible again. */
 const LATER = '10m'
 
 /** A function, a queue, and the mapping between them, on one clock. */
-export async function startQueueFixture(options: QueueFixtureOptions): Promise<QueueFixture> {
+export async function setUpQueueMapping(options: QueueMappingOptions): Promise<QueueMappingSetup> {
   const { queueName = 'orders' } = options
-  const subject = await createFunction({
-    files: { 'index.mjs': options.source },
+  const worker = await setUpFunction(options.source, {
     properties: { Timeout: 20, ...options.functionProperties },
   })
-  const world = await startQueueWorld(subject)
-  const { sqs, clock, environment } = world
+  const services = await setUpSqsAndS3(worker)
+  const { sqs, clock, environment } = services
   const functions = new FunctionRegistry()
-  functions.add(subject.lambda)
+  functions.add(worker.lambda)
   const metrics: MetricDatum[] = []
   const spies = { ...environment.spies, recordMetric: (datum: MetricDatum) => void metrics.push(datum) }
   const QueueUrl = `${environment.endpoint}/${environment.accountId}/${queueName}`
@@ -69,50 +69,44 @@ export async function startQueueFixture(options: QueueFixtureOptions): Promise<Q
       bodies.push(...messages.map(({ Body }) => Body ?? ''))
     }
   }
-  const end = async (mapping?: EventSourceMapping): Promise<void> => {
-    await subject.lambda.kill()
-    await mapping?.disable()
-    await subject.end()
-  }
-  try {
-    await createQueue()
-    const mapping = await startQueueMapping(
-      mappingSettings({
-        EventSourceArn: world.arnOf(queueName),
-        FunctionName: 'subject',
-        ...options.mappingProperties,
-      }),
-      { clock, functions, local: { ...environment, spies }, streams: NO_STREAMS, redelivery: 0 },
-    )
-    return {
-      ...subject,
-      ...world,
-      mapping,
-      metrics,
-      createQueue,
-      deleteQueue: async () => {
-        await sqs.send(new DeleteQueueCommand({ QueueUrl }))
-      },
-      send: async (...messages) => {
-        const Entries = messages.map((message, index) => ({ ...message, Id: String(index) }))
-        await sqs.send(new SendMessageBatchCommand({ QueueUrl, Entries }))
-      },
-      inQueue: async () => {
-        const ready = await receiveAll()
-        await clock.advance(LATER)
-        return { ready, held: await receiveAll() }
-      },
-      counts: async () =>
-        (await world.fauxqs.statistics()).find((statistics) => statistics.queueName === queueName),
-      end: () => end(mapping),
-    }
-  } catch (error) {
-    await end()
-    throw error
+  await createQueue()
+  const mapping = await startQueueMapping(
+    mappingSettings({
+      EventSourceArn: services.arnOf(queueName),
+      FunctionName: 'subject',
+      ...options.mappingProperties,
+    }),
+    { clock, functions, local: { ...environment, spies }, streams: NO_STREAMS, redelivery: 0 },
+  )
+  onTestFinished(async () => {
+    // Disabling waits for running invocations, and some test handlers never return.
+    await worker.lambda.kill()
+    await mapping.disable()
+  })
+  return {
+    ...worker,
+    ...services,
+    mapping,
+    metrics,
+    createQueue,
+    deleteQueue: async () => {
+      await sqs.send(new DeleteQueueCommand({ QueueUrl }))
+    },
+    send: async (...messages) => {
+      const Entries = messages.map((message, index) => ({ ...message, Id: String(index) }))
+      await sqs.send(new SendMessageBatchCommand({ QueueUrl, Entries }))
+    },
+    drainQueue: async () => {
+      const ready = await receiveAll()
+      await clock.advance(LATER)
+      return { ready, held: await receiveAll() }
+    },
+    counts: async () =>
+      (await services.fauxqs.statistics()).find((statistics) => statistics.queueName === queueName),
   }
 }
 
-/** For mappings on queues. */
+/** A mapping on a queue must never use the streams. */
 export const NO_STREAMS: StreamNotifications = { onRecords: noStreams, tipOf: noStreams }
 
 function noStreams(): never {

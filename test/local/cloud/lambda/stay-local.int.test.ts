@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
-import { createFunction } from './function-fixture.js'
+import { setUpFunction } from './function-fixture.js'
 import { functionResource } from './lambda-resources.js'
 
 describe('a function that opens a connection', () => {
@@ -28,17 +28,14 @@ describe('a function that opens a connection', () => {
     const server = createServer((_request, response) => response.end())
     server.on('connection', (socket) => connections.push(socket)).listen(0, '127.0.0.1')
     await once(server, 'listening')
-    const fixture = await createFunction({ files: { 'index.js': CLIENT } })
-    onTestFinished(async () => {
-      await fixture.end()
-      server.close()
-    })
+    const setup = await setUpFunction({ 'index.js': CLIENT })
+    onTestFinished(() => void server.close())
     const { port } = server.address() as AddressInfo
-    const call = (protocol: string, host: string) => fixture.invoke({ protocol, host, port })
-    return { call, connections, logLines: fixture.logLines }
+    const call = (protocol: string, host: string) => setup.invoke({ protocol, host, port })
+    return { call, connections, logLines: setup.logLines }
   }
 
-  it('to AWS gets an error with its name and the fix, which is also logged once', async () => {
+  it('is blocked from an AWS host, with an error that names the fix and is logged once', async () => {
     const { call, connections, logLines } = await setUp()
     for (const protocol of ['http', 'https']) {
       await expect(call(protocol, 'dynamodb.eu-west-1.amazonaws.com')).rejects.toThrow(
@@ -49,15 +46,15 @@ describe('a function that opens a connection', () => {
     expect(logLines.filter((line) => line.startsWith('The local cloud stopped'))).toHaveLength(1)
   })
 
-  it('to any other host gets through', async () => {
+  it('can reach any other host', async () => {
     const { call } = await setUp()
     expect(await call('http', 'payments.localhost')).toBe(200)
   })
 })
 
 describe('a function that runs npm', () => {
-  /** A folder with a stand-in for npm, to be the function's whole PATH. It leaves a file behind when it runs. */
-  async function standInPath() {
+  /** Creates a folder with a fake npm, to use as the function's whole PATH. Each run of it leaves a file there. */
+  async function setUpFakeNpm() {
     const PATH = await mkdtemp(join(tmpdir(), 'stand-in-npm-'))
     onTestFinished(() => rm(PATH, { recursive: true }))
     await writeFile(join(PATH, 'npm'), `#!/bin/sh\necho > "${PATH}/ran-$1"\n`, { mode: 0o755 })
@@ -65,8 +62,8 @@ describe('a function that runs npm', () => {
     return { Environment: { Variables: { PATH } }, runs }
   }
 
-  it('cannot install in any way, but can run other commands', async () => {
-    const { Environment, runs } = await standInPath()
+  it('cannot install packages through any child_process function, but can run other commands', async () => {
+    const { Environment, runs } = await setUpFakeNpm()
     const code = `
       import { exec, execFile, execFileSync, execSync, spawn, spawnSync } from 'node:child_process'
       import { promisify } from 'node:util'
@@ -79,11 +76,7 @@ describe('a function that runs npm', () => {
         spawnSync: (command) => spawnSync('npm', [command]),
       }
       export const handler = async ({ way, command }) => void (await ways[way](command))`
-    const { invoke, end } = await createFunction({
-      files: { 'index.mjs': code },
-      properties: { Environment },
-    })
-    onTestFinished(end)
+    const { invoke } = await setUpFunction(code, { properties: { Environment } })
     for (const way of ['exec', 'execFile', 'execFileSync', 'execSync', 'spawn', 'spawnSync']) {
       await expect(invoke({ way, command: 'install' })).rejects.toThrow(
         'function subject from installing packages with npm',
@@ -93,8 +86,8 @@ describe('a function that runs npm', () => {
     expect(await runs()).toEqual(['ran-help'])
   })
 
-  it("installs nothing for the CDK's AwsCustomResource, which uses the SDK that is there", async () => {
-    const { Environment, runs } = await standInPath()
+  it("falls back to the bundled SDK if it is the CDK's AwsCustomResource", async () => {
+    const { Environment, runs } = await setUpFakeNpm()
     const require = createRequire(import.meta.url)
     const cdk = dirname(require.resolve('aws-cdk-lib/package.json'))
     const handler = 'custom-resource-handlers/dist/custom-resources/aws-custom-resource-handler/index.js'

@@ -21,13 +21,13 @@ const BATCH: Batch = {
   last: { requestId: 'request-3', functionError: 'Unhandled' },
 }
 
-/** As it arrives: members without a value are not in it. */
-const sent = (batch: Batch, over: Partial<Parameters<typeof failureMessage>[1]> = {}): unknown =>
+/** The message after a JSON round trip, which drops undefined fields. */
+const sentMessage = (batch: Batch, over: Partial<Parameters<typeof failureMessage>[1]> = {}): unknown =>
   JSON.parse(JSON.stringify(failureMessage(batch, { ...CONTEXT, ...over })))
 
-describe('the on-failure message', () => {
-  it('has the documented shape: where the records are, not the records', () => {
-    expect(sent(BATCH)).toEqual({
+describe('failureMessage', () => {
+  it('has the documented shape, with the position of the records but not their content', () => {
+    expect(sentMessage(BATCH)).toEqual({
       requestContext: {
         requestId: 'request-3',
         functionArn: CONTEXT.functionArn,
@@ -49,18 +49,18 @@ describe('the on-failure message', () => {
     })
   })
 
-  it('names no function error after a partial response', () => {
-    expect(sent({ ...BATCH, last: { requestId: 'request-3' } })).toMatchObject({
+  it('has no functionError after a partial response', () => {
+    expect(sentMessage({ ...BATCH, last: { requestId: 'request-3' } })).toMatchObject({
       responseContext: { statusCode: 200, executedVersion: '$LATEST' },
     })
-    expect(JSON.stringify(sent({ ...BATCH, last: { requestId: 'request-3' } }))).not.toContain(
+    expect(JSON.stringify(sentMessage({ ...BATCH, last: { requestId: 'request-3' } }))).not.toContain(
       'functionError',
     )
   })
 
-  it('has no response when the function was never invoked', () => {
-    const { last: _last, ...never } = BATCH
-    const message = sent({ ...never, invocations: 0 }, { condition: 'RecordAgeExceeded' })
+  it('has no responseContext if the function was never invoked', () => {
+    const { last: _last, ...notInvoked } = BATCH
+    const message = sentMessage({ ...notInvoked, invocations: 0 }, { condition: 'RecordAgeExceeded' })
     expect(message).toMatchObject({
       requestContext: { condition: 'RecordAgeExceeded', approximateInvokeCount: 0 },
     })

@@ -1,10 +1,10 @@
 import type { StreamRecord } from '../../../../local/cloud/lambda/event-source-mapping/stream/batch.js'
 import type { StreamPolicy } from '../../../../local/cloud/lambda/event-source-mapping/stream/stream-policy.js'
 
-/** When the records of a test are made. */
+/** The default creation time of a test's records. */
 export const START: number = Date.UTC(2026, 0, 1)
 
-/** The n-th record, n from 1; its sequence number is `n` and twenty zeros. */
+/** The n-th record, counting from 1. Its sequence number is `n` followed by twenty zeros. */
 export function record(n: number, over: Partial<StreamRecord> = {}): StreamRecord {
   return {
     sequenceNumber: `${n}${'0'.repeat(20)}`,
@@ -20,7 +20,7 @@ export function records(count: number): StreamRecord[] {
   return Array.from({ length: count }, (_, index) => record(index + 1))
 }
 
-/** Lambda's defaults, with a back-off of 1, 2, 4, … seconds. */
+/** Lambda's defaults, with a backoff of 1, 2, 4, … seconds. */
 export function policy(over: Partial<StreamPolicy> = {}): StreamPolicy {
   return {
     batchSize: 100,
@@ -35,7 +35,7 @@ export function policy(over: Partial<StreamPolicy> = {}): StreamPolicy {
   }
 }
 
-/** The place of a record in its test, read back from its event. */
+/** Returns the `n` of each record in a batch. */
 export function numbers(batch: { readonly records: readonly StreamRecord[] }): unknown[] {
   return batch.records.map(({ event }) => event['n'])
 }

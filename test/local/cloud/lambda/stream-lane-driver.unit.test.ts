@@ -26,8 +26,8 @@ let discards: unknown[]
 let arrivals: Pending[]
 let waiting: ((pending: Pending) => void) | undefined
 
-/** The next invocation, as soon as it takes place. */
-function invocation(): Promise<Pending> {
+/** Resolves with the next invocation once it starts. */
+function nextInvocation(): Promise<Pending> {
   const arrived = arrivals.shift()
   if (arrived !== undefined) return Promise.resolve(arrived)
   return new Promise((resolve) => {
@@ -48,7 +48,7 @@ const actions: LaneActions = {
   },
 }
 
-function start(over: Partial<StreamPolicy> = {}): LaneDriver {
+function startDriver(over: Partial<StreamPolicy> = {}): LaneDriver {
   const driver = new LaneDriver(new Lane(policy(over)), actions, clock)
   ended = driver.run(stopping.signal)
   return driver
@@ -68,77 +68,77 @@ afterEach(async () => {
   await ended
 })
 
-describe('a lane', () => {
-  it('wakes when records come', async () => {
-    const driver = start()
+describe('LaneDriver', () => {
+  it('invokes the function when records arrive', async () => {
+    const driver = startDriver()
     driver.offer([record(1)])
-    const first = await invocation()
+    const first = await nextInvocation()
     first.end(SUCCESS)
     driver.offer([record(2)])
-    const second = await invocation()
+    const second = await nextInvocation()
     expect([first.records, second.records]).toEqual([[1], [2]])
     second.end(SUCCESS)
   })
 
-  it('has one invocation at a time; what comes meanwhile is the next batch', async () => {
-    const driver = start()
+  it('runs one invocation at a time, and batches the records that arrive meanwhile', async () => {
+    const driver = startDriver()
     driver.offer([record(1)])
-    const first = await invocation()
+    const first = await nextInvocation()
     driver.offer([record(2)])
     driver.offer([record(3)])
     expect(arrivals).toEqual([])
     first.end(SUCCESS)
-    const second = await invocation()
+    const second = await nextInvocation()
     expect(second.records).toEqual([2, 3])
     second.end(SUCCESS)
   })
 
-  it('waits for the window, and not longer once the batch is full', async () => {
-    const driver = start({ batchingWindow: 5000, batchSize: 2 })
+  it('waits for the batching window, unless the batch is full', async () => {
+    const driver = startDriver({ batchingWindow: 5000, batchSize: 2 })
     driver.offer([record(1)])
     await clock.untilSleeping(5000)
     clock.advance(5000)
-    const first = await invocation()
+    const first = await nextInvocation()
     first.end(SUCCESS)
     driver.offer([record(2)])
     await clock.untilSleeping(5000)
     driver.offer([record(3)])
-    const second = await invocation()
+    const second = await nextInvocation()
     expect([first.records, second.records]).toEqual([[1], [2, 3]])
     second.end(SUCCESS)
   })
 
-  it('waits between attempts, then tells of what it gives up, then goes on', async () => {
-    const driver = start({ batchSize: 2, maximumRetryAttempts: 1 })
+  it('backs off between attempts, discards the batch after the last one, and continues', async () => {
+    const driver = startDriver({ batchSize: 2, maximumRetryAttempts: 1 })
     driver.offer(records(3))
-    const first = await invocation()
+    const first = await nextInvocation()
     first.end(FAILURE)
     await clock.untilSleeping(1000)
     clock.advance(1000)
-    const second = await invocation()
+    const second = await nextInvocation()
     second.end(FAILURE)
-    const third = await invocation()
+    const third = await nextInvocation()
     expect([first.records, second.records, third.records]).toEqual([[1, 2], [1, 2], [3]])
     expect(discards).toEqual([{ records: [1, 2], condition: 'RetryAttemptsExhausted' }])
     third.end(SUCCESS)
   })
 
   it('tries again when the function could not be invoked', async () => {
-    const driver = start({ maximumRetryAttempts: 0 })
+    const driver = startDriver({ maximumRetryAttempts: 0 })
     driver.offer([record(1)])
-    const first = await invocation()
+    const first = await nextInvocation()
     first.end({ kind: 'not-invoked' })
     await clock.untilSleeping(1000)
     clock.advance(1000)
-    const second = await invocation()
+    const second = await nextInvocation()
     expect(second.records).toEqual([1])
     second.end(SUCCESS)
   })
 })
 
-describe('the end', () => {
-  it('comes at once while it waits', async () => {
-    const driver = start({ batchingWindow: 5000 })
+describe('stopping a LaneDriver', () => {
+  it('interrupts a wait immediately', async () => {
+    const driver = startDriver({ batchingWindow: 5000 })
     driver.offer([record(1)])
     await clock.untilSleeping(5000)
     stopping.abort()
@@ -146,23 +146,23 @@ describe('the end', () => {
     expect(arrivals).toEqual([])
   })
 
-  it('waits for an invocation under way; a second run goes on after it', async () => {
-    const driver = start({ batchSize: 1 })
+  it('waits for the running invocation, and a second run continues after it', async () => {
+    const driver = startDriver({ batchSize: 1 })
     driver.offer(records(2))
-    const first = await invocation()
+    const first = await nextInvocation()
     stopping.abort()
     first.end(SUCCESS)
     await ended
     expect(arrivals).toEqual([])
     stopping = new AbortController()
     ended = driver.run(stopping.signal)
-    const second = await invocation()
+    const second = await nextInvocation()
     expect(second.records).toEqual([2])
     second.end(SUCCESS)
   })
 })
 
-it('backs off exponentially up to a cap', () => {
+it('exponentialBackoff doubles the wait up to a cap', () => {
   const backoff = exponentialBackoff({ base: 100, cap: 10_000 })
   expect([1, 2, 3, 7, 8, 1000].map(backoff)).toEqual([100, 200, 400, 6400, 10_000, 10_000])
 })

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import {
   type BatchOutcome,
   batchOutcome,
@@ -9,8 +9,8 @@ import { Lane } from '../../../../local/cloud/lambda/event-source-mapping/stream
 import type { StreamPolicy } from '../../../../local/cloud/lambda/event-source-mapping/stream/stream-policy.js'
 import { numbers, policy, record, START } from './stream-fixture.js'
 
-/** Answers of which the documentation says what they mean, whatever the batch. */
-const ANSWERS = {
+/** Responses that AWS documents as a complete success or failure, for any batch. */
+const RESPONSES = {
   success: [null, {}, { batchItemFailures: null }, { batchItemFailures: [] }],
   failure: [
     { batchItemFailures: [{ itemIdentifier: '' }] },
@@ -24,8 +24,8 @@ const ANSWERS = {
 } as const
 
 /**
- * How an invocation ends. `at` is the share of the batch that is done before the first failure, `more` whether a later
- * one is reported, too, and first; `wrong` whether an identifier of no record is among them.
+ * How an invocation ends. In a partial response, `at` is the share of the batch before the first failure. `more` lists
+ * a later record ahead of it, and `wrong` adds an identifier that is not in the batch.
  */
 type Ending =
   | 'success'
@@ -33,7 +33,7 @@ type Ending =
   | 'time-out'
   | 'throttled'
   | { readonly at: number; readonly more: boolean; readonly wrong: boolean }
-  | { readonly kind: 'success' | 'failure'; readonly answer: unknown }
+  | { readonly kind: 'success' | 'failure'; readonly response: unknown }
 
 /** Milliseconds. */
 const TIMEOUT = 30_000
@@ -53,8 +53,8 @@ const ending: fc.Arbitrary<Ending> = fc.oneof(
     wrong: fc.boolean(),
   }),
   fc.constantFrom<Ending>(
-    ...ANSWERS.success.map((answer) => ({ kind: 'success' as const, answer })),
-    ...ANSWERS.failure.map((answer) => ({ kind: 'failure' as const, answer })),
+    ...RESPONSES.success.map((response) => ({ kind: 'success' as const, response })),
+    ...RESPONSES.failure.map((response) => ({ kind: 'failure' as const, response })),
   ),
 )
 const settings: fc.Arbitrary<Settings> = fc.record({
@@ -64,22 +64,22 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   retries: fc.integer({ min: -1, max: 3 }),
 })
 
-/** After the endings given, every invocation succeeds. */
+/** Returns the given endings one by one, and then always a success. */
 function script(endings: readonly Ending[]): () => Ending {
   let next = 0
   return () => endings[next++] ?? 'success'
 }
 
-/** The documented rules, as a recursion over ranges of records: what is invoked and given up, in order. */
-function reference({ count, batchSize, bisect, retries }: Settings, ends: () => Ending): string[] {
+/** The reference model: applies AWS's documented rules to ranges of records, and lists each invocation and discard. */
+function reference({ count, batchSize, bisect, retries }: Settings, nextEnding: () => Ending): string[] {
   const trace: string[] = []
-  const again = (from: number, to: number, used: number): void => {
+  const retry = (from: number, to: number, used: number): void => {
     if (used === retries) trace.push(`discard ${from}-${to}`)
     else attempt(from, to, used + 1)
   }
   const attempt = (from: number, to: number, used: number): void => {
     trace.push(`invoke ${from}-${to}`)
-    const end = ends()
+    const end = nextEnding()
     const isSuccess =
       end === 'success' || (typeof end === 'object' && 'kind' in end && end.kind === 'success')
     const fails = end === 'throws' || end === 'time-out' || (typeof end === 'object' && isFailure(end))
@@ -89,11 +89,11 @@ function reference({ count, batchSize, bisect, retries }: Settings, ends: () => 
       const middle = from + Math.ceil((to - from + 1) / 2)
       attempt(from, middle - 1, used)
       attempt(middle, to, used)
-    } else if (fails || typeof end !== 'object' || !('at' in end)) again(from, to, used)
+    } else if (fails || typeof end !== 'object' || !('at' in end)) retry(from, to, used)
     else {
       const done = Math.floor(end.at * (to - from + 1))
       if (bisect && done > 0) attempt(from + done, to, used)
-      else again(from + done, to, used)
+      else retry(from + done, to, used)
     }
   }
   for (let from = 1; from <= count; from += batchSize) {
@@ -104,12 +104,12 @@ function reference({ count, batchSize, bisect, retries }: Settings, ends: () => 
 
 interface Run {
   readonly trace: string[]
-  /** What was delivered or given up, in the order in which it was done. */
+  /** The records that were delivered or discarded, in order. */
   readonly done: unknown[]
   readonly lateInvocations: number
 }
 
-function run(lane: Lane, ends: () => Ending, maximumAge: number): Run {
+function run(lane: Lane, nextEnding: () => Ending, maximumAge: number): Run {
   const trace: string[] = []
   const done: unknown[] = []
   let lateInvocations = 0
@@ -130,7 +130,7 @@ function run(lane: Lane, ends: () => Ending, maximumAge: number): Run {
       continue
     }
     if (step.batch.records.some(({ createdAt }) => createdAt + maximumAge < now)) lateInvocations += 1
-    const end = ends()
+    const end = nextEnding()
     if (end === 'throttled') {
       lane.postpone(now)
       continue
@@ -143,17 +143,17 @@ function run(lane: Lane, ends: () => Ending, maximumAge: number): Run {
   }
 }
 
-/** A complete failure, as the documentation has it: one identifier that is not understood is enough. */
+/** AWS documents that one unknown identifier fails the whole batch. */
 function isFailure(end: Exclude<Ending, string>): boolean {
   return 'kind' in end ? end.kind === 'failure' : end.wrong
 }
 
-/** The function's answer as JSON, read as the mapping reads it. */
+/** Builds the function's response, and parses it with the mapping's own code. */
 function outcomeOf(end: Exclude<Ending, 'throttled'>, records: readonly StreamRecord[]): BatchOutcome {
   if (end === 'throws' || end === 'time-out') return { kind: 'failure' }
   const sequenceNumbers = records.map(({ sequenceNumber }) => sequenceNumber)
   if (end === 'success') return batchOutcome(null, sequenceNumbers)
-  if ('answer' in end) return batchOutcome(end.answer, sequenceNumbers)
+  if ('response' in end) return batchOutcome(end.response, sequenceNumbers)
   const first = Math.floor(end.at * records.length)
   const identifiers = [
     ...(end.more ? [sequenceNumbers.at(-1)] : []),
@@ -176,39 +176,41 @@ function policyOf({ batchSize, bisect, retries }: Settings, over: Partial<Stream
   })
 }
 
-it('invokes and gives up exactly what the reference model does, in its order', () => {
-  fc.assert(
-    fc.property(settings, fc.array(ending, { maxLength: 40 }), (given, endings) => {
-      const lane = new Lane(policyOf(given))
-      for (let n = 1; n <= given.count; n += 1) lane.offer([record(n)], START)
-      const { trace } = run(lane, script(endings), Number.POSITIVE_INFINITY)
-      expect(trace).toEqual(reference(given, script(endings)))
-    }),
-    { numRuns: 500 },
-  )
-})
+describe('Lane with random failures', () => {
+  it('invokes and discards the same batches as the reference model, in the same order', () => {
+    fc.assert(
+      fc.property(settings, fc.array(ending, { maxLength: 40 }), (given, endings) => {
+        const lane = new Lane(policyOf(given))
+        for (let n = 1; n <= given.count; n += 1) lane.offer([record(n)], START)
+        const { trace } = run(lane, script(endings), Number.POSITIVE_INFINITY)
+        expect(trace).toEqual(reference(given, script(endings)))
+      }),
+      { numRuns: 500 },
+    )
+  })
 
-it('finishes every record exactly once, in stream order, and invokes with none that is too old', () => {
-  fc.assert(
-    fc.property(
-      settings,
-      fc.array(ending, { maxLength: 40 }),
-      fc.array(fc.integer({ min: 0, max: 5000 }), { minLength: 12, maxLength: 12 }),
-      fc.integer({ min: 1, max: 6000 }),
-      fc.integer({ min: 1, max: 3000 }),
-      (given, endings, ages, maximumRecordAge, backoff) => {
-        const lane = new Lane(policyOf(given, { maximumRecordAge, backoff: () => backoff }))
-        const born = ages.map((age) => START - age).sort((a, b) => a - b)
-        const offered = Array.from({ length: given.count }, (_, index) =>
-          record(index + 1, { createdAt: born[index] ?? START }),
-        )
-        lane.offer(offered, START)
-        const { done, lateInvocations } = run(lane, script(endings), maximumRecordAge)
-        expect(done).toEqual(offered.map((_, index) => index + 1))
-        expect(lateInvocations).toBe(0)
-        expect(lane.backlog).toBe(0)
-      },
-    ),
-    { numRuns: 500 },
-  )
+  it('finishes every record exactly once and in order, and never invokes with an expired one', () => {
+    fc.assert(
+      fc.property(
+        settings,
+        fc.array(ending, { maxLength: 40 }),
+        fc.array(fc.integer({ min: 0, max: 5000 }), { minLength: 12, maxLength: 12 }),
+        fc.integer({ min: 1, max: 6000 }),
+        fc.integer({ min: 1, max: 3000 }),
+        (given, endings, ages, maximumRecordAge, backoff) => {
+          const lane = new Lane(policyOf(given, { maximumRecordAge, backoff: () => backoff }))
+          const creationTimes = ages.map((age) => START - age).sort((a, b) => a - b)
+          const offered = Array.from({ length: given.count }, (_, index) =>
+            record(index + 1, { createdAt: creationTimes[index] ?? START }),
+          )
+          lane.offer(offered, START)
+          const { done, lateInvocations } = run(lane, script(endings), maximumRecordAge)
+          expect(done).toEqual(offered.map((_, index) => index + 1))
+          expect(lateInvocations).toBe(0)
+          expect(lane.backlog).toBe(0)
+        },
+      ),
+      { numRuns: 500 },
+    )
+  })
 })

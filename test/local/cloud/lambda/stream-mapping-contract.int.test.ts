@@ -8,20 +8,25 @@ import {
 } from '@aws-sdk/client-lambda'
 import { DeleteMessageCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { onTestFinished } from 'vitest'
-import { tableWorld } from '../streams/table-world.js'
+import { setUpTable } from '../streams/table-world.js'
 import { functionResource } from './lambda-resources.js'
-import { type Ending, type MappingFactory, streamMappingContract } from './stream-mapping-contract.js'
+import {
+  type Ending,
+  type MappingOptions,
+  type MappingUnderTest,
+  streamMappingContract,
+} from './stream-mapping-contract.js'
 
-/** Asks the test how to end, with the sort keys of its records. */
+/** Posts the sort keys of its records to the test's server, which responds with how the invocation must end. */
 const SOURCE = `
   export const handler = async ({ Records: records }) => {
     const keys = records.map((record) => record.dynamodb.Keys.sk.S)
     const response = await fetch(process.env.ENDINGS, { method: 'POST', body: JSON.stringify(keys) })
     const ending = await response.json()
     if (ending === 'success') return null
-    if (ending === 'throw') throw new Error('told to fail')
+    if (ending === 'throw') throw new Error('failed on purpose')
     if (ending === 'time-out') await new Promise((resolve) => setTimeout(resolve, 600_000))
-    if ('answer' in ending) return ending.answer
+    if ('response' in ending) return ending.response
     return { batchItemFailures: ending.failed.map((sk) => ({
       itemIdentifier: records[keys.indexOf(sk)].dynamodb.SequenceNumber,
     })) }
@@ -52,13 +57,13 @@ async function serveEndings(): Promise<Endings> {
   return Object.assign(endings, { url: `http://127.0.0.1:${port}` })
 }
 
-/** The whole local cloud: an engine, a worker, a queue, Lambda's API. */
-const start: MappingFactory = async ({ mapping = {}, streams = {} }) => {
+/** Uses the whole local cloud: a DynamoDB engine, a function worker, a queue and the Lambda API. */
+async function setUp({ mapping = {}, streams = {} }: MappingOptions): Promise<MappingUnderTest> {
   const endings = await serveEndings()
-  const { cloud, put } = await tableWorld(
+  const { cloud, put } = await setUpTable(
     streams,
     {
-      GivenUp: { Type: 'AWS::SQS::Queue' },
+      OnFailure: { Type: 'AWS::SQS::Queue' },
       Reader: functionResource('reader', { Environment: { Variables: { ENDINGS: endings.url } } }),
       Mapping: {
         Type: 'AWS::Lambda::EventSourceMapping',
@@ -67,7 +72,7 @@ const start: MappingFactory = async ({ mapping = {}, streams = {} }) => {
           FunctionName: { Ref: 'Reader' },
           StartingPosition: 'TRIM_HORIZON',
           Enabled: false,
-          DestinationConfig: { OnFailure: { Destination: { 'Fn::GetAtt': ['GivenUp', 'Arn'] } } },
+          DestinationConfig: { OnFailure: { Destination: { 'Fn::GetAtt': ['OnFailure', 'Arn'] } } },
           ...mapping,
         },
       },
@@ -86,7 +91,7 @@ const start: MappingFactory = async ({ mapping = {}, streams = {} }) => {
     setEnabled: (Enabled) => update({ Enabled }),
     update,
     advance: (duration) => cloud.clock.advance(duration),
-    ends: (...next) => {
+    setEndings: (...next) => {
       endings.next = [...next]
     },
     throttle: async (throttled) => {
@@ -97,8 +102,8 @@ const start: MappingFactory = async ({ mapping = {}, streams = {} }) => {
       else await lambda.send(new DeleteFunctionConcurrencyCommand({ FunctionName }))
     },
     invocations: endings.invocations,
-    givenUp: async () => {
-      const QueueUrl = cloud.physicalId('GivenUp')
+    failureMessages: async () => {
+      const QueueUrl = cloud.physicalId('OnFailure')
       const { Messages: messages = [] } = await queues.send(
         new ReceiveMessageCommand({ QueueUrl, MaxNumberOfMessages: 10 }),
       )
@@ -109,4 +114,4 @@ const start: MappingFactory = async ({ mapping = {}, streams = {} }) => {
   }
 }
 
-streamMappingContract('the local cloud', start)
+streamMappingContract('a stream mapping in the local cloud', setUp)

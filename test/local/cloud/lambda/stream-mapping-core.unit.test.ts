@@ -1,4 +1,4 @@
-import { mappingWorld } from './mapping-world.js'
+import { setUpMapping } from './mapping-world.js'
 import { streamMappingContract } from './stream-mapping-contract.js'
 
-streamMappingContract('the core', mappingWorld)
+streamMappingContract('a stream mapping', setUpMapping)

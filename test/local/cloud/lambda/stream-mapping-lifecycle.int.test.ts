@@ -11,7 +11,7 @@ import { describe, expect, it } from 'vitest'
 import type { StreamOptions } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { TABLE } from '../../../support/local/templates.js'
-import { type TableWorld, tableWorld } from '../streams/table-world.js'
+import { setUpTable } from '../streams/table-world.js'
 import { functionResource } from './lambda-resources.js'
 
 const SOURCE = `
@@ -22,29 +22,20 @@ const SOURCE = `
     }
   }`
 
-interface Mapped extends TableWorld {
-  readonly lambda: LambdaClient
-  readonly create: (more?: Partial<CreateEventSourceMappingCommandInput>) => Promise<string>
-  readonly state: (UUID: string) => Promise<string | undefined>
-  readonly lastResult: (UUID: string) => Promise<string | undefined>
-  /** What the function got so far. */
-  readonly got: () => Promise<readonly string[]>
-}
-
-async function start(streams: StreamOptions = {}): Promise<Mapped> {
-  const world = await tableWorld(
+async function setUp(streams: StreamOptions = {}) {
+  const table = await setUpTable(
     streams,
     { Reader: functionResource('reader') },
     { reader: { 'index.mjs': SOURCE } },
   )
-  const { cloud } = world
+  const { cloud } = table
   const lambda = new LambdaClient({ ...cloud.clientConfig, maxAttempts: 1 })
   const get = async (UUID: string): Promise<{ State?: string; LastProcessingResult?: string }> =>
     lambda.send(new GetEventSourceMappingCommand({ UUID }))
   return {
-    ...world,
+    ...table,
     lambda,
-    create: async (more = {}) => {
+    create: async (more: Partial<CreateEventSourceMappingCommandInput> = {}) => {
       const { UUID = '' } = await lambda.send(
         new CreateEventSourceMappingCommand({
           EventSourceArn: cloud.attribute('Table', 'StreamArn'),
@@ -55,40 +46,40 @@ async function start(streams: StreamOptions = {}): Promise<Mapped> {
       )
       return UUID
     },
-    state: async (UUID) => (await get(UUID)).State,
-    lastResult: async (UUID) => (await get(UUID)).LastProcessingResult,
-    got: async () => {
+    state: async (UUID: string) => (await get(UUID)).State,
+    lastResult: async (UUID: string) => (await get(UUID)).LastProcessingResult,
+    delivered: async () => {
       await cloud.clock.quiet()
       return cloud.logLines('Reader').flatMap((line) => (line.startsWith('got ') ? [line.slice(4)] : []))
     },
   }
 }
 
-describe('a mapping that is created', () => {
-  it('is Creating, then Enabled; from TRIM_HORIZON it misses nothing', async () => {
-    const { cloud, put, create, state, lastResult, got } = await start()
+describe('a new stream mapping', () => {
+  it('goes from Creating to Enabled, and misses nothing from TRIM_HORIZON', async () => {
+    const { cloud, put, create, state, lastResult, delivered } = await setUp()
     await put('order', '1')
     const UUID = await create()
     expect(await state(UUID)).toBe('Creating')
     await put('order', '2')
     await cloud.clock.advance('5s')
     expect([await state(UUID), await lastResult(UUID)]).toEqual(['Enabled', 'OK'])
-    expect(await got()).toEqual(['INSERT 1', 'INSERT 2'])
+    expect(await delivered()).toEqual(['INSERT 1', 'INSERT 2'])
   })
 
-  it('misses from LATEST what is written until it is Enabled', async () => {
-    const { cloud, put, create, got, lastResult } = await start()
+  it('misses records from LATEST until it is Enabled', async () => {
+    const { cloud, put, create, delivered, lastResult } = await setUp()
     await put('order', '1')
     const UUID = await create({ StartingPosition: 'LATEST' })
     await put('order', '2')
     await cloud.clock.advance('5s')
     expect(await lastResult(UUID)).toBe('No records processed')
     await put('order', '3')
-    expect(await got()).toEqual(['INSERT 3'])
+    expect(await delivered()).toEqual(['INSERT 3'])
   })
 
-  it('is refused a second time, without a starting position, and on a stream that there is not', async () => {
-    const { create, cloud } = await start()
+  it('is refused if it is a duplicate, or its starting position, stream or function is missing', async () => {
+    const { create, cloud } = await setUp()
     await create()
     await expect(create()).rejects.toMatchObject({ name: 'ResourceConflictException' })
     const EventSourceArn = `${cloud.attribute('Table', 'StreamArn')}0`
@@ -100,15 +91,15 @@ describe('a mapping that is created', () => {
       name: 'InvalidParameterValueException',
       message: expect.stringContaining('Stream not found'),
     })
-    await expect(create({ EventSourceArn, FunctionName: 'nobody' })).rejects.toMatchObject({
+    await expect(create({ EventSourceArn, FunctionName: 'missing' })).rejects.toMatchObject({
       name: 'ResourceNotFoundException',
     })
   })
 })
 
-describe('a mapping that is deleted', () => {
-  it('is Deleting, then gone; a new one begins anew', async () => {
-    const { cloud, lambda, put, create, state, got } = await start()
+describe('a deleted stream mapping', () => {
+  it('is Deleting and then gone, and a new mapping does not inherit its checkpoint', async () => {
+    const { cloud, lambda, put, create, state, delivered } = await setUp()
     const UUID = await create()
     await cloud.clock.advance('5s')
     await put('order', '1')
@@ -123,44 +114,44 @@ describe('a mapping that is deleted', () => {
     await cloud.clock.advance('5s')
     await expect(state(UUID)).rejects.toMatchObject({ name: 'ResourceNotFoundException' })
     await put('order', '2')
-    expect(await got()).toEqual(['INSERT 1'])
+    expect(await delivered()).toEqual(['INSERT 1'])
     await create()
     await cloud.clock.advance('5s')
-    expect(await got()).toEqual(['INSERT 1', 'INSERT 1', 'INSERT 2'])
+    expect(await delivered()).toEqual(['INSERT 1', 'INSERT 1', 'INSERT 2'])
   })
 })
 
-describe('a stream that is switched off and on', () => {
-  it('orphans its mapping, which delivers what was there and says that it has a problem', async () => {
-    const { cloud, put, create, state, lastResult, got, switchStream } = await start()
+describe('a mapping whose stream is switched off and on', () => {
+  it("delivers only the old stream's records, and reports a problem", async () => {
+    const { cloud, put, create, state, lastResult, delivered, switchStream } = await setUp()
     const UUID = await create()
     await cloud.clock.advance('5s')
     await put('order', '1')
     await switchStream(false)
     const arn = await switchStream(true)
     await put('order', '2')
-    expect(await got()).toEqual(['INSERT 1'])
+    expect(await delivered()).toEqual(['INSERT 1'])
     expect(await state(UUID)).toBe('Enabled')
     expect(await lastResult(UUID)).toContain('PROBLEM')
     await create({ EventSourceArn: arn })
     await cloud.clock.advance('5s')
-    expect(await got()).toEqual(['INSERT 1', 'INSERT 2'])
+    expect(await delivered()).toEqual(['INSERT 1', 'INSERT 2'])
   })
 })
 
-describe('a mapping', () => {
+describe('an enabled stream mapping', () => {
   it('processes a shard before its children', async () => {
-    const { cloud, put, create, got } = await start({ shards: 1, recordsPerShard: 5 })
+    const { cloud, put, create, delivered } = await setUp({ shards: 1, recordsPerShard: 5 })
     await create({ BatchSize: 3 })
     const written = Array.from({ length: 40 }, (_, n) => String(n).padStart(2, '0'))
     for (const sk of written.slice(0, 20)) await put('order', sk)
     await cloud.clock.advance('5s')
     for (const sk of written.slice(20)) await put('order', sk)
-    expect(await got()).toEqual(written.map((sk) => `INSERT ${sk}`))
+    expect(await delivered()).toEqual(written.map((sk) => `INSERT ${sk}`))
   })
 
-  it('delivers a transaction once, also where some records come later', async () => {
-    const { cloud, client, TableName, create, got } = await start({ delayedTransactions: 1 })
+  it('delivers each record of a transaction once, even if some are delayed', async () => {
+    const { cloud, client, TableName, create, delivered } = await setUp({ delayedTransactions: 1 })
     await create()
     await cloud.clock.advance('5s')
     const written = Array.from({ length: 20 }, (_, n) => String(n).padStart(2, '0'))
@@ -173,13 +164,13 @@ describe('a mapping', () => {
         }),
       )
     const expected = ['a', 'b', 'c'].flatMap((pk) => written.map((sk) => `INSERT ${pk}${sk}`))
-    const seen = await got()
-    expect([...seen].sort()).toEqual(expected)
-    expect(seen).not.toEqual(expected)
+    const records = await delivered()
+    expect([...records].sort()).toEqual(expected)
+    expect(records).not.toEqual(expected)
   })
 
-  it('delivers what a replica wrote, and the deletion of an expired item with its service', async () => {
-    const { cloud, create, got } = await start()
+  it("delivers a replica's writes, and marks a TTL deletion with the service's identity", async () => {
+    const { cloud, create, delivered } = await setUp()
     await create()
     await cloud.clock.advance('5s')
     const replica = cloud.replica('Table')
@@ -188,7 +179,7 @@ describe('a mapping', () => {
     const expiresAt = Math.floor(cloud.clock.now() / 1000)
     await replica.put({ pk: 'a', sk: 'old', expiresAt })
     await cloud.clock.advance('12h')
-    expect(await got()).toEqual([
+    expect(await delivered()).toEqual([
       'INSERT foreign',
       'REMOVE foreign',
       'INSERT old',
@@ -196,8 +187,8 @@ describe('a mapping', () => {
     ])
   })
 
-  it('and time to live cost an idle day nothing', async () => {
-    const { cloud, create, put } = await start()
+  it('lets the clock skip two idle days in under a second', async () => {
+    const { cloud, create, put } = await setUp()
     await create()
     await put('order', '1')
     await cloud.clock.advance('5s')
@@ -206,8 +197,8 @@ describe('a mapping', () => {
     expect(performance.now() - before).toBeLessThan(1000)
   })
 
-  it('tells the age of what it reads', async () => {
-    const { cloud, create, put } = await start()
+  it('records the IteratorAge metric', async () => {
+    const { cloud, create, put } = await setUp()
     await put('order', '1')
     await cloud.clock.advance('1h')
     const ages: number[] = []
@@ -228,7 +219,7 @@ const TRUST = {
   Statement: [{ Effect: 'Allow', Action: 'sts:AssumeRole', Principal: { Service: 'lambda.amazonaws.com' } }],
 }
 
-it('is refused when the role of the function may not read the stream', async () => {
+it("a stream mapping is refused if the function's role cannot read the stream", async () => {
   const starting = startCloud(
     {
       Table: TABLE,

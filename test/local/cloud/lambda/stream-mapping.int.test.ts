@@ -1,9 +1,4 @@
-import {
-  DeleteItemCommand,
-  DynamoDBClient,
-  PutItemCommand,
-  TransactWriteItemsCommand,
-} from '@aws-sdk/client-dynamodb'
+import { DeleteItemCommand, DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { DeleteMessageCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
@@ -13,16 +8,16 @@ import { TABLE } from '../../../support/local/templates.js'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** What the function wrote to its log after a marker, as JSON; waits for it. */
+/** Collects the values that the function passes to `note`, from its log. */
 class Notes {
-  readonly seen: unknown[] = []
+  readonly noted: unknown[] = []
   readonly #watchers = new Set<() => void>()
 
   constructor(cloud: LocalCloud) {
     cloud.listen({
       onLogLine: ({ line }) => {
         if (!line.startsWith('note ')) return
-        this.seen.push(JSON.parse(line.slice('note '.length)))
+        this.noted.push(JSON.parse(line.slice('note '.length)))
         for (const watcher of [...this.#watchers]) watcher()
       },
     })
@@ -32,32 +27,25 @@ class Notes {
   async until(condition: (notes: readonly unknown[]) => boolean): Promise<readonly unknown[]> {
     await new Promise<void>((resolve) => {
       const watch = (): void => {
-        if (!condition(this.seen)) return
+        if (!condition(this.noted)) return
         this.#watchers.delete(watch)
         resolve()
       }
       this.#watchers.add(watch)
       watch()
     })
-    return this.seen
+    return this.noted
   }
 }
 
-interface Setup {
-  /** Body of an async function of `records` (the event's) and `keys` (their sort keys); `note` tells the test. */
+interface Options {
+  /** The handler's body. It can use `records`, their sort `keys`, and `note` to pass a value to the test. */
   readonly body: string
   readonly mapping?: Json
   readonly properties?: Json
 }
 
-interface Subject {
-  readonly cloud: LocalCloud
-  readonly notes: Notes
-  readonly put: (pk: string, sk: string, more?: Record<string, { S: string }>) => Promise<void>
-  readonly remove: (pk: string, sk: string) => Promise<void>
-}
-
-async function start({ body, mapping, properties }: Setup): Promise<Subject> {
+async function setUp({ body, mapping, properties }: Options) {
   const source = `
     const note = (value) => console.log('note ' + JSON.stringify(value))
     export const handler = async ({ Records: records }) => {
@@ -70,7 +58,7 @@ async function start({ body, mapping, properties }: Setup): Promise<Subject> {
         ...TABLE,
         Properties: { ...TABLE.Properties, StreamSpecification: { StreamViewType: 'NEW_AND_OLD_IMAGES' } },
       },
-      GivenUp: { Type: 'AWS::SQS::Queue' },
+      OnFailure: { Type: 'AWS::SQS::Queue' },
       Reader: {
         Type: 'AWS::Lambda::Function',
         Properties: {
@@ -99,19 +87,19 @@ async function start({ body, mapping, properties }: Setup): Promise<Subject> {
   return {
     cloud,
     notes: new Notes(cloud),
-    put: async (pk, sk, more = {}) => {
+    put: async (pk: string, sk: string, more = {}) => {
       await database.send(new PutItemCommand({ TableName, Item: { pk: { S: pk }, sk: { S: sk }, ...more } }))
     },
-    remove: async (pk, sk) => {
+    remove: async (pk: string, sk: string) => {
       await database.send(new DeleteItemCommand({ TableName, Key: { pk: { S: pk }, sk: { S: sk } } }))
     },
   }
 }
 
-/** One message of the on-failure queue. */
-async function givenUp(cloud: LocalCloud): Promise<Json> {
+/** Waits for a message in the on-failure queue. */
+async function receiveFailureMessage(cloud: LocalCloud): Promise<Json> {
   const queues = new SQSClient(cloud.clientConfig)
-  const QueueUrl = cloud.physicalId('GivenUp')
+  const QueueUrl = cloud.physicalId('OnFailure')
   for (;;) {
     const { Messages: [message] = [] } = await queues.send(
       new ReceiveMessageCommand({ QueueUrl, WaitTimeSeconds: 20 }),
@@ -122,22 +110,22 @@ async function givenUp(cloud: LocalCloud): Promise<Json> {
   }
 }
 
-const ON_FAILURE = { OnFailure: { Destination: { 'Fn::GetAtt': ['GivenUp', 'Arn'] } } }
+const ON_FAILURE = { OnFailure: { Destination: { 'Fn::GetAtt': ['OnFailure', 'Arn'] } } }
 
-/** Until the change is over. */
+/** Resolves once the change has taken effect. */
 async function setEnabled(cloud: LocalCloud, Enabled: boolean): Promise<void> {
   const lambda = new LambdaClient(cloud.clientConfig)
   await lambda.send(new UpdateEventSourceMappingCommand({ UUID: cloud.physicalId('Mapping'), Enabled }))
   await cloud.clock.advance('5s')
 }
 
-describe('records', () => {
-  it('reach the function in the shape that Lambda gives them', async () => {
-    const { cloud, notes, put, remove } = await start({ body: 'for (const record of records) note(record)' })
+describe('a stream mapping with a real function', () => {
+  it("passes records in Lambda's event format", async () => {
+    const { cloud, notes, put, remove } = await setUp({ body: 'for (const record of records) note(record)' })
     await put('order', '1', { obStatus: { S: 'PENDING' } })
     await put('order', '1', { obStatus: { S: 'PUBLISHED' } })
     await remove('order', '1')
-    const seen = await notes.until(({ length }) => length === 3)
+    const noted = await notes.until(({ length }) => length === 3)
     const common = {
       eventID: expect.stringMatching(/^[0-9a-f]{32}$/),
       eventVersion: '1.1',
@@ -154,7 +142,7 @@ describe('records', () => {
       ...more,
     })
     const image = (status: string): Json => ({ pk: { S: 'order' }, sk: { S: '1' }, obStatus: { S: status } })
-    expect(seen).toEqual([
+    expect(noted).toEqual([
       { ...common, eventName: 'INSERT', dynamodb: change({ NewImage: image('PENDING') }) },
       {
         ...common,
@@ -165,27 +153,27 @@ describe('records', () => {
     ])
   })
 
-  it('of one partition key come in order, one batch after the other, none larger than the batch size', async () => {
-    const { notes, put } = await start({
+  it("delivers a partition key's records in order, one batch at a time, within the batch size", async () => {
+    const { notes, put } = await setUp({
       body: 'note({ begin: keys }); await new Promise((resolve) => setImmediate(resolve)); note({ end: keys })',
       mapping: { BatchSize: 4 },
     })
     const written = Array.from({ length: 30 }, (_, index) => String(index + 10))
     for (const sk of written) await put('order', sk)
-    const keys = (seen: readonly unknown[], when: 'begin' | 'end'): string[][] =>
-      (seen as Partial<Record<'begin' | 'end', string[]>>[]).flatMap((note) => {
+    const keys = (noted: readonly unknown[], when: 'begin' | 'end'): string[][] =>
+      (noted as Partial<Record<'begin' | 'end', string[]>>[]).flatMap((note) => {
         const batch = note[when]
         return batch === undefined ? [] : [batch]
       })
-    const seen = await notes.until((all) => keys(all, 'end').flat().length === 30)
-    const batches = keys(seen, 'begin')
+    const noted = await notes.until((all) => keys(all, 'end').flat().length === 30)
+    const batches = keys(noted, 'begin')
     expect(batches.flat()).toEqual(written)
-    expect(seen).toEqual(batches.flatMap((batch) => [{ begin: batch }, { end: batch }]))
+    expect(noted).toEqual(batches.flatMap((batch) => [{ begin: batch }, { end: batch }]))
     for (const batch of batches) expect(batch.length).toBeLessThanOrEqual(4)
   })
 
-  it('of different partition keys come through at least four shards: a stuck one holds up few', async () => {
-    const { notes, put } = await start({
+  it('delivers at least half of the other partition keys while one is stuck', async () => {
+    const { notes, put } = await setUp({
       body: `
         const stuck = records.some((record) => record.dynamodb.Keys.pk.S === 'stuck')
         if (stuck) throw new Error('stuck')
@@ -194,12 +182,12 @@ describe('records', () => {
     await put('stuck', '1')
     const names = Array.from({ length: 40 }, (_, index) => `order-${index}`)
     for (const name of names) await put(name, '1')
-    const seen = await notes.until(({ length }) => length >= 20)
-    expect(names).toEqual(expect.arrayContaining([...seen]))
+    const noted = await notes.until(({ length }) => length >= 20)
+    expect(names).toEqual(expect.arrayContaining([...noted]))
   })
 
-  it('that no filter lets through cause no invocation', async () => {
-    const { notes, put, remove, cloud } = await start({
+  it('invokes the function only with records that match a filter', async () => {
+    const { notes, put, remove, cloud } = await setUp({
       body: 'note(keys)',
       mapping: {
         FilterCriteria: {
@@ -220,30 +208,15 @@ describe('records', () => {
     await put('order', 'mine', { obShard: { S: 'P#2' } })
     await put('order', 'none')
     await remove('order', 'none')
-    const seen = await notes.until((all) => all.flat().length === 2)
-    expect(seen.flat()).toEqual(['mine', 'none'])
+    const noted = await notes.until((all) => all.flat().length === 2)
+    expect(noted.flat()).toEqual(['mine', 'none'])
     expect(cloud.warnings()).toEqual([])
-  })
-
-  it('of a transaction come once each', async () => {
-    const { notes, cloud } = await start({ body: 'for (const key of keys) note(key)' })
-    const TableName = cloud.physicalId('Table')
-    const keys = Array.from({ length: 10 }, (_, index) => String(index))
-    await new DynamoDBClient(cloud.clientConfig).send(
-      new TransactWriteItemsCommand({
-        TransactItems: keys.map((sk) => ({
-          Put: { TableName, Item: { pk: { S: 'order' }, sk: { S: sk } } },
-        })),
-      }),
-    )
-    const seen = await notes.until(({ length }) => length >= 10)
-    expect([...seen].sort()).toEqual(keys)
   })
 })
 
-describe('failures', () => {
-  it('bisecting isolates a poison record; it alone is given up, and the message says where it is', async () => {
-    const { cloud, notes, put } = await start({
+describe('a stream mapping with a failing function', () => {
+  it('bisects until a poison record is alone, discards only that one, and reports its position', async () => {
+    const { cloud, notes, put } = await setUp({
       body: `
         if (keys.includes('poison')) throw new Error('poison')
         for (const key of keys) note(key)`,
@@ -256,9 +229,9 @@ describe('failures', () => {
     })
     for (const sk of ['a', 'b', 'poison', 'c']) await put('order', sk)
     await setEnabled(cloud, true)
-    const message = await givenUp(cloud)
+    const message = await receiveFailureMessage(cloud)
     await notes.until(({ length }) => length === 3)
-    expect(notes.seen).toEqual(['a', 'b', 'c'])
+    expect(notes.noted).toEqual(['a', 'b', 'c'])
     const { DDBStreamBatchInfo: info } = message as { readonly DDBStreamBatchInfo: Json }
     expect(message).toMatchObject({
       requestContext: {
@@ -277,21 +250,8 @@ describe('failures', () => {
     expect(info['startSequenceNumber']).toBe(info['endSequenceNumber'])
   })
 
-  it('without bisecting take the good neighbours along', async () => {
-    const { cloud, put } = await start({
-      body: "if (keys.includes('poison')) throw new Error('poison')",
-      mapping: { MaximumRetryAttempts: 1, Enabled: false, DestinationConfig: ON_FAILURE },
-    })
-    for (const sk of ['a', 'poison', 'b']) await put('order', sk)
-    await setEnabled(cloud, true)
-    expect(await givenUp(cloud)).toMatchObject({
-      requestContext: { approximateInvokeCount: 2 },
-      DDBStreamBatchInfo: { batchSize: 3 },
-    })
-  })
-
-  it('given up without a destination are said in a warning', async () => {
-    const { cloud, put } = await start({
+  it('warns when it discards a batch and has no on-failure destination', async () => {
+    const { cloud, put } = await setUp({
       body: "throw new Error('always')",
       mapping: { MaximumRetryAttempts: 0 },
     })
@@ -300,37 +260,8 @@ describe('failures', () => {
     expect(await warned).toContain('RetryAttemptsExhausted')
   })
 
-  it('reported for some records are retried from the lowest of them', async () => {
-    const { cloud, notes, put } = await start({
-      body: `
-        note(keys)
-        globalThis.attempts = (globalThis.attempts ?? 0) + 1
-        if (globalThis.attempts > 1) return { batchItemFailures: [] }
-        return { batchItemFailures: ['3', '2'].map((key) => ({
-          itemIdentifier: records[keys.indexOf(key)].dynamodb.SequenceNumber,
-        })) }`,
-      mapping: { FunctionResponseTypes: ['ReportBatchItemFailures'], Enabled: false },
-    })
-    for (const sk of ['1', '2', '3', '4']) await put('order', sk)
-    await setEnabled(cloud, true)
-    expect(await notes.until(({ length }) => length === 2)).toEqual([
-      ['1', '2', '3', '4'],
-      ['2', '3', '4'],
-    ])
-  })
-
-  it('reported without ReportBatchItemFailures are ignored', async () => {
-    const { notes, put } = await start({
-      body: `note(keys); return { batchItemFailures: [{ itemIdentifier: '' }] }`,
-    })
-    await put('order', '1')
-    await notes.until(({ length }) => length === 1)
-    await put('order', '2')
-    expect(await notes.until(({ length }) => length === 2)).toEqual([['1'], ['2']])
-  })
-
-  it('by a worker that dies are retried', async () => {
-    const { cloud, notes, put } = await start({
+  it('retries a batch whose worker was killed', async () => {
+    const { cloud, notes, put } = await setUp({
       body: "note(keys); if (keys.includes('hang')) await new Promise(() => setInterval(() => {}, 1e9))",
       properties: { Timeout: 900 },
     })
@@ -341,31 +272,9 @@ describe('failures', () => {
   })
 })
 
-describe('a mapping', () => {
-  it('that is disabled invokes nothing, and goes on where it was when it is enabled', async () => {
-    const { cloud, notes, put } = await start({ body: 'note(keys)', mapping: { Enabled: false } })
-    await put('order', '1')
-    await setEnabled(cloud, true)
-    expect(await notes.until(({ length }) => length === 1)).toEqual([['1']])
-    await setEnabled(cloud, false)
-    await put('order', '2')
-    await setEnabled(cloud, true)
-    expect(await notes.until(({ length }) => length === 2)).toEqual([['1'], ['2']])
-  })
-
-  it('from LATEST misses what was written before it was enabled', async () => {
-    const { cloud, notes, put } = await start({
-      body: 'note(keys)',
-      mapping: { Enabled: false, StartingPosition: 'LATEST' },
-    })
-    await put('order', '1')
-    await setEnabled(cloud, true)
-    await put('order', '2')
-    expect(await notes.until(({ length }) => length === 1)).toEqual([['2']])
-  })
-
-  it('ends promptly although its function hangs', async () => {
-    const { cloud, notes, put } = await start({
+describe('a stream mapping with a hanging function', () => {
+  it('does not delay stopping the cloud', async () => {
+    const { cloud, notes, put } = await setUp({
       body: 'note(keys); await new Promise(() => setInterval(() => {}, 1e9))',
       properties: { Timeout: 900 },
     })

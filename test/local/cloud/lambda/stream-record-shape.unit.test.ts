@@ -33,8 +33,8 @@ function sourceRecord(over: Partial<SourceRecord> = {}): SourceRecord {
   }
 }
 
-describe('a record for a function', () => {
-  it('has the shape that Lambda gives it', () => {
+describe('toStreamRecord', () => {
+  it("converts a record to Lambda's event format", () => {
     expect(toStreamRecord(sourceRecord(), STREAM).event).toEqual({
       eventID: '0123456789abcdef0123456789abcdef',
       eventName: 'MODIFY',
@@ -62,7 +62,7 @@ describe('a record for a function', () => {
     })
   })
 
-  it('has no image that the stream does not carry', () => {
+  it('omits the images that the source record lacks', () => {
     const { event } = toStreamRecord(
       sourceRecord({ eventName: 'REMOVE', dynamodb: { Keys: { pk: { S: 'a' } }, SequenceNumber: '1' } }),
       STREAM,
@@ -71,14 +71,14 @@ describe('a record for a function', () => {
     expect(Object.keys(Object(event['dynamodb']))).not.toContain('OldImage')
   })
 
-  it('says who deleted an expired item', () => {
+  it('keeps the userIdentity of a TTL deletion', () => {
     const userIdentity = { Type: 'Service', PrincipalId: 'dynamodb.amazonaws.com' }
     expect(toStreamRecord(sourceRecord({ userIdentity }), STREAM).event).toMatchObject({
       userIdentity: { type: 'Service', principalId: 'dynamodb.amazonaws.com' },
     })
   })
 
-  it('knows its bytes as JSON text', () => {
+  it("measures the event's size as JSON", () => {
     const { bytes, event } = toStreamRecord(sourceRecord(), STREAM)
     expect(bytes).toBe(Buffer.byteLength(JSON.stringify(event)))
   })

@@ -5,7 +5,7 @@ import {
   GetShardIteratorCommand,
 } from '@aws-sdk/client-dynamodb-streams'
 import { mockClient } from 'aws-sdk-client-mock'
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { Lane } from '../../../../local/cloud/lambda/event-source-mapping/stream/lane.js'
 import {
   type Attempt,
@@ -18,72 +18,74 @@ import {
 import { ManualClock } from './manual-clock.js'
 import { policy, record, START } from './stream-fixture.js'
 
-const client = new DynamoDBStreamsClient({ region: 'eu-west-1' })
-const stream = mockClient(client)
-const undone = [record(1)]
+describe('ShardPoller', () => {
+  const client = new DynamoDBStreamsClient({ region: 'eu-west-1' })
+  const stream = mockClient(client)
+  const pending = [record(1)]
 
-let isClosed: boolean
-let finished: number
+  let isClosed: boolean
+  let finished: number
 
-beforeEach(() => {
-  isClosed = false
-  finished = 0
-  stream.reset()
-  stream.on(GetShardIteratorCommand).resolves({ ShardIterator: 'iterator' })
-  stream.on(GetRecordsCommand).callsFake(() => ({
-    Records: [],
-    ...(isClosed ? {} : { NextShardIterator: 'iterator' }),
-  }))
-})
-
-/** Polls a shard without records, by lanes that invoke as given. */
-function poller(...invocations: readonly (() => Promise<Attempt>)[]): {
-  readonly subject: ShardPoller
-  readonly lanes: readonly LaneDriver[]
-} {
-  const clock = new ManualClock(START)
-  const discard = async (): Promise<void> => undefined
-  const lanes = invocations.map((invoke) => new LaneDriver(new Lane(policy()), { invoke, discard }, clock))
-  const subject = new ShardPoller({
-    reader: new ShardReader(client, 'arn', 'shard', undefined),
-    lanes,
-    eventSourceArn: 'arn',
-    passes: () => true,
-    clock,
-    onRead: () => undefined,
-    onProblem: async () => 'try-again',
-    onFinished: () => {
-      finished += 1
-    },
+  beforeEach(() => {
+    isClosed = false
+    finished = 0
+    stream.reset()
+    stream.on(GetShardIteratorCommand).resolves({ ShardIterator: 'iterator' })
+    stream.on(GetRecordsCommand).callsFake(() => ({
+      Records: [],
+      ...(isClosed ? {} : { NextShardIterator: 'iterator' }),
+    }))
   })
-  return { subject, lanes }
-}
 
-const breaks = (): Promise<Attempt> => Promise.reject(new Error('the lane is broken'))
-
-it.each([false, true])('ends with the error of a lane that breaks (shard closed: %s)', async (closed) => {
-  isClosed = closed
-  const { subject, lanes } = poller(breaks)
-  for (const lane of lanes) lane.offer(undone)
-  await expect(subject.run(new AbortController().signal)).rejects.toThrow('the lane is broken')
-  expect(finished).toBe(0)
-})
-
-it('waits for the invocations of the other lanes before it ends with the error', async () => {
-  let end = (_: Attempt): void => undefined
-  const slow = (): Promise<Attempt> =>
-    new Promise((resolve) => {
-      end = resolve
+  /** A poller on an empty shard, with one lane for each given invoke function. */
+  function setUp(...invocations: readonly (() => Promise<Attempt>)[]): {
+    readonly poller: ShardPoller
+    readonly lanes: readonly LaneDriver[]
+  } {
+    const clock = new ManualClock(START)
+    const discard = async (): Promise<void> => undefined
+    const lanes = invocations.map((invoke) => new LaneDriver(new Lane(policy()), { invoke, discard }, clock))
+    const poller = new ShardPoller({
+      reader: new ShardReader(client, 'arn', 'shard', undefined),
+      lanes,
+      eventSourceArn: 'arn',
+      passes: () => true,
+      clock,
+      onRead: () => undefined,
+      onProblem: async () => 'try-again',
+      onFinished: () => {
+        finished += 1
+      },
     })
-  const { subject, lanes } = poller(breaks, slow)
-  for (const lane of lanes) lane.offer(undone)
-  let isSettled = false
-  const ran = subject.run(new AbortController().signal).finally(() => {
-    isSettled = true
+    return { poller, lanes }
+  }
+
+  const failToInvoke = (): Promise<Attempt> => Promise.reject(new Error('the lane is broken'))
+
+  it.each([false, true])('rejects with the error of a failed lane (shard closed: %s)', async (closed) => {
+    isClosed = closed
+    const { poller, lanes } = setUp(failToInvoke)
+    for (const lane of lanes) lane.offer(pending)
+    await expect(poller.run(new AbortController().signal)).rejects.toThrow('the lane is broken')
+    expect(finished).toBe(0)
   })
-  ran.catch(() => undefined)
-  await turn()
-  expect(isSettled).toBe(false)
-  end({ kind: 'invoked', outcome: { kind: 'success' }, last: { requestId: 'request' } })
-  await expect(ran).rejects.toThrow('the lane is broken')
+
+  it("waits for the other lanes' invocations before it rejects", async () => {
+    let end = (_: Attempt): void => undefined
+    const slow = (): Promise<Attempt> =>
+      new Promise((resolve) => {
+        end = resolve
+      })
+    const { poller, lanes } = setUp(failToInvoke, slow)
+    for (const lane of lanes) lane.offer(pending)
+    let isSettled = false
+    const ran = poller.run(new AbortController().signal).finally(() => {
+      isSettled = true
+    })
+    ran.catch(() => undefined)
+    await turn()
+    expect(isSettled).toBe(false)
+    end({ kind: 'invoked', outcome: { kind: 'success' }, last: { requestId: 'request' } })
+    await expect(ran).rejects.toThrow('the lane is broken')
+  })
 })

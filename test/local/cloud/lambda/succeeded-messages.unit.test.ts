@@ -4,49 +4,49 @@ import { succeededMessages } from '../../../../local/cloud/lambda/event-source-m
 
 const BATCH = ['1', '2', '3'].map((MessageId) => ({ MessageId }))
 
-const idsOf = (answer: unknown, reportBatchItemFailures = true): (string | undefined)[] =>
+const succeededIds = (response: unknown, reportBatchItemFailures = true): (string | undefined)[] =>
   succeededMessages(
     BATCH,
-    { kind: 'response', payload: JSON.stringify(answer) },
+    { kind: 'response', payload: JSON.stringify(response) },
     reportBatchItemFailures,
   ).map(({ MessageId }) => MessageId)
 const failures = (...ids: readonly unknown[]): unknown => ({
   batchItemFailures: ids.map((itemIdentifier) => ({ itemIdentifier })),
 })
 
-describe('with ReportBatchItemFailures', () => {
+describe('succeededMessages with ReportBatchItemFailures', () => {
   it.each([
     ['null', null],
-    ['an empty text', ''],
+    ['an empty string', ''],
     ['an empty object', {}],
     ['an empty array', []],
     ['a null list', { batchItemFailures: null }],
     ['an empty list', failures()],
-  ])('%s is a success of all', (_name, answer) => {
-    expect(idsOf(answer)).toEqual(['1', '2', '3'])
+  ])('treats %s as a complete success', (_name, response) => {
+    expect(succeededIds(response)).toEqual(['1', '2', '3'])
   })
 
   it.each([
     ['an unknown identifier', failures('2', '4')],
     ['an empty identifier', failures('')],
     ['a null identifier', failures(null)],
-    ['a number', failures(2)],
-    ['another key', { batchItemFailures: [{ messageId: '2' }] }],
-    ['an element that is no object', { batchItemFailures: ['2'] }],
-    ['a list that is none', { batchItemFailures: '2' }],
-    ['a text', 'done'],
+    ['a numeric identifier', failures(2)],
+    ['a wrong key name', { batchItemFailures: [{ messageId: '2' }] }],
+    ['an element that is not an object', { batchItemFailures: ['2'] }],
+    ['batchItemFailures that is not a list', { batchItemFailures: '2' }],
+    ['a string', 'done'],
     ['an array that is not empty', [{ itemIdentifier: '2' }]],
     ['a boolean', true],
-  ])('%s fails all', (_name, answer) => {
-    expect(idsOf(answer)).toEqual([])
+  ])('treats %s as a complete failure', (_name, response) => {
+    expect(succeededIds(response)).toEqual([])
   })
 
-  it('only what is not reported is done', () => {
-    expect(idsOf(failures('2'))).toEqual(['1', '3'])
-    expect(idsOf(failures('2', '2', '1', '3'))).toEqual([])
+  it('returns only the messages that were not reported', () => {
+    expect(succeededIds(failures('2'))).toEqual(['1', '3'])
+    expect(succeededIds(failures('2', '2', '1', '3'))).toEqual([])
   })
 
-  it('never deletes a message that was reported', () => {
+  it('never returns a message that was reported', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.string({ minLength: 1 })), fc.func(fc.boolean()), (ids, isFailed) => {
         const failed = ids.filter((id) => isFailed(id))
@@ -59,12 +59,17 @@ describe('with ReportBatchItemFailures', () => {
   })
 })
 
-it('without it every answer is a success', () => {
-  expect(idsOf(failures('2'), false)).toEqual(['1', '2', '3'])
-  expect(idsOf('done', false)).toEqual(['1', '2', '3'])
-})
+describe('succeededMessages', () => {
+  it('ignores the response without ReportBatchItemFailures', () => {
+    expect(succeededIds(failures('2'), false)).toEqual(['1', '2', '3'])
+    expect(succeededIds('done', false)).toEqual(['1', '2', '3'])
+  })
 
-it.each([true, false])('a function error deletes nothing (ReportBatchItemFailures: %s)', (report) => {
-  const error = { errorType: 'Error', errorMessage: 'no', trace: [] }
-  expect(succeededMessages(BATCH, { kind: 'error', error }, report)).toEqual([])
+  it.each([true, false])(
+    'returns no message after a function error (ReportBatchItemFailures: %s)',
+    (report) => {
+      const error = { errorType: 'Error', errorMessage: 'no', trace: [] }
+      expect(succeededMessages(BATCH, { kind: 'error', error }, report)).toEqual([])
+    },
+  )
 })

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { scheduleExpression } from '../../../../local/cloud/scheduler/expression/schedule-expression.js'
 import { TimeZone } from '../../../../local/cloud/scheduler/expression/time-zone.js'
 
-/** The next times after the start, ISO 8601 to the minute. */
-function next(expression: string, start: string, count: number, zone = 'UTC'): readonly string[] {
+/** Returns the first `count` occurrences from `start` on, in UTC and to the minute. */
+function nextTimes(expression: string, start: string, count: number, zone = 'UTC'): readonly string[] {
   const { from } = scheduleExpression(expression, new TimeZone(zone)).occurrences(0)
   const found: string[] = []
   for (
@@ -19,7 +19,7 @@ function next(expression: string, start: string, count: number, zone = 'UTC'): r
 // 2026-01-01 is a Thursday.
 const NEW_YEAR = '2026-01-01T00:00:00Z'
 
-describe('examples of the documentation', () => {
+describe('cron examples from the AWS documentation', () => {
   it.each([
     // https://docs.aws.amazon.com/scheduler/latest/UserGuide/schedule-types.html
     [
@@ -55,12 +55,12 @@ describe('examples of the documentation', () => {
       ['2026-01-02T02:30', '2026-01-02T20:00', '2026-01-02T20:30'],
     ],
     ['cron(0 9 ? * 2#1 *)', NEW_YEAR, ['2026-01-05T09:00', '2026-02-02T09:00', '2026-03-02T09:00']],
-  ])('%s', (expression, start, times) => {
-    expect(next(expression, start, times.length)).toEqual(times)
+  ])('%s runs at the documented times', (expression, start, times) => {
+    expect(nextTimes(expression, start, times.length)).toEqual(times)
   })
 })
 
-describe('edges', () => {
+describe('cron edge cases', () => {
   it.each([
     ['cron(0 0 L * ? *)', NEW_YEAR, ['2026-01-31T00:00', '2026-02-28T00:00', '2026-03-31T00:00']],
     ['cron(0 0 L FEB ? *)', NEW_YEAR, ['2026-02-28T00:00', '2027-02-28T00:00', '2028-02-29T00:00']],
@@ -80,33 +80,33 @@ describe('edges', () => {
     ['cron(0 0,12 1,15 jan-feb/1 ? *)', NEW_YEAR, ['2026-01-01T00:00', '2026-01-01T12:00']],
     // The year may be left out.
     ['cron(0 10 * * ?)', NEW_YEAR, ['2026-01-01T10:00', '2026-01-02T10:00']],
-  ])('%s', (expression, start, times) => {
-    expect(next(expression, start, Math.max(times.length, 1))).toEqual(times)
+  ])('%s runs at the right times', (expression, start, times) => {
+    expect(nextTimes(expression, start, Math.max(times.length, 1))).toEqual(times)
   })
 })
 
-describe('daylight saving time', () => {
+describe('cron in a time zone', () => {
   const zone = 'America/Los_Angeles'
 
-  it('skips what falls into the gap', () => {
-    expect(next('cron(30 2 * * ? *)', '2026-03-07T00:00:00Z', 3, zone)).toEqual([
+  it('skips a time that does not exist when the clocks move forward', () => {
+    expect(nextTimes('cron(30 2 * * ? *)', '2026-03-07T00:00:00Z', 3, zone)).toEqual([
       '2026-03-07T10:30',
       '2026-03-09T09:30',
       '2026-03-10T09:30',
     ])
   })
 
-  it('runs once what the clocks show twice', () => {
-    expect(next('cron(30 1 * * ? *)', '2026-10-31T00:00:00Z', 3, zone)).toEqual([
+  it('runs only once at a time that repeats when the clocks move back', () => {
+    expect(nextTimes('cron(30 1 * * ? *)', '2026-10-31T00:00:00Z', 3, zone)).toEqual([
       '2026-10-31T08:30',
       '2026-11-01T08:30',
       '2026-11-02T09:30',
     ])
   })
 
-  it('knows zones whose offset is no whole hour, and those without it', () => {
-    expect(next('cron(0 9 * * ? *)', NEW_YEAR, 1, 'Asia/Kolkata')).toEqual(['2026-01-01T03:30'])
-    expect(next('cron(0 9 * * ? *)', '2026-07-01T00:00:00Z', 1, 'Europe/Berlin')).toEqual([
+  it('applies a half-hour offset, and a summer time offset', () => {
+    expect(nextTimes('cron(0 9 * * ? *)', NEW_YEAR, 1, 'Asia/Kolkata')).toEqual(['2026-01-01T03:30'])
+    expect(nextTimes('cron(0 9 * * ? *)', '2026-07-01T00:00:00Z', 1, 'Europe/Berlin')).toEqual([
       '2026-07-01T07:00',
     ])
   })
@@ -129,6 +129,6 @@ it.each([
   ['cron(,1 * * * ? *)', '`minutes` to have values from 0 to 59, got ``'],
   ['cron(0 10 * *)', 'to have 6 fields, got 4'],
   ['cron(0 10 * * ? * *)', 'to have 6 fields, got 7'],
-])('%s is refused', (expression, message) => {
+])('%s is refused with an error that says why', (expression, message) => {
   expect(() => scheduleExpression(expression, TimeZone.UTC)).toThrow(message)
 })

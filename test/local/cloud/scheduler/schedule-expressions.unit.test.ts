@@ -8,14 +8,14 @@ import { TimeZone } from '../../../../local/cloud/scheduler/expression/time-zone
 const START = Date.parse('2026-03-04T05:06:07.890Z')
 const MINUTE = 60_000
 
-describe('rate', () => {
+describe('a rate expression', () => {
   it.each([
     ['rate(1 minute)', MINUTE],
     ['rate(5 minutes)', 5 * MINUTE],
     ['rate(2 hours)', 120 * MINUTE],
     ['rate(1 day)', 1440 * MINUTE],
     ['rate(1 days)', 1440 * MINUTE],
-  ])('%s begins at once and goes on in intervals', (expression, interval) => {
+  ])('%s runs immediately, and then at its interval', (expression, interval) => {
     const { from } = scheduleExpression(expression, TimeZone.UTC).occurrences(START)
     expect(from(START - 10 * interval)).toBe(START)
     expect(from(START)).toBe(START)
@@ -36,8 +36,8 @@ describe('rate', () => {
   })
 })
 
-describe('at', () => {
-  it('is once, in the time zone', () => {
+describe('an at expression', () => {
+  it('runs once, in the given time zone', () => {
     const zone = new TimeZone('America/Los_Angeles')
     const { from } = scheduleExpression('at(2022-11-20T13:00:00)', zone).occurrences(0)
     const time = Date.parse('2022-11-20T21:00:00Z')
@@ -53,7 +53,7 @@ describe('at', () => {
     },
   )
 
-  it('a time that the clocks skip is refused', () => {
+  it('is refused if daylight saving time skips that time', () => {
     const zone = new TimeZone('America/Los_Angeles')
     expect(() => scheduleExpression('at(2026-03-08T02:30:00)', zone)).toThrow(
       /2026-03-08T02:30:00 does not exist in this time zone/,
@@ -62,7 +62,7 @@ describe('at', () => {
 })
 
 it.each(['every(1 minute)', 'rate 1 minute', 'rate(1 minute', ' rate(1 minute)', ''])(
-  '%j is refused',
+  'scheduleExpression refuses the malformed expression %j',
   (expression) => {
     expect(() => scheduleExpression(expression, TimeZone.UTC)).toThrow(
       /Expected rate\(…\), cron\(…\) or at\(…\)/,
@@ -70,13 +70,13 @@ it.each(['every(1 minute)', 'rate 1 minute', 'rate(1 minute', ' rate(1 minute)',
   },
 )
 
-it('a time zone that does not exist is refused', () => {
+it('TimeZone refuses an unknown zone', () => {
   expect(() => new TimeZone('Mars/Olympus')).toThrow('There is no time zone `Mars/Olympus`')
 })
 
-describe('a rule', () => {
+describe('ruleExpression', () => {
   it.each(['rate(1 minute)', 'rate(5 minutes)', 'rate(1 hour)', 'cron(0 10 * * ? *)'])(
-    'takes %s',
+    'accepts %s',
     (expression) => {
       expect(() => ruleExpression(expression)).not.toThrow()
     },

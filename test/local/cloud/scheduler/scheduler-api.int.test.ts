@@ -37,8 +37,8 @@ beforeEach(async () => {
 const create = (change: Partial<CreateScheduleCommandInput> = {}): Promise<unknown> =>
   client.send(new CreateScheduleCommand({ ...INPUT, ...change }))
 
-describe('schedules', () => {
-  it('are created, read, updated and deleted', async () => {
+describe('the Scheduler API for schedules', () => {
+  it('creates, reads, updates and deletes a schedule', async () => {
     const StartDate = new Date('2027-01-01T00:00:00Z')
     const EndDate = new Date('2028-01-01T00:00:00Z')
     const made = await create({
@@ -81,7 +81,7 @@ describe('schedules', () => {
     await expect(client.send(new DeleteScheduleCommand({ Name: 's' }))).rejects.toMatchObject(gone)
   })
 
-  it('are listed by group, prefix and state, page by page', async () => {
+  it('lists schedules by group, prefix and state, page by page', async () => {
     await client.send(new CreateScheduleGroupCommand({ Name: 'night' }))
     for (const Name of ['a1', 'a2', 'a3']) await create({ Name })
     await create({ Name: 'a1', GroupName: 'night', State: 'DISABLED' })
@@ -147,14 +147,14 @@ describe('schedules', () => {
       { Target: { ...INPUT.Target, Arn: 'arn:aws:scheduler:::aws-sdk:dynamodb:getItem' } },
       'cannot call dynamodb:getItem, because it is read-only',
     ],
-  ])('%j is refused', async (change, message) => {
+  ])('refuses %j', async (change, message) => {
     await expect(create(change)).rejects.toMatchObject({
       name: 'ValidationException',
       message: expect.stringContaining(message),
     })
   })
 
-  it('have names of their own in their group, which must exist', async () => {
+  it('refuses a duplicate name, and a group that does not exist', async () => {
     await create()
     await expect(create()).rejects.toMatchObject({
       name: 'ConflictException',
@@ -165,8 +165,8 @@ describe('schedules', () => {
   })
 })
 
-describe('groups', () => {
-  it('are created, read, listed and deleted with their schedules', async () => {
+describe('the Scheduler API for groups', () => {
+  it('creates, reads and lists groups, and deletes a group with its schedules', async () => {
     const made = await client.send(new CreateScheduleGroupCommand({ Name: 'night' }))
     const arn = 'arn:aws:scheduler:us-east-1:000000000000:schedule-group/night'
     expect(made).toMatchObject({ ScheduleGroupArn: arn })
@@ -186,7 +186,7 @@ describe('groups', () => {
     expect((await client.send(new ListSchedulesCommand({}))).Schedules).toEqual([])
   })
 
-  it('that exist, or must exist, are conflicts', async () => {
+  it('refuses to create or delete the default group', async () => {
     await expect(client.send(new CreateScheduleGroupCommand({ Name: 'default' }))).rejects.toMatchObject({
       name: 'ConflictException',
     })
@@ -196,7 +196,7 @@ describe('groups', () => {
   })
 })
 
-it('what is not emulated says so', async () => {
+it('the Scheduler API refuses an operation that is not emulated', async () => {
   await expect(
     client.send(
       new ListTagsForResourceCommand({
@@ -206,7 +206,7 @@ it('what is not emulated says so', async () => {
   ).rejects.toMatchObject({ name: 'UnknownOperationException' })
 })
 
-it('a template makes schedules and groups', async () => {
+it('a template creates schedules and groups', async () => {
   const made = await startCloud({
     Group: { Type: 'AWS::Scheduler::ScheduleGroup', Properties: { Name: 'night' } },
     Schedule: {

@@ -15,37 +15,29 @@ const ACTIONS = ['lambda:InvokeFunction', 'sqs:SendMessage', 'events:PutEvents']
 const ROLE = { Role: serviceRole('scheduler.amazonaws.com', ACTIONS) }
 const OFF = { Mode: 'OFF' } as const
 
-interface World {
-  readonly cloud: LocalCloud
-  readonly client: SchedulerClient
-  readonly create: (change: Partial<CreateScheduleCommandInput>) => Promise<void>
-  readonly target: (queue: string, more?: object) => { Arn: string; RoleArn: string }
-  readonly bodies: (queue: string) => Promise<readonly string[]>
-}
-
-async function start(resources: Readonly<Record<string, unknown>>): Promise<World> {
+async function setUp(resources: Readonly<Record<string, unknown>>) {
   const cloud = await startCloud({ ...ROLE, ...resources }, { assets: ASSETS })
   const client = new SchedulerClient({ ...cloud.clientConfig, maxAttempts: 1 })
   return {
     cloud,
     client,
-    create: async (change) => {
+    create: async (change: Partial<CreateScheduleCommandInput>) => {
       const defaults = { Name: 's', ScheduleExpression: 'rate(1 hour)', FlexibleTimeWindow: OFF }
       await client.send(new CreateScheduleCommand({ ...defaults, Target: undefined, ...change }))
     },
-    target: (queue, more = {}) => ({
+    target: (queue: string, more = {}) => ({
       Arn: cloud.attribute(queue, 'Arn'),
       RoleArn: cloud.attribute('Role', 'Arn'),
       ...more,
     }),
-    bodies: async (queue) => (await receiveMessages(cloud, queue)).map(({ body }) => body),
+    bodies: async (queue: string) => (await receiveMessages(cloud, queue)).map(({ body }) => body),
   }
 }
 
 const at = (time: number): string => `at(${new Date(time).toISOString().slice(0, 19)})`
 
 describe('a schedule', () => {
-  it('of every minute invokes its function 1440 times in a day, in order', async () => {
+  it('invokes its function 1,440 times a day, in order, if it runs every minute', async () => {
     const cloud = await startCloud(
       {
         ...ROLE,
@@ -65,21 +57,21 @@ describe('a schedule', () => {
       },
       { assets: ASSETS },
     )
-    const got = (): readonly number[] =>
+    const invocationTimes = (): readonly number[] =>
       cloud
         .logLines('Worker')
         .filter((line) => line.includes('got '))
         .map((line) => Date.parse(/"time":"([^"]+)"/.exec(line)?.[1] ?? ''))
-    const before = got().length
+    const before = invocationTimes().length
     await cloud.clock.advance('1d')
-    const times = got().slice(before)
+    const times = invocationTimes().slice(before)
     expect(times.length).toBeGreaterThanOrEqual(1440)
     expect(times.length).toBeLessThanOrEqual(1441)
     for (const [index, time] of times.entries()) expect(time - (times[0] ?? 0)).toBe(index * 60_000)
   })
 
-  it('of a rate runs at once, then in its interval, between its start and its end', async () => {
-    const { cloud, create, target, bodies } = await start(queues('Now', 'Later'))
+  it('runs a rate immediately and then at its interval, between StartDate and EndDate', async () => {
+    const { cloud, create, target, bodies } = await setUp(queues('Now', 'Later'))
     const Input = '<aws.scheduler.scheduled-time>'
     await create({ Name: 'now', Target: { ...target('Now'), Input } })
     const begin = Math.floor(cloud.clock.now() / 1000) * 1000 + 7_200_000
@@ -97,7 +89,7 @@ describe('a schedule', () => {
   })
 
   it('runs in its time zone', async () => {
-    const { cloud, create, target, bodies } = await start(queues('Q'))
+    const { cloud, create, target, bodies } = await setUp(queues('Q'))
     await create({
       ScheduleExpression: 'cron(30 8 * * ? *)',
       ScheduleExpressionTimezone: 'Asia/Kolkata',
@@ -110,8 +102,8 @@ describe('a schedule', () => {
     ])
   })
 
-  it('of one time runs once, and is deleted then when told so', async () => {
-    const { cloud, client, create, target, bodies } = await start(queues('Q'))
+  it('runs an at expression once, and is then deleted if ActionAfterCompletion is DELETE', async () => {
+    const { cloud, client, create, target, bodies } = await setUp(queues('Q'))
     const soon = at(cloud.clock.now() + 90_000)
     const Target = { ...target('Q'), Input: 'x' }
     await create({ Name: 'kept', ScheduleExpression: soon, Target })
@@ -127,8 +119,8 @@ describe('a schedule', () => {
     })
   })
 
-  it('that is disabled does not run until it is enabled', async () => {
-    const { cloud, client, create, target, bodies } = await start(queues('Q'))
+  it('does not run while it is disabled', async () => {
+    const { cloud, client, create, target, bodies } = await setUp(queues('Q'))
     const settings = {
       Name: 's',
       ScheduleExpression: 'cron(0 * * * ? *)',
@@ -143,8 +135,8 @@ describe('a schedule', () => {
     expect(await bodies('Q')).toHaveLength(5)
   })
 
-  it('with a flexible window runs at some time within it', async () => {
-    const { cloud, create, target } = await start(queues('Q'))
+  it('runs at varying times within its flexible window', async () => {
+    const { cloud, create, target } = await setUp(queues('Q'))
     await create({
       ScheduleExpression: 'cron(0 * * * ? *)',
       FlexibleTimeWindow: { Mode: 'FLEXIBLE', MaximumWindowInMinutes: 30 },
@@ -160,8 +152,8 @@ describe('a schedule', () => {
     expect(new Set(minutes).size).toBeGreaterThan(5)
   })
 
-  it('a week without schedules is one jump', async () => {
-    const { cloud } = await start({ ...queues('Q'), ...FUNCTION })
+  it('does not slow down the clock if none exists: a week is one jump', async () => {
+    const { cloud } = await setUp({ ...queues('Q'), ...FUNCTION })
     let jumps = 0
     const stop = cloud.clock.onJump(() => {
       jumps += 1
@@ -172,9 +164,9 @@ describe('a schedule', () => {
   })
 })
 
-describe('a target', () => {
+describe("a schedule's target", () => {
   it('gets its input with the context attributes filled in', async () => {
-    const { cloud, create, target, bodies } = await start(queues('Q'))
+    const { cloud, create, target, bodies } = await setUp(queues('Q'))
     const time = cloud.clock.now() + 60_000
     const names = ['schedule-arn', 'scheduled-time', 'execution-id', 'attempt-number', 'unknown']
     const Input = names.map((name) => `<aws.scheduler.${name}>`).join(' ')
@@ -190,8 +182,8 @@ describe('a target', () => {
     ])
   })
 
-  it('without input gets an event', async () => {
-    const { create, target, bodies } = await start(queues('Q'))
+  it('gets a Scheduled Event if the schedule has no input', async () => {
+    const { create, target, bodies } = await setUp(queues('Q'))
     await create({ Target: target('Q') })
     const [body = ''] = await bodies('Q')
     expect(JSON.parse(body)).toMatchObject({
@@ -203,7 +195,7 @@ describe('a target', () => {
   })
 
   it('may be an event bus', async () => {
-    const { cloud, create } = await start({})
+    const { cloud, create } = await setUp({})
     await create({
       Target: {
         Arn: 'arn:aws:events:us-east-1:000000000000:event-bus/default',
@@ -219,7 +211,7 @@ describe('a target', () => {
   })
 
   it('may be a FIFO queue', async () => {
-    const { cloud, create, target } = await start({
+    const { cloud, create, target } = await setUp({
       Fifo: {
         Type: 'AWS::SQS::Queue',
         Properties: { QueueName: 'q.fifo', FifoQueue: true, ContentBasedDeduplication: true },
@@ -230,7 +222,7 @@ describe('a target', () => {
   })
 
   it('may be any operation of an emulated service', async () => {
-    const { cloud, create, bodies } = await start({ ...queues('Q'), ...FUNCTION })
+    const { cloud, create, bodies } = await setUp({ ...queues('Q'), ...FUNCTION })
     const RoleArn = cloud.attribute('Role', 'Arn')
     const universal = (name: string, input: unknown): Promise<void> =>
       create({
@@ -255,13 +247,13 @@ describe('a target', () => {
   })
 })
 
-describe('a target that refuses', () => {
+describe('a schedule whose target fails', () => {
   const deadLetterConfig = (cloud: LocalCloud): object => ({
     DeadLetterConfig: { Arn: cloud.attribute('Dlq', 'Arn') },
   })
 
-  it('for good sends the call to the dead-letter queue at once', async () => {
-    const { cloud, create, target } = await start({
+  it('sends the call to the dead-letter queue without a retry if the error is permanent', async () => {
+    const { cloud, create, target } = await setUp({
       ...queues('Dlq'),
       Worker: FUNCTION['Worker'],
       Role: serviceRole('scheduler.amazonaws.com', ['sqs:SendMessage']),
@@ -293,8 +285,8 @@ describe('a target that refuses', () => {
     expect(cloud.logLines('Worker')).toEqual([])
   })
 
-  it('for a while is tried again, as often and as long as the policy says', async () => {
-    const { cloud, create, target } = await start(queues('Q', 'Dlq'))
+  it("retries a temporary error up to the policy's attempts and age", async () => {
+    const { cloud, create, target } = await setUp(queues('Q', 'Dlq'))
     cloud.intercept(async (call, next) => {
       if (call.operation === 'SendMessage' && String(call.input['QueueUrl']) === cloud.physicalId('Q'))
         throw new AwsError('ServiceUnavailable', 'later', 503)
@@ -340,8 +332,8 @@ describe('a target that refuses', () => {
     expect(count('InvocationsSentToDeadLetterCount')).toBe(2)
   })
 
-  it('without a dead-letter queue costs the call: a warning tells', async () => {
-    const { cloud, create } = await start({})
+  it('drops the call if it has no dead-letter queue, with a warning that omits the input', async () => {
+    const { cloud, create } = await setUp({})
     await create({
       Target: {
         Arn: 'arn:aws:sqs:us-east-1:000000000000:missing',

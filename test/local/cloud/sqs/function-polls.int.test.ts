@@ -3,7 +3,7 @@ import { startCloud } from '../../../support/local/start-cloud.js'
 import { QUEUES } from '../../../support/local/templates.js'
 import { functionResource } from '../lambda/lambda-resources.js'
 
-/** Receives once, by plain HTTP: an asset has no packages. */
+/** Receives once over plain HTTP, because the asset has no SDK. */
 const POLLING = `
 exports.handler = async () => {
   const { AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID, QUEUE_URL } = process.env
@@ -17,11 +17,11 @@ exports.handler = async () => {
     },
     body: JSON.stringify({ QueueUrl: QUEUE_URL, WaitTimeSeconds: 20 }),
   })
-  return { ok: response.ok, answer: await response.json(), waited: Date.now() - begin }
+  return { ok: response.ok, body: await response.json(), waited: Date.now() - begin }
 }
 `
 
-it("a function's long poll ends empty when it is over, before the function's own time-out", async () => {
+it("a function's long poll returns empty after its wait time, before the function times out", async () => {
   const Environment = { Variables: { QUEUE_URL: { Ref: 'Orders' } } }
   const cloud = await startCloud(
     { ...QUEUES, Polling: functionResource('polling', { Environment, Timeout: 60 }) },
@@ -37,5 +37,5 @@ it("a function's long poll ends empty when it is over, before the function's own
   await polls
   await cloud.clock.advance('5m')
   const waited: unknown = expect.toSatisfy((duration) => duration >= 19_900 && duration < 60_000)
-  expect(await invoked).toEqual({ kind: 'success', payload: { ok: true, answer: {}, waited } })
+  expect(await invoked).toEqual({ kind: 'success', payload: { ok: true, body: {}, waited } })
 })

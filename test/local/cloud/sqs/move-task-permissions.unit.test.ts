@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { QueueAddress } from '../../../../local/cloud/sqs/queue-provider.js'
 import { authoriseMoveTask } from '../../../../local/cloud/sqs/sqs-backend.js'
 
@@ -25,32 +25,34 @@ async function checksOf(operation: string, input: Readonly<Record<string, unknow
   return checks
 }
 
-it.each([
-  [
-    'a move task back to the sources',
-    'StartMessageMoveTask',
-    { SourceArn: DEAD },
+describe('authoriseMoveTask', () => {
+  it.each([
     [
-      'sqs:ReceiveMessage dead',
-      'sqs:DeleteMessage dead',
-      'sqs:GetQueueAttributes dead',
-      'sqs:SendMessage one',
-      'sqs:SendMessage two',
+      'a move task back to the sources',
+      'StartMessageMoveTask',
+      { SourceArn: DEAD },
+      [
+        'sqs:ReceiveMessage dead',
+        'sqs:DeleteMessage dead',
+        'sqs:GetQueueAttributes dead',
+        'sqs:SendMessage one',
+        'sqs:SendMessage two',
+      ],
     ],
-  ],
-  [
-    'a move task to another queue',
-    'StartMessageMoveTask',
-    { SourceArn: DEAD, DestinationArn: OTHER },
     [
-      'sqs:ReceiveMessage dead',
-      'sqs:DeleteMessage dead',
-      'sqs:GetQueueAttributes dead',
-      'sqs:SendMessage other',
+      'a move task to another queue',
+      'StartMessageMoveTask',
+      { SourceArn: DEAD, DestinationArn: OTHER },
+      [
+        'sqs:ReceiveMessage dead',
+        'sqs:DeleteMessage dead',
+        'sqs:GetQueueAttributes dead',
+        'sqs:SendMessage other',
+      ],
     ],
-  ],
-  ['a list of them', 'ListMessageMoveTasks', { SourceArn: DEAD }, ['sqs:GetQueueAttributes dead']],
-  ['anything else', 'SendMessage', { QueueUrl: 'x' }, []],
-])('%s needs, besides its own action', async (_name, operation, input, expected) => {
-  expect(await checksOf(operation, input)).toEqual(expected)
+    ['listing move tasks', 'ListMessageMoveTasks', { SourceArn: DEAD }, ['sqs:GetQueueAttributes dead']],
+    ['any other operation', 'SendMessage', { QueueUrl: 'x' }, []],
+  ])('checks the extra permissions for %s', async (_name, operation, input, expected) => {
+    expect(await checksOf(operation, input)).toEqual(expected)
+  })
 })

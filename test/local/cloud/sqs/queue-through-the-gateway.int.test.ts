@@ -14,8 +14,8 @@ import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { QUEUES } from '../../../support/local/templates.js'
 
-describe('a queue of the template', () => {
-  it('is reached by the URL that Ref gives, on the gateway', async () => {
+describe('a queue in the local cloud', () => {
+  it('can be used through the gateway URL that Ref returns', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const QueueUrl = cloud.physicalId('Orders')
@@ -69,7 +69,7 @@ describe('a queue of the template', () => {
     ])
   })
 
-  it('waits for a message as long as the receiver asks', async () => {
+  it('delivers a message to a waiting long poll', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const QueueUrl = cloud.physicalId('Orders')
@@ -78,7 +78,7 @@ describe('a queue of the template', () => {
     expect((await received).Messages?.map(({ Body }) => Body)).toEqual(['late'])
   })
 
-  it('refuses to wait longer than SQS does', async () => {
+  it('refuses a WaitTimeSeconds above 20', async () => {
     const cloud = await startCloud(QUEUES)
     const receive = new ReceiveMessageCommand({ QueueUrl: cloud.physicalId('Orders'), WaitTimeSeconds: 21 })
     await expect(new SQSClient(cloud.clientConfig).send(receive)).rejects.toMatchObject({
@@ -87,11 +87,11 @@ describe('a queue of the template', () => {
     })
   })
 
-  it('gives a message that nobody waits for any more to the next receiver', async () => {
+  it('keeps a message for the next receiver after a long poll was aborted', async () => {
     const cloud = await startCloud({ Orders: { Type: 'AWS::SQS::Queue' } })
     const sqs = new SQSClient({ ...cloud.clientConfig, maxAttempts: 1 })
     const QueueUrl = cloud.physicalId('Orders')
-    const hungUp = new AbortController()
+    const abort = new AbortController()
     const arrived = new Promise<void>((resolve) => {
       cloud.intercept((call, next) => {
         if (call.operation === 'ReceiveMessage') resolve()
@@ -99,10 +99,10 @@ describe('a queue of the template', () => {
       })
     })
     const abandoned = sqs.send(new ReceiveMessageCommand({ QueueUrl, WaitTimeSeconds: 20 }), {
-      abortSignal: hungUp.signal,
+      abortSignal: abort.signal,
     })
     await arrived
-    hungUp.abort()
+    abort.abort()
     await expect(abandoned).rejects.toMatchObject({ name: 'AbortError' })
     await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: 'kept' }))
     const { Messages: messages = [] } = await sqs.send(
@@ -111,7 +111,7 @@ describe('a queue of the template', () => {
     expect(messages.map(({ Body }) => Body)).toEqual(['kept'])
   })
 
-  it('takes every character that SQS takes, up to the largest message', async () => {
+  it('accepts emoji and other Unicode text, up to the maximum message size', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const QueueUrl = cloud.physicalId('DeadLetters')
@@ -128,7 +128,7 @@ describe('a queue of the template', () => {
     expect(received).toEqual(bodies)
   })
 
-  it('takes them in a batch, and refuses what SQS refuses entry by entry', async () => {
+  it('accepts emoji in a batch, and fails only the entry with an invalid character', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const { Successful: sent, Failed: failed } = await sqs.send(
@@ -144,7 +144,7 @@ describe('a queue of the template', () => {
     expect(failed).toMatchObject([{ Id: 'bad', Code: 'InvalidMessageContents', SenderFault: true }])
   })
 
-  it('refuses a message over the limit', async () => {
+  it('refuses a message over the size limit in bytes', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const send = sqs.send(
@@ -174,7 +174,7 @@ describe('a queue of the template', () => {
     expect(received).toEqual(['1 🎉', '2 🎉'])
   })
 
-  it('says which queue is missing and which operation is not emulated', async () => {
+  it('reports a missing queue, and names an operation that is not emulated', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const QueueUrl = `${cloud.endpoint}/000000000000/nowhere`
@@ -188,7 +188,7 @@ describe('a queue of the template', () => {
     })
   })
 
-  it('can be made at run time', async () => {
+  it('can be created at run time', async () => {
     const cloud = await startCloud({}, { region: 'eu-west-1' })
     const sqs = new SQSClient(cloud.clientConfig)
     const { QueueUrl } = await sqs.send(new CreateQueueCommand({ QueueName: 'ad-hoc' }))

@@ -14,30 +14,30 @@ import { Activity, HeldCalls } from '../../../../local/cloud/time/activity.js'
 import { seededRandom } from '../../../../local/cloud/time/seeded-random.js'
 import { VirtualClock } from '../../../../local/cloud/time/virtual-clock.js'
 
-export interface QueueWorld {
+export interface SqsAndS3Setup {
   readonly sqs: SQSClient
   readonly s3: S3Client
   readonly clock: VirtualClock
   readonly fauxqs: Fauxqs
   readonly arnOf: (queueName: string) => string
-  /** What a service beside these two may use. */
+  /** Lets a test run another service against this gateway. */
   readonly environment: LocalEnvironment
   readonly warnings: readonly string[]
-  /** In the order of their answers. */
+  /** The calls, in the order of their responses. */
   readonly calls: readonly RecordedCall[]
 }
 
 const REGION = 'eu-west-1'
 const ACCOUNT = '111122223333'
 
-/** SQS and S3 behind a gateway. They end with the test. @default a clock of their own */
-export async function startQueueWorld({
+/** Starts SQS and S3 behind a gateway, and stops them after the test. By default they get a new clock. */
+export async function setUpSqsAndS3({
   activity = new Activity(),
   clock = new VirtualClock(activity),
 }: {
   readonly activity?: Activity
   readonly clock?: VirtualClock
-} = {}): Promise<QueueWorld> {
+} = {}): Promise<SqsAndS3Setup> {
   const keys = new AccessKeys()
   const warnings: string[] = []
   const warn = (warning: string): void => void warnings.push(warning)
@@ -58,7 +58,7 @@ export async function startQueueWorld({
   const address = new QueueAddress(endpoint, REGION, ACCOUNT)
   gateway.register(sqsBackend(fauxqs, address, { clock, authorise }))
   gateway.register(s3Backend(fauxqs))
-  const none = (): Promise<never> => Promise.reject(new Error('there are no functions'))
+  const noFunctions = (): Promise<never> => Promise.reject(new Error('there are no functions'))
   const environment: LocalEnvironment = {
     region: REGION,
     accountId: ACCOUNT,
@@ -75,7 +75,7 @@ export async function startQueueWorld({
     clock,
     activity,
     random: seededRandom(1),
-    functions: { invoke: none, invokeAsynchronously: none },
+    functions: { invoke: noFunctions, invokeAsynchronously: noFunctions },
     isStandIn: () => false,
     spies: {
       recordCall,
@@ -95,7 +95,7 @@ export async function startQueueWorld({
   const { requestHandler, ...config } = environment.clientConfigOf({ kind: 'user', name: 'user' })
   return {
     sqs: new SQSClient({ ...config, requestHandler, maxAttempts: 1 }),
-    // Objects are streamed: over a connection.
+    // S3 streams its objects, so this client needs a real connection.
     s3: new S3Client({ ...config, maxAttempts: 1 }),
     clock,
     fauxqs,
@@ -105,3 +105,5 @@ export async function startQueueWorld({
     calls,
   }
 }
+
+export { setUpSqsAndS3 as startQueueWorld }

@@ -8,13 +8,13 @@ import {
   SendMessageCommand,
 } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { startQueueWorld } from './queue-world.js'
+import { setUpSqsAndS3 } from './queue-world.js'
 
 const TWELVE_HOURS = 43_200
 
-/** A queue with the given messages, each in a group of its own, and a visibility timeout of one minute. */
-async function queueWith(QueueName: string, ...bodies: string[]) {
-  const { sqs, clock } = await startQueueWorld()
+/** A queue with a visibility timeout of one minute, and the given messages in separate groups. */
+async function setUp(QueueName: string, ...bodies: string[]) {
+  const { sqs, clock } = await setUpSqsAndS3()
   const fifo = QueueName.endsWith('.fifo') && { FifoQueue: 'true', ContentBasedDeduplication: 'true' }
   const { QueueUrl } = await sqs.send(
     new CreateQueueCommand({ QueueName, Attributes: { VisibilityTimeout: '60', ...fifo } }),
@@ -48,7 +48,7 @@ const refusal = (reason: string) => ({
 
 describe.each(['orders', 'orders.fifo'])('a receipt handle of the queue %s', (name) => {
   it('hides a message for at most twelve hours from its receive', async () => {
-    const { handles, bodies, hide, clock } = await queueWith(name, 'a')
+    const { handles, bodies, hide, clock } = await setUp(name, 'a')
     const [handle] = await handles()
     await clock.advance('5s')
     await expect(hide(handle, TWELVE_HOURS)).rejects.toMatchObject(refusal('beyond the limit'))
@@ -63,8 +63,8 @@ describe.each(['orders', 'orders.fifo'])('a receipt handle of the queue %s', (na
     await expect(hide(next, TWELVE_HOURS - 600)).resolves.toBeDefined()
   })
 
-  it('fails alone in a batch when it asks for too much', async () => {
-    const { sqs, QueueUrl, handles, bodies, clock } = await queueWith(name, 'a', 'b')
+  it('fails only its batch entry when the timeout is too long', async () => {
+    const { sqs, QueueUrl, handles, bodies, clock } = await setUp(name, 'a', 'b')
     const [a, b] = await handles()
     await clock.advance('5s')
     const Entries = [
@@ -78,8 +78,8 @@ describe.each(['orders', 'orders.fifo'])('a receipt handle of the queue %s', (na
     expect(await bodies()).toEqual(['b'])
   })
 
-  it('deletes its message twice, but cannot hide it afterwards', async () => {
-    const { sqs, QueueUrl, handles, bodies, hide, remove, clock } = await queueWith(name, 'a')
+  it('can delete its message twice, but cannot hide it afterwards', async () => {
+    const { sqs, QueueUrl, handles, bodies, hide, remove, clock } = await setUp(name, 'a')
     const [ReceiptHandle] = await handles()
     await remove(ReceiptHandle)
     await remove(ReceiptHandle)
@@ -94,7 +94,7 @@ describe.each(['orders', 'orders.fifo'])('a receipt handle of the queue %s', (na
 
 describe('a receipt handle of a standard queue', () => {
   it('still hides and releases its message after the timeout, without counting a receive', async () => {
-    const { handles, bodies, receive, hide, clock } = await queueWith('orders', 'a')
+    const { handles, bodies, receive, hide, clock } = await setUp('orders', 'a')
     const [handle] = await handles()
     await clock.advance('61s')
     await hide(handle, 120)
@@ -104,7 +104,7 @@ describe('a receipt handle of a standard queue', () => {
   })
 
   it('cannot release a message that another receiver holds', async () => {
-    const { handles, bodies, hide, clock } = await queueWith('orders', 'a')
+    const { handles, bodies, hide, clock } = await setUp('orders', 'a')
     const [old] = await handles()
     await clock.advance('61s')
     expect(await bodies()).toEqual(['a'])
@@ -113,7 +113,7 @@ describe('a receipt handle of a standard queue', () => {
   })
 
   it('is invalid in another queue, and so is a made-up one', async () => {
-    const { sqs, handles, hide, remove } = await queueWith('orders', 'a')
+    const { sqs, handles, hide, remove } = await setUp('orders', 'a')
     const [ReceiptHandle] = await handles()
     const { QueueUrl } = await sqs.send(new CreateQueueCommand({ QueueName: 'dead-letters' }))
     const invalid = { name: 'ReceiptHandleIsInvalid' }
@@ -127,7 +127,7 @@ describe('a receipt handle of a standard queue', () => {
 
 describe('a receipt handle of a FIFO queue', () => {
   it('has expired once its message is visible again, and when another receiver holds it', async () => {
-    const { sqs, QueueUrl, handles, bodies, hide, remove } = await queueWith('orders.fifo', 'a')
+    const { sqs, QueueUrl, handles, bodies, hide, remove } = await setUp('orders.fifo', 'a')
     const expired = refusal('The receipt handle has expired.')
     const [old] = await handles()
     await hide(old, 0)

@@ -8,7 +8,7 @@ import { expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { functionResource } from '../lambda/lambda-resources.js'
 
-/** Fails on the first two days. */
+/** Throws during the first two days. */
 const CONSUMER = `
   let first
   export const handler = async ({ Records }) => {
@@ -17,7 +17,7 @@ const CONSUMER = `
     if (Date.now() - first < 2 * 86_400_000) throw new Error('not yet')
   }`
 
-it('a message that nobody could handle is moved aside, and back days later, on the clock of the local cloud', async () => {
+it('a failing message moves to the dead-letter queue, and a move task redelivers it days later', async () => {
   const cloud = await startCloud(
     {
       Dead: { Type: 'AWS::SQS::Queue', Properties: { MessageRetentionPeriod: 1209600 } },
@@ -41,15 +41,15 @@ it('a message that nobody could handle is moved aside, and back days later, on t
   )
   const sqs = new SQSClient(cloud.clientConfig)
   const SourceArn = cloud.attribute('Dead', 'Arn')
-  const got = (): number => cloud.logLines('Consumer').filter((line) => line === 'got a').length
+  const deliveries = (): number => cloud.logLines('Consumer').filter((line) => line === 'got a').length
   await sqs.send(new SendMessageCommand({ QueueUrl: cloud.physicalId('Orders'), MessageBody: 'a' }))
   await cloud.clock.advance('1h')
-  expect(got()).toBe(3)
+  expect(deliveries()).toBe(3)
   await cloud.clock.advance('3d')
-  expect(got()).toBe(3)
+  expect(deliveries()).toBe(3)
   await sqs.send(new StartMessageMoveTaskCommand({ SourceArn }))
   await cloud.clock.advance('1h')
-  expect(got()).toBe(4)
+  expect(deliveries()).toBe(4)
   const { Results: tasks } = await sqs.send(new ListMessageMoveTasksCommand({ SourceArn }))
   expect(tasks).toMatchObject([{ Status: 'COMPLETED', ApproximateNumberOfMessagesMoved: 1 }])
 })

@@ -6,12 +6,12 @@ import {
   type SendMessageCommandInput,
 } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { startQueueWorld } from './queue-world.js'
+import { setUpSqsAndS3 } from './queue-world.js'
 
 type Parts = Partial<SendMessageCommandInput>
 
-async function queue(QueueName: string) {
-  const { sqs } = await startQueueWorld()
+async function setUp(QueueName: string) {
+  const { sqs } = await setUpSqsAndS3()
   const isFifo = QueueName.endsWith('.fifo')
   const Attributes = { MaximumMessageSize: '1024', ...(isFifo && { FifoQueue: 'true' }) }
   const { QueueUrl } = await sqs.send(new CreateQueueCommand({ QueueName, Attributes }))
@@ -33,37 +33,37 @@ async function queue(QueueName: string) {
   }
 }
 
-const named = (...names: string[]): Parts => ({
+const withAttributes = (...names: string[]): Parts => ({
   MessageAttributes: Object.fromEntries(
     names.map((name) => [name, { DataType: 'String', StringValue: 'x' }]),
   ),
 })
-const valued = (DataType: string, StringValue: string): Parts => ({
+const withAttributeValue = (DataType: string, StringValue: string): Parts => ({
   MessageAttributes: { reason: { DataType, StringValue } },
 })
 
-describe('a standard queue', () => {
+describe('sending to a standard queue', () => {
   const REFUSED: Record<string, Parts> = {
-    'the prefix AWS.': named('aws.trace'),
-    'the prefix Amazon.': named('Amazon.Route'),
-    'a leading dot': named('.a'),
-    'a trailing dot': named('a.'),
-    'two dots': named('a..b'),
-    'a space': named('a b'),
-    'a name of 257 bytes': named('n'.repeat(257)),
-    'eleven attributes': named(...'abcdefghijk'),
-    'an empty value': valued('String', ''),
-    'a control character': valued('String', 'a\u0000b'),
-    'an unknown type': valued('Text', 'x'),
-    'text as binary': valued('Binary', 'x'),
-    'text as a number': valued('Number', 'many'),
+    'the prefix AWS.': withAttributes('aws.trace'),
+    'the prefix Amazon.': withAttributes('Amazon.Route'),
+    'a leading dot': withAttributes('.a'),
+    'a trailing dot': withAttributes('a.'),
+    'two dots': withAttributes('a..b'),
+    'a space': withAttributes('a b'),
+    'a name of 257 bytes': withAttributes('n'.repeat(257)),
+    'eleven attributes': withAttributes(...'abcdefghijk'),
+    'an empty value': withAttributeValue('String', ''),
+    'a control character': withAttributeValue('String', 'a\u0000b'),
+    'an unknown type': withAttributeValue('Text', 'x'),
+    'text as binary': withAttributeValue('Binary', 'x'),
+    'text as a number': withAttributeValue('Number', 'many'),
     'a deduplication ID': { MessageDeduplicationId: 'd' },
     'a group ID with a space': { MessageGroupId: 'a b' },
     'a delay of over 15 minutes': { DelaySeconds: 901 },
   }
 
-  it('refuses what SQS refuses, alone and as one entry of a batch', async () => {
-    const { send, sendBatch, receive } = await queue('orders')
+  it('refuses invalid attributes, IDs and delays, alone and as one entry of a batch', async () => {
+    const { send, sendBatch, receive } = await setUp('orders')
     for (const [what, parts] of Object.entries(REFUSED)) {
       await expect(send(parts), what).rejects.toMatchObject({ name: 'InvalidParameterValue' })
       expect(await sendBatch(parts, {}), what).toMatchObject({
@@ -75,28 +75,28 @@ describe('a standard queue', () => {
   })
 
   it('accepts ten attributes whose names only look reserved, and a group ID', async () => {
-    const { send, receive } = await queue('orders')
-    const parts = named('Corp.Trace-Id_v2', 'AWSRegion', 'amazonroute', 'n'.repeat(256), ...'abcdef')
+    const { send, receive } = await setUp('orders')
+    const parts = withAttributes('Corp.Trace-Id_v2', 'AWSRegion', 'amazonroute', 'n'.repeat(256), ...'abcdef')
     await send({ ...parts, MessageGroupId: 'tenant' })
     expect(await receive()).toMatchObject([parts])
   })
 
   it('fails an entry without a body, and stores the others', async () => {
-    const { sendBatch, receive } = await queue('orders')
+    const { sendBatch, receive } = await setUp('orders')
     const { Failed } = await sendBatch({}, { MessageBody: '' })
     expect(Failed).toMatchObject([{ Id: 'e1', Code: 'EmptyValue' }])
     expect(await receive()).toMatchObject([{ Body: 'message 0' }])
   })
 
   it('counts invalid entries towards the limit of ten', async () => {
-    const { sendBatch } = await queue('orders')
+    const { sendBatch } = await setUp('orders')
     await expect(sendBatch({ MessageGroupId: 'a b' }, ...Array(10).fill({}))).rejects.toMatchObject({
       name: 'TooManyEntriesInBatchRequest',
     })
   })
 
-  it('trims the zeros of a number, and gives the receiver the digest of what it gets', async () => {
-    const { send, receive } = await queue('orders')
+  it('trims the zeros of a number attribute, and returns the digest of the trimmed value', async () => {
+    const { send, receive } = await setUp('orders')
     const numbers = [
       ['0042.50', '42.5'],
       ['100', '100'],
@@ -106,17 +106,17 @@ describe('a standard queue', () => {
       ['12345678901234567890.10', '12345678901234567890.1'],
     ] as const
     for (const [sent, stored] of numbers) {
-      await send(valued('Number.price', sent))
-      const { MD5OfMessageAttributes } = await send(valued('Number.price', stored))
-      const expected = { ...valued('Number.price', stored), MD5OfMessageAttributes }
+      await send(withAttributeValue('Number.price', sent))
+      const { MD5OfMessageAttributes } = await send(withAttributeValue('Number.price', stored))
+      const expected = { ...withAttributeValue('Number.price', stored), MD5OfMessageAttributes }
       expect(await receive()).toMatchObject([expected, expected])
     }
   })
 })
 
-describe('a FIFO queue', () => {
+describe('sending to a FIFO queue', () => {
   it('refuses a whole batch for one invalid entry', async () => {
-    const { sendBatch, receive } = await queue('orders.fifo')
+    const { sendBatch, receive } = await setUp('orders.fifo')
     const invalid: [Parts, string][] = [
       [{ MessageBody: '' }, 'InvalidParameterValue'],
       [{ MessageBody: 'x'.repeat(1025) }, 'InvalidParameterValue'],
@@ -125,7 +125,7 @@ describe('a FIFO queue', () => {
       [{ MessageGroupId: 'a b' }, 'InvalidParameterValue'],
       [{ MessageDeduplicationId: undefined }, 'InvalidParameterValue'],
       [{ DelaySeconds: 5 }, 'InvalidParameterValue'],
-      [named('a b'), 'InvalidParameterValue'],
+      [withAttributes('a b'), 'InvalidParameterValue'],
     ]
     for (const [parts, name] of invalid)
       await expect(sendBatch({}, parts, {})).rejects.toMatchObject({ name })

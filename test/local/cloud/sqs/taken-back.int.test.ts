@@ -4,67 +4,69 @@ import {
   type ReceiveMessageCommandOutput,
   SendMessageCommand,
 } from '@aws-sdk/client-sqs'
-import { expect, it, vi } from 'vitest'
-import { startQueueWorld } from './queue-world.js'
+import { describe, expect, it, vi } from 'vitest'
+import { setUpSqsAndS3 } from './queue-world.js'
 
-it.each([
-  ['a standard queue', 'orders', {}],
-  ['a FIFO queue', 'orders.fifo', { FifoQueue: 'true' }],
-])(
-  'messages that a receiver never got are there as if nobody had asked: %s',
-  async (_name, name, Attributes) => {
-    const { sqs, fauxqs } = await startQueueWorld()
-    const { QueueUrl = '' } = await sqs.send(new CreateQueueCommand({ QueueName: name, Attributes }))
-    for (const MessageBody of ['1', '2', '3']) {
-      await sqs.send(
-        new SendMessageCommand({
-          QueueUrl,
-          MessageBody,
-          ...(name.endsWith('.fifo') ? { MessageGroupId: 'g', MessageDeduplicationId: MessageBody } : {}),
-        }),
+describe('takeBack', () => {
+  it.each([
+    ['a standard queue', 'orders', {}],
+    ['a FIFO queue', 'orders.fifo', { FifoQueue: 'true' }],
+  ])(
+    'restores the order and receive count of undelivered messages in %s',
+    async (_name, name, Attributes) => {
+      const { sqs, fauxqs } = await setUpSqsAndS3()
+      const { QueueUrl = '' } = await sqs.send(new CreateQueueCommand({ QueueName: name, Attributes }))
+      for (const MessageBody of ['1', '2', '3']) {
+        await sqs.send(
+          new SendMessageCommand({
+            QueueUrl,
+            MessageBody,
+            ...(name.endsWith('.fifo') ? { MessageGroupId: 'g', MessageDeduplicationId: MessageBody } : {}),
+          }),
+        )
+      }
+      const receive = (count: number): Promise<ReceiveMessageCommandOutput> =>
+        sqs.send(
+          new ReceiveMessageCommand({
+            QueueUrl,
+            MaxNumberOfMessages: count,
+            MessageSystemAttributeNames: ['All'],
+          }),
+        )
+      const { Messages: lost = [] } = await receive(2)
+      await fauxqs.takeBack(
+        QueueUrl,
+        lost.map(({ ReceiptHandle = '' }) => ReceiptHandle),
       )
-    }
-    const receive = (count: number): Promise<ReceiveMessageCommandOutput> =>
-      sqs.send(
-        new ReceiveMessageCommand({
-          QueueUrl,
-          MaxNumberOfMessages: count,
-          MessageSystemAttributeNames: ['All'],
-        }),
-      )
-    const { Messages: lost = [] } = await receive(2)
+      const { Messages: received = [] } = await receive(10)
+      expect(
+        received.map(({ Body, Attributes: attributes }) => [Body, attributes?.['ApproximateReceiveCount']]),
+      ).toEqual([
+        ['1', '1'],
+        ['2', '1'],
+        ['3', '1'],
+      ])
+    },
+  )
+
+  it.each([
+    ['a standard queue', 'orders', {}],
+    ['a FIFO queue', 'orders.fifo', { FifoQueue: 'true', ContentBasedDeduplication: 'true' }],
+  ])('wakes a waiting long poll on %s', async (_name, QueueName, Attributes) => {
+    const { sqs, fauxqs } = await setUpSqsAndS3()
+    const { QueueUrl = '' } = await sqs.send(new CreateQueueCommand({ QueueName, Attributes }))
+    await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: '1', MessageGroupId: 'g' }))
+    const { Messages: lost = [] } = await sqs.send(new ReceiveMessageCommand({ QueueUrl }))
+    const engineCalls = vi.spyOn(fauxqs, 'sqs')
+    const poll = sqs.send(new ReceiveMessageCommand({ QueueUrl, WaitTimeSeconds: 10 }))
+    // The poll must find the queue empty first.
+    await vi.waitFor(() => expect(engineCalls).toHaveResolved(), { timeout: 5_000 })
+
     await fauxqs.takeBack(
       QueueUrl,
       lost.map(({ ReceiptHandle = '' }) => ReceiptHandle),
     )
-    const { Messages: received = [] } = await receive(10)
-    expect(
-      received.map(({ Body, Attributes: attributes }) => [Body, attributes?.['ApproximateReceiveCount']]),
-    ).toEqual([
-      ['1', '1'],
-      ['2', '1'],
-      ['3', '1'],
-    ])
-  },
-)
 
-it.each([
-  ['a standard queue', 'orders', {}],
-  ['a FIFO queue', 'orders.fifo', { FifoQueue: 'true', ContentBasedDeduplication: 'true' }],
-])('a message that is put back wakes a waiting long poll: %s', async (_name, QueueName, Attributes) => {
-  const { sqs, fauxqs } = await startQueueWorld()
-  const { QueueUrl = '' } = await sqs.send(new CreateQueueCommand({ QueueName, Attributes }))
-  await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: '1', MessageGroupId: 'g' }))
-  const { Messages: lost = [] } = await sqs.send(new ReceiveMessageCommand({ QueueUrl }))
-  const engineCalls = vi.spyOn(fauxqs, 'sqs')
-  const poll = sqs.send(new ReceiveMessageCommand({ QueueUrl, WaitTimeSeconds: 10 }))
-  // The poll must find the queue empty first.
-  await vi.waitFor(() => expect(engineCalls).toHaveResolved(), { timeout: 5_000 })
-
-  await fauxqs.takeBack(
-    QueueUrl,
-    lost.map(({ ReceiptHandle = '' }) => ReceiptHandle),
-  )
-
-  expect((await poll).Messages).toMatchObject([{ Body: '1' }])
+    expect((await poll).Messages).toMatchObject([{ Body: '1' }])
+  })
 })

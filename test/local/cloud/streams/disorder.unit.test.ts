@@ -4,14 +4,14 @@ import { disorder, mix } from '../../../../local/cloud/streams/disorder.js'
 import { type ItemChange, itemKey } from '../../../../local/cloud/streams/item-change.js'
 import { seededRandom } from '../../../../local/cloud/time/seeded-random.js'
 
-/** The n-th change, of one of a few items. */
+/** The n-th change, which modifies the given item. */
 const change = (item: number, n: number): ItemChange => ({
   eventName: 'MODIFY',
   keys: { pk: { S: String(item) } },
   newImage: { pk: { S: String(item) }, n: { N: String(n) } },
 })
 
-/** Changes, each of one item and of one of three transactions, or of none. */
+/** Random changes to six items. Each belongs to one of three transactions, or to none (-1). */
 const history = fc.array(
   fc.record({ item: fc.integer({ min: 0, max: 5 }), transaction: fc.integer({ min: -1, max: 2 }) }),
   {
@@ -19,8 +19,10 @@ const history = fc.array(
   },
 )
 
-function transactionsOf(made: readonly { readonly transaction: number }[]): number[][] {
-  return [0, 1, 2].map((id) => made.flatMap(({ transaction }, place) => (transaction === id ? [place] : [])))
+function transactionsOf(entries: readonly { readonly transaction: number }[]): number[][] {
+  return [0, 1, 2].map((id) =>
+    entries.flatMap(({ transaction }, index) => (transaction === id ? [index] : [])),
+  )
 }
 
 const byItem = (changes: readonly ItemChange[]): Map<string, ItemChange[]> => {
@@ -36,9 +38,9 @@ describe('disorder', () => {
         history,
         fc.integer(),
         fc.double({ min: 0, max: 1, noNaN: true }),
-        (made, seed, delayedTransactions) => {
-          const changes = made.map(({ item }, n) => change(item, n))
-          const { now, later } = disorder(changes, [transactionsOf(made)], {
+        (entries, seed, delayedTransactions) => {
+          const changes = entries.map(({ item }, n) => change(item, n))
+          const { now, later } = disorder(changes, [transactionsOf(entries)], {
             shuffle: true,
             delayedTransactions,
             random: seededRandom(seed),
@@ -52,7 +54,7 @@ describe('disorder', () => {
     )
   })
 
-  it('never makes a whole transaction late', () => {
+  it('never delays a whole transaction', () => {
     const changes = Array.from({ length: 3 }, (_, n) => change(n, n))
     for (let seed = 0; seed < 100; seed += 1) {
       const { now, later } = disorder(changes, [[[0, 1, 2]]], {
@@ -65,7 +67,7 @@ describe('disorder', () => {
     }
   })
 
-  it('is the same for the same seed, and many orders for many', () => {
+  it('gives the same order for the same seed, and different orders for different seeds', () => {
     const changes = Array.from({ length: 6 }, (_, n) => change(n, n))
     const order = (seed: number): string =>
       disorder(changes, [[[0, 1, 2, 3, 4, 5]]], {
@@ -81,13 +83,13 @@ describe('disorder', () => {
     )
   })
 
-  it('leaves changes of no transaction where they are', () => {
+  it('does not move changes outside transactions', () => {
     const changes = Array.from({ length: 6 }, (_, n) => change(n, n))
     const options = { shuffle: true, delayedTransactions: 1, random: seededRandom(1) }
     expect(disorder(changes, [], options)).toEqual({ now: changes, later: [] })
   })
 
-  it('is none at all when it is switched off', () => {
+  it('changes nothing when it is switched off', () => {
     const changes = Array.from({ length: 6 }, (_, n) => change(n, n))
     const options = { shuffle: false, delayedTransactions: 0, random: seededRandom(1) }
     expect(disorder(changes, [[[0, 1, 2, 3, 4, 5]]], options)).toEqual({ now: changes, later: [] })
@@ -121,11 +123,11 @@ describe('disorder', () => {
   })
 })
 
-it('mixes two lists, each in its order', () => {
+it('mix interleaves two lists and keeps the order within each', () => {
   fc.assert(
-    fc.property(fc.integer(), fc.nat({ max: 20 }), fc.nat({ max: 20 }), (seed, many, more) => {
-      const earlier = Array.from({ length: many }, (_, n) => n)
-      const later = Array.from({ length: more }, (_, n) => 100 + n)
+    fc.property(fc.integer(), fc.nat({ max: 20 }), fc.nat({ max: 20 }), (seed, earlierCount, laterCount) => {
+      const earlier = Array.from({ length: earlierCount }, (_, n) => n)
+      const later = Array.from({ length: laterCount }, (_, n) => 100 + n)
       const mixed = mix(earlier, later, seededRandom(seed))
       expect(mixed.filter((n) => n < 100)).toEqual(earlier)
       expect(mixed.filter((n) => n >= 100)).toEqual(later)

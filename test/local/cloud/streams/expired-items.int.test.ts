@@ -1,31 +1,26 @@
 import { DescribeTimeToLiveCommand, GetItemCommand, UpdateTimeToLiveCommand } from '@aws-sdk/client-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { type TableWorld, tableWorld, told } from './table-world.js'
+import { describeRecord, setUpTable } from './table-world.js'
 
 const HOUR = 3600
 
-async function start(): Promise<
-  TableWorld & {
-    readonly exists: (pk: string) => Promise<boolean>
-    readonly inHours: (hours: number) => { N: string }
-  }
-> {
-  const world = await tableWorld({ delayedTransactions: 0 })
-  const { client, cloud, TableName } = world
+async function setUp() {
+  const table = await setUpTable({ delayedTransactions: 0 })
+  const { client, cloud, TableName } = table
   return {
-    ...world,
-    exists: async (pk) => {
+    ...table,
+    exists: async (pk: string) => {
       const Key = { pk: { S: pk }, sk: { S: '1' } }
       const { Item: item } = await client.send(new GetItemCommand({ TableName, Key, ConsistentRead: true }))
       return item !== undefined
     },
-    inHours: (hours) => ({ N: String(Math.floor(cloud.clock.now() / 1000 + hours * HOUR)) }),
+    inHours: (hours: number) => ({ N: String(Math.floor(cloud.clock.now() / 1000 + hours * HOUR)) }),
   }
 }
 
-describe('an expired item', () => {
-  it('is there for some time, then it is deleted, and the record says by whom', async () => {
-    const { cloud, put, exists, inHours, records } = await start()
+describe('the time-to-live sweep', () => {
+  it("deletes an item some hours after it expires, with the service's identity in the record", async () => {
+    const { cloud, put, exists, inHours, records } = await setUp()
     await put('soon', '1', { expiresAt: inHours(10) })
     await put('late', '1', { expiresAt: inHours(100) })
     await put('never', '1')
@@ -34,7 +29,7 @@ describe('an expired item', () => {
     await cloud.clock.advance('13h')
     expect([await exists('soon'), await exists('late'), await exists('never')]).toEqual([false, true, true])
     const removed = (await records()).filter(({ eventName }) => eventName === 'REMOVE')
-    expect(removed.map(told)).toEqual(['REMOVE soon/1'])
+    expect(removed.map(describeRecord)).toEqual(['REMOVE soon/1'])
     expect(removed[0]).toMatchObject({
       userIdentity: { Type: 'Service', PrincipalId: 'dynamodb.amazonaws.com' },
       dynamodb: { OldImage: { pk: { S: 'soon' } } },
@@ -43,8 +38,8 @@ describe('an expired item', () => {
     expect([await exists('late'), await exists('never')]).toEqual([false, true])
   })
 
-  it('whose time was changed stays', async () => {
-    const { cloud, put, exists, inHours } = await start()
+  it('keeps an item whose expiry time was extended', async () => {
+    const { cloud, put, exists, inHours } = await setUp()
     await put('order', '1', { expiresAt: inHours(2) })
     await cloud.clock.advance('90m')
     await put('order', '1', { expiresAt: inHours(200) })
@@ -53,18 +48,18 @@ describe('an expired item', () => {
   })
 
   it.each([
-    ['text', { S: '1' }],
+    ['a string', { S: '1' }],
     ['more than five years old', { N: '1' }],
-    ['milliseconds', { N: String(Date.UTC(2026, 0, 1)) }],
-  ])('whose time is %s is not deleted', async (_what, expiresAt) => {
-    const { cloud, put, exists } = await start()
+    ['in milliseconds', { N: String(Date.UTC(2026, 0, 1)) }],
+  ])('keeps an item whose expiry time is %s', async (_what, expiresAt) => {
+    const { cloud, put, exists } = await setUp()
     await put('order', '1', { expiresAt })
     await cloud.clock.advance('7d')
     expect(await exists('order')).toBe(true)
   })
 
-  it('costs no time when there is none', async () => {
-    const { cloud, put } = await start()
+  it('lets the clock skip two days in under a second if nothing expires', async () => {
+    const { cloud, put } = await setUp()
     await put('order', '1')
     const before = performance.now()
     await cloud.clock.advance('2d')
@@ -72,9 +67,9 @@ describe('an expired item', () => {
   })
 })
 
-describe('time to live', () => {
-  it('can be switched off and on through the API, once an hour', async () => {
-    const { cloud, client, TableName, put, exists, inHours } = await start()
+describe('the time-to-live API', () => {
+  it('switches expiry off and on, at most once an hour', async () => {
+    const { cloud, client, TableName, put, exists, inHours } = await setUp()
     const update = (Enabled: boolean): Promise<unknown> =>
       client.send(
         new UpdateTimeToLiveCommand({
@@ -97,9 +92,9 @@ describe('time to live', () => {
     expect(await exists('order')).toBe(false)
   })
 
-  it('of a table that does not exist is an error', async () => {
-    const { client } = await start()
-    await expect(client.send(new DescribeTimeToLiveCommand({ TableName: 'nobody' }))).rejects.toMatchObject({
+  it('refuses a table that does not exist', async () => {
+    const { client } = await setUp()
+    await expect(client.send(new DescribeTimeToLiveCommand({ TableName: 'missing' }))).rejects.toMatchObject({
       name: 'ResourceNotFoundException',
     })
   })

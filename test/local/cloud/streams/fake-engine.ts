@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { type GatewayResponse, jsonResponse } from '../../../../local/cloud/gateway/gateway-message.js'
 import type { ItemChange } from '../../../../local/cloud/streams/item-change.js'
 
-/** The stream of an engine: one shard, whose iterators are the number of records before them. */
+/** A fake of the DynamoDB engine's stream. It has one shard, and an iterator is the number of records before it. */
 export class FakeEngine {
   readonly records: unknown[] = []
 

@@ -8,12 +8,12 @@ import { ManualClock } from '../lambda/manual-clock.js'
 export const START: number = Date.UTC(2026, 0, 1)
 export const STREAM = 'arn:aws:dynamodb:eu-west-1:123456789012:table/orders/stream/2026-01-01T00:00:00.000'
 
-export interface LogFixture {
+export interface LogSetup {
   readonly log: StreamLog
   readonly clock: ManualClock
 }
 
-export function newLog(options: StreamOptions = {}, seed = 1): LogFixture {
+export function setUpLog(options: StreamOptions = {}, seed = 1): LogSetup {
   const clock = new ManualClock(START)
   const log = new StreamLog({
     streamArn: STREAM,
@@ -32,13 +32,13 @@ export function insert(pk: string, sk = '1'): ItemChange {
   return { eventName: 'INSERT', keys, newImage: keys }
 }
 
-/** `pk/sk` of a record. */
-export function name({ record }: Pick<LoggedRecord, 'record'>): string {
+/** Returns a record's key as `pk/sk`. */
+export function keyOf({ record }: Pick<LoggedRecord, 'record'>): string {
   const { pk, sk } = Object(record['dynamodb']).Keys
   return `${pk.S}/${sk.S}`
 }
 
-/** Everything that the shards hold, without reading. */
-export function names(log: StreamLog): string[] {
-  return log.shards().flatMap((shard) => shard.after(0n, Number.MAX_SAFE_INTEGER).map(name))
+/** Returns the keys of all records. This does not count as a read, so it releases no delayed records. */
+export function keysIn(log: StreamLog): string[] {
+  return log.shards().flatMap((shard) => shard.after(0n, Number.MAX_SAFE_INTEGER).map(keyOf))
 }

@@ -24,8 +24,8 @@ const KEY_SCHEMA = [
   { AttributeName: 'sk', KeyType: 'RANGE' },
 ]
 
-/** The stream of one table behind a gateway, without an engine: the test makes the changes. */
-export interface StreamWorld {
+/** One table's stream behind a gateway. The engine is a fake, so the test writes the changes itself. */
+export interface StreamSetup {
   readonly clock: VirtualClock
   readonly environment: LocalEnvironment
   readonly recorder: Recorder
@@ -35,14 +35,14 @@ export interface StreamWorld {
   readonly clientConfig: ServiceClientConfig
   /** Bodies of the messages that were sent to any queue. */
   readonly messages: string[]
-  /** The next messages are refused with these errors, one each. */
+  /** SendMessage throws these errors, one for each call, until the list is empty. */
   readonly refusals: AwsError[]
   /** Resolves when the records are in the stream. */
   readonly write: (...changes: readonly ItemChange[]) => Promise<void>
   readonly enable: () => Promise<TableStream>
 }
 
-export async function streamWorld(options: StreamOptions = {}): Promise<StreamWorld> {
+export async function setUpStream(options: StreamOptions = {}): Promise<StreamSetup> {
   const activity = new Activity()
   const clock = new VirtualClock(activity)
   onTestFinished(() => clock.stop())
@@ -89,7 +89,7 @@ export async function streamWorld(options: StreamOptions = {}): Promise<StreamWo
         if (refusal !== undefined) throw refusal
         const body = String(input['MessageBody'])
         messages.push(body)
-        // The SDK compares it with what it sent.
+        // The SDK checks this digest against the body that it sent.
         const MD5OfMessageBody = createHash('md5').update(body).digest('hex')
         return jsonResponse({ MessageId: String(messages.length), MD5OfMessageBody })
       },

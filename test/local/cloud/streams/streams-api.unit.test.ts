@@ -11,29 +11,22 @@ import {
 import { describe, expect, it } from 'vitest'
 import type { StreamOptions } from '../../../../local/cloud/streams/stream-options.js'
 import { insert } from './stream-fixture.js'
-import { type StreamWorld, streamWorld } from './stream-world.js'
+import { setUpStream } from './stream-world.js'
 
-interface Reader extends StreamWorld {
-  readonly client: DynamoDBStreamsClient
-  readonly shards: () => Promise<readonly Shard[]>
-  readonly iterator: (more: Partial<GetShardIteratorCommandInput>) => Promise<string | undefined>
-  readonly read: (iterator: string | undefined, Limit?: number) => Promise<GetRecordsCommandOutput>
-}
-
-/** The reader of a stream with one shard, unless told otherwise. */
-async function start(options: StreamOptions = {}): Promise<Reader> {
-  const world = await streamWorld({ shards: 1, ...options })
-  const client = new DynamoDBStreamsClient({ ...world.clientConfig, maxAttempts: 1 })
-  const StreamArn = world.stream.arn
+/** A stream and a client for it. The stream has one shard by default. */
+async function setUp(options: StreamOptions = {}) {
+  const setup = await setUpStream({ shards: 1, ...options })
+  const client = new DynamoDBStreamsClient({ ...setup.clientConfig, maxAttempts: 1 })
+  const StreamArn = setup.stream.arn
   const shards = async (): Promise<readonly Shard[]> => {
     const { StreamDescription: description } = await client.send(new DescribeStreamCommand({ StreamArn }))
     return description?.Shards ?? []
   }
   return {
-    ...world,
+    ...setup,
     client,
     shards,
-    iterator: async (more) => {
+    iterator: async (more: Partial<GetShardIteratorCommandInput>) => {
       const [shard] = await shards()
       const input = {
         StreamArn,
@@ -43,7 +36,8 @@ async function start(options: StreamOptions = {}): Promise<Reader> {
       }
       return (await client.send(new GetShardIteratorCommand(input))).ShardIterator
     },
-    read: (ShardIterator, Limit) => client.send(new GetRecordsCommand({ ShardIterator, Limit })),
+    read: (ShardIterator: string | undefined, Limit?: number) =>
+      client.send(new GetRecordsCommand({ ShardIterator, Limit })),
   }
 }
 
@@ -52,8 +46,8 @@ const sortKeys = ({ Records = [] }: GetRecordsCommandOutput): unknown[] =>
 const five = ['1', '2', '3', '4', '5'].map((sk) => insert('a', sk))
 
 describe('ListStreams', () => {
-  it('knows a stream that was switched off for 24 hours', async () => {
-    const { client, stream, clock, enable } = await start()
+  it('lists a disabled stream for 24 more hours', async () => {
+    const { client, stream, clock, enable } = await setUp()
     stream.disable(clock.now())
     const { arn } = await enable()
     const list = async (): Promise<unknown[]> => {
@@ -69,8 +63,8 @@ describe('ListStreams', () => {
     })
   })
 
-  it('pages', async () => {
-    const { client, stream, clock, enable } = await start()
+  it('lists streams page by page', async () => {
+    const { client, stream, clock, enable } = await setUp()
     stream.disable(clock.now())
     const second = await enable()
     const page = await client.send(new ListStreamsCommand({ Limit: 1 }))
@@ -83,23 +77,23 @@ describe('ListStreams', () => {
 })
 
 describe('DescribeStream', () => {
-  it('tells of the stream and its shards, page by page', async () => {
-    const { client, stream } = await start({ shards: 5 })
-    const seen: unknown[] = []
+  it('describes the stream and its shards, page by page', async () => {
+    const { client, stream } = await setUp({ shards: 5 })
+    const shardIds: unknown[] = []
     let ExclusiveStartShardId: string | undefined
     do {
       const { StreamDescription: page } = await client.send(
         new DescribeStreamCommand({ StreamArn: stream.arn, Limit: 2, ExclusiveStartShardId }),
       )
       expect(page).toMatchObject({ StreamStatus: 'ENABLED', TableName: 'orders', StreamLabel: stream.label })
-      seen.push(...(page?.Shards?.map(({ ShardId }) => ShardId) ?? []))
+      shardIds.push(...(page?.Shards?.map(({ ShardId }) => ShardId) ?? []))
       ExclusiveStartShardId = page?.LastEvaluatedShardId
     } while (ExclusiveStartShardId !== undefined)
-    expect(seen).toEqual(stream.log.shards().map(({ shardId }) => shardId))
+    expect(shardIds).toEqual(stream.log.shards().map(({ shardId }) => shardId))
   })
 
-  it('gives the children of a shard that was split', async () => {
-    const { client, stream, shards, write } = await start()
+  it('lists the children of a split shard', async () => {
+    const { client, stream, shards, write } = await setUp()
     const [parent] = await shards()
     await write(...five)
     const children = stream.log.split(parent?.ShardId)
@@ -114,8 +108,8 @@ describe('DescribeStream', () => {
 })
 
 describe('GetShardIterator', () => {
-  it('of each type begins where it says', async () => {
-    const { iterator, read, write } = await start()
+  it('starts at the right record for each iterator type', async () => {
+    const { iterator, read, write } = await setUp()
     await write(...five)
     const all = await read(await iterator({ ShardIteratorType: 'TRIM_HORIZON' }))
     expect(sortKeys(all)).toEqual(['1', '2', '3', '4', '5'])
@@ -129,8 +123,8 @@ describe('GetShardIterator', () => {
     expect(sortKeys(await read(latest))).toEqual(['6'])
   })
 
-  it('begins at the starting number of a shard', async () => {
-    const { iterator, read, write, shards } = await start()
+  it("accepts a shard's StartingSequenceNumber", async () => {
+    const { iterator, read, write, shards } = await setUp()
     await write(...five)
     const [shard] = await shards()
     const SequenceNumber = shard?.SequenceNumberRange?.StartingSequenceNumber
@@ -143,18 +137,15 @@ describe('GetShardIterator', () => {
     [{ ShardIteratorType: 'AFTER_SEQUENCE_NUMBER', SequenceNumber: '9'.repeat(40) }, 'ValidationException'],
     [{ ShardIteratorType: 'SOMEWHERE' as 'LATEST' }, 'ValidationException'],
     [{ ShardId: 'shardId-00000000000000000000-00000000' }, 'ResourceNotFoundException'],
-    [
-      { StreamArn: `${'arn:aws:dynamodb:eu-west-1:1:table/orders/stream/'}never` },
-      'ResourceNotFoundException',
-    ],
+    [{ StreamArn: 'arn:aws:dynamodb:eu-west-1:1:table/orders/stream/never' }, 'ResourceNotFoundException'],
   ] as const)('refuses %j', async (input, code) => {
-    const { iterator, write } = await start()
+    const { iterator, write } = await setUp()
     await write(...five)
     await expect(iterator(input)).rejects.toMatchObject({ name: code })
   })
 
-  it('refuses a sequence number that is trimmed', async () => {
-    const { iterator, read, write, clock } = await start()
+  it('refuses a trimmed sequence number', async () => {
+    const { iterator, read, write, clock } = await setUp()
     await write(...five)
     const { Records: [first] = [] } = await read(await iterator({}))
     await clock.advance('25h')
@@ -167,16 +158,16 @@ describe('GetShardIterator', () => {
 })
 
 describe('GetRecords', () => {
-  it('gives no more than its limit, and goes on after it', async () => {
-    const { iterator, read, write } = await start()
+  it('returns at most Limit records, and continues after them', async () => {
+    const { iterator, read, write } = await setUp()
     await write(...five)
     const page = await read(await iterator({}), 2)
     expect(sortKeys(page)).toEqual(['1', '2'])
     expect(sortKeys(await read(page.NextShardIterator))).toEqual(['3', '4', '5'])
   })
 
-  it('gives at most 1,000 records', async () => {
-    const { iterator, read, write } = await start()
+  it('returns at most 1,000 records', async () => {
+    const { iterator, read, write } = await setUp()
     await write(...Array.from({ length: 1001 }, (_, n) => insert('a', String(n))))
     const page = await read(await iterator({}))
     expect(page.Records).toHaveLength(1000)
@@ -184,8 +175,8 @@ describe('GetRecords', () => {
     await expect(read(page.NextShardIterator, 1001)).rejects.toMatchObject({ name: 'ValidationException' })
   })
 
-  it('gives at most 1 MB, and at least one record', async () => {
-    const { iterator, read, write } = await start()
+  it('returns at most 1 MB', async () => {
+    const { iterator, read, write } = await setUp()
     const large = ['1', '2', '3'].map((sk) => {
       const { keys, eventName } = insert('a', sk)
       return { eventName, keys, newImage: { ...keys, data: { S: 'x'.repeat(390_000) } } }
@@ -196,8 +187,8 @@ describe('GetRecords', () => {
     expect(sortKeys(await read(page.NextShardIterator))).toEqual(['3'])
   })
 
-  it('ends with a closed shard', async () => {
-    const { iterator, read, write, stream } = await start()
+  it('returns no next iterator at the end of a closed shard', async () => {
+    const { iterator, read, write, stream } = await setUp()
     await write(...five)
     const first = await iterator({})
     stream.log.split(undefined)
@@ -209,7 +200,7 @@ describe('GetRecords', () => {
   })
 
   it('refuses an iterator that is older than 15 minutes', async () => {
-    const { iterator, read, clock } = await start()
+    const { iterator, read, clock } = await setUp()
     const old = await iterator({})
     await clock.advance('14m')
     const { NextShardIterator: next } = await read(old)
@@ -218,8 +209,8 @@ describe('GetRecords', () => {
     await read(next)
   })
 
-  it('refuses to skip records that are trimmed', async () => {
-    const { iterator, read, write, clock } = await start()
+  it('refuses an iterator whose records were trimmed', async () => {
+    const { iterator, read, write, clock } = await setUp()
     await write(...five)
     await clock.advance('23h 55m')
     const oldest = await iterator({})
@@ -229,8 +220,8 @@ describe('GetRecords', () => {
     expect(sortKeys(await read(await iterator({})))).toEqual(['6'])
   })
 
-  it('refuses what is no iterator', async () => {
-    const { read } = await start()
+  it('refuses a malformed iterator', async () => {
+    const { read } = await setUp()
     await expect(read('nonsense')).rejects.toMatchObject({ name: 'ValidationException' })
   })
 })

@@ -1,18 +1,18 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type ItemChange, itemKey } from '../../../../local/cloud/streams/item-change.js'
 import { TableStream } from '../../../../local/cloud/streams/table-stream.js'
 import { Activity } from '../../../../local/cloud/time/activity.js'
-import { insert, names, newLog, START, STREAM } from './stream-fixture.js'
+import { insert, keysIn, START, STREAM, setUpLog } from './stream-fixture.js'
 
 /**
- * The orders in which records appear, over many seeds, if one read of the engine returns them all. That happens on a busy
- * machine. In `steps`, a letter's first use begins a transaction with one item, and its second use commits it.
- * `checks` names a second item of a transaction, which it does not change.
+ * Returns the orders in which records appear over many seeds, if one read of the engine returns them all. That happens
+ * on a busy machine. In `steps`, a letter's first use begins a transaction with one item, and its second use commits it.
+ * `checks` gives a transaction a second item, which it checks but does not change.
  */
 async function possibleOrders(steps: string, checks: Record<string, string> = {}): Promise<string[]> {
   const orders = new Set<string>()
   for (let seed = 0; seed < 50; seed += 1) {
-    const { log } = newLog({ shards: 1, delayedTransactions: 0 }, seed)
+    const { log } = setUpLog({ shards: 1, delayedTransactions: 0 }, seed)
     const committed: ItemChange[] = []
     const stream = new TableStream({
       arn: STREAM,
@@ -40,19 +40,21 @@ async function possibleOrders(steps: string, checks: Record<string, string> = {}
       }
     }
     await stream.settle()
-    orders.add(names(log).join('').replaceAll('/1', ''))
+    orders.add(keysIn(log).join('').replaceAll('/1', ''))
   }
   return [...orders].sort()
 }
 
-it('keeps the order of transactions that ran one after the other', async () => {
-  expect(await possibleOrders('aabbcc')).toEqual(['abc'])
-})
+describe('TableStream', () => {
+  it('keeps the order of transactions that ran one after the other', async () => {
+    expect(await possibleOrders('aabbcc')).toEqual(['abc'])
+  })
 
-it('keeps it if a transaction names an item that only a later one changes', async () => {
-  expect(await possibleOrders('aabbcc', { a: 'c' })).toEqual(['abc'])
-})
+  it('keeps that order if a transaction checks an item that a later one changes', async () => {
+    expect(await possibleOrders('aabbcc', { a: 'c' })).toEqual(['abc'])
+  })
 
-it('shuffles transactions that overlapped, and only those', async () => {
-  expect(await possibleOrders('aabcbcdd')).toEqual(['abcd', 'acbd'])
+  it('shuffles transactions that overlapped, and only those', async () => {
+    expect(await possibleOrders('aabcbcdd')).toEqual(['abcd', 'acbd'])
+  })
 })

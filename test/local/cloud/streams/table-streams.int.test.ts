@@ -7,11 +7,11 @@ import {
   TransactWriteItemsCommand,
 } from '@aws-sdk/client-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { type TableWorld, tableWorld, told } from './table-world.js'
+import { describeRecord, setUpTable, type TableSetup } from './table-world.js'
 
 const names = Array.from({ length: 12 }, (_, n) => String(n).padStart(2, '0'))
 
-async function transact({ client, TableName }: TableWorld, pk: string, token?: string): Promise<void> {
+async function transact({ client, TableName }: TableSetup, pk: string, token?: string): Promise<void> {
   await client.send(
     new TransactWriteItemsCommand({
       ...(token === undefined ? {} : { ClientRequestToken: token }),
@@ -21,19 +21,19 @@ async function transact({ client, TableName }: TableWorld, pk: string, token?: s
 }
 
 describe('the stream of a table', () => {
-  it('has each change once, in the order of its item; a write that changes nothing leaves none', async () => {
-    const { put, records, client, TableName } = await tableWorld()
+  it('has each change of an item once and in order, and no record for a write that changes nothing', async () => {
+    const { put, records, client, TableName } = await setUpTable()
     await put('a', '1', { v: { S: 'x' } })
     await put('a', '1', { v: { S: 'x' } })
     await put('a', '1', { v: { S: 'y' } })
     await client.send(new DeleteItemCommand({ TableName, Key: { pk: { S: 'a' }, sk: { S: '1' } } }))
-    expect((await records()).map(told)).toEqual(['INSERT a/1', 'MODIFY a/1', 'REMOVE a/1'])
+    expect((await records()).map(describeRecord)).toEqual(['INSERT a/1', 'MODIFY a/1', 'REMOVE a/1'])
   })
 
-  it('has no contiguous transactions in order, whichever operation made them', async () => {
-    const world = await tableWorld({ shards: 1, delayedTransactions: 0 })
-    const { client, TableName, records } = world
-    await transact(world, 'items')
+  it('shuffles the records of TransactWriteItems and ExecuteTransaction', async () => {
+    const setup = await setUpTable({ shards: 1, delayedTransactions: 0 })
+    const { client, TableName, records } = setup
+    await transact(setup, 'items')
     await client.send(
       new ExecuteTransactionCommand({
         TransactStatements: names.map((sk) => ({
@@ -42,17 +42,17 @@ describe('the stream of a table', () => {
         })),
       }),
     )
-    const seen = (await records()).map(told)
+    const logged = (await records()).map(describeRecord)
     for (const pk of ['items', 'statements']) {
       const made = names.map((sk) => `INSERT ${pk}/${sk}`)
-      const here = seen.filter((one) => one.includes(pk))
+      const here = logged.filter((one) => one.includes(pk))
       expect(here).not.toEqual(made)
       expect([...here].sort()).toEqual(made)
     }
   })
 
-  it('of batches of statements keeps the order of each item', async () => {
-    const { client, TableName, put, records } = await tableWorld({ shards: 1 })
+  it('keeps the order of each item across batches of statements', async () => {
+    const { client, TableName, put, records } = await setUpTable({ shards: 1 })
     await put('a', '1')
     await put('a', '2')
     const statement = (sk: string, value: string): { Statement: string; Parameters: { S: string }[] } => ({
@@ -70,17 +70,17 @@ describe('the stream of a table', () => {
     }
   })
 
-  it('goes on in the children of a shard that was split', async () => {
-    const { cloud, put, records } = await tableWorld({ shards: 1 })
+  it('continues in the children of a split shard', async () => {
+    const { cloud, put, records } = await setUpTable({ shards: 1 })
     await put('a', '1')
     await cloud.clock.quiet()
     expect(cloud.splitShard('Table')).toHaveLength(2)
     await put('a', '2')
-    expect((await records()).map(told)).toEqual(['INSERT a/1', 'INSERT a/2'])
+    expect((await records()).map(describeRecord)).toEqual(['INSERT a/1', 'INSERT a/2'])
   })
 
-  it('that is switched off and on is another stream; the old one can be read for a day', async () => {
-    const { cloud, client, TableName, put, records, switchStream } = await tableWorld()
+  it('is replaced when it is switched off and on, and the old one stays readable for a day', async () => {
+    const { cloud, client, TableName, put, records, switchStream } = await setUpTable()
     const before = cloud.attribute('Table', 'StreamArn')
     await put('a', '1')
     await switchStream(false)
@@ -88,8 +88,8 @@ describe('the stream of a table', () => {
     const after = await switchStream(true)
     await put('a', '3')
     expect(after).not.toBe(before)
-    expect((await records(before)).map(told)).toEqual(['INSERT a/1'])
-    expect((await records(after)).map(told)).toEqual(['INSERT a/3'])
+    expect((await records(before)).map(describeRecord)).toEqual(['INSERT a/1'])
+    expect((await records(after)).map(describeRecord)).toEqual(['INSERT a/3'])
     const { Table: table } = await client.send(new DescribeTableCommand({ TableName }))
     expect(table).toMatchObject({
       LatestStreamArn: after,
@@ -99,16 +99,16 @@ describe('the stream of a table', () => {
     await expect(records(before)).rejects.toMatchObject({ name: 'ResourceNotFoundException' })
   })
 
-  it('that is on cannot be switched on', async () => {
-    const { switchStream } = await tableWorld()
+  it('cannot be switched on twice', async () => {
+    const { switchStream } = await setUpTable()
     await expect(switchStream(true)).rejects.toMatchObject({
       name: 'ValidationException',
       message: expect.stringContaining('already has an enabled stream'),
     })
   })
 
-  it('forgets records after 24 hours, and says when each was made', async () => {
-    const { cloud, put, records } = await tableWorld()
+  it('stamps records with the virtual time, and drops them after 24 hours', async () => {
+    const { cloud, put, records } = await setUpTable()
     await cloud.clock.advance('10d')
     const now = cloud.clock.now()
     await put('a', '1')
@@ -121,44 +121,44 @@ describe('the stream of a table', () => {
   })
 })
 
-describe('time', () => {
-  it('of a table that was made is the virtual one', async () => {
-    const { cloud, client, TableName } = await tableWorld()
-    const describe = async (): Promise<number> => {
+describe('a table on the virtual clock', () => {
+  it('keeps its creation time when the clock moves', async () => {
+    const { cloud, client, TableName } = await setUpTable()
+    const creationTime = async (): Promise<number> => {
       const { Table: table } = await client.send(new DescribeTableCommand({ TableName }))
       return table?.CreationDateTime?.getTime() ?? 0
     }
-    const made = await describe()
+    const made = await creationTime()
     expect(Math.abs(made - cloud.clock.now())).toBeLessThan(60_000)
     await cloud.clock.advance('3d')
-    expect(await describe()).toBe(made)
+    expect(await creationTime()).toBe(made)
   })
 
-  it('ends a transaction token after ten minutes', async () => {
-    const world = await tableWorld({ delayedTransactions: 0 })
-    const { cloud, client, TableName, records } = world
+  it("forgets a transaction's ClientRequestToken after ten minutes", async () => {
+    const setup = await setUpTable({ delayedTransactions: 0 })
+    const { cloud, client, TableName, records } = setup
     const token = randomUUID()
     const remove = new DeleteItemCommand({ TableName, Key: { pk: { S: 'a' }, sk: { S: '00' } } })
-    await transact(world, 'a', token)
+    await transact(setup, 'a', token)
     await client.send(remove)
-    await transact(world, 'a', token)
+    await transact(setup, 'a', token)
     const count = async (): Promise<number> =>
-      (await records()).map(told).filter((one) => one === 'INSERT a/00').length
+      (await records()).map(describeRecord).filter((one) => one === 'INSERT a/00').length
     expect(await count()).toBe(1)
     await cloud.clock.advance('10m')
-    await transact(world, 'a', token)
+    await transact(setup, 'a', token)
     expect(await count()).toBe(2)
     await client.send(remove)
-    await transact(world, 'a', token)
+    await transact(setup, 'a', token)
     expect(await count()).toBe(2)
   })
 })
 
-it('records what a call consumed, and tells only a caller who asked', async () => {
-  const { cloud, client, TableName, put } = await tableWorld()
+it('consumed capacity is recorded for a call, but returned only if the caller asks for it', async () => {
+  const { cloud, client, TableName, put } = await setUpTable()
   await put('a', '1', { v: { S: 'x'.repeat(1500) } })
-  const put1 = cloud.calls().findLast(({ operation }) => operation === 'PutItem')
-  expect(put1?.consumedCapacity).toEqual({ readUnits: 0, writeUnits: 2 })
+  const putCall = cloud.calls().findLast(({ operation }) => operation === 'PutItem')
+  expect(putCall?.consumedCapacity).toEqual({ readUnits: 0, writeUnits: 2 })
   const Key = { pk: { S: 'a' }, sk: { S: '1' } }
   const silent = await client.send(new DeleteItemCommand({ TableName, Key }))
   expect(silent.ConsumedCapacity).toBeUndefined()

@@ -10,7 +10,7 @@ import type { LocalCloud, StreamOptions } from '../../../../local/cloud/index.js
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { TABLE } from '../../../support/local/templates.js'
 
-export interface TableWorld {
+export interface TableSetup {
   readonly cloud: LocalCloud
   readonly client: DynamoDBClient
   readonly TableName: string
@@ -19,17 +19,17 @@ export interface TableWorld {
     sk: string,
     more?: Readonly<Record<string, { S: string } | { N: string }>>,
   ) => Promise<void>
-  /** Every record that the stream holds: the table's own, unless told otherwise. */
+  /** Reads all records of a stream. The default is the stream that the table was created with. */
   readonly records: (streamArn?: string) => Promise<readonly _Record[]>
   readonly switchStream: (on: boolean) => Promise<string | undefined>
 }
 
 /** A real local cloud with one table, whose stream has both images. */
-export async function tableWorld(
+export async function setUpTable(
   streams: StreamOptions = {},
   resources: Readonly<Record<string, unknown>> = {},
   assets: Readonly<Record<string, Readonly<Record<string, string>>>> = {},
-): Promise<TableWorld> {
+): Promise<TableSetup> {
   const StreamSpecification = { StreamViewType: 'NEW_AND_OLD_IMAGES' }
   const cloud = await startCloud(
     { Table: { ...TABLE, Properties: { ...TABLE.Properties, StreamSpecification } }, ...resources },
@@ -72,7 +72,7 @@ export async function tableWorld(
   }
 }
 
-/** `INSERT a/1` */
-export function told({ eventName, dynamodb }: _Record): string {
+/** Describes a record as, for example, `INSERT a/1`. */
+export function describeRecord({ eventName, dynamodb }: _Record): string {
   return `${eventName} ${dynamodb?.Keys?.['pk']?.S}/${dynamodb?.Keys?.['sk']?.S}`
 }

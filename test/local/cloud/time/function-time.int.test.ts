@@ -1,41 +1,26 @@
-import { afterEach, describe, expect, it } from 'vitest'
-import { createFunction, type FunctionFixture } from '../lambda/function-fixture.js'
+import { describe, expect, it } from 'vitest'
+import { setUpFunction } from '../lambda/function-fixture.js'
 
 const HOUR = 60 * 60_000
-const started: FunctionFixture[] = []
-
-async function start(
-  source: string,
-  properties: Readonly<Record<string, unknown>> = {},
-): Promise<FunctionFixture> {
-  const fixture = await createFunction({ files: { 'index.mjs': source }, properties })
-  started.push(fixture)
-  return fixture
-}
-
-afterEach(async () => {
-  for (const { end } of started.splice(0)) await end()
-})
-
 describe('Date in a function', () => {
-  it('follows the time of the local cloud, in an environment that is warm and in a new one', async () => {
-    const { clock, invoke, lambda } = await start(`export const handler = async () => ({
+  it('follows the virtual clock, in a warm environment and in a new one', async () => {
+    const { clock, invoke, lambda } = await setUpFunction(`export const handler = async () => ({
       now: Date.now(), made: new Date().getTime(), text: Date.parse(Date()), given: new Date(0).toISOString(),
       kind: new Date() instanceof Date, name: Date.name, utc: Date.UTC(1970, 0, 1) })`)
     await invoke({})
     for (const renew of [false, true]) {
       if (renew) await lambda.kill()
       await clock.advance(5 * HOUR)
-      const told = (await invoke({})) as Record<string, unknown>
+      const dates = (await invoke({})) as Record<string, unknown>
       for (const member of ['now', 'made', 'text']) {
-        expect(Math.abs(Number(told[member]) - clock.now()), member).toBeLessThan(HOUR / 10)
+        expect(Math.abs(Number(dates[member]) - clock.now()), member).toBeLessThan(HOUR / 10)
       }
-      expect(told).toMatchObject({ given: '1970-01-01T00:00:00.000Z', kind: true, name: 'Date', utc: 0 })
+      expect(dates).toMatchObject({ given: '1970-01-01T00:00:00.000Z', kind: true, name: 'Date', utc: 0 })
     }
   })
 
-  it('class Date can be extended', async () => {
-    const { invoke } = await start(`
+  it('can be subclassed', async () => {
+    const { invoke } = await setUpFunction(`
       class Day extends Date { tomorrow() { return new Day(this.getTime() + 1) } }
       export const handler = async () => [new Day(1).tomorrow().getTime(), new Day() instanceof Day]`)
     expect(await invoke({})).toEqual([2, true])
@@ -67,12 +52,12 @@ describe('timers in a function', () => {
       `let ticks = 0; for await (const _ of (await import('node:timers/promises')).setInterval(150_000)) if (++ticks === 4) break`,
     ],
     ['an imported setTimeout', `await new Promise((resolve) => imported(resolve, 10 * 60_000))`],
-  ])('%s fires when time is moved', async (_name, wait) => {
-    const { clock, invoke, logLine } = await start(
+  ])('%s fires when the clock advances', async (_name, wait) => {
+    const { clock, invoke, logLine } = await setUpFunction(
       `import { createRequire } from 'node:module'
        import { setTimeout as imported } from 'node:timers'
        export const handler = async () => { const begin = Date.now(); console.log('begun'); ${wait}; return Date.now() - begin }`,
-      { Timeout: 900 },
+      { properties: { Timeout: 900 } },
     )
     const invocation = invoke({})
     await logLine('begun')
@@ -82,8 +67,8 @@ describe('timers in a function', () => {
     expect(waited).toBeLessThan(11 * 60_000)
   })
 
-  it('a timer that was cleared does not fire, and stops nobody', async () => {
-    const { clock, invoke, logLine } = await start(
+  it('a cleared timer does not fire', async () => {
+    const { clock, invoke, logLine, logLines } = await setUpFunction(
       `export const handler = async () => {
          const cleared = setTimeout(() => console.log('fired'), 1000)
          clearTimeout(cleared)
@@ -98,12 +83,12 @@ describe('timers in a function', () => {
     await logLine('begun')
     await clock.advance('10s')
     expect(await invocation).toBe('done')
-    expect(started.at(-1)?.logLines).not.toContain('fired')
+    expect(logLines).not.toContain('fired')
   })
 
-  it('a wait that hangs ends with the time-out of the function', async () => {
-    const { clock, lambda } = await start('export const handler = () => new Promise(() => {})', {
-      Timeout: 900,
+  it("a promise that never resolves ends in the function's timeout", async () => {
+    const { clock, lambda } = await setUpFunction('export const handler = () => new Promise(() => {})', {
+      properties: { Timeout: 900 },
     })
     const invocation = lambda.invoke('{}')
     await clock.advance('15m')
@@ -112,7 +97,7 @@ describe('timers in a function', () => {
   })
 
   it.each([
-    ['event loop', 'while (performance.now() < end) await new Promise(setImmediate)'],
+    ['the event loop', 'while (performance.now() < end) await new Promise(setImmediate)'],
     ['gzip', 'while (performance.now() < end) await promisify(zlib.gzip)(bytes)'],
     [
       'a gzip stream',
@@ -127,11 +112,9 @@ describe('timers in a function', () => {
       'a key pair',
       `while (performance.now() < end) await promisify(crypto.generateKeyPair)('rsa', { modulusLength: 1024 })`,
     ],
-  ])(
-    'a function at work in %s is not struck by its time-out, however far time is moved',
-    async (_name, work) => {
-      const { clock, invoke, logLine } = await start(
-        `import crypto from 'node:crypto'
+  ])('a function that is busy with %s does not time out when the clock skips a day', async (_name, work) => {
+    const { clock, invoke, logLine } = await setUpFunction(
+      `import crypto from 'node:crypto'
        import { PassThrough, Readable } from 'node:stream'
        import { pipeline } from 'node:stream/promises'
        import { promisify } from 'node:util'
@@ -143,19 +126,18 @@ describe('timers in a function', () => {
          ${work}
          return 'finished'
        }`,
-        { Timeout: 3 },
-      )
-      const invocation = invoke({})
-      await logLine('begun')
-      await clock.advance('1d')
-      expect(await invocation).toBe('finished')
-    },
-  )
+      { properties: { Timeout: 3 } },
+    )
+    const invocation = invoke({})
+    await logLine('begun')
+    await clock.advance('1d')
+    expect(await invocation).toBe('finished')
+  })
 
-  it('a function that is killed ends at once, also when time is moved right then', async () => {
-    const { clock, lambda, logLine } = await start(
+  it('a killed function reports an exit, not a timeout, even if the clock advances at the same time', async () => {
+    const { clock, lambda, logLine } = await setUpFunction(
       `export const handler = () => { console.log('begun'); return new Promise(() => {}) }`,
-      { Timeout: 600 },
+      { properties: { Timeout: 600 } },
     )
     const invocation = lambda.invoke('{}')
     await logLine('begun')
@@ -165,8 +147,8 @@ describe('timers in a function', () => {
     expect((await invocation).outcome).toMatchObject({ error: { errorType: 'Runtime.ExitError' } })
   })
 
-  it('a timer that an ended invocation left behind stops nobody', async () => {
-    const { clock, invoke } = await start(
+  it('timers left over from a finished invocation do not slow down the clock', async () => {
+    const { clock, invoke } = await setUpFunction(
       `export const handler = async () => { for (let i = 1; i <= 1000; i++) setTimeout(() => {}, i * 60_000); return 'done' }`,
     )
     await invoke({})

@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Activity } from '../../../../local/cloud/time/activity.js'
 import { VirtualClock } from '../../../../local/cloud/time/virtual-clock.js'
 
@@ -9,16 +9,15 @@ const never = new AbortController().signal
 let clock: VirtualClock
 let activity: Activity
 
-function start(): void {
+beforeEach(() => {
   activity = new Activity()
   clock = new VirtualClock(activity)
-}
+})
 
 afterEach(() => clock.stop())
 
-describe('advance', () => {
-  it('moves the time that is told by as much as asked, and by what really passes', async () => {
-    start()
+describe('VirtualClock.advance', () => {
+  it('moves now() by the duration, plus the real time that passes', async () => {
     const before = clock.now()
     await clock.advance('2h')
     const moved = clock.now() - before
@@ -27,7 +26,6 @@ describe('advance', () => {
   })
 
   it('wakes sleepers in the order in which they are due, each at its time', async () => {
-    start()
     const before = clock.now()
     const woken: string[] = []
     const sleep = async (name: string, minutes: number): Promise<void> => {
@@ -40,8 +38,7 @@ describe('advance', () => {
     expect(woken).toEqual(['a 10', 'b 20', 'c 30'])
   })
 
-  it('lets the consequences of one become due before the next', async () => {
-    start()
+  it('wakes a sleep that starts during the advance in the right order', async () => {
     const woken: string[] = []
     const chain = async (): Promise<void> => {
       for (const step of [1, 2, 3]) {
@@ -56,8 +53,7 @@ describe('advance', () => {
     expect(woken).toEqual(['chain 1', 'chain 2', 'late', 'chain 3'])
   })
 
-  it('waits for what is at work before it moves on', async () => {
-    start()
+  it('waits for running work before it moves on', async () => {
     const done: string[] = []
     const work = async (): Promise<void> => {
       await clock.sleep(MINUTE, never)
@@ -74,7 +70,6 @@ describe('advance', () => {
   })
 
   it('does not stop at idle sleeps, and wakes them at the end', async () => {
-    start()
     let polls = 0
     const stop = new AbortController()
     const poll = async (): Promise<void> => {
@@ -91,38 +86,33 @@ describe('advance', () => {
   })
 
   it('stops where a timer of another thread is due', async () => {
-    start()
     const due = clock.now() + 10 * MINUTE
-    const seen: number[] = []
+    const jumps: number[] = []
     activity.addProbe(async () => (clock.now() < due ? due : undefined))
-    clock.onJump(() => seen.push(clock.now()))
+    clock.onJump(() => jumps.push(clock.now()))
     await clock.advance('1h')
-    expect(seen).toHaveLength(2)
-    expect(seen[0]).toBeGreaterThanOrEqual(due)
-    expect(seen[0]).toBeLessThan(due + MINUTE)
+    expect(jumps).toHaveLength(2)
+    expect(jumps[0]).toBeGreaterThanOrEqual(due)
+    expect(jumps[0]).toBeLessThan(due + MINUTE)
   })
 
-  it('takes turns', async () => {
-    start()
+  it('adds up concurrent calls', async () => {
     const before = clock.now()
     await Promise.all([clock.advance('1h'), clock.advance('1h')])
     expect(clock.now() - before).toBeGreaterThanOrEqual(120 * MINUTE)
   })
 
   it.each([-1, 'soon', Number.NaN, '-3m'])('refuses %s', (duration) => {
-    start()
     expect(() => clock.advance(duration)).toThrow(/Expected `duration` to be milliseconds or text such as/)
   })
 })
 
-describe('sleep', () => {
-  it('ends by itself in real time', async () => {
-    start()
+describe('VirtualClock.sleep', () => {
+  it('also ends in real time, without an advance', async () => {
     await clock.sleep(5, never)
   })
 
-  it('ends as soon as its signal aborts, also when that happened before', async () => {
-    start()
+  it('ends when its signal aborts, or has already aborted', async () => {
     const abort = new AbortController()
     const asleep = clock.sleep(60 * MINUTE, abort.signal)
     abort.abort()
@@ -130,8 +120,7 @@ describe('sleep', () => {
     await clock.sleep(60 * MINUTE, abort.signal)
   })
 
-  it('may be longer than the timers of Node can be', async () => {
-    start()
+  it("can be longer than Node's maximum timer delay", async () => {
     const slept = clock.sleep(40 * 24 * 60 * MINUTE, never)
     await clock.advance('41d')
     await slept
