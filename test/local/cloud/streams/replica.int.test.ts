@@ -1,6 +1,6 @@
 import { GetItemCommand } from '@aws-sdk/client-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { describeRecord, setUpTable } from './table-world.js'
+import { describeRecord, setUpTable } from './set-up-table.js'
 
 describe('a replica in another Region', () => {
   it('writes stream records without recording an API call', async () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { StreamLog } from '../../../../local/cloud/streams/stream-log.js'
 import { streamSettings } from '../../../../local/cloud/streams/stream-options.js'
 import { collectGarbage } from '../collect-garbage.js'
-import { insert, keyOf, keysIn, setUpLog } from './stream-fixture.js'
+import { insert, keyOf, keysIn, setUpLog } from './set-up-log.js'
 
 const HOUR = 60 * 60 * 1000
 const orders = Array.from({ length: 200 }, (_, index) => `order-${index}`)
