@@ -115,7 +115,7 @@ it('inline code can load the AWS SDK', async () => {
 
 it("a layer given by ARN is skipped with a warning, and other functions' layers stay hidden", async () => {
   expect(cloud.warnings()).toContain(
-    `Skipped layer ${FOREIGN_LAYER} of function Foreign: its code is not in the writeApp.`,
+    `Skipped layer ${FOREIGN_LAYER} of function Foreign: its code is not in the app.`,
   )
   for (const name of ['shared', '/opt/nodejs/utils.js'])
     expect(await invoke('Foreign', { name })).toContain(`Cannot find module '${name}'`)

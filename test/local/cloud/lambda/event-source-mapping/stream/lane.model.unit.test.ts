@@ -30,7 +30,7 @@ const RESPONSES = {
 type Ending =
   | 'success'
   | 'throws'
-  | 'time-out'
+  | 'timeout'
   | 'throttled'
   | { readonly at: number; readonly more: boolean; readonly wrong: boolean }
   | { readonly kind: 'success' | 'failure'; readonly response: unknown }
@@ -46,7 +46,7 @@ interface Settings {
 }
 
 const ending: fc.Arbitrary<Ending> = fc.oneof(
-  fc.constantFrom<Ending>('success', 'throws', 'time-out', 'throttled'),
+  fc.constantFrom<Ending>('success', 'throws', 'timeout', 'throttled'),
   fc.record({
     at: fc.double({ min: 0, max: 0.999, noNaN: true }),
     more: fc.boolean(),
@@ -82,7 +82,7 @@ function reference({ count, batchSize, bisect, retries }: Settings, nextEnding: 
     const end = nextEnding()
     const isSuccess =
       end === 'success' || (typeof end === 'object' && 'kind' in end && end.kind === 'success')
-    const fails = end === 'throws' || end === 'time-out' || (typeof end === 'object' && isFailure(end))
+    const fails = end === 'throws' || end === 'timeout' || (typeof end === 'object' && isFailure(end))
     if (isSuccess) return
     if (end === 'throttled') attempt(from, to, used)
     else if (fails && bisect && to > from) {
@@ -135,7 +135,7 @@ function run(lane: Lane, nextEnding: () => Ending, maximumAge: number): Run {
       lane.postpone(now)
       continue
     }
-    if (end === 'time-out') now += TIMEOUT
+    if (end === 'timeout') now += TIMEOUT
     const outcome = outcomeOf(end, step.batch.records)
     lane.settle(outcome, { requestId: 'request' }, now)
     if (outcome.kind === 'success') done.push(...range)
@@ -150,7 +150,7 @@ function isFailure(end: Exclude<Ending, string>): boolean {
 
 /** Builds the function's response, and parses it with the mapping's own code. */
 function outcomeOf(end: Exclude<Ending, 'throttled'>, records: readonly StreamRecord[]): BatchOutcome {
-  if (end === 'throws' || end === 'time-out') return { kind: 'failure' }
+  if (end === 'throws' || end === 'timeout') return { kind: 'failure' }
   const sequenceNumbers = records.map(({ sequenceNumber }) => sequenceNumber)
   if (end === 'success') return batchOutcome(null, sequenceNumbers)
   if ('response' in end) return batchOutcome(end.response, sequenceNumbers)

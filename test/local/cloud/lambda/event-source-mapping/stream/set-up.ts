@@ -52,8 +52,8 @@ export async function setUpMapping({ mapping = {}, streams = {} }: MappingOption
       const ending = endings.shift() ?? 'success'
       const requestId = `request-${invocations.length}`
       const error = { errorType: 'Error', errorMessage: 'failed on purpose', trace: [] }
-      if (ending === 'time-out') await clock.sleep(TIMEOUT, new AbortController().signal)
-      if (ending === 'throw' || ending === 'time-out') return { requestId, outcome: { kind: 'error', error } }
+      if (ending === 'timeout') await clock.sleep(TIMEOUT, new AbortController().signal)
+      if (ending === 'throw' || ending === 'timeout') return { requestId, outcome: { kind: 'error', error } }
       const response = responseOf(ending, (sk) => records[keys.indexOf(sk)]?.dynamodb.SequenceNumber)
       return { requestId, outcome: { kind: 'response', payload: JSON.stringify(response) } }
     },
@@ -104,7 +104,7 @@ export async function setUpMapping({ mapping = {}, streams = {} }: MappingOption
 }
 
 function responseOf(
-  ending: Exclude<Ending, 'throw' | 'time-out'>,
+  ending: Exclude<Ending, 'throw' | 'timeout'>,
   identifier: (sk: string) => string | undefined,
 ): unknown {
   if (ending === 'success') return null

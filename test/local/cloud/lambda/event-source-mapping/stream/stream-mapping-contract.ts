@@ -7,7 +7,7 @@ type Json = Readonly<Record<string, unknown>>
 export type Ending =
   | 'success'
   | 'throw'
-  | 'time-out'
+  | 'timeout'
   /** A partial response that reports the records with these sort keys. */
   | { readonly failed: readonly string[] }
   /** The function returns this value unchanged. */
@@ -167,7 +167,7 @@ export function streamMappingContract(name: string, setUp: MappingFactory): void
   })
 
   describe(`${name} after a failure`, () => {
-    it.each(['throw', 'time-out'] as const)('retries the whole batch after a %s', async (ending) => {
+    it.each(['throw', 'timeout'] as const)('retries the whole batch after a %s', async (ending) => {
       const setup = await setUpBatchOfFour({}, ending)
       await setup.advance('5m')
       expect(setup.invocations).toEqual([FOUR_KEYS, FOUR_KEYS])

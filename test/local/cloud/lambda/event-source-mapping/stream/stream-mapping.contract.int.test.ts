@@ -25,7 +25,7 @@ const SOURCE = `
     const ending = await response.json()
     if (ending === 'success') return null
     if (ending === 'throw') throw new Error('failed on purpose')
-    if (ending === 'time-out') await new Promise((resolve) => setTimeout(resolve, 600_000))
+    if (ending === 'timeout') await new Promise((resolve) => setTimeout(resolve, 600_000))
     if ('response' in ending) return ending.response
     return { batchItemFailures: ending.failed.map((sk) => ({
       itemIdentifier: records[keys.indexOf(sk)].dynamodb.SequenceNumber,
