@@ -17,6 +17,8 @@ const YEARS: FieldRange = { name: 'year', minimum: 1970, maximum: 2199, wraps: f
  *
  * If the time zone's clocks skip a time, it does not occur. If they repeat a time, only the first one occurs.
  * https://docs.aws.amazon.com/scheduler/latest/UserGuide/schedule-types.html#daylist-savings-time
+ *
+ * The library `croner` (11.2) does not fit: it refuses the range `20-2`, and it runs at times that the clocks skip.
  * @throws InvalidExpression
  */
 export function cron(fields: readonly string[], zone: TimeZone): Occurrences {
