@@ -5,10 +5,9 @@ import { assertOptions } from '../../../local/cloud/local-cloud-options.js'
 import { streamSettings } from '../../../local/cloud/streams/stream-options.js'
 import { milliseconds } from '../../../local/cloud/time/clock.js'
 
-/** What people write without a type checker. */
 const untyped = <T>(value: unknown): T => value as T
 
-describe('options of the local cloud', () => {
+describe('assertOptions', () => {
   it.each([
     [{ seed: 'abc' }, '`seed` to be a whole number'],
     [{ seed: Number.NaN }, '`seed` to be a whole number'],
@@ -21,7 +20,7 @@ describe('options of the local cloud', () => {
     [{ log: true }, '`log` to be a function'],
     [{ assemblies: 'cdk.out' }, '`options` has no member `assemblies`'],
     [null, '`options` to be an object'],
-  ])('%j is refused', (options, message) => {
+  ])('rejects %j', (options, message) => {
     expect(() => assertOptions(untyped<LocalCloudOptions>(options))).toThrow(message)
   })
 
@@ -31,12 +30,12 @@ describe('options of the local cloud', () => {
     [{ delayedTransactions: '0.5' }, '`streams.delayedTransactions` to be a number'],
     [{ redelivery: true }, '`streams.redelivery` to be a number'],
     ['x', '`streams` to be an object'],
-  ])('streams %j is refused', (options, message) => {
+  ])('rejects the stream options %j', (options, message) => {
     expect(() => streamSettings(untyped(options))).toThrow(message)
   })
 })
 
-describe('a fault', () => {
+describe('assertFault', () => {
   const throttle = { service: 'events', operation: 'PutEvents', kind: 'throttle' }
   it.each([
     [{ ...throttle, service: 'eventbridge' }, "no service 'eventbridge'. Use its IAM name: events"],
@@ -52,17 +51,17 @@ describe('a fault', () => {
     [{ ...throttle, kind: 'error' }, '`code` to be an AWS error code'],
     [{ ...throttle, kind: 'partial', entries: 'x' }, '`entries` to be a list of zero-based indexes'],
     [null, '`kind` to be one of throttle'],
-  ])('%j is refused', (fault, message) => {
+  ])('rejects %j', (fault, message) => {
     expect(() => assertFault(untyped<Fault>(fault))).toThrow(message)
   })
 
-  it('that is well made is taken', () => {
+  it('accepts a valid fault', () => {
     assertFault(untyped<Fault>({ ...throttle, share: 0.5, from: '5m', to: '10m' }))
   })
 })
 
 describe('a duration', () => {
-  it.each(['1h foo', '1h30', '', 'soon', [1], undefined])('%j is refused', (duration) => {
+  it.each(['1h foo', '1h30', '', 'soon', [1], undefined])('rejects %j', (duration) => {
     expect(() => milliseconds(untyped(duration))).toThrow('to be milliseconds or text such as 90s, 2h or 1d')
   })
 
@@ -72,7 +71,7 @@ describe('a duration', () => {
     ['1h30m', 5_400_000],
     ['1.5h', 5_400_000],
     [5, 5],
-  ])('%j is %i milliseconds', (duration, expected) => {
+  ])('reads %j as %i milliseconds', (duration, expected) => {
     expect(milliseconds(duration)).toBe(expected)
   })
 })

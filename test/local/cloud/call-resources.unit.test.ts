@@ -45,6 +45,6 @@ it.each([
   ['events', 'DeleteEventBus', { Name: 'orders' }, ['orders']],
   ['lambda', 'Invoke', { FunctionName: 'arn:aws:lambda:eu-west-1:1:function:relay' }, ['relay']],
   ['s3', 'PutObject', { Bucket: 'archive', Key: 'k' }, ['archive']],
-])('%s %s %j is about %j', (service, operation, input, expected) => {
+])('finds the resources of %s %s %j: %j', (service, operation, input, expected) => {
   expect(callResources({ service, operation, input })).toEqual(expected)
 })

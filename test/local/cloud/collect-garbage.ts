@@ -4,15 +4,16 @@ import { runInNewContext } from 'node:vm'
 setFlagsFromString('--expose-gc')
 const collect: unknown = runInNewContext('gc')
 
-/** Frees what nobody holds any more. */
+/** Runs the garbage collector. */
 export async function collectGarbage(): Promise<void> {
-  if (typeof collect !== 'function') throw new Error('This Node does not give its garbage collector away')
-  // What a WeakRef pointed to in this turn of the event loop stays until the next one.
+  if (typeof collect !== 'function')
+    throw new Error('This Node version does not expose its garbage collector')
+  // A WeakRef keeps its target alive until the next turn of the event loop.
   await new Promise((resolve) => setImmediate(resolve))
   collect()
 }
 
-/** Bytes that are still held. */
+/** The bytes in use on the heap after a garbage collection. */
 export async function heldBytes(): Promise<number> {
   await collectGarbage()
   await collectGarbage()

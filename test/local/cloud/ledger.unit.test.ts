@@ -33,12 +33,12 @@ function arrive(eventId: string, text = 'same', more: Partial<RecordedCall> = {}
   })
 }
 
-describe('the ledger', () => {
-  it('does not call it complete when nothing was promised', async () => {
+describe('Ledger', () => {
+  it('rejects complete() when no event was acknowledged', async () => {
     await expect(ledger.complete()).rejects.toThrow('Nothing was acknowledged')
   })
 
-  it('counts what was promised and never came as lost', () => {
+  it('counts an acknowledged event that never arrived as lost', () => {
     ledger.acknowledge('a')
     ledger.acknowledge('b')
     arrive('a')
@@ -52,15 +52,15 @@ describe('the ledger', () => {
     })
   })
 
-  it('tells duplicates, phantoms and altered bytes', () => {
+  it('reports duplicates, phantoms and altered events', () => {
     ledger.acknowledge('a')
     arrive('a')
     arrive('a', 'other')
-    arrive('nobody')
-    expect(ledger.balance()).toMatchObject({ lost: [], duplicates: 1, phantom: ['nobody'], altered: ['a'] })
+    arrive('unknown')
+    expect(ledger.balance()).toMatchObject({ lost: [], duplicates: 1, phantom: ['unknown'], altered: ['a'] })
   })
 
-  it('does not take the same bytes in a new envelope for altered', () => {
+  it('does not count the same detail in a new envelope as altered', () => {
     ledger.acknowledge('a')
     arrive('a')
     arrive('a')
@@ -69,26 +69,26 @@ describe('the ledger', () => {
 
   it.each([
     [
-      'another queue',
+      'a message to another queue',
       { input: { QueueUrl: 'other', MessageBody: '{"detail":{"metadata":{"eventId":"a"}}}' } },
     ],
-    ['a call that failed', { errorCode: 'OverLimit' }],
-    ['a function that sends by itself', { caller: { kind: 'function', name: 'f' } as const }],
-  ])('is not deceived by %s', (_, more: Partial<RecordedCall>) => {
+    ['a failed call', { errorCode: 'OverLimit' }],
+    ['a message that a function sent directly', { caller: { kind: 'function', name: 'f' } as const }],
+  ])('does not count %s as an arrival', (_, more: Partial<RecordedCall>) => {
     ledger.acknowledge('a')
     arrive('a', 'same', more)
     expect(ledger.balance().lost).toEqual(['a'])
   })
 
   it.each(['not JSON', 'null', '"text"', '7', '{"detail":null}'])(
-    'passes over a message %s',
+    'ignores the message body %s',
     (MessageBody) => {
       arrive('a', 'same', { input: { QueueUrl: QUEUE, MessageBody } })
       expect(ledger.arrivals()).toEqual([])
     },
   )
 
-  it('is complete as soon as the last one is there', async () => {
+  it('resolves complete() when the last event arrives', async () => {
     ledger.acknowledge('a')
     const complete = ledger.complete()
     arrive('a')
@@ -96,7 +96,7 @@ describe('the ledger', () => {
     await ledger.arrived(1)
   })
 
-  it('says what is missing when it never is', async () => {
+  it('reports what is missing when it times out', async () => {
     ledger.acknowledge('a')
     await expect(ledger.complete({ timeoutMs: 1 })).rejects.toThrow(
       '1 of 1 events did not arrive: a within 1 ms',

@@ -15,8 +15,8 @@ const ofType =
   ({ envelope }: { readonly envelope: Readonly<Record<string, unknown>> }): boolean =>
     envelope['detail-type'] === type
 
-describe('waiting for an event', () => {
-  it('resolves when it comes, and at once when it came before', async () => {
+describe('waitForEvent', () => {
+  it('resolves when the event arrives, or immediately if it already has', async () => {
     const cloud = await startCloud({})
     const waited = cloud.waitForEvent(ofType('OrderPlaced'))
     await put(cloud, 'OrderPaid')
@@ -25,7 +25,7 @@ describe('waiting for an event', () => {
     expect((await cloud.waitForEvent(ofType('OrderPaid'))).busName).toBe('default')
   })
 
-  it('fails after the time given and says what was seen', async () => {
+  it('fails after the timeout, and lists the events that were published', async () => {
     const cloud = await startCloud({})
     await expect(cloud.waitForEvent(ofType('Never'), { timeoutMs: 1 })).rejects.toThrow(
       'No matching event arrived within 1 ms. No event was published at all.',
@@ -37,13 +37,13 @@ describe('waiting for an event', () => {
   })
 })
 
-describe('a resource', () => {
+describe('looking up a resource', () => {
   const resources = {
     ...QUEUES,
     Named: { Type: 'AWS::SQS::Queue', Metadata: { 'aws:cdk:path': 'Shop/Mail/Queue/Resource' } },
   }
 
-  it('is found by logical id, stack and id, construct path and physical id', async () => {
+  it('works by logical ID, stack and logical ID, construct path and physical ID', async () => {
     const cloud = await startCloud(resources)
     const url = cloud.physicalId('Named')
     for (const name of ['Shop/Named', 'Shop/Mail/Queue', 'Shop/Mail/Queue/Resource', url]) {
@@ -51,7 +51,7 @@ describe('a resource', () => {
     }
   })
 
-  it('that does not exist is answered with those that do', async () => {
+  it('lists the existing names when a resource or attribute is unknown', async () => {
     const cloud = await startCloud(resources)
     expect(() => cloud.physicalId('Nope')).toThrow(
       "There is no resource 'Nope' in the local cloud. It has: DeadLetters, Orders, Shop/Mail/Queue/Resource.",
@@ -61,7 +61,7 @@ describe('a resource', () => {
     )
   })
 
-  it('of the same id in two stacks must be named with its stack', async () => {
+  it('needs the stack name when two stacks have the same logical ID', async () => {
     const template = { Resources: QUEUES }
     const assembly = await writeAssembly({ stacks: { One: { template }, Two: { template } } })
     const cloud = await startEnforcedCloud({ assembly: assembly.directory })
@@ -75,13 +75,13 @@ describe('a resource', () => {
 })
 
 describe('the local cloud', () => {
-  it('gives the outputs of its stacks', async () => {
+  it('exposes the outputs of its stacks', async () => {
     const outputs = { Url: { Value: { Ref: 'Orders' } } }
     const cloud = await startCloud(QUEUES, { outputs })
     expect(cloud.outputs).toEqual({ Shop: { Url: cloud.physicalId('Orders') } })
   })
 
-  it('runs in the account and region that the stacks state', async () => {
+  it('runs in the account and Region of its stacks', async () => {
     const template = { Resources: QUEUES }
     const assembly = await writeAssembly({
       stacks: { Shop: { template, environment: 'aws://123456789012/eu-west-1' } },
@@ -94,7 +94,7 @@ describe('the local cloud', () => {
     await assembly.remove()
   })
 
-  it('names what it skips in one line for each service', async () => {
+  it('lists skipped resources in one line per service', async () => {
     const lines: string[] = []
     const alien = { Type: 'AWS::Alien::Thing' }
     const cloud = await startCloud(
@@ -108,7 +108,7 @@ describe('the local cloud', () => {
     expect(lines).toEqual(cloud.warnings().map((warning) => `warning  ${warning}`))
   })
 
-  it('keeps the statements of policies with their roles', async () => {
+  it("attaches a policy's statements to its roles", async () => {
     const statement = { Effect: 'Allow', Action: 'events:PutEvents', Resource: '*' }
     const cloud = await startCloud({
       Role: { Type: 'AWS::IAM::Role', Properties: { AssumeRolePolicyDocument: {} } },
@@ -128,7 +128,7 @@ describe('the local cloud', () => {
     expect(cloud.policies.statementsOfRole(arn)).toEqual([statement, { ...statement, Resource: arn }])
   })
 
-  it('ends at once although clients keep connections open, and can be ended twice', async () => {
+  it('stops even though clients keep connections open, and can be stopped twice', async () => {
     const cloud = await startCloud({})
     await put(cloud, 'OrderPaid')
     await Promise.all([cloud.stop(), cloud.stop()])

@@ -5,9 +5,9 @@ import { page } from '../../../local/cloud/events/api-input.js'
 import { markerPage } from '../../../local/cloud/lambda/properties.js'
 import { schedulerPage } from '../../../local/cloud/scheduler/api.js'
 
-const ITEMS = Array.from({ length: 230 }, (_, place) => place)
+const ITEMS = Array.from({ length: 230 }, (_, index) => index)
 
-it('a list is read page by page, without gaps, and its last page has no token', () => {
+it('pageOf returns every item once, and no token on the last page', () => {
   const read: number[] = []
   let token: unknown
   do {
@@ -21,13 +21,13 @@ it('a list is read page by page, without gaps, and its last page has no token', 
 })
 
 it.each(['', 'x', 'item:5', Buffer.from('item:-1').toString('base64'), 7, {}])(
-  'a token %s that was never given is none',
+  'pageStart rejects the invalid token %j',
   (token) => {
     expect(pageStart(token)).toBeUndefined()
   },
 )
 
-it.each([undefined, null])('without a token (%s) the list begins at its begin', (token) => {
+it.each([undefined, null])('pageStart starts at the first item when the token is %s', (token) => {
   expect(pageStart(token)).toBe(0)
 })
 
@@ -36,13 +36,10 @@ it.each([
   ['EventBridge Scheduler', schedulerPage, 'NextToken', 100, 'ValidationException'],
   ['CloudFormation', tokenPage, 'NextToken', 100, 'ValidationError'],
   ['Lambda', markerPage, 'Marker', 50, 'InvalidParameterValueException'],
-] as const)(
-  "%s's pages take the token of one another's place, and refuse others",
-  (_, ask, name, size, code) => {
-    const [token] = Object.values(ask(ITEMS, {}).next)
-    expect(token).toBe(pageToken(size))
-    expect(ask(ITEMS, { [name]: token }).items[0]).toBe(size)
-    expect(ask(ITEMS, { [name]: pageToken(200) }).items.length).toBe(30)
-    expect(() => ask(ITEMS, { [name]: 'x' })).toThrow(expect.objectContaining({ code }))
-  },
-)
+] as const)('%s uses the shared page tokens, and rejects an invalid one', (_, getPage, name, size, code) => {
+  const [token] = Object.values(getPage(ITEMS, {}).next)
+  expect(token).toBe(pageToken(size))
+  expect(getPage(ITEMS, { [name]: token }).items[0]).toBe(size)
+  expect(getPage(ITEMS, { [name]: pageToken(200) }).items.length).toBe(30)
+  expect(() => getPage(ITEMS, { [name]: 'x' })).toThrow(expect.objectContaining({ code }))
+})

@@ -33,8 +33,8 @@ function event(type: string, detailText = '{"secret":"payload"}'): BusEvent {
 
 const never = (): boolean => false
 
-describe('a bounded log', () => {
-  it('keeps the newest entries, by count and by bytes, and always the last', () => {
+describe('BoundedLog', () => {
+  it('drops the oldest entries when it exceeds its count or byte limit, but always keeps the last one', () => {
     const log = new BoundedLog<string>({ maxEntries: 3, maxBytes: 10 })
     expect(['a', 'b', 'c'].map((entry) => log.add(entry, 3))).toEqual([[], [], []])
     expect(log.add('d', 3)).toEqual(['a'])
@@ -46,16 +46,16 @@ describe('a bounded log', () => {
   })
 })
 
-describe('the recorder', () => {
-  it('forgets the oldest calls when their requests are too many bytes', () => {
+describe('Recorder', () => {
+  it('drops the oldest calls when their requests exceed the byte limit', () => {
     const recorder = new Recorder()
     for (let sequence = 1; sequence <= 40; sequence += 1) recorder.recordCall(call(sequence, 4 * MEGABYTE))
     expect(recorder.calls.map(({ sequence }) => sequence)).toEqual(
-      Array.from({ length: 32 }, (_, place) => place + 9),
+      Array.from({ length: 32 }, (_, index) => index + 9),
     )
   })
 
-  it('pairs the begin and the end of invocations', () => {
+  it('pairs the start and the end of each invocation', () => {
     const recorder = new Recorder()
     const begin = { kind: 'begin', functionName: 'f', payloadBytes: 12 } as const
     recorder.recordInvocation({ ...begin, requestId: 'one', at: new Date(1) })
@@ -84,7 +84,7 @@ describe('the recorder', () => {
     expect(recorder.invocations[0]).toMatchObject({ outcome: 'success', end: new Date(5) })
   })
 
-  it('names what was seen instead of the event that is waited for, never its payload', async () => {
+  it('lists the recorded events without their payloads when waitForEvent times out', async () => {
     const recorder = new Recorder()
     recorder.recordEvent(event('OrderPaid'))
     const waited = recorder.waitForEvent(never, 1).catch((error: Error) => error.message)
@@ -93,7 +93,7 @@ describe('the recorder', () => {
     )
   })
 
-  it('fails on an event that must not come, naming it without its payload', async () => {
+  it('fails expectNoEvent on a matching event, and names it without its payload', async () => {
     const recorder = new Recorder()
     recorder.recordEvent(event('Before'))
     const expected = recorder.expectNoEvent(
@@ -110,24 +110,24 @@ describe('the recorder', () => {
     await recorder.expectNoEvent(never, async () => recorder.recordEvent(event('OrderPaid')))
   })
 
-  it('a listener that throws harms neither the call nor other listeners, and is named once', () => {
+  it('warns once about a listener that throws, and still calls the other listeners', () => {
     const recorder = new Recorder()
-    const heard: number[] = []
+    const received: number[] = []
     const fail = (): never => {
       throw new TypeError('payload')
     }
     recorder.listen({ onCall: fail, onWarning: fail })
-    recorder.listen({ onCall: ({ sequence }) => heard.push(sequence) })
+    recorder.listen({ onCall: ({ sequence }) => received.push(sequence) })
     recorder.recordCall(call(1, 1))
     recorder.recordCall(call(2, 1))
-    expect(heard).toEqual([1, 2])
+    expect(received).toEqual([1, 2])
     expect(recorder.warnings).toEqual([
       expect.stringMatching(/^A listener failed: TypeError at .*recorder\.unit\.test\.ts/),
     ])
     expect(recorder.warnings.join()).not.toContain('payload')
   })
 
-  it('a predicate that throws fails whoever waits, not whoever publishes', async () => {
+  it("passes a predicate's error to the waiting caller, not to the publisher", async () => {
     const recorder = new Recorder()
     const failing = (): never => {
       throw new TypeError('no such member')

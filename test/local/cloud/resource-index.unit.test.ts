@@ -9,7 +9,7 @@ const table = (constructPath?: string): RunningResource => ({
   attributes: {},
   ...(constructPath === undefined ? {} : { constructPath }),
 })
-const messageFor = (resource: RunningResource): unknown => {
+const lookupError = (resource: RunningResource): unknown => {
   try {
     return new ResourceIndex(() => [{ stackName: 'Shop', resources: [resource], outputs: {} }]).find(
       'Shop/Table',
@@ -19,7 +19,7 @@ const messageFor = (resource: RunningResource): unknown => {
   }
 }
 
-it('a template without construct paths is told how to get them', () => {
-  expect(messageFor(table())).toContain("context: { 'aws:cdk:enable-path-metadata': true }")
-  expect(messageFor(table('Shop/Carts/Resource'))).not.toContain('path-metadata')
+it('ResourceIndex says how to enable construct paths only when the template has none', () => {
+  expect(lookupError(table())).toContain("context: { 'aws:cdk:enable-path-metadata': true }")
+  expect(lookupError(table('Shop/Carts/Resource'))).not.toContain('path-metadata')
 })

@@ -16,14 +16,14 @@ const ofType =
   ({ envelope }: BusEvent): boolean =>
     envelope['detail-type'] === type
 
-/** Gives its event back, or fails. */
+/** Returns its event, or fails if the event asks for it. */
 const ECHO = `exports.handler = async (event) => {
   if (event.fail) throw new TypeError('no')
   return event
 }`
 
 describe('recorded calls', () => {
-  it('have a number in the order in which they came, their size, and can be chosen', async () => {
+  it('have a sequence number and a size, and can be filtered', async () => {
     const cloud = await startCloud(QUEUES)
     const QueueUrl = cloud.physicalId('Orders')
     await new SQSClient(cloud.clientConfig).send(new SendMessageCommand({ QueueUrl, MessageBody: 'ü' }))
@@ -39,10 +39,10 @@ describe('recorded calls', () => {
     expect(operations({ caller: 'user' })).toEqual(['SendMessage', 'PutEvents'])
     expect(operations({ caller: 'events.amazonaws.com' })).toEqual([])
     expect(operations({ service: 'sqs', operation: 'PutEvents' })).toEqual([])
-    expect(() => operations({ caller: 'Nobody' })).toThrow("There is no resource 'Nobody'")
+    expect(() => operations({ caller: 'Unknown' })).toThrow("There is no resource 'Unknown'")
   })
 
-  it('tell what a call of DynamoDB consumed, and the caller only what it asked for', async () => {
+  it("include DynamoDB's consumed capacity, which the caller gets only on request", async () => {
     const cloud = await startCloud({ Table: TABLE })
     const dynamodb = new DynamoDBClient(cloud.clientConfig)
     const TableName = cloud.physicalId('Table')
@@ -60,7 +60,7 @@ describe('recorded calls', () => {
 })
 
 describe('recorded invocations', () => {
-  it('tell begin, end, outcome and size, and no payload', async () => {
+  it('have a start, an end, an outcome and a size, but no payload', async () => {
     const cloud = await startCloud(
       { Echo: functionResource('echo') },
       { assets: { echo: { 'index.js': ECHO } } },
@@ -84,8 +84,8 @@ describe('recorded invocations', () => {
   })
 })
 
-describe('expecting no event', () => {
-  it('passes when none comes within the virtual time, and events from before do not count', async () => {
+describe('expectNoEvent', () => {
+  it('passes when no event arrives during the virtual time, and ignores earlier events', async () => {
     const cloud = await startCloud({})
     await put(cloud, 'OrderPaid')
     const before = cloud.clock.now()
@@ -93,7 +93,7 @@ describe('expecting no event', () => {
     expect(cloud.clock.now() - before).toBeGreaterThanOrEqual(600_000)
   })
 
-  it('fails and names the event that became due meanwhile, without its payload', async () => {
+  it('fails when an event arrives in that time, and names it without its payload', async () => {
     const cloud = await startCloud({})
     cloud.faults.inject({ service: 'events', kind: 'latency', latency: '5m' })
     const late = put(cloud, 'OrderPaid')
@@ -109,7 +109,7 @@ describe('expecting no event', () => {
   })
 })
 
-describe('quiet', () => {
+describe('waitForEvent', () => {
   it('resolves when what is under way has happened', async () => {
     const cloud = await startCloud({})
     await put(cloud, 'OrderPaid')
@@ -117,7 +117,7 @@ describe('quiet', () => {
     expect(cloud.events()).toHaveLength(1)
   })
 
-  it('waiting for an event is not used up by moving the time', async () => {
+  it('does not time out when the virtual clock advances', async () => {
     const cloud = await startCloud({})
     const waited = cloud.waitForEvent(ofType('OrderPaid'), { timeoutMs: 5_000 })
     await cloud.clock.advance('1h')

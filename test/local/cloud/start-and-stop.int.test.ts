@@ -14,7 +14,7 @@ const mapping = (source: unknown, more: object): unknown => ({
   Properties: { EventSourceArn: source, FunctionName: { Ref: 'Worker' }, ...more },
 })
 
-/** A bit of everything: what is written to the table and what a schedule sends to the queue both reach the function. */
+/** Uses most services. Both the table's stream and a scheduled rule (through a queue) invoke the function. */
 const RESOURCES = {
   ...administratorRoles(FUNCTION),
   ...FUNCTION,
@@ -43,9 +43,9 @@ beforeAll(async () => {
 
 afterAll(() => assembly?.remove())
 
-/** Starts a local cloud, gives each part of it something to do, and stops it. */
-async function live(): Promise<WeakRef<object>> {
-  // The engine of the package, even when the tests run on another one.
+/** Starts a local cloud, uses each of its services, and stops it. */
+async function startUseAndStop(): Promise<WeakRef<object>> {
+  // Use the built-in DynamoDB engine, even when the other tests run on another one.
   const cloud = await startEnforcedCloud({ assembly: assembly.directory, dynamodbEndpoint: '' })
   const lines: string[] = []
   cloud.listen({ onLogLine: ({ line }) => lines.push(line) })
@@ -68,20 +68,20 @@ async function live(): Promise<WeakRef<object>> {
   return new WeakRef(cloud)
 }
 
-describe('a local cloud that is stopped', () => {
-  it('leaves no worker, no process and no memory behind, however often one is started', async () => {
+describe('a stopped local cloud', () => {
+  it('leaks no worker, process or memory over repeated starts', async () => {
     const workers = new Set<Worker>()
     const onWorker = (worker: Worker): void => void workers.add(worker)
     process.on('worker', onWorker)
     try {
-      // What the first ones load stays loaded.
-      for (let round = 0; round < 2; round += 1) await live()
+      // The first rounds load modules that stay in memory, so they are not measured.
+      for (let round = 0; round < 2; round += 1) await startUseAndStop()
       const before = await heldBytes()
       const clouds: WeakRef<object>[] = []
-      for (let round = 0; round < 4; round += 1) clouds.push(await live())
+      for (let round = 0; round < 4; round += 1) clouds.push(await startUseAndStop())
 
       expect(workers.size).toBeGreaterThanOrEqual(12)
-      // A worker that has ended has no thread any more.
+      // A worker that has exited has the thread ID -1.
       expect([...workers].filter(({ threadId }) => threadId !== -1)).toEqual([])
       expect(await enginesOf(process.pid)).toEqual([])
       workers.clear()
@@ -95,7 +95,7 @@ describe('a local cloud that is stopped', () => {
   })
 })
 
-describe("the settings of a developer's own AWS", () => {
+describe("the developer's AWS settings", () => {
   afterEach(() => {
     vi.unstubAllEnvs()
   })
@@ -104,8 +104,8 @@ describe("the settings of a developer's own AWS", () => {
     ['AWS_USE_FIPS_ENDPOINT', 'true'],
     ['AWS_USE_DUALSTACK_ENDPOINT', 'true'],
     ['AWS_DEFAULTS_MODE', 'no such mode'],
-  ])('%s is nothing to the local cloud', async (name, value) => {
+  ])('%s does not affect the local cloud', async (name, value) => {
     vi.stubEnv(name, value)
-    await live()
+    await startUseAndStop()
   })
 })

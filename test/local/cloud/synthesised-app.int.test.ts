@@ -29,13 +29,13 @@ function successfulCalls(functionPath: string, operation: string): number {
 }
 
 describe('the synthesised example app', () => {
-  it('runs with every resource that behaves, and warns of nothing that is missing', async () => {
+  it('creates every resource, and skips none', async () => {
     const template = JSON.parse(await readFile(`${ASSEMBLY}/Orders.template.json`, 'utf8'))
     for (const logicalId of Object.keys(template.Resources)) expect(cloud.physicalId(logicalId)).not.toBe('')
     expect(cloud.warnings().filter((warning) => warning.startsWith('Skipped'))).toEqual([])
   })
 
-  it('takes an order at its function URL and tells the shipping service by an event', async () => {
+  it('accepts an order at its function URL, and delivers the event to the audit consumer', async () => {
     const order = {
       customerId: 'customer 🎉',
       currency: 'EUR',
@@ -69,7 +69,7 @@ describe('the synthesised example app', () => {
     await shipped
   })
 
-  it('recognises each function as a caller of its own', () => {
+  it('records each function as a separate caller', () => {
     const callers = new Set(cloud.calls().map(({ caller }) => `${caller.kind} ${caller.name}`))
     const functions = ['Orders/OrdersApi', 'Orders/Outbox/Relay', 'Orders/Audit/Function'].map(
       (path) => `function ${cloud.logicalId(path)}`,
@@ -77,13 +77,13 @@ describe('the synthesised example app', () => {
     expect([...callers]).toEqual(expect.arrayContaining([...functions, 'service events.amazonaws.com']))
   })
 
-  it('answers the requests that the pages show', async () => {
+  it('responds with success to the curl commands in the docs', async () => {
     const url = cloud.outputs['Orders']?.['OrdersUrl']
     const requests = WRITTEN_PAGES.flatMap((page) =>
       shellCommands(page).filter(({ command }) => runnerOf(page, command)?.includes('synthesised-app')),
     )
     expect(requests.length).toBeGreaterThan(1)
-    // It fails by itself, with the answer, when the status is no success.
+    // Makes curl fail, and print the response, on an error status.
     const strictly = 'curl() { command curl --fail-with-body --no-progress-meter "$@"; }'
     for (const { command } of requests)
       await promisify(execFile)('bash', ['-ec', `${strictly}\n${command}`], {

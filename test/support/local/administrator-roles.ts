@@ -3,8 +3,8 @@ type Resources = Readonly<Record<string, unknown>>
 const ROLE = /^arn:aws:iam::\d{12}:role\/(.+)$/
 
 /**
- * The roles that functions of a hand-written template have by ARN only, with all permissions: for tests that are about
- * something else than permissions.
+ * Creates an administrator role for each function of a hand-written template that refers to its role by ARN. Use it in
+ * tests that are not about permissions.
  */
 export function administratorRoles(resources: Resources): Resources {
   const names = Object.values(resources).flatMap((resource) => ROLE.exec(String(roleOf(resource)))?.[1] ?? [])

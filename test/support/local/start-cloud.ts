@@ -5,8 +5,8 @@ import { administratorRoles } from './administrator-roles.js'
 import { type AssemblyContent, writeAssembly } from './write-assembly.js'
 
 /**
- * A local cloud on one stack, `Shop`, with the given resources, that enforces their policies. It ends with the test.
- * A function whose role is only an ARN gets one with all permissions.
+ * Starts a local cloud that enforces IAM, with the given resources in one stack, `Shop`. It stops when the test ends.
+ * A function that refers to its role by ARN gets an administrator role.
  */
 export async function startCloud(
   resources: Readonly<Record<string, unknown>>,

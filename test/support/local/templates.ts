@@ -1,4 +1,4 @@
-/** Resources of hand-written templates. */
+/** A table with the outbox's keys, index, stream and TTL, for hand-written templates. */
 export const TABLE = {
   Type: 'AWS::DynamoDB::GlobalTable',
   Properties: {
@@ -30,7 +30,7 @@ export const TABLE = {
   Metadata: { 'aws:cdk:path': 'Shop/Outbox/Table/Resource' },
 }
 
-/** A queue whose messages go to `DeadLetters` after they were received once. */
+/** The queue `Orders`, whose messages move to `DeadLetters` after one receive. */
 export const QUEUES = {
   DeadLetters: { Type: 'AWS::SQS::Queue', Properties: { MessageRetentionPeriod: 1209600 } },
   Orders: {

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 export interface StackContent {
   readonly template: unknown
   readonly dependencies?: readonly string[]
-  /** @default 'aws://unknown-account/unknown-region', as of an app that leaves both open */
+  /** @default 'aws://unknown-account/unknown-region', as for an environment-agnostic stack */
   readonly environment?: string
   readonly parameters?: Readonly<Record<string, string>>
   readonly stackName?: string
@@ -14,13 +14,13 @@ export interface StackContent {
 
 export interface AssemblyContent {
   readonly stacks: Readonly<Record<string, StackContent>>
-  /** File assets by hash: the files of a folder by name. */
+  /** File assets by hash. Each one maps file names to their contents. */
   readonly assets?: Readonly<Record<string, Readonly<Record<string, string>>>>
   /** More files of the assembly, by path. */
   readonly files?: Readonly<Record<string, unknown>>
 }
 
-/** A cloud assembly on disk, in the form in which `cdk synth` writes one. */
+/** A cloud assembly on disk, in the format that `cdk synth` writes. */
 export interface WrittenAssembly {
   readonly directory: string
   readonly remove: () => Promise<void>

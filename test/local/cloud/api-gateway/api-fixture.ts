@@ -5,7 +5,7 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
 
-/** Returns its event, unless the query asks for a result of its own, a crash or a wait. */
+/** Returns its event, unless the query asks for a specific result, a crash or a delay. */
 const ECHO = `
   exports.handler = async (event) => {
     const { result, crash, wait } = event.queryStringParameters ?? {}
@@ -40,7 +40,7 @@ export interface CallOptions {
   readonly body?: string | Buffer
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number
   readonly headers: IncomingHttpHeaders
   readonly bytes: Buffer
@@ -48,20 +48,20 @@ export interface Answer {
 }
 
 /** Unlike `fetch`, this sends a repeated header as several lines, and keeps the case of its name. */
-export async function call(url: string, { body, ...options }: CallOptions = {}): Promise<Answer> {
+export async function call(url: string, { body, ...options }: CallOptions = {}): Promise<HttpResponse> {
   const [response] = await once(request(url, options).end(body), 'response')
   const bytes = await buffer(response)
   return { status: response.statusCode, headers: response.headers, bytes, text: bytes.toString() }
 }
 
-/** The event that the echo function got. */
-export async function eventOf(url: string, options?: CallOptions): Promise<Record<string, unknown>> {
+/** Calls the URL, and returns the event that the echo function received. */
+export async function receivedEvent(url: string, options?: CallOptions): Promise<Record<string, unknown>> {
   const { status, text } = await call(url, options)
   if (status !== 200) throw new Error(`${status} ${text}`)
   return JSON.parse(text)
 }
 
 /** The query that makes the echo function return a value. */
-export function returning(result: unknown): string {
+export function queryToReturn(result: unknown): string {
   return `?result=${encodeURIComponent(JSON.stringify(result))}`
 }

@@ -8,11 +8,11 @@ import { overview } from '../../../../lib/cli/local/overview.js'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { logLineOf } from '../lambda/lambda-resources.js'
-import { call, echoFunction, eventOf, returning, synthesise } from './api-fixture.js'
+import { call, echoFunction, queryToReturn, receivedEvent, synthesise } from './api-fixture.js'
 
 const ORIGIN = 'https://shop.example'
 
-function shop(stack: Stack): void {
+function defineShop(stack: Stack): void {
   const echo = echoFunction(stack)
   const proxy = (props = {}) => new integrations.HttpLambdaIntegration('Proxy', echo, props)
   const api = new apigateway.HttpApi(stack, 'Api', {
@@ -48,23 +48,23 @@ let cloud: LocalCloud
 let url: string
 
 beforeAll(async () => {
-  cloud = await startEnforcedCloud({ assembly: synthesise(shop) })
+  cloud = await startEnforcedCloud({ assembly: synthesise(defineShop) })
   url = String(cloud.outputs['Shop']?.['Url'])
 })
 
 afterAll(() => cloud.stop())
 
-it("has the same URL in the outputs, in its function's environment and in the overview", async () => {
+it("an HTTP API has the same URL in the outputs, in its function's environment and in the overview", async () => {
   expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/$/)
-  expect((await eventOf(url))['url']).toBe(url.slice(0, -1))
+  expect((await receivedEvent(url))['url']).toBe(url.slice(0, -1))
   expect(Object.values(overview(cloud).apis).sort()).toEqual(
     [url, `${url}beta/`, cloud.outputs['Shop']?.['CatchAllUrl']].sort(),
   )
 })
 
-describe('the event', () => {
+describe('the event from an HTTP API', () => {
   it('has payload format 2.0', async () => {
-    const event = await eventOf(`${url}orders/a%20b?tag=x&tag=y`, {
+    const event = await receivedEvent(`${url}orders/a%20b?tag=x&tag=y`, {
       method: 'POST',
       headers: { 'X-Tag': ['one', 'two'], cookie: 'a=1; b=2', 'content-type': 'application/json' },
       body: '{}',
@@ -88,7 +88,7 @@ describe('the event', () => {
 
   it('has payload format 1.0 where the integration asks for it', async () => {
     const options = { method: 'PUT', headers: { 'X-Tag': ['one', 'two'] }, body: Buffer.from([255, 0]) }
-    expect(await eventOf(`${url}old/a/b`, options)).toMatchObject({
+    expect(await receivedEvent(`${url}old/a/b`, options)).toMatchObject({
       version: '1.0',
       resource: '/old/{proxy+}',
       httpMethod: 'PUT',
@@ -99,27 +99,29 @@ describe('the event', () => {
     })
   })
 
-  it('of a named stage has the stage in its path', async () => {
-    expect(await eventOf(`${url}beta/orders/1`)).toMatchObject({
+  it('includes a named stage in its path', async () => {
+    expect(await receivedEvent(`${url}beta/orders/1`)).toMatchObject({
       rawPath: '/beta/orders/1',
       stageVariables: { colour: 'blue' },
       requestContext: { stage: 'beta' },
     })
   })
 
-  it('of the default route has no path parameters', async () => {
-    const event = await eventOf(`${cloud.outputs['Shop']?.['CatchAllUrl']}any/thing`, { method: 'DELETE' })
+  it('has no path parameters on the default route', async () => {
+    const event = await receivedEvent(`${cloud.outputs['Shop']?.['CatchAllUrl']}any/thing`, {
+      method: 'DELETE',
+    })
     expect(event).toMatchObject({ routeKey: '$default', rawPath: '/any/thing' })
     expect(event).not.toHaveProperty('pathParameters')
   })
 })
 
-describe('the response', () => {
+describe('the response of an HTTP API', () => {
   it.each([
     [{ id: 1 }, '{"id":1}'],
     ['hello', 'hello'],
-  ])('is inferred from %j', async (result, text) => {
-    expect(await call(url + returning(result))).toMatchObject({
+  ])('is inferred when the function returns %j', async (result, text) => {
+    expect(await call(url + queryToReturn(result))).toMatchObject({
       status: 200,
       headers: { 'content-type': 'application/json' },
       text,
@@ -128,7 +130,7 @@ describe('the response', () => {
 
   it('has cookies and a binary body', async () => {
     const result = { statusCode: 201, cookies: ['a=1', 'b=2'], body: '/wA=', isBase64Encoded: true }
-    expect(await call(url + returning(result))).toMatchObject({
+    expect(await call(url + queryToReturn(result))).toMatchObject({
       status: 201,
       headers: { 'set-cookie': ['a=1', 'b=2'] },
       bytes: Buffer.from([255, 0]),
@@ -136,34 +138,39 @@ describe('the response', () => {
   })
 })
 
-describe('its own answers', () => {
+describe('errors of an HTTP API', () => {
   it.each([
     ['an unknown path', 'nothing', 404, 'Not Found'],
-    ['a slash too many', 'orders/1/', 404, 'Not Found'],
-    ['a crash', '?crash=1', 500, 'Internal Server Error'],
-    ['a body that is an object', returning({ statusCode: 200, body: {} }), 500, 'Internal Server Error'],
-    ['format 1.0 without a status', `old/a${returning({ id: 1 })}`, 500, 'Internal Server Error'],
-    ['a queue', 'queue', 501, expect.stringContaining('SQS-SendMessage, not a Lambda proxy')],
-  ])('for %s', async (_case, path, expected, message) => {
+    ['an extra trailing slash', 'orders/1/', 404, 'Not Found'],
+    ['a function that crashes', '?crash=1', 500, 'Internal Server Error'],
+    ['a body that is an object', queryToReturn({ statusCode: 200, body: {} }), 500, 'Internal Server Error'],
+    [
+      'a format 1.0 result without a status',
+      `old/a${queryToReturn({ id: 1 })}`,
+      500,
+      'Internal Server Error',
+    ],
+    ['an SQS integration', 'queue', 501, expect.stringContaining('SQS-SendMessage, not a Lambda proxy')],
+  ])('responds to %s with an error', async (_case, path, expected, message) => {
     const { status, text } = await call(url + path)
     expect([status, JSON.parse(text)]).toEqual([expected, { message }])
   })
 
-  it('when the integration times out', async () => {
-    const answer = call(`${url}?wait=50000`)
+  it('responds with 503 when the integration times out', async () => {
+    const pending = call(`${url}?wait=50000`)
     await logLineOf(cloud, 'waiting for')
     await cloud.clock.advance('1m')
-    expect(await answer).toMatchObject({ status: 503, text: '{"message":"Service Unavailable"}' })
+    expect(await pending).toMatchObject({ status: 503, text: '{"message":"Service Unavailable"}' })
   })
 })
 
-describe('CORS', () => {
-  const ASKED = {
+describe('CORS of an HTTP API', () => {
+  const PREFLIGHT = {
     origin: ORIGIN,
     'access-control-request-method': 'GET',
     'access-control-request-headers': 'authorization',
   }
-  const corsOf = async (path: string, options: object) => {
+  const statusAndCorsHeaders = async (path: string, options: object) => {
     const { status, headers } = await call(url + path, options)
     return [
       status,
@@ -171,8 +178,8 @@ describe('CORS', () => {
     ]
   }
 
-  it('answers a preflight without a route', async () => {
-    expect(await corsOf('orders/1', { method: 'OPTIONS', headers: ASKED })).toEqual([
+  it('responds to a preflight request without an OPTIONS route', async () => {
+    expect(await statusAndCorsHeaders('orders/1', { method: 'OPTIONS', headers: PREFLIGHT })).toEqual([
       204,
       {
         'access-control-allow-origin': ORIGIN,
@@ -183,14 +190,14 @@ describe('CORS', () => {
     ])
   })
 
-  it.each(Object.keys(ASKED))('allows nothing for another %s', async (name) => {
-    const headers = { ...ASKED, [name]: 'other' }
-    expect(await corsOf('orders/1', { method: 'OPTIONS', headers })).toEqual([204, {}])
+  it.each(Object.keys(PREFLIGHT))('sends no CORS headers when %s is not allowed', async (name) => {
+    const headers = { ...PREFLIGHT, [name]: 'other' }
+    expect(await statusAndCorsHeaders('orders/1', { method: 'OPTIONS', headers })).toEqual([204, {}])
   })
 
-  it("replaces the function's own headers", async () => {
-    const path = returning({ statusCode: 200, headers: { 'Access-Control-Allow-Origin': '*' } })
-    expect(await corsOf(path, { headers: { origin: ORIGIN } })).toEqual([
+  it('replaces the CORS headers that the function returns', async () => {
+    const path = queryToReturn({ statusCode: 200, headers: { 'Access-Control-Allow-Origin': '*' } })
+    expect(await statusAndCorsHeaders(path, { headers: { origin: ORIGIN } })).toEqual([
       200,
       { 'access-control-allow-origin': ORIGIN },
     ])

@@ -8,13 +8,13 @@ import { newAddressLines, overview, overviewLines } from '../../../../lib/cli/lo
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { logLineOf } from '../lambda/lambda-resources.js'
-import { call, echoFunction, eventOf, returning, synthesise } from './api-fixture.js'
+import { call, echoFunction, queryToReturn, receivedEvent, synthesise } from './api-fixture.js'
 
-function shop(stack: Stack, changing = 'old'): void {
+function defineShop(stack: Stack, changingPath = 'old'): void {
   const echo = echoFunction(stack)
   const proxy = new apigateway.LambdaIntegration(echo)
   const api = new apigateway.RestApi(stack, 'Api', {
-    description: changing,
+    description: changingPath,
     binaryMediaTypes: ['image/*'],
     deployOptions: { variables: { colour: 'blue' } },
   })
@@ -27,7 +27,7 @@ function shop(stack: Stack, changing = 'old'): void {
     allowCredentials: true,
   })
   at('files/{proxy+}').addMethod('GET', proxy)
-  at(changing).addMethod('GET', proxy)
+  at(changingPath).addMethod('GET', proxy)
   at('short').addMethod('GET', new apigateway.LambdaIntegration(echoFunction(stack, 'Short', 20)))
   at('mock').addMethod('GET', new apigateway.MockIntegration())
   at('mapped').addMethod('GET', new apigateway.LambdaIntegration(echo, { proxy: false }))
@@ -45,7 +45,7 @@ function shop(stack: Stack, changing = 'old'): void {
     at('private').addMethod(method, proxy, { authorizer, apiKeyRequired: true })
 
   // Unlike LambdaIntegration, this adds no permission to the function.
-  const bare = (credentialsRole?: Role) =>
+  const withoutPermission = (credentialsRole?: Role) =>
     new apigateway.AwsIntegration({
       proxy: true,
       service: 'lambda',
@@ -54,8 +54,8 @@ function shop(stack: Stack, changing = 'old'): void {
     })
   const role = new Role(stack, 'Invoker', { assumedBy: new ServicePrincipal('apigateway.amazonaws.com') })
   echo.grantInvoke(role)
-  at('unpermitted').addMethod('GET', bare())
-  at('role').addMethod('GET', bare(role))
+  at('unpermitted').addMethod('GET', withoutPermission())
+  at('role').addMethod('GET', withoutPermission(role))
 
   echoFunction(stack, 'Client').addEnvironment('URL', api.urlForPath('/orders'))
   new CfnOutput(stack, 'Url', { value: api.url })
@@ -65,18 +65,18 @@ let cloud: LocalCloud
 let url: string
 
 beforeAll(async () => {
-  cloud = await startEnforcedCloud({ assembly: synthesise(shop) })
+  cloud = await startEnforcedCloud({ assembly: synthesise(defineShop) })
   url = String(cloud.outputs['Shop']?.['Url'])
 })
 
 afterAll(() => cloud.stop())
 
-const answerOf = async (path: string, options = {}) => {
+const statusAndMessage = async (path: string, options = {}) => {
   const { status, text } = await call(new URL(path, url).href, options)
   return [status, JSON.parse(text).message]
 }
 
-it("has the same URL in the outputs, in a function's environment and in the overview", async () => {
+it("a REST API has the same URL in the outputs, in a function's environment and in the overview", async () => {
   expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/prod\/$/)
   expect(await cloud.invoke('Shop/Client', {})).toMatchObject({
     payload: { body: JSON.stringify({ url: `${url}orders` }) },
@@ -86,9 +86,9 @@ it("has the same URL in the outputs, in a function's environment and in the over
   )
 })
 
-describe('the event', () => {
+describe('the event from a REST API', () => {
   it('has payload format 1.0', async () => {
-    const event = await eventOf(`${url}orders/a%20b?tag=x&tag=y%26z`, {
+    const event = await receivedEvent(`${url}orders/a%20b?tag=x&tag=y%26z`, {
       method: 'POST',
       headers: { 'X-Tag': ['one', 'two'] },
       body: '{"note":"é"}',
@@ -115,9 +115,9 @@ describe('the event', () => {
     })
   })
 
-  it('has null for what the request lacks', async () => {
+  it('has null for the parts that the request does not have', async () => {
     for (const root of [url, url.slice(0, -1)]) {
-      expect(await eventOf(root)).toMatchObject({
+      expect(await receivedEvent(root)).toMatchObject({
         resource: '/',
         path: '/',
         queryStringParameters: null,
@@ -129,21 +129,24 @@ describe('the event', () => {
   })
 
   it('has the rest of the path for a greedy variable, without a slash at the end', async () => {
-    expect((await eventOf(`${url}files/a/b/`))['pathParameters']).toEqual({ proxy: 'a/b' })
+    expect((await receivedEvent(`${url}files/a/b/`))['pathParameters']).toEqual({ proxy: 'a/b' })
   })
 
   it('has a base64 body for a binary media type', async () => {
     const options = { method: 'PUT', headers: { 'content-type': 'image/png' }, body: Buffer.from([255, 0]) }
-    expect(await eventOf(`${url}orders/1`, options)).toMatchObject({ body: '/wA=', isBase64Encoded: true })
+    expect(await receivedEvent(`${url}orders/1`, options)).toMatchObject({
+      body: '/wA=',
+      isBase64Encoded: true,
+    })
   })
 })
 
-describe('the response', () => {
+describe('the response of a REST API', () => {
   it('merges single and multi-value headers', async () => {
     const headers = { 'Set-Cookie': 'c=3', 'X-Same': 'a', 'X-Count': 1 }
     const multiValueHeaders = { 'set-cookie': ['a=1', 'b=2'], 'X-Same': ['a'] }
     expect(
-      await call(url + returning({ statusCode: 201, headers, multiValueHeaders, body: 'made' })),
+      await call(url + queryToReturn({ statusCode: 201, headers, multiValueHeaders, body: 'made' })),
     ).toMatchObject({
       status: 201,
       text: 'made',
@@ -157,50 +160,65 @@ describe('the response', () => {
   })
 
   it('is decoded from base64 only for a client that accepts a binary type', async () => {
-    const image = url + returning({ statusCode: 200, body: '/wA=', isBase64Encoded: true })
+    const image = url + queryToReturn({ statusCode: 200, body: '/wA=', isBase64Encoded: true })
     expect([...(await call(image, { headers: { accept: 'image/png, */*' } })).bytes]).toEqual([255, 0])
     expect((await call(image)).text).toBe('/wA=')
   })
 })
 
-describe('its own answers', () => {
+describe('errors of a REST API', () => {
   it.each([
     ['an unknown stage', '/dev/orders/1', 403, 'Forbidden'],
     ['an unknown path', 'nothing', 403, 'Missing Authentication Token'],
     ['a path without that method', 'orders', 403, 'Missing Authentication Token'],
-    ['a greedy variable with nothing in it', 'files/', 403, 'Missing Authentication Token'],
-    ['a crash', '?crash=1', 502, 'Internal server error'],
-    ['a result that is text', returning('hello'), 502, 'Internal server error'],
-    ['a body that is an object', returning({ statusCode: 200, body: {} }), 502, 'Internal server error'],
-    ['an unknown member', returning({ statusCode: 200, cookies: [] }), 502, 'Internal server error'],
-    ['a bad header', returning({ multiValueHeaders: { a: ['1\n2'] } }), 502, 'Internal server error'],
-    ['a mock', 'mock', 501, expect.stringContaining('GET /mock, because its integration is of type MOCK')],
-    ['a mapped function', 'mapped', 501, expect.stringContaining('not a Lambda proxy')],
+    ['an empty greedy variable', 'files/', 403, 'Missing Authentication Token'],
+    ['a function that crashes', '?crash=1', 502, 'Internal server error'],
+    ['a result that is text', queryToReturn('hello'), 502, 'Internal server error'],
+    ['a body that is an object', queryToReturn({ statusCode: 200, body: {} }), 502, 'Internal server error'],
+    [
+      'a result with an unknown member',
+      queryToReturn({ statusCode: 200, cookies: [] }),
+      502,
+      'Internal server error',
+    ],
+    [
+      'an invalid response header',
+      queryToReturn({ multiValueHeaders: { a: ['1\n2'] } }),
+      502,
+      'Internal server error',
+    ],
+    [
+      'a mock integration',
+      'mock',
+      501,
+      expect.stringContaining('GET /mock, because its integration is of type MOCK'),
+    ],
+    ['a non-proxy Lambda integration', 'mapped', 501, expect.stringContaining('not a Lambda proxy')],
     ['a skipped function', 'python', 501, expect.stringContaining('its function does not run locally')],
-  ])('for %s', async (_case, path, status, message) => {
-    expect(await answerOf(path)).toEqual([status, message])
+  ])('responds to %s with an error', async (_case, path, status, message) => {
+    expect(await statusAndMessage(path)).toEqual([status, message])
   })
 
-  it('for a body that is too large for Lambda, or for the API', async () => {
+  it('responds with 413 to a body that is too large for Lambda or for the API', async () => {
     for (const megabytes of [7, 11]) {
       const options = { method: 'POST', body: 'x'.repeat(megabytes * 2 ** 20) }
-      expect(await answerOf('orders/1', options)).toEqual([413, 'Request Too Long'])
+      expect(await statusAndMessage('orders/1', options)).toEqual([413, 'Request Too Long'])
     }
   })
 
   it.each([
     ['the function', 'short?wait=40000', 502, 'Internal server error'],
     ['the integration', '?wait=50000', 504, 'Endpoint request timed out'],
-  ])('when %s times out', async (_case, path, status, message) => {
-    const answer = answerOf(path)
+  ])('responds with an error when %s times out', async (_case, path, status, message) => {
+    const pending = statusAndMessage(path)
     await logLineOf(cloud, `waiting for ${path.slice(-5)}`)
     await cloud.clock.advance('1m')
-    expect(await answer).toEqual([status, message])
+    expect(await pending).toEqual([status, message])
   })
 })
 
-it('needs a permission for that route, or a role, to invoke the function', async () => {
-  expect(await answerOf('unpermitted')).toEqual([500, 'Internal server error'])
+it('a route needs a Lambda permission or a role to invoke its function', async () => {
+  expect(await statusAndMessage('unpermitted')).toEqual([500, 'Internal server error'])
   expect(cloud.warnings().at(-1)).toMatch(/^GET \/unpermitted of API .* 500: .*lambda:InvokeFunction/)
   expect((await call(`${url}role`)).status).toBe(200)
 })
@@ -209,7 +227,7 @@ it.each([
   ['https://a.example', 'https://a.example'],
   ['https://b.example', 'https://b.example'],
   ['https://other.example', 'https://a.example'],
-])('answers a preflight from %s with the origin %s', async (origin, allowed) => {
+])('a preflight request from %s gets the allowed origin %s', async (origin, allowed) => {
   expect(await call(`${url}orders`, { method: 'OPTIONS', headers: { origin } })).toMatchObject({
     status: 204,
     headers: {
@@ -228,14 +246,14 @@ it('skips authorizers and API keys, with one warning for each', async () => {
   ])
 })
 
-it('keeps its URL and answers every request during a deployment that changes its routes', async () => {
+it('a REST API keeps its URL and serves every request during a deployment that changes its routes', async () => {
   const before = overview(cloud)
   let isDeployed = false
   const statuses = new Set<number>()
   const client = async () => {
     while (!isDeployed) statuses.add((await call(`${url}orders/1`)).status)
   }
-  const next = synthesise((stack) => shop(stack, 'new'))
+  const next = synthesise((stack) => defineShop(stack, 'new'))
   const deployment = cloud.deploy(next).finally(() => {
     isDeployed = true
   })
@@ -245,7 +263,7 @@ it('keeps its URL and answers every request during a deployment that changes its
   expect([(await call(`${url}old`)).status, (await call(`${url}new`)).status]).toEqual([403, 200])
 })
 
-it('stops listening when its stack is deleted', async () => {
+it('a REST API stops listening when its stack is deleted', async () => {
   await cloud.destroy('Shop')
   await expect(call(url)).rejects.toThrow(/ECONNREFUSED|ECONNRESET|socket hang up/)
 })

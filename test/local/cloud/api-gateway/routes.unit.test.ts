@@ -31,7 +31,7 @@ it.each([
   ['GET /pets/dog/', 'GET /pets/{proxy+}', { proxy: 'dog/' }],
   ['PUT /pets/dog/2', 'ANY /pets/{proxy+}', { proxy: 'dog/2' }],
   ['GET /pets', '$default', {}],
-])('%s goes to %s, in whichever order the routes were created', (request, key, parameters) => {
+])('routes %s to %s, regardless of the order of the routes', (request, key, parameters) => {
   for (const keys of [KEYS, KEYS.toReversed()]) expect(match(request, true, keys)).toEqual([key, parameters])
 })
 
@@ -40,7 +40,7 @@ it('an HTTP API prefers any full match, and a REST API the route that starts wit
   expect(match('GET /pets/toys', false, KEYS)?.[0]).toBe('GET /pets/{proxy+}')
 })
 
-it('finds nothing for another method, or a longer path', () => {
+it('matches no route for another method or a longer path', () => {
   expect(match('PUT /a', true, ['GET /a'])).toBeUndefined()
   expect(match('GET /a/1/2', true, ['GET /a/{id}'])).toBeUndefined()
 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { readJsonFile } from '../../../../local/cloud/assembly/cloud-assembly.js'
 
-it('reads a cdk.json with a byte order mark, and names the encoding of one in UTF-16', async () => {
+it('readJsonFile accepts a byte order mark, and rejects UTF-16 with an error that asks for UTF-8', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'json-file-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const path = join(folder, 'cdk.json')

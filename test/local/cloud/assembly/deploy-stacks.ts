@@ -13,8 +13,8 @@ import { type AssemblyContent, writeAssembly } from '../../../support/local/writ
 
 export interface Deployed {
   readonly stacks: readonly RunningStack[]
-  /** In the order in which they were made. */
-  readonly made: readonly ResourceToProvision[]
+  /** The resources that the providers were asked to create, in order. */
+  readonly created: readonly ResourceToProvision[]
   readonly warnings: readonly string[]
   readonly registry: StackRegistry
   readonly standIns: readonly StandIn[]
@@ -28,17 +28,17 @@ export const NO_IMPORTS: DeploymentTarget['imported'] = {
 }
 
 /**
- * Deploys with providers that only note what they are asked for: `Test::Thing`, and one for custom resources,
- * which skips what has a property `broken`.
+ * Deploys with two providers that only record their requests: one for `Test::Thing` and one for custom resources. A
+ * `Test::Thing` with the property `fail` throws. A custom resource with the property `broken` is skipped.
  */
 export async function deploy(
-  fixture: AssemblyContent,
-  chosen?: readonly string[],
-  given?: Record<string, string>,
+  content: AssemblyContent,
+  selectedStacks?: readonly string[],
+  standInValues?: Record<string, string>,
 ): Promise<Deployed> {
-  const assembly = await writeAssembly(fixture)
+  const assembly = await writeAssembly(content)
   try {
-    const made: ResourceToProvision[] = []
+    const created: ResourceToProvision[] = []
     const provider = (type: string): ResourceProvider => ({
       type,
       provision: async (resource) => {
@@ -46,12 +46,12 @@ export async function deploy(
           throw new Error(
             `it is ${resource.properties['fail'] === true ? 'broken' : resource.properties['fail']}`,
           )
-        made.push(resource)
+        created.push(resource)
         return { ref: `ref-${resource.logicalId}`, attributes: { Arn: `arn-${resource.logicalId}` } }
       },
     })
     const providers = [provider('Test::Thing')]
-    const standIns = new StandIns(given)
+    const standIns = new StandIns(standInValues)
     const warnings: string[] = []
     const registry = new StackRegistry()
     const ssmParameters = new Map([['/shop/size', 'large']])
@@ -72,7 +72,7 @@ export async function deploy(
       customResources: {
         provision: async (resource: CustomResourceToProvision) => {
           if (resource.properties['broken'] !== undefined) throw new NotEmulated('it is broken')
-          made.push(resource)
+          created.push(resource)
           return { ref: resource.stackId, attributes: { Arn: 'custom-arn' } }
         },
       },
@@ -80,18 +80,20 @@ export async function deploy(
       warn: (message) => warnings.push(message),
     })
     const read = await readCloudAssembly(assembly.directory)
-    await deployer.deploy(() => selectStacks(read, chosen).map((stack) => stackDefinition(stack, read)))
-    return { stacks: registry.running(), made, warnings, registry, standIns: standIns.list() }
+    await deployer.deploy(() =>
+      selectStacks(read, selectedStacks).map((stack) => stackDefinition(stack, read)),
+    )
+    return { stacks: registry.running(), created, warnings, registry, standIns: standIns.list() }
   } finally {
     await assembly.remove()
   }
 }
 
-export const one = (template: unknown): AssemblyContent => ({ stacks: { Shop: { template } } })
+export const oneStack = (template: unknown): AssemblyContent => ({ stacks: { Shop: { template } } })
 export const thing = (properties: unknown = {}, more: object = {}): unknown => ({
   Type: 'Test::Thing',
   Properties: properties,
   ...more,
 })
-export const idsOf = (made: readonly ResourceToProvision[]): readonly string[] =>
-  made.map(({ logicalId }) => logicalId)
+export const logicalIds = (created: readonly ResourceToProvision[]): readonly string[] =>
+  created.map(({ logicalId }) => logicalId)

@@ -12,7 +12,7 @@ import { QUEUES, TABLE } from '../../../support/local/templates.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
 import { queues, serviceRole } from '../events/fixture/target-resources.js'
 
-/** Logs stream records, answers as a custom resource, or waits ten minutes if asked to. */
+/** Logs stream records, responds as a custom resource, or waits ten minutes if asked to. */
 const code = (version: string): Record<string, string> => ({
   'index.mjs': `
     import { request } from 'node:https'
@@ -62,13 +62,13 @@ async function deploy(Resources: object, Outputs: object = {}): Promise<readonly
   return (await cloud.deploy(assembly.directory)).map(({ action, logicalId }) => `${action} ${logicalId}`)
 }
 
-async function put(pk: string): Promise<void> {
+async function putItem(pk: string): Promise<void> {
   const Item = { pk: { S: pk }, sk: { S: 's' }, obShard: { S: 'a' }, obDue: { S: 'b' } }
   await new DynamoDB(cloud.clientConfig).putItem({ TableName: cloud.physicalId('Table'), Item })
   await cloud.clock.advance('2s')
 }
 
-const seen = (): readonly string[] =>
+const workerLog = (): readonly string[] =>
   cloud.logLines('Worker').flatMap((line) => /saw (.*)/.exec(line)?.[1] ?? [])
 
 async function messageCount(queue: string): Promise<number> {
@@ -109,7 +109,7 @@ it('a function URL keeps its address, and a rollback brings the old code back', 
   expect(await (await fetch(url)).text()).toContain('one')
 })
 
-it('a mapping keeps its position through new settings and a new role, and follows a new stream', async () => {
+it('a mapping keeps its position when its settings or role change, and switches to a new stream', async () => {
   const mapping = (Enabled: boolean): object =>
     aws('Lambda::EventSourceMapping', {
       FunctionName: { Ref: 'Worker' },
@@ -119,31 +119,31 @@ it('a mapping keeps its position through new settings and a new role, and follow
     })
   const app = { Table: table(), Mapping: mapping(true) }
   await deploy({ ...worker(), ...app })
-  await put('a')
+  await putItem('a')
   await deploy({ ...worker(), ...app, Mapping: mapping(false) })
-  await put('b')
-  expect(seen()).toEqual(['a'])
+  await putItem('b')
+  expect(workerLog()).toEqual(['a'])
   await deploy({ ...worker(), ...app })
   await deploy({ ...worker('one', 'Other'), ...app })
-  await put('c')
+  await putItem('c')
   const Table = table({ StreamSpecification: { StreamViewType: 'KEYS_ONLY' } })
   expect(await deploy({ ...worker('one', 'Other'), ...app, Table })).toEqual([
     'updated Table',
     'replaced Mapping',
     'deleted Mapping',
   ])
-  await put('d')
-  expect(seen()).toEqual(['a', 'b', 'c', 'd'])
+  await putItem('d')
+  expect(workerLog()).toEqual(['a', 'b', 'c', 'd'])
 })
 
-it('a table keeps its rows while an index comes and goes', async () => {
+it('a table keeps its rows when an index is added or removed, and rejects invalid changes', async () => {
   const {
     AttributeDefinitions: attributes,
     GlobalSecondaryIndexes: [index],
   } = TABLE.Properties
   const bare = table({ AttributeDefinitions: attributes.slice(0, 2), GlobalSecondaryIndexes: [] })
   await deploy({ Table: bare })
-  await put('a')
+  await putItem('a')
   const ProvisionedThroughput = { ReadCapacityUnits: 1, WriteCapacityUnits: 1 }
   await deploy({
     Table: table({ ProvisionedThroughput, GlobalSecondaryIndexes: [{ ...index, ProvisionedThroughput }] }),
@@ -167,7 +167,7 @@ it('a table keeps its rows while an index comes and goes', async () => {
   await expect(dynamodb.scan(scan)).rejects.toMatchObject({ name: 'ResourceNotFoundException' })
 })
 
-it('a queue keeps its messages until it is replaced, and the outputs follow', async () => {
+it('a queue keeps its messages in an update, and the outputs show the new queue after a replacement', async () => {
   await deploy(QUEUES)
   const sqs = new SQS(cloud.clientConfig)
   const QueueUrl = cloud.physicalId('Orders')
@@ -212,7 +212,7 @@ it('a rule changes its targets while its bus and archive keep their contents', a
   expect(await events.describeEventBus({ Name: 'orders' })).toMatchObject({ Description: 'B' })
 })
 
-it('permissions and keys follow the template', async () => {
+it('a changed policy or encryption key takes effect with the deployment', async () => {
   const app = (Action: string, queue: object = {}): object => ({
     ...worker(),
     Role: aws('IAM::Role', {
@@ -235,7 +235,7 @@ it('permissions and keys follow the template', async () => {
   await expect(sqs.sendMessage(message)).rejects.toThrow(/sqs:SendMessage/i)
 })
 
-it('schedules and alarms are updated and deleted, but a bucket with objects stays', async () => {
+it('schedules and alarms are updated and deleted, but a bucket with objects is kept', async () => {
   const app = (size: number): object => ({
     ...queues('A'),
     Role: serviceRole('scheduler.amazonaws.com', ['sqs:SendMessage']),
@@ -269,7 +269,7 @@ it('schedules and alarms are updated and deleted, but a bucket with objects stay
   expect(cloud.warnings().at(-1)).toContain("the bucket 'files' is not empty")
 })
 
-it('a custom resource gets requests to update and delete', async () => {
+it('a custom resource receives Update and Delete requests', async () => {
   for (const Id of ['a', 'b']) {
     await deploy({
       ...worker(),
@@ -278,5 +278,5 @@ it('a custom resource gets requests to update and delete', async () => {
   }
   await deploy(worker())
   await cloud.quiet()
-  expect(seen()).toEqual(['Create,,', 'Update,a,a', 'Delete,a,', 'Delete,b,'])
+  expect(workerLog()).toEqual(['Create,,', 'Update,a,a', 'Delete,a,', 'Delete,b,'])
 })

@@ -43,9 +43,9 @@ const resolve = (value: unknown): unknown =>
 
 const sub = (text: string): string => `\${${text}}`
 
-describe('intrinsic functions', () => {
+describe('resolveValue', () => {
   it.each<[string, unknown, unknown]>([
-    ['plain values stay', { a: [1, true, null, 'x'] }, { a: [1, true, null, 'x'] }],
+    ['a plain value', { a: [1, true, null, 'x'] }, { a: [1, true, null, 'x'] }],
     ['Ref of a resource', { Ref: 'Queue' }, 'http://queue'],
     ['Ref of a parameter', { Ref: 'Stage' }, 'test'],
     ['Ref of a list parameter', { Ref: 'Zones' }, ['x', 'y']],
@@ -55,8 +55,8 @@ describe('intrinsic functions', () => {
     ['Ref of the URL suffix', { Ref: 'AWS::URLSuffix' }, 'amazonaws.com'],
     ['Ref of the stack name', { Ref: 'AWS::StackName' }, 'Shop'],
     ['Ref of the stack id', { Ref: 'AWS::StackId' }, 'arn:stack'],
-    ['a property without a value goes', { a: { Ref: 'AWS::NoValue' }, b: 1 }, { b: 1 }],
-    ['an element without a value goes', [{ Ref: 'AWS::NoValue' }, 1], [1]],
+    ['a property with AWS::NoValue by removing it', { a: { Ref: 'AWS::NoValue' }, b: 1 }, { b: 1 }],
+    ['an element with AWS::NoValue by removing it', [{ Ref: 'AWS::NoValue' }, 1], [1]],
     ['GetAtt as a list', { 'Fn::GetAtt': ['Queue', 'Arn'] }, 'arn:queue'],
     ['GetAtt as text', { 'Fn::GetAtt': 'Queue.Arn' }, 'arn:queue'],
     ['GetAtt with dots in the attribute', { 'Fn::GetAtt': ['Queue', 'Outputs.Url'] }, 'nested'],
@@ -76,13 +76,13 @@ describe('intrinsic functions', () => {
     ['Select', { 'Fn::Select': ['1', ['a', 'b']] }, 'b'],
     ['Split', { 'Fn::Split': [':', { 'Fn::GetAtt': ['Queue', 'Arn'] }] }, ['arn', 'queue']],
     ['Select of Split', { 'Fn::Select': [1, { 'Fn::Split': ['|', 'a|b|c'] }] }, 'b'],
-    ['If, true', { 'Fn::If': ['Both', 'yes', 'no'] }, 'yes'],
+    ['If with a true condition', { 'Fn::If': ['Both', 'yes', 'no'] }, 'yes'],
     [
-      'If, false, leaves the property out',
+      'If with a false condition and AWS::NoValue',
       { a: { 'Fn::If': ['IsChina', 'x', { Ref: 'AWS::NoValue' }] } },
       {},
     ],
-    ['If resolves only the branch that it takes', { 'Fn::If': ['Either', 'ok', { Ref: 'Nowhere' }] }, 'ok'],
+    ['only the branch that If takes', { 'Fn::If': ['Either', 'ok', { Ref: 'Nowhere' }] }, 'ok'],
     ['FindInMap', { 'Fn::FindInMap': ['Sizes', 'small', 'memory'] }, '128'],
     [
       'FindInMap with a default',
@@ -95,11 +95,11 @@ describe('intrinsic functions', () => {
     ['ToJsonString', { 'Fn::ToJsonString': { a: { Ref: 'Stage' } } }, '{"a":"test"}'],
     ['Length', { 'Fn::Length': { Ref: 'Zones' } }, 2],
     [
-      'a policy statement is no condition',
+      'the Condition of a policy statement as a plain value',
       { Condition: { Bool: { 'aws:x': 'true' } } },
       { Condition: { Bool: { 'aws:x': 'true' } } },
     ],
-  ])('%s', (_name, value, expected) => {
+  ])('resolves %s', (_name, value, expected) => {
     expect(resolve(value)).toEqual(expected)
   })
 
@@ -108,7 +108,7 @@ describe('intrinsic functions', () => {
     ['an unknown name', { Ref: 'Nowhere' }, /'Relay' refers to 'Nowhere', which the template does not have/],
     ['an unknown attribute', { 'Fn::GetAtt': ['Queue', 'Colour'] }, /attribute 'Colour' of 'Queue'.*Arn/],
     [
-      'a resource left out',
+      'a resource whose condition is false',
       { Ref: 'Absent' },
       /'Absent', which is not created because its condition is false/,
     ],
@@ -117,23 +117,23 @@ describe('intrinsic functions', () => {
       { 'Fn::Select': [5, ['a']] },
       /index 5 is out of range for a list of length 1/,
     ],
-    ['text where a list belongs', { 'Fn::Join': 'x' }, /argument of Fn::Join to be a list/],
+    ['text in place of a list', { 'Fn::Join': 'x' }, /argument of Fn::Join to be a list/],
     [
-      'an object where text belongs',
+      'an object in place of text',
       { 'Fn::Join': ['', [{ a: 1 }]] },
       /Expected the argument of Fn::Join to be a string/,
     ],
     ['an unknown condition', { 'Fn::If': ['Nope', 1, 2] }, /no condition 'Nope'/],
-  ])('refuses %s', (_name, value, message) => {
+  ])('rejects %s', (_name, value, message) => {
     expect(() => resolve(value)).toThrow(message)
   })
 
-  it('refuses a condition that depends on itself', () => {
+  it('rejects a condition that depends on itself', () => {
     const condition = conditionsOf({ Conditions: { A: { 'Fn::Not': [{ Condition: 'A' }] } } }, new Map())
     expect(() => condition('A')).toThrow(/'A' depends on itself/)
   })
 
-  it('names the parameters that a nested stack lacks', () => {
+  it('names the parameters that a nested stack is missing', () => {
     const open: Template = { Parameters: { One: { Type: 'String' }, Two: { Type: 'String' } } }
     expect(() => parameterValues(open, { Two: 'given' }, identity, { ...sources, isNested: true })).toThrow(
       /without a value or a default: One\.$/,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { deploy, idsOf, one, thing } from './deploy-stacks.js'
+import { deploy, logicalIds, oneStack, thing } from './deploy-stacks.js'
 
 describe('a custom resource', () => {
   const custom = (properties: unknown, type = 'Custom::Thing'): unknown => ({
@@ -8,23 +8,25 @@ describe('a custom resource', () => {
   })
 
   it.each(['Custom::Thing', 'AWS::CloudFormation::CustomResource'])(
-    'of type %s can be referred to',
+    'can be referenced if its type is %s',
     async (type) => {
-      const { made } = await deploy(
-        one({ Resources: { A: custom({ x: 1 }, type), B: thing({ x: { 'Fn::GetAtt': ['A', 'Arn'] } }) } }),
+      const { created } = await deploy(
+        oneStack({
+          Resources: { A: custom({ x: 1 }, type), B: thing({ x: { 'Fn::GetAtt': ['A', 'Arn'] } }) },
+        }),
       )
-      expect(made).toMatchObject([
+      expect(created).toMatchObject([
         { logicalId: 'A', type, properties: { x: 1 } },
         { properties: { x: 'custom-arn' } },
       ])
     },
   )
 
-  it('that cannot be made is skipped, with the reason', async () => {
-    const { made, warnings, registry } = await deploy(
-      one({ Resources: { A: custom({ broken: 1 }), B: thing() } }),
+  it('is skipped with the reason if it cannot be created', async () => {
+    const { created, warnings, registry } = await deploy(
+      oneStack({ Resources: { A: custom({ broken: 1 }), B: thing() } }),
     )
-    expect(idsOf(made)).toEqual(['B'])
+    expect(logicalIds(created)).toEqual(['B'])
     expect(warnings[0]).toBe('Skipped Shop/A: it is broken.')
     expect(registry.find('Shop')?.resources.map(({ logicalId }) => logicalId)).toEqual(['B'])
   })
@@ -37,9 +39,9 @@ describe('a value from SSM', () => {
     Unknown: { Type: 'AWS::SSM::Parameter::Value<String>', Default: '/elsewhere' },
   }
 
-  it('is that of the parameter in the local cloud', async () => {
-    const { made, registry } = await deploy(
-      one({
+  it('resolves to the value of the local SSM parameter', async () => {
+    const { created, registry } = await deploy(
+      oneStack({
         Parameters: parameters,
         Resources: {
           A: thing({
@@ -51,7 +53,7 @@ describe('a value from SSM', () => {
         },
       }),
     )
-    expect(made[0]?.properties).toEqual({
+    expect(created[0]?.properties).toEqual({
       x: 'large',
       list: ['large'],
       inline: 'a-large-b',
@@ -65,10 +67,10 @@ describe('a value from SSM', () => {
   })
 })
 
-describe('the registry of stacks', () => {
-  it('knows each with its own resources, in the order in which they were made', async () => {
+describe('StackRegistry', () => {
+  it('lists each stack with its resources, in the order of their creation', async () => {
     const { registry } = await deploy({
-      ...one({
+      ...oneStack({
         Description: 'A shop',
         Resources: {
           Nested: {

@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { readCloudAssembly } from '../../../../local/cloud/assembly/cloud-assembly.js'
 import { dependencyOrder } from '../../../../local/cloud/assembly/resource-order.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
-import { deploy, idsOf, one, thing } from './deploy-stacks.js'
+import { deploy, logicalIds, oneStack, thing } from './deploy-stacks.js'
 
 describe('the order of resources', () => {
   it('follows Ref, GetAtt, Sub and DependsOn', async () => {
-    const { made } = await deploy(
-      one({
+    const { created } = await deploy(
+      oneStack({
         Resources: {
           A: thing({ x: { Ref: 'B' } }),
           B: thing({ x: { 'Fn::GetAtt': ['C', 'Arn'] } }),
@@ -18,23 +18,23 @@ describe('the order of resources', () => {
         },
       }),
     )
-    expect(idsOf(made)).toEqual(['F', 'E', 'D', 'C', 'B', 'A'])
-    expect(made.at(-1)?.properties).toEqual({ x: 'ref-B' })
-    expect(made.at(3)?.properties).toEqual({ x: 'arn-D/eu-west-1' })
+    expect(logicalIds(created)).toEqual(['F', 'E', 'D', 'C', 'B', 'A'])
+    expect(created.at(-1)?.properties).toEqual({ x: 'ref-B' })
+    expect(created.at(3)?.properties).toEqual({ x: 'arn-D/eu-west-1' })
   })
 
-  it('names the circle when there is one', async () => {
-    const circle = one({
+  it('names the cycle in a circular dependency', async () => {
+    const cycle = oneStack({
       Resources: {
         A: thing({ x: { Ref: 'B' } }),
         B: thing({ x: { Ref: 'C' } }),
         C: thing({}, { DependsOn: 'A' }),
       },
     })
-    await expect(deploy(circle)).rejects.toThrow('There is a circular dependency: A -> B -> C -> A.')
+    await expect(deploy(cycle)).rejects.toThrow('There is a circular dependency: A -> B -> C -> A.')
   })
 
-  it('is stable for what does not depend on each other', () => {
+  it('keeps independent resources in their original order', () => {
     expect(dependencyOrder(['b', 'a', 'c'], (name) => (name === 'b' ? ['c', 'elsewhere'] : []))).toEqual([
       'c',
       'b',
@@ -44,32 +44,32 @@ describe('the order of resources', () => {
 })
 
 describe('a resource', () => {
-  it('gets a generated name of at most 62 characters that names its stack and itself', async () => {
+  it('gets a generated name of at most 62 characters from its stack and logical ID', async () => {
     const long = 'L'.repeat(80)
-    const { made } = await deploy(one({ Resources: { Short: thing(), [long]: thing() } }))
-    expect(made[0]?.generatedName).toMatch(/^Shop-Short-[0-9A-F]{12}$/)
-    expect(made[1]?.generatedName.length).toBeLessThanOrEqual(62)
+    const { created } = await deploy(oneStack({ Resources: { Short: thing(), [long]: thing() } }))
+    expect(created[0]?.generatedName).toMatch(/^Shop-Short-[0-9A-F]{12}$/)
+    expect(created[1]?.generatedName.length).toBeLessThanOrEqual(62)
   })
 
-  it('does not exist when its condition is false', async () => {
-    const { made } = await deploy(
-      one({
+  it('is not created when its condition is false', async () => {
+    const { created } = await deploy(
+      oneStack({
         Conditions: { Never: { 'Fn::Equals': ['a', 'b'] } },
         Resources: { A: thing({}, { Condition: 'Never' }), B: thing({}, { DependsOn: 'A' }) },
         Outputs: { Gone: { Value: { Ref: 'A' }, Condition: 'Never' } },
       }),
     )
-    expect(idsOf(made)).toEqual(['B'])
+    expect(logicalIds(created)).toEqual(['B'])
   })
 
-  it('that cannot be made is named with the reason', async () => {
-    await expect(deploy(one({ Resources: { A: thing({ fail: true }) } }))).rejects.toThrow(
+  it('fails the deployment with its name and the reason if it cannot be created', async () => {
+    await expect(deploy(oneStack({ Resources: { A: thing({ fail: true }) } }))).rejects.toThrow(
       "Test::Thing 'A' cannot run: it is broken",
     )
   })
 })
 
-describe('stacks', () => {
+describe('deploying stacks', () => {
   const producer = {
     template: {
       Resources: { A: thing() },
@@ -86,14 +86,14 @@ describe('stacks', () => {
     dependencies: ['Producer'],
   }
 
-  it('are deployed after those they import from', async () => {
-    const { made, stacks } = await deploy({ stacks: { Consumer: consumer, Producer: producer } })
-    expect(idsOf(made)).toEqual(['A', 'B'])
-    expect(made[1]?.properties).toEqual({ x: 'arn-A' })
+  it('deploys a stack after those it imports from', async () => {
+    const { created, stacks } = await deploy({ stacks: { Consumer: consumer, Producer: producer } })
+    expect(logicalIds(created)).toEqual(['A', 'B'])
+    expect(created[1]?.properties).toEqual({ x: 'arn-A' })
     expect(stacks[0]?.outputs).toEqual({ Arn: 'arn-A' })
   })
 
-  const reading = (reference: unknown): ReturnType<typeof deploy> => {
+  const deployWithOutputReference = (reference: unknown): ReturnType<typeof deploy> => {
     const template = { Resources: { B: thing({ x: { 'Fn::GetStackOutput': reference } }) } }
     const Outputs = { Arn: { Value: producer.template.Outputs.Arn.Value } }
     return deploy({
@@ -107,40 +107,40 @@ describe('stacks', () => {
   it.each([
     { StackName: 'Producer', OutputName: 'Arn' },
     { StackName: { 'Fn::Join': ['', ['Pro', 'ducer']] }, OutputName: 'Arn', Region: { Ref: 'AWS::Region' } },
-  ])('read an output that is not exported: %j', async (reference) => {
-    expect((await reading(reference)).made[1]?.properties).toEqual({ x: 'arn-A' })
+  ])('reads an output that is not exported: %j', async (reference) => {
+    expect((await deployWithOutputReference(reference)).created[1]?.properties).toEqual({ x: 'arn-A' })
   })
 
   it.each([
     [{ StackName: 'Producer', OutputName: 'Url' }, "output 'Url' of stack 'Producer', which has only: Arn"],
     [{ StackName: 'Producer' }, '`OutputName` of Fn::GetStackOutput'],
     ['Producer.Arn', '`StackName` of Fn::GetStackOutput'],
-  ])('cannot read the output %j', async (reference, message) => {
-    await expect(reading(reference)).rejects.toThrow(message)
+  ])('rejects the invalid output reference %j', async (reference, message) => {
+    await expect(deployWithOutputReference(reference)).rejects.toThrow(message)
   })
 
-  it('that are chosen bring what they depend on, and no others', async () => {
+  it('deploys only the selected stacks and their dependencies', async () => {
     const other = { template: { Resources: { C: thing() } } }
-    const { made } = await deploy({ stacks: { Other: other, Consumer: consumer, Producer: producer } }, [
+    const { created } = await deploy({ stacks: { Other: other, Consumer: consumer, Producer: producer } }, [
       'Consumer',
     ])
-    expect(idsOf(made)).toEqual(['A', 'B'])
+    expect(logicalIds(created)).toEqual(['A', 'B'])
   })
 
-  it('that do not exist are named, with those that do', async () => {
+  it('rejects an unknown stack name, and lists the existing stacks', async () => {
     await expect(deploy({ stacks: { Producer: producer } }, ['Prodcuer'])).rejects.toThrow(
       "There is no stack 'Prodcuer' in the cloud assembly. It has: Producer.",
     )
   })
 
-  it('nested in a stack get parameters and give outputs', async () => {
+  it('passes parameters to a nested stack, and reads its outputs', async () => {
     const nested = {
       Parameters: { Name: { Type: 'String' } },
       Resources: { Inner: thing({ x: { Ref: 'Name' } }) },
       Outputs: { Arn: { Value: { 'Fn::GetAtt': ['Inner', 'Arn'] } } },
     }
-    const { made, stacks } = await deploy({
-      ...one({
+    const { created, stacks } = await deploy({
+      ...oneStack({
         Resources: {
           Nested: {
             Type: 'AWS::CloudFormation::Stack',
@@ -153,20 +153,20 @@ describe('stacks', () => {
       }),
       files: { 'Nested.nested.template.json': nested },
     })
-    expect(made.map(({ properties }) => properties)).toEqual([{}, { x: 'ref-A' }, { x: 'arn-Inner' }])
+    expect(created.map(({ properties }) => properties)).toEqual([{}, { x: 'ref-A' }, { x: 'arn-Inner' }])
     expect(stacks[0]?.resources.map(({ logicalId }) => logicalId)).toEqual(['A', 'Inner', 'Nested', 'B'])
   })
 })
 
-describe('a folder', () => {
-  it('without an assembly is refused with the way out', async () => {
+describe('readCloudAssembly', () => {
+  it('says to run cdk synth when the folder has no assembly', async () => {
     await expect(readCloudAssembly('/nowhere/cdk.out')).rejects.toThrow(
       /There is no cloud assembly in \/nowhere\/cdk\.out.*Run `npx cdk synth` first/,
     )
   })
 
-  it('gives the file assets by object key', async () => {
-    const assembly = await writeAssembly({ ...one({}), assets: { abc: { 'index.mjs': '' } } })
+  it('finds file assets by object key', async () => {
+    const assembly = await writeAssembly({ ...oneStack({}), assets: { abc: { 'index.mjs': '' } } })
     const { assetPath } = await readCloudAssembly(assembly.directory)
     expect(assetPath('abc.zip')).toBe(`${assembly.directory}/asset.abc`)
     expect(assetPath('other.zip')).toBeUndefined()

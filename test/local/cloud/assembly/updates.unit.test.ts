@@ -9,8 +9,8 @@ import { NO_IMPORTS } from './deploy-stacks.js'
 
 type Resources = Template['Resources']
 
-/** A deployer with one resource type that logs what it is asked to do. The first resource `A` has the ID `A1`. */
-class World {
+/** A deployer whose providers log every request. The first resource with the logical ID `A` gets the ID `A1`. */
+class LoggingDeployer {
   log: string[] = []
   readonly warnings: string[] = []
   readonly stacks = new StackRegistry()
@@ -102,45 +102,45 @@ const nested = (Resources: Resources): TemplateResource => ({
 const BROKEN = thing({ fail: 'create' })
 const USES_A = thing({ x: { Ref: 'A' } })
 
-async function deployed(resources: Resources): Promise<World> {
-  const world = new World()
-  await world.deploy(resources)
-  return world
+async function setUp(resources: Resources): Promise<LoggingDeployer> {
+  const setup = new LoggingDeployer()
+  await setup.deploy(resources)
+  return setup
 }
 
 describe('an update', () => {
   it('touches only what changed', async () => {
-    const world = await deployed({ A: thing({ x: 1 }), B: USES_A })
-    expect(await world.deploy({ A: thing({ x: 2 }), B: USES_A })).toEqual(['update A1 2'])
-    expect(world.statuses).toEqual(['UPDATE_COMPLETE'])
+    const setup = await setUp({ A: thing({ x: 1 }), B: USES_A })
+    expect(await setup.deploy({ A: thing({ x: 2 }), B: USES_A })).toEqual(['update A1 2'])
+    expect(setup.statuses).toEqual(['UPDATE_COMPLETE'])
   })
 
   it.each([{ Key: 1 }, { Name: 'a' }, { Outer: { Inner: 1 } }])(
-    'replaces for %j, and deletes last',
+    'replaces a resource for the change %j, and deletes old resources last',
     async (change) => {
-      const world = await deployed({ A: thing(), B: USES_A, Old: USES_A })
-      expect(await world.deploy({ B: USES_A, A: thing(change), New: thing() })).toEqual([
+      const setup = await setUp({ A: thing(), B: USES_A, Old: USES_A })
+      expect(await setup.deploy({ B: USES_A, A: thing(change), New: thing() })).toEqual([
         'create A2',
         'update B1 A2',
         'create New1',
         'delete Old1',
         'delete A1',
       ])
-      expect(world.ids).toEqual(['A2', 'B1', 'New1'])
+      expect(setup.ids).toEqual(['A2', 'B1', 'New1'])
     },
   )
 
   it('replaces a resource whose type cannot update', async () => {
-    const world = await deployed({ A: thing({ x: 1 }, { Type: 'Custom::Thing' }) })
-    expect(await world.deploy({ A: thing({}, { Type: 'Custom::Thing' }) })).toEqual([
+    const setup = await setUp({ A: thing({ x: 1 }, { Type: 'Custom::Thing' }) })
+    expect(await setup.deploy({ A: thing({}, { Type: 'Custom::Thing' }) })).toEqual([
       'create A2',
       'delete A1',
     ])
   })
 
   it('deletes the old resource when an update returns a new ID', async () => {
-    const world = await deployed({ A: thing(), B: USES_A })
-    expect(await world.deploy({ A: thing({ x: 1, newId: 'other' }), B: USES_A })).toEqual([
+    const setup = await setUp({ A: thing(), B: USES_A })
+    expect(await setup.deploy({ A: thing({ x: 1, newId: 'other' }), B: USES_A })).toEqual([
       'update A1 1',
       'update B1 other',
       'delete A1',
@@ -149,39 +149,39 @@ describe('an update', () => {
 
   it('keeps retained resources until the cloud stops', async () => {
     const retain = { DeletionPolicy: 'Retain' }
-    const world = await deployed({ A: thing(), B: thing({}, retain), C: thing({}, retain) })
-    await world.deploy({
+    const setup = await setUp({ A: thing(), B: thing({}, retain), C: thing({}, retain) })
+    await setup.deploy({
       A: thing({ Key: 1 }, { UpdateReplacePolicy: 'Retain' }),
       B: thing({ Key: 1 }, retain),
     })
-    expect(world.log.splice(0)).toEqual(['create A2', 'create B2', 'delete B1'])
-    await world.deployer.stop()
-    expect(world.log).toEqual(['stop B2', 'stop A2', 'stop C1', 'stop A1'])
+    expect(setup.log.splice(0)).toEqual(['create A2', 'create B2', 'delete B1'])
+    await setup.deployer.stop()
+    expect(setup.log).toEqual(['stop B2', 'stop A2', 'stop C1', 'stop A1'])
   })
 
-  it('warns and carries on when the clean-up cannot delete', async () => {
-    const world = await deployed({ A: thing(), B: thing({ fail: 'delete' }) })
-    expect(await world.deploy({})).toEqual(['delete A1'])
-    expect(world.warnings).toEqual([expect.stringContaining("'B' cannot be deleted: it is stuck")])
+  it('warns and continues when the clean-up cannot delete a resource', async () => {
+    const setup = await setUp({ A: thing(), B: thing({ fail: 'delete' }) })
+    expect(await setup.deploy({})).toEqual(['delete A1'])
+    expect(setup.warnings).toEqual([expect.stringContaining("'B' cannot be deleted: it is stuck")])
   })
 
   it('cleans up a nested stack after its parent is updated', async () => {
-    const world = await deployed({ N: nested({ A: thing() }), Gone: nested({ C: thing() }) })
-    expect(await world.deploy({ N: nested({}), B: thing() })).toEqual(['create B1', 'delete C1', 'delete A1'])
-    expect(world.statuses).toEqual(['UPDATE_COMPLETE', 'UPDATE_COMPLETE'])
+    const setup = await setUp({ N: nested({ A: thing() }), Gone: nested({ C: thing() }) })
+    expect(await setup.deploy({ N: nested({}), B: thing() })).toEqual(['create B1', 'delete C1', 'delete A1'])
+    expect(setup.statuses).toEqual(['UPDATE_COMPLETE', 'UPDATE_COMPLETE'])
   })
 
-  it('waits for the one before it', async () => {
-    const world = new World()
-    await Promise.all([world.deploy({ A: thing() }), world.deploy({ A: thing({ x: 2 }) })])
-    expect(world.log).toEqual(['create A1', 'update A1 2'])
+  it('waits for the previous deployment', async () => {
+    const setup = new LoggingDeployer()
+    await Promise.all([setup.deploy({ A: thing() }), setup.deploy({ A: thing({ x: 2 }) })])
+    expect(setup.log).toEqual(['create A1', 'update A1 2'])
   })
 
-  it('ends when the cloud stops', async () => {
-    const world = new World()
-    const onChange = (): void => void world.deployer.stop()
-    await expect(world.deploy({ A: thing(), B: thing() }, { onChange })).rejects.toThrow('was stopped')
-    expect(world.log).toEqual(['create A1', 'stop A1'])
+  it('is aborted when the cloud stops', async () => {
+    const setup = new LoggingDeployer()
+    const onChange = (): void => void setup.deployer.stop()
+    await expect(setup.deploy({ A: thing(), B: thing() }, { onChange })).rejects.toThrow('was stopped')
+    expect(setup.log).toEqual(['create A1', 'stop A1'])
   })
 
   it.each<[Resources, string]>([
@@ -192,84 +192,84 @@ describe('an update', () => {
     [{ B: thing({ Name: 'a' }) }, "'A' already has the `Name` 'a'"],
     [{ A: { Type: 'Custom::Thing' } }, "'A' cannot change its type from Test::Thing to Custom::Thing"],
   ])('rejects %j', async (resources, message) => {
-    const world = await deployed({ A: thing({ Name: 'a' }) })
-    await expect(world.deploy(resources)).rejects.toThrow(message)
-    expect(world.log).toEqual([])
-    expect(world.ids).toEqual(['A1'])
+    const setup = await setUp({ A: thing({ Name: 'a' }) })
+    await expect(setup.deploy(resources)).rejects.toThrow(message)
+    expect(setup.log).toEqual([])
+    expect(setup.ids).toEqual(['A1'])
   })
 })
 
 describe('a rollback', () => {
-  it('returns to the old resources', async () => {
-    const world = await deployed({ A: thing(), B: USES_A, C: thing({ x: 1 }), Old: thing() })
+  it('restores the old resources', async () => {
+    const setup = await setUp({ A: thing(), B: USES_A, C: thing({ x: 1 }), Old: thing() })
     await expect(
-      world.deploy({ A: thing({ Key: 1 }), B: USES_A, New: thing(), C: thing({ x: 2, fail: 'update' }) }),
+      setup.deploy({ A: thing({ Key: 1 }), B: USES_A, New: thing(), C: thing({ x: 2, fail: 'update' }) }),
     ).rejects.toThrow("Test::Thing 'C' cannot be updated: it is broken. Stack Shop was rolled back.")
-    expect(world.log.slice(4)).toEqual(['update B1 A1', 'update C1 1', 'delete New1', 'delete A2'])
-    expect(world.ids).toEqual(['A1', 'B1', 'C1', 'Old1'])
-    expect(world.statuses).toEqual(['UPDATE_ROLLBACK_COMPLETE'])
+    expect(setup.log.slice(4)).toEqual(['update B1 A1', 'update C1 1', 'delete New1', 'delete A2'])
+    expect(setup.ids).toEqual(['A1', 'B1', 'C1', 'Old1'])
+    expect(setup.statuses).toEqual(['UPDATE_ROLLBACK_COMPLETE'])
   })
 
   it('creates a resource again if its replacement deleted it first', async () => {
     const single = (Key: number): TemplateResource => thing({ Name: 'a', Key }, { Type: 'Test::Single' })
-    const world = await deployed({ A: single(1) })
-    await expect(world.deploy({ A: single(2), BROKEN })).rejects.toThrow('rolled back')
-    expect(world.log).toEqual(['delete A1', 'create A2', 'delete A2', 'create A3'])
+    const setup = await setUp({ A: single(1) })
+    await expect(setup.deploy({ A: single(2), BROKEN })).rejects.toThrow('rolled back')
+    expect(setup.log).toEqual(['delete A1', 'create A2', 'delete A2', 'create A3'])
   })
 
   it('includes nested stacks', async () => {
-    const world = await deployed({ N: nested({ A: thing({ x: 1 }), Old: thing() }) })
+    const setup = await setUp({ N: nested({ A: thing({ x: 1 }), Old: thing() }) })
     await expect(
-      world.deploy({ N: nested({ A: thing({ x: 2 }) }), M: nested({ B: thing(), BROKEN }) }),
+      setup.deploy({ N: nested({ A: thing({ x: 2 }) }), M: nested({ B: thing(), BROKEN }) }),
     ).rejects.toThrow('rolled back')
-    expect(world.log).toEqual(['update A1 2', 'create B1', 'update A1 1', 'delete B1'])
-    expect(world.statuses).toEqual(['UPDATE_ROLLBACK_COMPLETE', 'UPDATE_ROLLBACK_COMPLETE'])
+    expect(setup.log).toEqual(['update A1 2', 'create B1', 'update A1 1', 'delete B1'])
+    expect(setup.statuses).toEqual(['UPDATE_ROLLBACK_COMPLETE', 'UPDATE_ROLLBACK_COMPLETE'])
   })
 
   it('removes a new stack, except for what it retains', async () => {
-    const world = new World()
+    const setup = new LoggingDeployer()
     await expect(
-      world.deploy({
+      setup.deploy({
         A: thing({}, { DeletionPolicy: 'Retain' }),
         B: thing({}, { DeletionPolicy: 'RetainExceptOnCreate' }),
         BROKEN,
       }),
     ).rejects.toThrow('it is broken')
-    expect(world.log).toEqual(['create A1', 'create B1', 'delete B1'])
-    expect(world.statuses).toEqual([])
+    expect(setup.log).toEqual(['create A1', 'create B1', 'delete B1'])
+    expect(setup.statuses).toEqual([])
   })
 
-  it('reports its own failure, and allows another deployment', async () => {
-    const world = await deployed({ A: thing({ fail: 'update' }) })
-    await expect(world.deploy({ A: thing(), BROKEN })).rejects.toThrow(
+  it('reports when it fails too, and allows another deployment', async () => {
+    const setup = await setUp({ A: thing({ fail: 'update' }) })
+    await expect(setup.deploy({ A: thing(), BROKEN })).rejects.toThrow(
       'The rollback of stack Shop failed too',
     )
-    expect(world.statuses).toEqual(['UPDATE_ROLLBACK_FAILED'])
-    expect(await world.deploy({ A: thing({ x: 1 }) })).toEqual(['update A1 1'])
+    expect(setup.statuses).toEqual(['UPDATE_ROLLBACK_FAILED'])
+    expect(await setup.deploy({ A: thing({ x: 1 }) })).toEqual(['update A1 1'])
   })
 })
 
-it('an export stays as long as a stack imports it', async () => {
-  const world = new World()
+it('an export cannot be changed or deleted while another stack imports it', async () => {
+  const setup = new LoggingDeployer()
   const Outputs = { Id: { Value: { Ref: 'A' }, Export: { Name: 'id' } } }
-  await world.deploy({ A: thing() }, { Outputs })
-  await world.deploy({ B: thing({ x: { 'Fn::ImportValue': 'id' } }) }, { stackName: 'Reader' })
-  await expect(world.deploy({ A: thing({ Key: 1 }) }, { Outputs })).rejects.toThrow('stack Reader imports it')
-  await expect(world.deployer.destroy('Shop')).rejects.toThrow('stack Reader imports it')
-  await world.deployer.destroy('Reader')
-  await world.deployer.destroy('Shop')
-  expect(world.log).toEqual(['create A2', 'delete A2', 'delete B1', 'delete A1'])
-  await expect(world.deployer.destroy('Shop')).rejects.toThrow("There is no stack 'Shop'")
+  await setup.deploy({ A: thing() }, { Outputs })
+  await setup.deploy({ B: thing({ x: { 'Fn::ImportValue': 'id' } }) }, { stackName: 'Reader' })
+  await expect(setup.deploy({ A: thing({ Key: 1 }) }, { Outputs })).rejects.toThrow('stack Reader imports it')
+  await expect(setup.deployer.destroy('Shop')).rejects.toThrow('stack Reader imports it')
+  await setup.deployer.destroy('Reader')
+  await setup.deployer.destroy('Shop')
+  expect(setup.log).toEqual(['create A2', 'delete A2', 'delete B1', 'delete A1'])
+  await expect(setup.deployer.destroy('Shop')).rejects.toThrow("There is no stack 'Shop'")
 })
 
 it('a stack that cannot be deleted keeps the failed resource and its dependencies', async () => {
-  const world = await deployed({
+  const setup = await setUp({
     First: thing(),
     A: thing(),
     B: thing({ fail: 'delete', Uses: { Ref: 'A' } }),
     C: thing(),
   })
-  await expect(world.deployer.destroy('Shop')).rejects.toThrow("'B' cannot be deleted")
-  expect(world.ids).toEqual(['A1', 'B1'])
-  expect(world.statuses).toEqual(['DELETE_FAILED'])
+  await expect(setup.deployer.destroy('Shop')).rejects.toThrow("'B' cannot be deleted")
+  expect(setup.ids).toEqual(['A1', 'B1'])
+  expect(setup.statuses).toEqual(['DELETE_FAILED'])
 })

@@ -63,16 +63,16 @@ async function statuses(StackName: string | undefined): Promise<object> {
 }
 
 it('runs zipped code, updates it, and rolls back an update that fails', async () => {
-  const answer = async (): Promise<string> => JSON.stringify(await cloud.invoke('Code/Greeter', {}))
+  const invokeGreeter = async (): Promise<string> => JSON.stringify(await cloud.invoke('Code/Greeter', {}))
   await api.createStack(stack('Code', { Greeter: await uploadFunction('first one.zip') }))
-  expect(await answer()).toContain('first one.zip')
+  expect(await invokeGreeter()).toContain('first one.zip')
   const second = stack('Code', { Greeter: await uploadFunction('second.zip') })
   await api.updateStack(second)
   await api.updateStack(
     stack('Code', { Greeter: functionFrom('first one.zip'), Bad: functionFrom('missing') }),
   )
   expect(await statuses('Code')).toEqual({ stack: 'UPDATE_ROLLBACK_COMPLETE', Greeter: 'UPDATE_COMPLETE' })
-  expect(await answer()).toContain('second.zip')
+  expect(await invokeGreeter()).toContain('second.zip')
   await expect(api.updateStack(second)).rejects.toThrow('No updates are to be performed.')
 })
 
@@ -135,29 +135,32 @@ it('keeps a failed stack in ROLLBACK_COMPLETE until it is deleted', async () => 
 it.each([
   ['Named', { RetainResources: ['Full'] }],
   ['Forced', { DeletionMode: 'FORCE_DELETE_STACK' as const }],
-])('reports DELETE_FAILED, and can then leave the resource behind: %s', async (StackName, retain) => {
-  const { StackId } = await api.createStack(
-    stack(StackName, { Free: QUEUE, Used: QUEUE, Full: { Type: 'AWS::S3::Bucket', DependsOn: 'Used' } }),
-  )
-  await s3.putObject({ Bucket: cloud.physicalId(`${StackName}/Full`), Key: 'a', Body: 'a' })
-  await expect(api.deleteStack({ StackName, ...retain })).rejects.toThrow('DELETE_FAILED')
-  await api.deleteStack({ StackName })
-  expect(await statuses(StackName)).toEqual({
-    stack: 'DELETE_FAILED',
-    Free: 'DELETE_COMPLETE',
-    Used: 'CREATE_COMPLETE',
-    Full: 'DELETE_FAILED',
-  })
-  await api.deleteStack({ StackName, ...retain })
-  expect(await statuses(StackId)).toEqual({
-    stack: 'DELETE_COMPLETE',
-    Free: 'DELETE_COMPLETE',
-    Used: 'DELETE_COMPLETE',
-    Full: 'DELETE_SKIPPED',
-  })
-  await expect(statuses(StackName)).rejects.toThrow(`Stack with id ${StackName} does not exist`)
-  await api.deleteStack({ StackName })
-})
+])(
+  'reports DELETE_FAILED, and can then delete the stack without the resource: %s',
+  async (StackName, retain) => {
+    const { StackId } = await api.createStack(
+      stack(StackName, { Free: QUEUE, Used: QUEUE, Full: { Type: 'AWS::S3::Bucket', DependsOn: 'Used' } }),
+    )
+    await s3.putObject({ Bucket: cloud.physicalId(`${StackName}/Full`), Key: 'a', Body: 'a' })
+    await expect(api.deleteStack({ StackName, ...retain })).rejects.toThrow('DELETE_FAILED')
+    await api.deleteStack({ StackName })
+    expect(await statuses(StackName)).toEqual({
+      stack: 'DELETE_FAILED',
+      Free: 'DELETE_COMPLETE',
+      Used: 'CREATE_COMPLETE',
+      Full: 'DELETE_FAILED',
+    })
+    await api.deleteStack({ StackName, ...retain })
+    expect(await statuses(StackId)).toEqual({
+      stack: 'DELETE_COMPLETE',
+      Free: 'DELETE_COMPLETE',
+      Used: 'DELETE_COMPLETE',
+      Full: 'DELETE_SKIPPED',
+    })
+    await expect(statuses(StackName)).rejects.toThrow(`Stack with id ${StackName} does not exist`)
+    await api.deleteStack({ StackName })
+  },
+)
 
 it('creates a stack once when the call is repeated', async () => {
   const input = { ...stack('Once', { Only: QUEUE }), ClientRequestToken: 'one' }
@@ -179,12 +182,12 @@ it.each<[string, Partial<CreateStackInput>]>([
   ["'Size' has no default", stack('Bad', { A: QUEUE }, { Parameters: { Size: { Type: 'String' } } })],
   ["no parameter 'Size'", { Parameters: [{ ParameterKey: 'Size', ParameterValue: '1' }] }],
   ['`DisableRollback`', { DisableRollback: true }],
-])('rejects a request and mentions %s', async (message, input) => {
+])('rejects an invalid CreateStack request with an error that mentions %s', async (message, input) => {
   await expect(api.createStack({ ...stack('Bad', { A: QUEUE }), ...input })).rejects.toThrow(message)
   await expect(statuses('Bad')).rejects.toThrow('does not exist')
 })
 
-it('answers what deployment tools ask about a bucket', async () => {
+it('supports the bucket queries that deployment tools make', async () => {
   expect(await s3.getBucketLocation({ Bucket })).toMatchObject({ LocationConstraint: 'eu-west-1' })
   expect(JSON.stringify(await s3.getBucketEncryption({ Bucket }))).toContain('AES256')
   await expect(s3.getBucketLocation({ Bucket: 'none' })).rejects.toMatchObject({ name: 'NoSuchBucket' })

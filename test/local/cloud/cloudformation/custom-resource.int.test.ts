@@ -6,19 +6,19 @@ import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { functionResource, logLineOf } from '../lambda/lambda-resources.js'
 
-/** What the CDK wraps around the handlers of its own custom resources. */
+/** The wrapper that the CDK puts around the handlers of its built-in custom resources. */
 const CDK_ENTRY = join(
   dirname(createRequire(import.meta.url).resolve('aws-cdk-lib/package.json')),
   'custom-resource-handlers/dist/core/nodejs-entrypoint-handler/index.js',
 )
 
-const answering = (send: string): string => `
+const respondingHandler = (send: string): string => `
   import https, { request } from 'node:https'
   export const handler = async (event) => {
-    console.log('asked ' + JSON.stringify({ ...event, ResponseURL: undefined }))
+    console.log('request ' + JSON.stringify({ ...event, ResponseURL: undefined }))
     const body = JSON.stringify({
       Status: event.ResourceProperties.Fail === undefined ? 'SUCCESS' : 'FAILED',
-      Reason: 'told to fail',
+      Reason: 'asked to fail',
       PhysicalResourceId: 'made-by-' + event.LogicalResourceId,
       Data: { Name: 'the name', Count: 3, Deep: { a: [1] } },
     })
@@ -43,7 +43,7 @@ const custom = (properties: object = {}): unknown => ({
   Properties: { ServiceToken: { 'Fn::GetAtt': ['Maker', 'Arn'] }, ...properties },
 })
 
-function start(
+function setUp(
   code: string,
   properties: object = {},
   more: Readonly<Record<string, unknown>> = {},
@@ -55,31 +55,38 @@ function start(
 }
 
 describe('a custom resource', () => {
-  it.each(Object.entries(SENDERS))('is what its function answers by %s', async (_name, send) => {
-    const name = { Type: 'AWS::SNS::Topic', Properties: { TopicName: { 'Fn::GetAtt': ['Made', 'Deep'] } } }
-    const cloud = await start(answering(send), { Size: 5, On: true, List: [{ n: 1 }] }, { Bell: name })
-    expect(cloud.physicalId('Made')).toBe('made-by-Made')
-    expect(cloud.attribute('Made', 'Name')).toBe('the name')
-    expect(cloud.attribute('Made', 'Count')).toBe('3')
-    expect(cloud.attribute('Bell', 'TopicName')).toBe('{"a":[1]}')
-    const [, asked = ''] = (await logLineOf(cloud, 'asked ')).split('asked ')
-    expect(JSON.parse(asked)).toEqual({
-      RequestType: 'Create',
-      RequestId: expect.any(String),
-      ServiceToken: cloud.attribute('Maker', 'Arn'),
-      StackId: expect.stringContaining(':stack/Shop/'),
-      LogicalResourceId: 'Made',
-      ResourceType: 'Custom::Thing',
-      ResourceProperties: {
+  it.each(Object.entries(SENDERS))(
+    'gets its ID and attributes from a response sent with %s',
+    async (_name, send) => {
+      const name = { Type: 'AWS::SNS::Topic', Properties: { TopicName: { 'Fn::GetAtt': ['Made', 'Deep'] } } }
+      const cloud = await setUp(
+        respondingHandler(send),
+        { Size: 5, On: true, List: [{ n: 1 }] },
+        { Topic: name },
+      )
+      expect(cloud.physicalId('Made')).toBe('made-by-Made')
+      expect(cloud.attribute('Made', 'Name')).toBe('the name')
+      expect(cloud.attribute('Made', 'Count')).toBe('3')
+      expect(cloud.attribute('Topic', 'TopicName')).toBe('{"a":[1]}')
+      const [, request = ''] = (await logLineOf(cloud, 'request ')).split('request ')
+      expect(JSON.parse(request)).toEqual({
+        RequestType: 'Create',
+        RequestId: expect.any(String),
         ServiceToken: cloud.attribute('Maker', 'Arn'),
-        Size: '5',
-        On: 'true',
-        List: [{ n: '1' }],
-      },
-    })
-  })
+        StackId: expect.stringContaining(':stack/Shop/'),
+        LogicalResourceId: 'Made',
+        ResourceType: 'Custom::Thing',
+        ResourceProperties: {
+          ServiceToken: cloud.attribute('Maker', 'Arn'),
+          Size: '5',
+          On: 'true',
+          List: [{ n: '1' }],
+        },
+      })
+    },
+  )
 
-  it('of the CDK is made by its own function', async () => {
+  it("works with the CDK's handler wrapper", async () => {
     const entry = await readFile(CDK_ENTRY, 'utf8')
     const handler = `exports.handler = async () => ({ Data: { Answer: '42' } })`
     const cloud = await startCloud(
@@ -96,19 +103,19 @@ describe('a custom resource', () => {
   it.each([
     [
       'reports a failure',
-      answering(SENDERS.fetch),
+      respondingHandler(SENDERS.fetch),
       { Fail: 1 },
-      'its function reported a failure: told to fail',
+      'its function reported a failure: asked to fail',
     ],
     ['throws', 'export const handler = async () => { throw new Error("broken") }', {}, 'broken'],
     [
-      'answers with no JSON',
+      'responds with invalid JSON',
       `export const handler = ({ ResponseURL }) => fetch(ResponseURL, { method: 'PUT', body: 'done' }).then(() => 1)`,
       {},
       "its function's response is not a JSON object",
     ],
-  ])('whose function %s is skipped, with a warning', async (_name, code, properties, reason) => {
-    const cloud = await start(code, properties)
+  ])('is skipped with a warning when its function %s', async (_name, code, properties, reason) => {
+    const cloud = await setUp(code, properties)
     expect(cloud.warnings()).toEqual([expect.stringMatching(new RegExp(`^Skipped Shop/Made: .*${reason}`))])
     expect(cloud.resources('Custom::Thing')).toEqual([])
   })

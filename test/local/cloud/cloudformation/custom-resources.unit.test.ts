@@ -11,33 +11,33 @@ const RESOURCE = {
   stackId: 'stack',
 }
 
-function customResources(invoke: FunctionInvoker['invoke']): CustomResources {
+function setUp(invoke: FunctionInvoker['invoke']): CustomResources {
   const resources = new CustomResources(
     { invoke, invokeAsynchronously: async () => undefined },
-    // Time passes at once.
+    // Sleeping returns immediately.
     { now: () => 0, sleep: async () => undefined },
   )
   onTestFinished(() => resources.stop())
   return resources
 }
 
-describe('a custom resource is not provisioned', () => {
-  it('when its function does not answer', async () => {
-    const { provision } = customResources(async () => ({ kind: 'success', payload: null }))
+describe('CustomResources.provision', () => {
+  it('throws NotEmulated when the function sends no response', async () => {
+    const { provision } = setUp(async () => ({ kind: 'success', payload: null }))
     await expect(provision(RESOURCE)).rejects.toMatchObject({
       constructor: NotEmulated,
       message: 'its function sent no response',
     })
   })
 
-  it('when its function fails or does not exist', async () => {
-    const failing = customResources(async () => ({
+  it('throws when the function fails or does not exist', async () => {
+    const failing = setUp(async () => ({
       kind: 'function-error',
       errorType: 'Error',
       errorMessage: 'broken',
     }))
     await expect(failing.provision(RESOURCE)).rejects.toThrow('broken')
-    const missing = customResources(async () => {
+    const missing = setUp(async () => {
       throw new Error('Function not found: maker')
     })
     await expect(missing.provision(RESOURCE)).rejects.toMatchObject({
@@ -47,17 +47,17 @@ describe('a custom resource is not provisioned', () => {
   })
 })
 
-describe('an answer', () => {
-  it('counts once, by PUT, and only for the request that it belongs to', async () => {
+describe('the response of a custom resource', () => {
+  it('is accepted only once, only by PUT, and only at the URL of its request', async () => {
     const statuses: number[] = []
     const put = async (url: unknown, method: string): Promise<void> => {
       const { pathname } = new URL(String(url))
       const [, port, id] = pathname.split('/')
       const body = JSON.stringify({ Status: 'SUCCESS', PhysicalResourceId: 'made' })
-      const answer = await fetch(`http://127.0.0.1:${port}/${id}`, { method, body })
-      statuses.push(answer.status)
+      const response = await fetch(`http://127.0.0.1:${port}/${id}`, { method, body })
+      statuses.push(response.status)
     }
-    const { provision } = customResources(async (_name, payload) => {
+    const { provision } = setUp(async (_name, payload) => {
       const { ResponseURL: url } = payload as { readonly ResponseURL: string }
       await put(`${url}x`, 'PUT')
       await put(url, 'POST')
@@ -69,8 +69,8 @@ describe('an answer', () => {
     expect(statuses).toEqual([403, 403, 200, 403])
   })
 
-  it('counts even when the function fails after it', async () => {
-    const { provision } = customResources(async (_name, payload) => {
+  it('is accepted even if the function fails afterwards', async () => {
+    const { provision } = setUp(async (_name, payload) => {
       const { ResponseURL: url } = payload as { readonly ResponseURL: string }
       const [, port, id] = new URL(url).pathname.split('/')
       await fetch(`http://127.0.0.1:${port}/${id}`, { method: 'PUT', body: '{"Status":"SUCCESS"}' })

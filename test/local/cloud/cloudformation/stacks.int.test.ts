@@ -53,18 +53,18 @@ async function start(): Promise<{ cloud: LocalCloud; client: CloudFormationClien
   return { cloud, client: new CloudFormationClient(cloud.clientConfig) }
 }
 
-async function stackNamed(client: CloudFormationClient, StackName: string): Promise<Stack> {
+async function describeStack(client: CloudFormationClient, StackName: string): Promise<Stack> {
   const { Stacks: [stack] = [] } = await client.send(new DescribeStacksCommand({ StackName }))
   if (stack === undefined) throw new Error(`no stack ${StackName}`)
   return stack
 }
 
-describe('a stack that runs', () => {
-  it('is described by name and by id', async () => {
+describe('reading stacks through the CloudFormation API', () => {
+  it('describes a stack by name and by ID', async () => {
     const { cloud, client } = await start()
     const before = cloud.clock.now()
     await cloud.clock.advance('3h')
-    const stack = await stackNamed(client, 'Shop')
+    const stack = await describeStack(client, 'Shop')
     expect(stack).toMatchObject({
       StackName: 'Shop',
       StackId: expect.stringMatching(/^arn:aws:cloudformation:us-east-1:000000000000:stack\/Shop\/.+/),
@@ -88,10 +88,10 @@ describe('a stack that runs', () => {
     })
     expect(stack.ParentId).toBeUndefined()
     expect(Math.abs((stack.CreationTime?.getTime() ?? 0) - before)).toBeLessThan(60_000)
-    expect(await stackNamed(client, stack.StackId ?? '')).toEqual(stack)
+    expect(await describeStack(client, stack.StackId ?? '')).toEqual(stack)
   })
 
-  it('is listed with all others, nested ones with their parents', async () => {
+  it('lists all stacks, and the parents of nested ones', async () => {
     const { client } = await start()
     const { StackSummaries: summaries = [] } = await client.send(
       new ListStacksCommand({ StackStatusFilter: ['CREATE_COMPLETE', 'UPDATE_COMPLETE'] }),
@@ -112,7 +112,7 @@ describe('a stack that runs', () => {
     expect(none.StackSummaries ?? []).toEqual([])
   })
 
-  it('tells its resources, whose physical ids are what Ref gives', async () => {
+  it('lists and describes resources, with the value of Ref as their physical ID', async () => {
     const { cloud, client } = await start()
     const bell = {
       LogicalResourceId: 'Bell',
@@ -145,7 +145,7 @@ describe('a stack that runs', () => {
     }
   })
 
-  it('tells its resources in pages of 100', async () => {
+  it('lists resources in pages of 100', async () => {
     const { client } = await start()
     const pages: number[] = []
     for await (const page of paginateListStackResources({ client }, { StackName: 'Many' })) {
@@ -154,14 +154,14 @@ describe('a stack that runs', () => {
     expect(pages).toEqual([100, 100, 5])
   })
 
-  it('gives its template', async () => {
+  it('returns the template of a stack', async () => {
     const { client } = await start()
     const { TemplateBody: body } = await client.send(new GetTemplateCommand({ StackName: 'Shop' }))
     expect(JSON.parse(body ?? '')).toEqual(SHOP)
   })
 })
 
-describe('a request that cannot be answered', () => {
+describe('an invalid CloudFormation request', () => {
   it.each([
     [
       'an unknown stack',
@@ -179,16 +179,16 @@ describe('a request that cannot be answered', () => {
       'Resource Bel does not exist for stack Shop',
     ],
     [
-      'an unknown physical id',
+      'an unknown physical ID',
       new DescribeStackResourcesCommand({ PhysicalResourceId: 'bell' }),
       'Stack for bell does not exist',
     ],
     [
-      'a token of somebody else',
+      'an invalid NextToken',
       new ListStacksCommand({ NextToken: 'eA==' }),
       'Expected `NextToken` to come from an earlier response of this operation.',
     ],
-  ])('names %s', async (_name, command, message) => {
+  ])('fails with a ValidationError for %s', async (_name, command, message) => {
     const { client } = await start()
     const error: unknown = await client
       .send(command as DescribeStacksCommand)
@@ -196,7 +196,7 @@ describe('a request that cannot be answered', () => {
     expect(error).toMatchObject({ name: 'ValidationError', message, $metadata: { httpStatusCode: 400 } })
   })
 
-  it('is an operation that is not emulated', async () => {
+  it('fails with an error that names the operation if it is not emulated', async () => {
     const { client } = await start()
     await expect(
       client.send(new CreateChangeSetCommand({ StackName: 'New', ChangeSetName: 'First' })),

@@ -3,9 +3,9 @@ import { type AlarmState, parseAlarmRule } from '../../../../local/cloud/cloudwa
 
 const ARN = 'arn:aws:cloudwatch:eu-west-1:000000000000:alarm:a (b)'
 const STATES: Readonly<Record<string, AlarmState>> = {
-  rings: 'ALARM',
+  firing: 'ALARM',
   quiet: 'OK',
-  'who knows': 'INSUFFICIENT_DATA',
+  'no data': 'INSUFFICIENT_DATA',
   [ARN]: 'ALARM',
 }
 const stateOf = (name: string): AlarmState => {
@@ -14,29 +14,29 @@ const stateOf = (name: string): AlarmState => {
   return state
 }
 
-describe('a rule', () => {
+describe('parseAlarmRule', () => {
   it.each([
     ['TRUE', true],
     ['FALSE', false],
-    ['ALARM(rings)', true],
-    ['ALARM("rings")', true],
-    ["ALARM('rings')", true],
+    ['ALARM(firing)', true],
+    ['ALARM("firing")', true],
+    ["ALARM('firing')", true],
     [`ALARM("${ARN}")`, true],
-    ['OK(rings)', false],
+    ['OK(firing)', false],
     ['OK ( quiet )', true],
-    ['INSUFFICIENT_DATA("who knows")', true],
-    ['ALARM(rings) AND OK(quiet)', true],
-    ['ALARM(rings) AND ALARM(quiet)', false],
-    ['ALARM(quiet) OR ALARM(rings)', true],
+    ['INSUFFICIENT_DATA("no data")', true],
+    ['ALARM(firing) AND OK(quiet)', true],
+    ['ALARM(firing) AND ALARM(quiet)', false],
+    ['ALARM(quiet) OR ALARM(firing)', true],
     ['NOT ALARM(quiet)', true],
-    ['NOT (ALARM(quiet) OR ALARM(rings))', false],
+    ['NOT (ALARM(quiet) OR ALARM(firing))', false],
     ['NOT NOT TRUE', true],
     // AND binds more tightly than OR, NOT more tightly than both.
     ['TRUE OR FALSE AND FALSE', true],
     ['(TRUE OR FALSE) AND FALSE', false],
     ['NOT FALSE AND FALSE', false],
-    ['\n  (ALARM(rings)\n  AND\n  OK(quiet))', true],
-  ])('%s', (text, expected) => {
+    ['\n  (ALARM(firing)\n  AND\n  OK(quiet))', true],
+  ])('evaluates %j to %s', (text, expected) => {
     expect(parseAlarmRule(text)(stateOf)).toBe(expected)
   })
 
@@ -49,7 +49,7 @@ describe('a rule', () => {
     ['TRUE AND'],
     ['(TRUE'],
     ['AT_LEAST(1, ALARM, (a, b))'],
-  ])('%s is refused', (text) => {
+  ])('rejects %j', (text) => {
     expect(() => parseAlarmRule(text)).toThrow(
       expect.objectContaining({ code: 'ValidationError', message: expect.stringContaining('alarm rule') }),
     )

@@ -13,7 +13,7 @@ import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
 
-const TOPIC = { Type: 'AWS::SNS::Topic', Properties: { TopicName: 'bell' } }
+const TOPIC = { Type: 'AWS::SNS::Topic', Properties: { TopicName: 'alarms' } }
 const DIMENSIONS = [{ Name: 'Shop', Value: 'north' }]
 const ALARM = {
   Namespace: 'Shop',
@@ -31,7 +31,7 @@ const alarm = (properties: object = {}): unknown => ({
   Properties: { ...ALARM, ...properties },
 })
 
-/** Speaks the query protocol, as tools with older models do. */
+/** Makes a client use the query protocol, as older tools do. */
 const queryProtocol = {
   protocol: AwsQueryProtocol,
   protocolSettings: {
@@ -46,7 +46,7 @@ const PROTOCOLS = [
   ['query', (cloud: LocalCloud) => new CloudWatchClient({ ...cloud.clientConfig, ...queryProtocol })],
 ] as const
 
-const put = (client: CloudWatchClient, ...data: readonly Partial<MetricDatum>[]): Promise<unknown> =>
+const putMetrics = (client: CloudWatchClient, ...data: readonly Partial<MetricDatum>[]): Promise<unknown> =>
   client.send(
     new PutMetricDataCommand({
       Namespace: 'Shop',
@@ -54,12 +54,12 @@ const put = (client: CloudWatchClient, ...data: readonly Partial<MetricDatum>[])
     }),
   )
 
-describe.each(PROTOCOLS)('by the %s protocol', (_name, clientOf) => {
-  it('metrics are put, listed and read', async () => {
+describe.each(PROTOCOLS)('CloudWatch over the %s protocol', (_name, makeClient) => {
+  it('stores, lists and returns metrics', async () => {
     const cloud = await startCloud({})
-    const client = clientOf(cloud)
+    const client = makeClient(cloud)
     const minute = Math.floor(cloud.clock.now() / 60_000) * 60_000 - 300_000
-    await put(
+    await putMetrics(
       client,
       { Value: 1.5, Unit: 'Count', Timestamp: new Date(minute + 1000) },
       { Values: [2, 3], Counts: [2, 1], Unit: 'Count', Timestamp: new Date(minute + 61_000) },
@@ -96,23 +96,23 @@ describe.each(PROTOCOLS)('by the %s protocol', (_name, clientOf) => {
     ])
   })
 
-  it('an alarm tells its state and its settings', async () => {
+  it('describes the state and the settings of an alarm', async () => {
     const cloud = await startCloud({
-      Bell: TOPIC,
-      Failing: alarm({ AlarmName: 'failing', AlarmActions: [{ Ref: 'Bell' }], AlarmDescription: 'Fails.' }),
+      Topic: TOPIC,
+      Failing: alarm({ AlarmName: 'failing', AlarmActions: [{ Ref: 'Topic' }], AlarmDescription: 'Fails.' }),
     })
-    const client = clientOf(cloud)
+    const client = makeClient(cloud)
     await cloud.clock.advance('2m')
     const described = async () => (await client.send(new DescribeAlarmsCommand({}))).MetricAlarms?.[0]
     expect(await described()).toMatchObject({ AlarmName: 'failing', StateValue: 'OK' })
-    await put(client, { Value: 3 })
+    await putMetrics(client, { Value: 3 })
     await cloud.clock.advance('1m')
     expect(await described()).toMatchObject({
       AlarmName: 'failing',
       AlarmArn: cloud.attribute('Failing', 'Arn'),
       AlarmDescription: 'Fails.',
       ActionsEnabled: true,
-      AlarmActions: [cloud.physicalId('Bell')],
+      AlarmActions: [cloud.physicalId('Topic')],
       StateValue: 'ALARM',
       StateReason: expect.stringContaining('1 of the last 1 datapoints [3]'),
       StateTransitionedTimestamp: expect.any(Date),
@@ -127,15 +127,15 @@ describe.each(PROTOCOLS)('by the %s protocol', (_name, clientOf) => {
       ComparisonOperator: 'GreaterThanOrEqualToThreshold',
       TreatMissingData: 'notBreaching',
     })
-    // As on AWS, the last data points that exist decide as long as they are in the evaluation range.
+    // As on AWS, the most recent data points decide the state while they are in the evaluation range.
     await cloud.clock.advance('2m')
     expect((await described())?.StateValue).toBe('ALARM')
     await cloud.clock.advance('1m')
     expect((await described())?.StateValue).toBe('OK')
   })
 
-  it('what is wrong is an error of CloudWatch', async () => {
-    const client = clientOf(await startCloud({}))
+  it("rejects invalid requests with CloudWatch's error codes", async () => {
+    const client = makeClient(await startCloud({}))
     const many = client.send(new DescribeAlarmsCommand({ MaxRecords: 101 }))
     await expect(many).rejects.toMatchObject({
       name: 'ValidationException',
@@ -152,13 +152,13 @@ describe.each(PROTOCOLS)('by the %s protocol', (_name, clientOf) => {
   })
 })
 
-describe('alarms', () => {
+describe('DescribeAlarms', () => {
   const composite = (rule: unknown): unknown => ({
     Type: 'AWS::CloudWatch::CompositeAlarm',
     Properties: { AlarmRule: rule },
   })
 
-  it('of alarms follow their rule, and are told only when they are asked for', async () => {
+  it('evaluates composite alarms, and returns them only on request', async () => {
     const cloud = await startCloud({
       One: alarm({ AlarmName: 'one' }),
       Two: alarm({ AlarmName: 'two', MetricName: 'Other' }),
@@ -166,10 +166,10 @@ describe('alarms', () => {
         'Fn::Join': ['', ['ALARM("', { 'Fn::GetAtt': ['One', 'Arn'] }, '") AND ALARM(two)']],
       }),
       Either: composite('ALARM(one) OR ALARM(two)'),
-      Lost: composite('ALARM(nobody)'),
+      Lost: composite('ALARM(unknown)'),
     })
     const client = new CloudWatchClient(cloud.clientConfig)
-    await put(client, { Value: 9 })
+    await putMetrics(client, { Value: 9 })
     await cloud.clock.advance('1m')
     const plain = await client.send(new DescribeAlarmsCommand({}))
     expect(plain.MetricAlarms?.map(({ AlarmName }) => AlarmName)).toEqual(['one', 'two'])
@@ -186,26 +186,26 @@ describe('alarms', () => {
     expect(state('Either')?.StateValue).toBe('ALARM')
     expect(state('Lost')).toMatchObject({
       StateValue: 'INSUFFICIENT_DATA',
-      StateReason: expect.stringContaining('refers to the alarm nobody, which does not exist'),
+      StateReason: expect.stringContaining('refers to the alarm unknown, which does not exist'),
     })
   })
 
-  it('that watch no metric exist, with a warning', async () => {
+  it('leaves out an alarm without a metric, which is created with a warning', async () => {
     const cloud = await startCloud({
       Query: { Type: 'AWS::CloudWatch::Alarm', Properties: { AlarmName: 'query', EvaluationCriteria: {} } },
     })
     expect(cloud.physicalId('Query')).toBe('query')
     expect(cloud.warnings()).toEqual([expect.stringContaining('Alarm Query has no metric')])
-    const { MetricAlarms: told } = await new CloudWatchClient(cloud.clientConfig).send(
+    const { MetricAlarms: alarms } = await new CloudWatchClient(cloud.clientConfig).send(
       new DescribeAlarmsCommand({}),
     )
-    expect(told).toEqual([])
+    expect(alarms).toEqual([])
   })
 
-  it('are chosen by name, prefix, state and action, page by page', async () => {
+  it('filters by name, prefix, state and action, and returns pages', async () => {
     const cloud = await startCloud({
-      Bell: TOPIC,
-      A: alarm({ AlarmName: 'shop-a', AlarmActions: [{ Ref: 'Bell' }] }),
+      Topic: TOPIC,
+      A: alarm({ AlarmName: 'shop-a', AlarmActions: [{ Ref: 'Topic' }] }),
       B: alarm({ AlarmName: 'shop-b' }),
       C: alarm({ AlarmName: 'other', TreatMissingData: 'breaching' }),
     })
@@ -214,7 +214,7 @@ describe('alarms', () => {
     const names = async (input: object) =>
       (await client.send(new DescribeAlarmsCommand(input))).MetricAlarms?.map(({ AlarmName }) => AlarmName)
     expect(await names({ AlarmNamePrefix: 'shop-' })).toEqual(['shop-a', 'shop-b'])
-    expect(await names({ AlarmNames: ['other', 'nobody'] })).toEqual(['other'])
+    expect(await names({ AlarmNames: ['other', 'unknown'] })).toEqual(['other'])
     expect(await names({ StateValue: 'ALARM' })).toEqual(['other'])
     expect(await names({ ActionPrefix: 'arn:aws:sns' })).toEqual(['shop-a'])
     const pages: number[] = []
@@ -226,18 +226,18 @@ describe('alarms', () => {
 })
 
 describe('PutMetricData', () => {
-  it('takes what the SDK compressed', async () => {
+  it('accepts a compressed request', async () => {
     const cloud = await startCloud({})
     const client = new CloudWatchClient({ ...cloud.clientConfig, requestMinCompressionSizeBytes: 0 })
-    await put(client, { Value: 1 })
+    await putMetrics(client, { Value: 1 })
     const { Metrics: listed } = await client.send(new ListMetricsCommand({ Namespace: 'Shop' }))
     expect(listed).toMatchObject([{ MetricName: 'Failures' }])
   })
 
-  it('records nothing when a part of it is refused', async () => {
+  it('records nothing when one datum is rejected', async () => {
     const cloud = await startCloud({})
     const client = new CloudWatchClient(cloud.clientConfig)
-    const refused = put(
+    const refused = putMetrics(
       client,
       { Value: 1 },
       { StatisticValues: { SampleCount: 1, Sum: 1, Minimum: 1, Maximum: 1 } },

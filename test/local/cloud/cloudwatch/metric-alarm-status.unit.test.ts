@@ -16,10 +16,10 @@ const SINGLE = {
   Threshold: 2,
 }
 
-/** Values by the minute after the alarm's creation. */
+/** The keys are minutes since the alarm was created. */
 type Values = Readonly<Record<number, readonly number[]>>
 
-function storeOf(values: Values, name = 'Failures', namespace = 'Shop'): MetricStore {
+function makeStore(values: Values, name = 'Failures', namespace = 'Shop'): MetricStore {
   const store = new MetricStore()
   for (const [minute, list] of Object.entries(values)) {
     const at = new Date(CREATED + Number(minute) * MINUTE + 10_000)
@@ -30,11 +30,11 @@ function storeOf(values: Values, name = 'Failures', namespace = 'Shop'): MetricS
 
 function statusAfter(minutes: number, properties: JsonRecord, values: Values, namespace?: string) {
   const alarm = metricAlarm(properties, { name: 'Alarm', arn: 'arn', createdAt: CREATED })
-  return metricAlarmStatus(alarm, storeOf(values, 'Failures', namespace), CREATED + minutes * MINUTE)
+  return metricAlarmStatus(alarm, makeStore(values, 'Failures', namespace), CREATED + minutes * MINUTE)
 }
 
 describe('an alarm on a metric', () => {
-  it('rings once the period of the data points is over, and says why', () => {
+  it('enters ALARM when the breaching period has ended, and gives the reason', () => {
     const values = { 0: [1], 1: [1, 1] }
     expect(statusAfter(0.5, SINGLE, values)).toMatchObject({ state: 'INSUFFICIENT_DATA', since: CREATED })
     expect(statusAfter(1.5, SINGLE, values)).toMatchObject({ state: 'OK', since: CREATED + MINUTE })
@@ -45,7 +45,7 @@ describe('an alarm on a metric', () => {
     })
   })
 
-  it('is quiet again, and tells since when', () => {
+  it('returns to OK, and reports since when', () => {
     const status = statusAfter(9, SINGLE, { 0: [5], 1: [5], 2: [0], 3: [0], 4: [1], 5: [0], 8: [1] })
     expect(status).toMatchObject({ state: 'OK', since: CREATED + 3 * MINUTE })
   })
@@ -55,14 +55,14 @@ describe('an alarm on a metric', () => {
     ['GreaterThanOrEqualToThreshold', [1, 2, 3], ['OK', 'ALARM', 'ALARM']],
     ['LessThanThreshold', [1, 2, 3], ['ALARM', 'OK', 'OK']],
     ['LessThanOrEqualToThreshold', [1, 2, 3], ['ALARM', 'ALARM', 'OK']],
-  ])('compares by %s', (ComparisonOperator, numbers, expected) => {
+  ])('compares with %s', (ComparisonOperator, numbers, expected) => {
     const states = numbers.map(
       (value) => statusAfter(1, { ...SINGLE, ComparisonOperator }, { 0: [value] }).state,
     )
     expect(states).toEqual(expected)
   })
 
-  it('takes data points to alarm, and numbers that the template wrote as text', () => {
+  it('honours DatapointsToAlarm, and accepts numbers written as strings', () => {
     const properties = {
       ...SINGLE,
       Period: '60',
@@ -74,34 +74,34 @@ describe('an alarm on a metric', () => {
     expect(statusAfter(4, properties, { 0: [2], 1: [0], 2: [2], 3: [0] }).state).toBe('OK')
   })
 
-  it('without data does as told', () => {
-    const of = (TreatMissingData: string) =>
+  it('follows TreatMissingData when there is no data', () => {
+    const stateWith = (TreatMissingData: string) =>
       statusAfter(20, { ...SINGLE, TreatMissingData }, { 0: [9] }).state
-    expect(of('missing')).toBe('INSUFFICIENT_DATA')
-    expect(of('notBreaching')).toBe('OK')
-    expect(of('breaching')).toBe('ALARM')
-    // The state that it had is found again.
-    expect(of('ignore')).toBe('ALARM')
+    expect(stateWith('missing')).toBe('INSUFFICIENT_DATA')
+    expect(stateWith('notBreaching')).toBe('OK')
+    expect(stateWith('breaching')).toBe('ALARM')
+    // The alarm keeps the state that it had while there was data.
+    expect(stateWith('ignore')).toBe('ALARM')
   })
 
-  it('on a metric of DynamoDB ignores missing data', () => {
+  it('always ignores missing data for a DynamoDB metric', () => {
     const properties = { ...SINGLE, Namespace: 'AWS/DynamoDB', TreatMissingData: 'notBreaching' }
     expect(statusAfter(20, properties, { 0: [9] }, 'AWS/DynamoDB').state).toBe('ALARM')
   })
 
-  it('looks every minute at a period of its own, which ends then, at whatever minute it began', () => {
+  it('is evaluated every minute over a sliding period', () => {
     const properties = { ...SINGLE, Period: 300, TreatMissingData: 'notBreaching' }
     const states = (values: Values): string =>
       Array.from({ length: 21 }, (_, minutes) => statusAfter(minutes + 1, properties, values).state[0]).join(
         '',
       )
-    // At the end of minute 5, minutes 0 to 4; later what was before stands in for periods without data.
+    // The period that ends at minute 5 covers minutes 0 to 4. Later, older data points fill in for empty periods.
     expect(states({ 4: [2] })).toBe('OOOOAAAAAAAAAAAAAAAOO')
     expect(states({ 1: [1], 5: [1], 8: [0], 13: [0], 18: [0] })).toBe('OOOOOAOOOOOOOOOOOOOOO')
     expect(states({ 0: [1], 5: [1] })).toBe('OOOOOOOOOOOOOOOOOOOOO')
   })
 
-  it('of more than a day looks every hour, on the hour', () => {
+  it('is evaluated on the hour if it covers more than a day', () => {
     const days = (EvaluationPeriods: number, minutes: number): string =>
       statusAfter(
         minutes,
@@ -118,7 +118,7 @@ describe('an alarm on a metric', () => {
     expect([1, 3 * 1_440, 3 * 1_440 + 1].map((minutes) => days(1, minutes))).toEqual(['ALARM', 'ALARM', 'OK'])
   })
 
-  it('of which the local cloud knows no threshold is never more than INSUFFICIENT_DATA', () => {
+  it('stays in INSUFFICIENT_DATA if it uses anomaly detection', () => {
     const { Threshold: _none, ...band } = {
       ...SINGLE,
       ComparisonOperator: 'GreaterThanUpperThreshold',
@@ -155,7 +155,7 @@ describe('an alarm on an expression', () => {
     ],
   }
 
-  it('compares what the expression gives', () => {
+  it('compares the result of the expression with the threshold', () => {
     expect(statusAfter(1, MATH, { 0: [1, 0, 0, 0] }).state).toBe('OK')
     expect(statusAfter(1, MATH, { 0: [1, 1, 1, 0] })).toMatchObject({
       state: 'ALARM',
@@ -164,13 +164,13 @@ describe('an alarm on an expression', () => {
   })
 })
 
-describe('the properties of an alarm', () => {
-  it('may not ask for windows of the wall clock', () => {
+describe('metricAlarm', () => {
+  it('rejects a wall-clock evaluation window', () => {
     const EvaluationWindow = { WallClockWindow: {} }
-    expect(read({ ...SINGLE, EvaluationWindow })).toThrow('Leave out `EvaluationWindow.WallClockWindow`')
+    expect(creating({ ...SINGLE, EvaluationWindow })).toThrow('Leave out `EvaluationWindow.WallClockWindow`')
   })
 
-  const read = (properties: JsonRecord) => () =>
+  const creating = (properties: JsonRecord) => () =>
     metricAlarm(properties, { name: 'Alarm', arn: 'arn', createdAt: CREATED })
 
   it.each([
@@ -179,7 +179,7 @@ describe('the properties of an alarm', () => {
     ['EvaluationPeriods', { EvaluationPeriods: undefined }],
     ['TreatMissingData', { TreatMissingData: 'hide' }],
     ['Metrics', { Metrics: [{ Id: 'a', Expression: '1', ReturnData: false }] }],
-  ])('are refused by the name of the one at fault: %s', (name, change) => {
-    expect(read({ ...SINGLE, ...change })).toThrow(`Expected \`${name}\` to be `)
+  ])('rejects an invalid %s, and names the property', (name, change) => {
+    expect(creating({ ...SINGLE, ...change })).toThrow(`Expected \`${name}\` to be `)
   })
 })

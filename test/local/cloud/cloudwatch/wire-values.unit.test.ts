@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { jsonInput } from '../../../../local/cloud/cloudwatch/cloudwatch-service.js'
 
-describe('input of the query protocol', () => {
-  it('gets the types of the JSON protocol', () => {
+describe('jsonInput', () => {
+  it('converts the strings of the query protocol to the types of the JSON protocol', () => {
     expect(
       jsonInput({
         StartTime: '2026-01-01T00:00:00Z',
@@ -42,7 +42,7 @@ describe('input of the query protocol', () => {
     })
   })
 
-  it('is left alone when it has them, or when a time cannot be read', () => {
+  it('leaves typed values and invalid times unchanged', () => {
     const input = { StartTime: 1, EndTime: 'noon', MetricData: [{ Value: 2, Timestamp: 3 }] }
     expect(jsonInput(input)).toEqual(input)
   })

@@ -10,45 +10,45 @@ import { Ledger } from '../../../../local/cloud/index.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
 import { CODE } from '../iam/function-with-role.js'
 import {
-  arrived,
-  bodies,
+  awsError,
   client,
   cloud,
+  deliveredBodies,
+  deliveredIds,
   EventBusArn,
   entry,
-  failure,
-  ids,
+  eventIds,
+  metricValues,
   put,
+  setUpCustomBus,
   source,
-  stored,
+  storedEvents,
   subscribe,
-  useCustomBus,
-  values,
 } from './running-bus.js'
 import { RESOURCES, sourceFilter } from './template.js'
 
-useCustomBus()
+setUpCustomBus()
 
-describe('publishing', () => {
-  it("reaches a template's subscriber at once, in the classic envelope", async () => {
+describe('PutEvents on a custom bus', () => {
+  it('delivers to a subscriber from the template immediately, in the classic envelope', async () => {
     await put({ ...entry('1'), Source: 'shop', Time: new Date('2026-01-02T03:04:05.678Z') }, entry('2'))
-    expect(bodies('Queue')).toMatchObject([
+    expect(deliveredBodies('Queue')).toMatchObject([
       { source: 'shop', 'detail-type': 'Placed', time: '2026-01-02T03:04:05Z' },
     ])
   })
 
-  it('drops a repeat within its group for five minutes after the first', async () => {
+  it('drops a duplicate within its group for five minutes', async () => {
     cloud.faults.inject({ service: 'events', kind: 'lost-answer', resource: 'Bus', times: 1 })
     await expect(put(entry('1'))).rejects.toThrow()
     await cloud.clock.advance('4m')
     expect(await put(entry('1'), entry('1', 'b'))).toEqual(['DEDUPLICATED', 'PUBLISHED'])
-    expect(stored()).toHaveLength(2)
+    expect(storedEvents()).toHaveLength(2)
     expect(cloud.deduplicatedEvents()).toMatchObject([{ busName: 'orders', deduplicationId: '1' }])
     await cloud.clock.advance('1m')
     expect(await put(entry('1'))).toEqual(['PUBLISHED'])
   })
 
-  it('does not remember an entry that failed', async () => {
+  it('does not treat the retry of a failed entry as a duplicate', async () => {
     cloud.faults.inject({
       service: 'eventsv2',
       operation: 'PutEvents',
@@ -73,19 +73,19 @@ describe('publishing', () => {
   })
 
   it.each([
-    ['101 entries', () => ids(100).map((id) => entry(id))],
+    ['101 entries', () => eventIds(100).map((id) => entry(id))],
     ['an ID of 129 characters', () => [entry('x'.repeat(129))]],
     ['more than 1 MiB', () => [entry('2', 'a', 'x'.repeat(1024 * 1024))]],
-  ])('fails as a whole for %s', async (_, others) => {
-    await expect(put(entry('1'), ...others())).rejects.toMatchObject(failure('InvalidInputException', 400))
-    expect(stored()).toEqual([])
+  ])('rejects the whole request for %s', async (_, others) => {
+    await expect(put(entry('1'), ...others())).rejects.toMatchObject(awsError('InvalidInputException', 400))
+    expect(storedEvents()).toEqual([])
   })
 
-  it("fails as a whole if the bus's policy denies one entry", async () => {
+  it("rejects the whole request if the bus's policy denies one entry", async () => {
     await expect(put(entry('1'), { ...entry('2'), Source: 'guarded' })).rejects.toMatchObject(
-      failure('AccessDeniedException', 403),
+      awsError('AccessDeniedException', 403),
     )
-    expect(stored()).toEqual([])
+    expect(storedEvents()).toEqual([])
   })
 
   it('reports a missing bus and a throttled call', async () => {
@@ -93,13 +93,13 @@ describe('publishing', () => {
       EventBusArn: `${EventBusArn.slice(0, -1)}z`,
       Entries: [entry('1')],
     })
-    await expect(client.send(missing)).rejects.toMatchObject(failure('ResourceNotFoundException', 404))
+    await expect(client.send(missing)).rejects.toMatchObject(awsError('ResourceNotFoundException', 404))
     cloud.faults.inject({ service: 'eventsv2', kind: 'throttle' })
-    await expect(put(entry('1'))).rejects.toMatchObject(failure('ThrottlingException', 429))
-    expect(await values('PublishEventsApproximateThrottledCallCount')).toEqual([1])
+    await expect(put(entry('1'))).rejects.toMatchObject(awsError('ThrottlingException', 429))
+    expect(await metricValues('PublishEventsApproximateThrottledCallCount')).toEqual([1])
   })
 
-  it("needs events:PutEvents and the bus's key", async () => {
+  it("needs events:PutEvents and access to the bus's key", async () => {
     const publisher = new EventBridgeV2Client(await cloud.clientConfigAs('Publisher'))
     onTestFinished(() => publisher.destroy())
     const send = () => publisher.send(new PutEventsCommand({ EventBusArn, Entries: [entry('1')] }))
@@ -114,7 +114,7 @@ describe('publishing', () => {
       Condition: { StringEquals: { 'kms:EncryptionContext:aws:events:event-busv2:arn': EventBusArn } },
     })
     await send()
-    expect(stored()).toHaveLength(1)
+    expect(storedEvents()).toHaveLength(1)
   })
 })
 
@@ -130,15 +130,15 @@ describe('a subscriber', () => {
     ])
   })
 
-  it('misses events for 30 seconds if it is created later', async () => {
+  it('misses events for the first 30 seconds if it is created after the start', async () => {
     await subscribe('Queue', {}, 0)
     await put(entry('missed'))
     await cloud.clock.advance('30s')
     await put(entry('seen'))
-    expect(arrived('Queue')).toEqual(['seen'])
+    expect(deliveredIds('Queue')).toEqual(['seen'])
   })
 
-  it('gets all that is retained if it starts at the horizon', async () => {
+  it('receives all retained events if it starts at the horizon', async () => {
     await put(entry('expired'))
     await cloud.clock.advance('23h')
     await put(entry('old'))
@@ -154,7 +154,7 @@ describe('a subscriber', () => {
     )
     await put(entry('new'))
     await cloud.clock.advance('30s')
-    expect(bodies('Fifo').map(({ SystemMetadata }) => SystemMetadata)).toMatchObject([
+    expect(deliveredBodies('Fifo').map(({ SystemMetadata }) => SystemMetadata)).toMatchObject([
       { DeduplicationId: 'old', 'aws:DeliveryType': 'REPLAY' },
       { DeduplicationId: 'new', 'aws:DeliveryType': 'LIVE' },
     ])
@@ -170,18 +170,18 @@ describe('a subscriber', () => {
       entries: [0],
       times: 1,
     })
-    await put(...ids(25).map((id) => entry(id)))
-    expect(arrived('Queue')).not.toEqual(arrived('Queue').sort())
+    await put(...eventIds(25).map((id) => entry(id)))
+    expect(deliveredIds('Queue')).not.toEqual(deliveredIds('Queue').sort())
     await cloud.clock.advance('1m')
     expect(
       ledger
         .arrivals()
         .map(({ eventId }) => eventId)
         .sort(),
-    ).toEqual(ids(25))
+    ).toEqual(eventIds(25))
   })
 
-  it('holds up every group behind a failing call if it is FIFO', async () => {
+  it('blocks every group while a call keeps failing if it is FIFO', async () => {
     const arn = await subscribe('Fifo', {
       RetryPolicy: { MaxRetryAttempts: 185, MaxEventAgeInSeconds: 3600 },
     })
@@ -192,13 +192,13 @@ describe('a subscriber', () => {
       entries: ({ MessageDeduplicationId }) => MessageDeduplicationId === 'stuck',
     })
     await put(entry('stuck'))
-    await put(...ids(25).map((id) => entry(id, 'b')))
+    await put(...eventIds(25).map((id) => entry(id, 'b')))
     await cloud.clock.advance('7m')
-    expect(arrived('Fifo')).toEqual([])
-    expect(Math.max(...(await values('ApproximateBacklogAge', arn)))).toBeGreaterThan(300_000)
+    expect(deliveredIds('Fifo')).toEqual([])
+    expect(Math.max(...(await metricValues('ApproximateBacklogAge', arn)))).toBeGreaterThan(300_000)
     cloud.faults.clear()
     await cloud.clock.advance('10m')
-    expect(arrived('Fifo')).toEqual(['stuck', ...ids(25)])
+    expect(deliveredIds('Fifo')).toEqual(['stuck', ...eventIds(25)])
   })
 
   it.each([
@@ -212,17 +212,17 @@ describe('a subscriber', () => {
     await put(entry('waiting'))
     cloud.faults.clear()
     await cloud.clock.advance('1h')
-    expect(arrived('Fifo')).toEqual([])
+    expect(deliveredIds('Fifo')).toEqual([])
     await client.send(new UpdateSubscriberCommand({ SubscriberArn, State: 'RUNNING', ResumePosition }))
     await put(entry('new'))
-    expect(arrived('Fifo')).toEqual(expected)
+    expect(deliveredIds('Fifo')).toEqual(expected)
   })
 
   it('forwards to a classic bus', async () => {
     await subscribe('Classic')
     const detailText = '{"id":9007199254740993,"detail":1}'
     await put({ ...entry('1'), Detail: detailText })
-    expect(stored()).toMatchObject([{ busName: 'orders' }, { busName: 'classic', detailText }])
+    expect(storedEvents()).toMatchObject([{ busName: 'orders' }, { busName: 'classic', detailText }])
   })
 })
 
@@ -230,29 +230,29 @@ describe('an event that cannot be delivered', () => {
   it.each([
     ['ACCESS_DENIED', 'Forbidden', 1],
     ['REQUEST_TOO_LARGE', 'Queue', 50_000],
-  ])('is retried, then named in a record without its payload: %s', async (errorCode, queue, repeats) => {
+  ])('is retried, then dead-lettered without its payload: %s', async (errorCode, queue, repeats) => {
     await subscribe(queue)
     await put(entry('1', 'a', 'secret'.repeat(repeats)))
     await cloud.clock.advance('5m')
-    expect(bodies('Dead')).toMatchObject([
+    expect(deliveredBodies('Dead')).toMatchObject([
       { errorCode, retryAttempts: 5, failedMessages: [{ deduplicationId: '1' }] },
     ])
-    expect(JSON.stringify(bodies('Dead'))).not.toContain('secret')
+    expect(JSON.stringify(deliveredBodies('Dead'))).not.toContain('secret')
   })
 
-  it('gets one record for each group from a FIFO subscriber', async () => {
+  it('is dead-lettered in one record per group by a FIFO subscriber', async () => {
     await subscribe('Fifo', { RetryPolicy: { MaxRetryAttempts: 0 } })
     cloud.faults.inject({ service: 'sqs', resource: 'Fifo', kind: 'throttle' })
     await put(entry('1'), entry('2', 'b'), entry('3'))
-    expect(bodies('FifoDead').map(({ failedMessages }) => failedMessages.length)).toEqual([2, 1])
+    expect(deliveredBodies('FifoDead').map(({ failedMessages }) => failedMessages.length)).toEqual([2, 1])
   })
 
   it('is lost if a FIFO queue rejects its group ID, and fails the rest of its batch', async () => {
     const arn = await subscribe('Fifo', { RetryPolicy: { MaxRetryAttempts: 0 } })
     await put(entry('1', 'with space'), entry('2'))
-    expect(arrived('Fifo')).toEqual([])
-    expect(bodies('FifoDead')).toMatchObject([{ failedMessages: [{ deduplicationId: '2' }] }])
-    expect(await values('OnFailureDestinationFailed', arn)).toEqual([1])
+    expect(deliveredIds('Fifo')).toEqual([])
+    expect(deliveredBodies('FifoDead')).toMatchObject([{ failedMessages: [{ deduplicationId: '2' }] }])
+    expect(await metricValues('OnFailureDestinationFailed', arn)).toEqual([1])
   })
 
   it('is lost if its FIFO dead-letter queue lacks content-based deduplication', async () => {
@@ -262,7 +262,7 @@ describe('an event that cannot be delivered', () => {
     })
     cloud.faults.inject({ service: 'sqs', resource: 'Fifo', kind: 'throttle' })
     await put(entry('1'))
-    expect(await values('OnFailureDestinationFailed', arn)).toEqual([1])
+    expect(await metricValues('OnFailureDestinationFailed', arn)).toEqual([1])
   })
 
   it('is dropped if there is no dead-letter queue', async () => {
@@ -271,7 +271,7 @@ describe('an event that cannot be delivered', () => {
       RetryPolicy: { MaxRetryAttempts: 0 },
     })
     await put(entry('1'))
-    expect(await values('EventsDropped', arn)).toEqual([1])
+    expect(await metricValues('EventsDropped', arn)).toEqual([1])
   })
 })
 
@@ -296,7 +296,7 @@ describe('a deployment', () => {
       Subscriber: changed(Subscriber, { FilterConfiguration: sourceFilter('guarded') }),
     })
     await put({ ...entry('1'), Source: 'guarded' })
-    expect(arrived('Queue')).toEqual(['1'])
+    expect(deliveredIds('Queue')).toEqual(['1'])
     expect(await client.send(new DescribeEventBusCommand({ EventBusArn }))).toMatchObject({
       StorageConfiguration,
     })
@@ -310,7 +310,7 @@ describe('a deployment', () => {
     await put(entry('missed'))
     await cloud.clock.advance('30s')
     await put(entry('seen'))
-    expect(arrived('Queue')).toEqual(['seen'])
+    expect(deliveredIds('Queue')).toEqual(['seen'])
   })
 
   it.each([
@@ -329,12 +329,12 @@ describe('a deployment', () => {
         }),
       },
     ],
-  ])('fails and rolls back: %s', async (message, more) => {
+  ])('rolls back with an error that mentions "%s"', async (message, more) => {
     await expect(deploy({ ...RESOURCES, ...more })).rejects.toThrow(new RegExp(`${message}.*was rolled back`))
     expect((await client.send(new ListSubscribersCommand({}))).Subscribers).toHaveLength(1)
   })
 
-  it('creates subscribers whose target or bus does not run here', async () => {
+  it('creates subscribers whose target or bus does not run locally', async () => {
     await deploy({
       ...RESOURCES,
       Machine: { Type: 'AWS::StepFunctions::StateMachine' },

@@ -13,8 +13,8 @@ import { sourceFilter } from './template.js'
 
 const INVOKE = { TargetArn: 'arn:aws:sqs:us-east-1:000000000000:queue', RoleArn: 'role' }
 
-/** A bus whose clock stands still, behind a gateway that the SDK calls without a connection. */
-function frozenBus() {
+/** A bus with a frozen clock. The SDK calls its gateway in memory, without a connection. */
+function setUp() {
   const time = { now: 1_000_900 }
   const activity = new Activity()
   const common = {
@@ -53,8 +53,8 @@ function frozenBus() {
   return { time, put, subscribe }
 }
 
-it('throttles one group, entry by entry, at 1,500 units in any second', async () => {
-  const { time, put } = frozenBus()
+it('PutEvents throttles the entries of a group above 1,500 units in any second', async () => {
+  const { time, put } = setUp()
   await put('busy', 999)
   time.now += 999
   expect(await put('busy', 500, 499, 1)).toEqual(['Rate exceeded.', 'PUBLISHED', 'Rate exceeded.'])
@@ -89,18 +89,18 @@ describe('a subscriber', () => {
       'cannot evaluate',
       { InvokeConfiguration: { ...INVOKE, SqsParameters: { MessageGroupId: '{% $now() %}' } } },
     ],
-  ])('is rejected with a message that says %s', (message, settings) => {
-    expect(() => frozenBus().subscribe(settings)).toThrow(message)
+  ])('is rejected with an error that mentions %s', (message, settings) => {
+    expect(() => setUp().subscribe(settings)).toThrow(message)
   })
 
   it('may filter on a field that is called wildcard', () => {
     expect(() =>
-      frozenBus().subscribe(filters('DATA', { $or: [{ a: [1] }, { b: [1] }], detail: { wildcard: ['a'] } })),
+      setUp().subscribe(filters('DATA', { $or: [{ a: [1] }, { b: [1] }], detail: { wildcard: ['a'] } })),
     ).not.toThrow()
   })
 
   it('may change its filters 24 times a day', () => {
-    const { time, subscribe } = frozenBus()
+    const { time, subscribe } = setUp()
     const subscriber = subscribe({})
     const change = (source: number): void =>
       subscriber.update({

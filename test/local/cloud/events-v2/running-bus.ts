@@ -18,12 +18,12 @@ let assembly: WrittenAssembly
 export let cloud: LocalCloud
 export let client: EventBridgeV2Client
 export let EventBusArn: string
-/** Each test has its own source, and sees only the calls that were made since it began. */
+/** Each test uses a different source, and sees only the calls that were made since it began. */
 export let source = 'test0'
 let firstCall = 0
 
 /** Starts one local cloud for the calling test file. */
-export function useCustomBus(): void {
+export function setUpCustomBus(): void {
   beforeAll(async () => {
     assembly = await writeAssembly({ stacks: { Shop: { template: { Resources: RESOURCES } } }, assets: CODE })
     cloud = await startEnforcedCloud({ assembly: assembly.directory, seed: 1 })
@@ -81,7 +81,7 @@ export async function subscribe(target: string, more: Partial<CreateSubscriberRe
   return SubscriberArn
 }
 
-export function bodies(queue: string) {
+export function deliveredBodies(queue: string) {
   const calls = cloud
     .calls()
     .slice(firstCall)
@@ -89,12 +89,14 @@ export function bodies(queue: string) {
   return calls.flatMap(sentMessages).map(({ MessageBody }) => JSON.parse(String(MessageBody)))
 }
 
-export const arrived = (queue: string): string[] => bodies(queue).map(({ detail }) => detail.metadata.eventId)
-export const stored = () => cloud.events().filter(({ envelope }) => envelope['source'] === source)
-export const ids = (length: number): string[] => Array.from({ length }, (_, index) => String(100 + index))
-export const failure = (name: string, httpStatusCode: number) => ({ name, $metadata: { httpStatusCode } })
+export const deliveredIds = (queue: string): string[] =>
+  deliveredBodies(queue).map(({ detail }) => detail.metadata.eventId)
+export const storedEvents = () => cloud.events().filter(({ envelope }) => envelope['source'] === source)
+export const eventIds = (length: number): string[] =>
+  Array.from({ length }, (_, index) => String(100 + index))
+export const awsError = (name: string, httpStatusCode: number) => ({ name, $metadata: { httpStatusCode } })
 
-export async function values(name: string, subscriberArn?: string): Promise<number[]> {
+export async function metricValues(name: string, subscriberArn?: string): Promise<number[]> {
   const id = (arn: string): string => arn.split('/').slice(1).join('/')
   const dimensions = {
     EventBus: id(EventBusArn),

@@ -1,5 +1,5 @@
 import type { FilterConfiguration, SqsParameters } from '@aws-sdk/client-eventbridgev2'
-import { functionOf, trust } from '../iam/function-with-role.js'
+import { functionWithRole, trustPolicy } from '../iam/function-with-role.js'
 
 export const BY_GROUP: SqsParameters = {
   MessageGroupId: '{% $events.SystemMetadata.EventGroupId %}',
@@ -53,7 +53,7 @@ export const RESOURCES = {
   FifoDeadById: resource('SQS::Queue', { FifoQueue: true }),
   Classic: resource('Events::EventBus', { Name: 'classic' }),
   Delivery: resource('IAM::Role', {
-    AssumeRolePolicyDocument: trust('events.amazonaws.com'),
+    AssumeRolePolicyDocument: trustPolicy('events.amazonaws.com'),
     Policies: [
       {
         PolicyDocument: {
@@ -66,6 +66,6 @@ export const RESOURCES = {
       },
     ],
   }),
-  PublisherRole: resource('IAM::Role', { AssumeRolePolicyDocument: trust('lambda.amazonaws.com') }),
-  Publisher: functionOf(arnOf('PublisherRole')),
+  PublisherRole: resource('IAM::Role', { AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com') }),
+  Publisher: functionWithRole(arnOf('PublisherRole')),
 }

@@ -32,7 +32,7 @@ function eventAt(ingestedAt: number, detail: string): AcceptedEvent {
   })
 }
 
-it('an archive that nobody looks at does not keep events past its retention', async () => {
+it('an archive frees expired events even if it is never read', async () => {
   let now = 0
   const archives = new Archives(
     () => now,
@@ -48,7 +48,7 @@ it('an archive that nobody looks at does not keep events past its retention', as
   expect(archives.sizeOf(ARCHIVE).eventCount).toBe(1)
 })
 
-it('an archive keeps the text of an event, which a replay makes the whole event of again', async () => {
+it('an archive keeps only the text of an event, and a replay rebuilds the event from it', async () => {
   const archives = new Archives(
     () => 5000,
     () => 0,

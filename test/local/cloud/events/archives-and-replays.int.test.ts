@@ -44,7 +44,7 @@ const RESOURCES = {
   },
 }
 
-interface World {
+interface Setup {
   readonly cloud: LocalCloud
   readonly client: EventBridgeClient
   readonly put: (type: string, Time?: Date) => Promise<void>
@@ -53,7 +53,7 @@ interface World {
   readonly bodies: (queue: string) => Promise<readonly Readonly<Record<string, unknown>>[]>
 }
 
-async function start(seed?: number): Promise<World> {
+async function setUp(seed?: number): Promise<Setup> {
   const cloud = await startCloud(RESOURCES, seed === undefined ? {} : { seed })
   const client = new EventBridgeClient({ ...cloud.clientConfig, maxAttempts: 1 })
   return {
@@ -83,8 +83,8 @@ async function start(seed?: number): Promise<World> {
 }
 
 describe('a replay', () => {
-  it('sends the events to the bus again, with its name, and is not archived itself', async () => {
-    const { cloud, client, put, replay, state, bodies } = await start()
+  it("sends the events to the bus again with the replay's name, and does not archive them again", async () => {
+    const { cloud, client, put, replay, state, bodies } = await setUp()
     await put('Placed')
     const [original] = await bodies('First')
     await bodies('Second')
@@ -114,8 +114,8 @@ describe('a replay', () => {
     })
   })
 
-  it('goes to the chosen rules only, and takes the events of its time range only', async () => {
-    const { cloud, put, replay, bodies } = await start()
+  it('sends only the events in its time range, and only to the selected rules', async () => {
+    const { cloud, put, replay, bodies } = await setUp()
     const noon = Date.parse('2026-05-01T12:00:00Z')
     for (const minute of [-1, 0, 5, 6]) await put(`minute ${minute}`, new Date(noon + minute * 60_000))
     await bodies('First')
@@ -131,9 +131,9 @@ describe('a replay', () => {
     expect(await bodies('Second')).toEqual([])
   })
 
-  it('takes minute by minute, in any order within one, the same for the same seed', async () => {
+  it('sends events minute by minute, shuffled within each minute by the seed', async () => {
     const order = async (seed: number): Promise<readonly unknown[]> => {
-      const { cloud, put, replay } = await start(seed)
+      const { cloud, put, replay } = await setUp(seed)
       const noon = Date.parse('2026-05-01T12:00:00Z')
       for (const second of [61, 62, 63, 64, 65, 1, 2, 3, 4, 5]) {
         await put(`${second}`, new Date(noon + second * 1000))
@@ -151,8 +151,8 @@ describe('a replay', () => {
     expect(await order(7)).toEqual(first)
   })
 
-  it('misses what has not arrived in the archive yet: that may take ten minutes', async () => {
-    const { cloud, client, put, replay } = await start(1)
+  it('misses events that have not reached the archive yet, which can take ten minutes', async () => {
+    const { cloud, client, put, replay } = await setUp(1)
     for (let count = 0; count < 20; count += 1) await put('Placed')
     await replay()
     await cloud.clock.advance('15s')
@@ -166,7 +166,7 @@ describe('a replay', () => {
   })
 
   it('can be cancelled while it runs', async () => {
-    const { cloud, client, put, replay, state } = await start()
+    const { cloud, client, put, replay, state } = await setUp()
     const noon = Date.parse('2026-05-01T12:00:00Z')
     for (const minute of [0, 1, 2, 3]) await put('Placed', new Date(noon + minute * 60_000))
     await cloud.clock.advance('10m')
@@ -183,8 +183,8 @@ describe('a replay', () => {
     })
   })
 
-  it('is listed, and forgotten after 90 days', async () => {
-    const { cloud, client, replay, state } = await start()
+  it('is listed, and removed after 90 days', async () => {
+    const { cloud, client, replay, state } = await setUp()
     await replay({ ReplayName: 'one' })
     await cloud.clock.advance('1h')
     await replay({ ReplayName: 'two' })
@@ -220,14 +220,14 @@ describe('a replay', () => {
     ],
     [{ ReplayName: 'a b' }, 'ValidationException', "'a b' at 'replayName'"],
     [{ ReplayName: 'taken' }, 'ResourceAlreadyExistsException', 'Replay taken already exists.'],
-  ])('%j is refused', async (change, name, message) => {
-    const { replay } = await start()
+  ])('is rejected with %j', async (change, name, message) => {
+    const { replay } = await setUp()
     await replay({ ReplayName: 'taken' })
     await expect(replay(change)).rejects.toMatchObject({ name, message: expect.stringContaining(message) })
   })
 
-  it('is one of ten at most', async () => {
-    const { cloud, replay } = await start()
+  it('is rejected while ten others are running', async () => {
+    const { cloud, replay } = await setUp()
     for (let count = 0; count < 10; count += 1) await replay({ ReplayName: `r${count}` })
     await expect(replay({ ReplayName: 'r10' })).rejects.toMatchObject({ name: 'LimitExceededException' })
     await cloud.clock.advance('1m')
@@ -236,8 +236,8 @@ describe('a replay', () => {
 })
 
 describe('an archive', () => {
-  it('keeps what its pattern matches, as long as its retention says', async () => {
-    const { cloud, client, put } = await start()
+  it('keeps the events that match its pattern until their retention ends', async () => {
+    const { cloud, client, put } = await setUp()
     await client.send(
       new CreateArchiveCommand({
         ArchiveName: 'placed',
@@ -259,7 +259,7 @@ describe('an archive', () => {
   })
 
   it('is described, changed, listed and deleted', async () => {
-    const { client } = await start()
+    const { client } = await setUp()
     const created = await client.send(
       new CreateArchiveCommand({ ArchiveName: 'more', EventSourceArn: BUS, Description: 'More' }),
     )
@@ -297,8 +297,8 @@ describe('an archive', () => {
     [{ EventPattern: `{"a":["${'x'.repeat(2048)}"]}` }, 'LimitExceededException', 'the quota is 2048'],
     [{ ArchiveName: 'x'.repeat(49) }, 'ValidationException', "at 'archiveName'"],
     [{ RetentionDays: -1 }, 'ValidationException', "'-1' at 'retentionDays'"],
-  ])('%j is refused', async (change, name, message) => {
-    const { client } = await start()
+  ])('is rejected with %j', async (change, name, message) => {
+    const { client } = await setUp()
     const input = { ArchiveName: 'new', EventSourceArn: BUS, ...change }
     await expect(client.send(new CreateArchiveCommand(input))).rejects.toMatchObject({
       name,

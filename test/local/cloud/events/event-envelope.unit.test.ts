@@ -6,12 +6,12 @@ import { ACCOUNT, recordingEnvironment } from './fixture/recording-environment.j
 
 const DETAIL = ' { "z": 1.0, "a": 1e2, "big": 9007199254740993, "é": "\\u00e9" } '
 
-it('puts the entry into the envelope of EventBridge', async () => {
+it('PutEvents wraps each entry in the EventBridge envelope', async () => {
   const clock = new ManualClock(Date.parse('2026-03-04T05:06:07.890Z'))
   const environment = recordingEnvironment(clock)
   const { service, stop } = createEventsService(environment)
   const entry = { Source: 'shop', DetailType: 'Placed', Detail: DETAIL }
-  const answer = await callAction(service, 'PutEvents', {
+  const response = await callAction(service, 'PutEvents', {
     Entries: [entry, { ...entry, Time: 1_700_000_000.5, Resources: ['arn:a', 'arn:b'] }],
   })
   await stop()
@@ -23,7 +23,7 @@ it('puts the entry into the envelope of EventBridge', async () => {
     region: 'us-east-1',
     detail: JSON.parse(DETAIL),
   }
-  const [first, second] = Object(answer['Entries'])
+  const [first, second] = Object(response['Entries'])
   expect(environment.events).toEqual([
     {
       busName: 'default',
@@ -44,7 +44,7 @@ it('puts the entry into the envelope of EventBridge', async () => {
   expect(first.EventId).not.toBe(second.EventId)
 })
 
-it('answers success for a bus that does not exist, and the event is gone', async () => {
+it('PutEvents reports success for a bus that does not exist, and drops the event', async () => {
   const environment = recordingEnvironment()
   const { service } = createEventsService(environment)
   const entry = { Source: 'shop', DetailType: 'Placed', Detail: '{}' }
@@ -56,10 +56,10 @@ it('answers success for a bus that does not exist, and the event is gone', async
     arn('us-east-1', '111111111111', 'default'),
     arn('eu-west-1', ACCOUNT, 'default'),
   ]
-  const answer = await callAction(service, 'PutEvents', {
+  const response = await callAction(service, 'PutEvents', {
     Entries: names.map((EventBusName) => ({ ...entry, EventBusName })),
   })
-  expect(answer).toEqual({
+  expect(response).toEqual({
     FailedEntryCount: 0,
     Entries: names.map(() => ({ EventId: expect.any(String) })),
   })

@@ -56,7 +56,7 @@ describe('buses', () => {
     })
   })
 
-  it('have a policy that can be replaced, and removed in part or whole', async () => {
+  it('have a policy that can be replaced, and removed partly or completely', async () => {
     const policy = (...ids: string[]): string =>
       JSON.stringify({ Version: '2012-10-17', Statement: ids.map((Sid) => ({ Sid, Effect: 'Allow' })) })
     const current = async (): Promise<unknown> => (await client.send(new DescribeEventBusCommand({}))).Policy
@@ -72,7 +72,7 @@ describe('buses', () => {
     expect(await current()).toBeUndefined()
   })
 
-  it('have a default that always exists', async () => {
+  it('include a default bus that cannot be deleted or created', async () => {
     expect(await client.send(new DescribeEventBusCommand({}))).toMatchObject({ Name: 'default' })
     await expect(client.send(new DeleteEventBusCommand({ Name: 'default' }))).rejects.toMatchObject({
       name: 'ValidationException',
@@ -142,14 +142,14 @@ describe('rules', () => {
       'LimitExceededException',
       'the quota is 2048',
     ],
-  ])('%j is refused', async (input, name, message) => {
+  ])('PutRule rejects %j', async (input, name, message) => {
     await expect(client.send(new PutRuleCommand(input))).rejects.toMatchObject({
       name,
       message: expect.stringContaining(message),
     })
   })
 
-  it('tests a pattern', async () => {
+  it('TestEventPattern matches an event against a pattern, and rejects an invalid event', async () => {
     const event = {
       id: '1',
       account: '1',
@@ -194,7 +194,7 @@ describe('targets', () => {
     expect(await list()).toEqual([])
   })
 
-  it('are five at most', async () => {
+  it('are limited to five per rule', async () => {
     await put(...[1, 2, 3, 4, 5].map((n) => ({ ...target, Id: `t${n}` })))
     await expect(put({ ...target, Id: 't6' })).rejects.toMatchObject({ name: 'LimitExceededException' })
     await put({ ...target, Id: 't5', Input: '{}' })
@@ -222,7 +222,7 @@ describe('targets', () => {
     ],
     [{ InputTransformer: { InputTemplate: '"<x>"' } }, 'contains invalid placeholder x.'],
     [{ Arn: BUS_ARN, InputPath: '$.detail' }, 'Target t is an event bus'],
-  ])('%j is refused, and nothing is put', async (change, message) => {
+  ])('PutTargets rejects %j, and adds no target', async (change, message) => {
     await expect(put({ ...target, Id: 'good' }, { ...target, ...change })).rejects.toMatchObject({
       name: 'ValidationException',
       message: expect.stringContaining(message.replace('targets.1', 'targets.2')),
@@ -230,7 +230,7 @@ describe('targets', () => {
     expect(await list()).toEqual([])
   })
 
-  it('need a rule', async () => {
+  it('PutTargets fails when the rule does not exist', async () => {
     await expect(client.send(new PutTargetsCommand({ Rule: 'x', Targets: [target] }))).rejects.toMatchObject({
       name: 'ResourceNotFoundException',
       message: 'Rule x does not exist on EventBus default.',
@@ -238,14 +238,14 @@ describe('targets', () => {
   })
 })
 
-it('PutEvents answers 200 entry by entry, in order', async () => {
+it('PutEvents responds with 200 and one result per entry, in order', async () => {
   const entry = { Source: 'shop', DetailType: 'Placed', Detail: '{}', Time: new Date('2020-01-01T00:00:00Z') }
-  const answer = await client.send(
+  const response = await client.send(
     new PutEventsCommand({
       Entries: [entry, { ...entry, Detail: 'x' }, { ...entry, Source: 'aws.x' }, entry],
     }),
   )
-  expect(answer).toMatchObject({
+  expect(response).toMatchObject({
     $metadata: { httpStatusCode: 200 },
     FailedEntryCount: 2,
     Entries: [

@@ -28,7 +28,7 @@ const describeRule = (Name: string, EventBusName?: string): Promise<Properties> 
 
 const PATTERN = { source: ['shop'], detail: { n: [{ numeric: ['>', 1] }] } }
 
-it('a bus: Ref is its name', async () => {
+it('Ref of a bus returns its name', async () => {
   const bus = await provision('EventBus', { Name: 'orders', Description: 'All orders' })
   const Arn = 'arn:aws:events:us-east-1:000000000000:event-bus/orders'
   expect(bus).toMatchObject({ ref: 'orders', attributes: { Arn, Name: 'orders' } })
@@ -41,7 +41,7 @@ it('a bus: Ref is its name', async () => {
   )
 })
 
-it('a bus: what has no effect is told in a warning', async () => {
+it('a bus property that has no local effect causes a warning', async () => {
   await provision('EventBus', { Name: 'orders', LogConfig: { Level: 'INFO' } })
   expect(environment.warnings).toEqual([
     'Thing (AWS::Events::EventBus): LogConfig has no effect in the local cloud.',
@@ -51,7 +51,7 @@ it('a bus: what has no effect is told in a warning', async () => {
 describe('a rule', () => {
   const queue = { Id: 'Target0', Arn: 'arn:aws:sqs:us-east-1:000000000000:q', InputPath: '$.detail' }
 
-  it('of the default bus: Ref is its name', async () => {
+  it('returns its name as Ref on the default bus', async () => {
     const rule = await provision('Rule', { EventPattern: PATTERN, State: 'DISABLED', Targets: [queue] })
     expect(rule).toMatchObject({
       ref: 'Stack-Thing-1',
@@ -67,7 +67,7 @@ describe('a rule', () => {
     await expect(describeRule('Stack-Thing-1')).rejects.toThrow(/does not exist/)
   })
 
-  it('of another bus: Ref is bus|rule, whether the bus is given by name or ARN', async () => {
+  it('returns bus|rule as Ref on another bus, given by name or by ARN', async () => {
     const bus = await provision('EventBus', { Name: 'orders' })
     for (const EventBusName of ['orders', bus.attributes['Arn']]) {
       const rule = await provision('Rule', {
@@ -83,7 +83,7 @@ describe('a rule', () => {
     expect(await describeRule('placed', 'orders')).toMatchObject({ State: 'ENABLED' })
   })
 
-  it('with a generated name that is too long gets a unique shorter one', async () => {
+  it('gets a unique shorter name if the generated one is too long', async () => {
     const refs = await Promise.all(
       ['a', 'b'].map(
         async (end) => (await provision('Rule', { EventPattern: PATTERN }, `${'x'.repeat(70)}${end}`)).ref,
@@ -93,12 +93,12 @@ describe('a rule', () => {
     for (const ref of refs) expect(ref).toMatch(/^x{51}-[0-9a-f]{12}$/)
   })
 
-  it('with a schedule needs no pattern', async () => {
+  it('needs no pattern if it has a schedule', async () => {
     await provision('Rule', { ScheduleExpression: 'rate(1 minute)' })
     expect(await describeRule('Stack-Thing-1')).toMatchObject({ ScheduleExpression: 'rate(1 minute)' })
   })
 
-  it('with an invalid target is refused', async () => {
+  it('is rejected if a target is invalid', async () => {
     const target = { Id: 't', Arn: 'stateMachine:m' }
     await expect(provision('Rule', { EventPattern: PATTERN, Targets: [target] })).rejects.toThrow(
       /stateMachine:m/,
@@ -106,7 +106,7 @@ describe('a rule', () => {
   })
 })
 
-it('a bus policy is kept in both its forms', async () => {
+it('a bus policy can be a Statement, or an Action with a Principal', async () => {
   const Statement = { Sid: 'one', Effect: 'Allow', Principal: '*', Action: 'events:PutEvents', Resource: '*' }
   const policy = await provision('EventBusPolicy', { StatementId: 'one', Statement })
   await provision('EventBusPolicy', {
@@ -132,7 +132,7 @@ it('a bus policy is kept in both its forms', async () => {
   await expect(provision('EventBusPolicy', { StatementId: 'three' })).rejects.toThrow(/to have a `Statement`/)
 })
 
-it('an archive: Ref is its name', async () => {
+it('Ref of an archive returns its name', async () => {
   const SourceArn = 'arn:aws:events:us-east-1:000000000000:event-bus/default'
   const archive = await provision(
     'Archive',

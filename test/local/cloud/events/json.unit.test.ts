@@ -5,8 +5,8 @@ import { compileJsonPath, type JsonNode, scanJson } from '../../../../local/clou
 const SOURCE =
   '{ "a": {"n": 1.0, "e": 1e2, "s": "\\u00e9\\"}", "list": [ {"id": 1}, {"id": "x"}, [] ]},"b-c_d/e":null }'
 
-describe('scanning', () => {
-  it('gives every value its own text', () => {
+describe('scanJson', () => {
+  it('keeps the source text of every value', () => {
     const check = (node: JsonNode, value: unknown): void => {
       expect(JSON.parse(node.text)).toEqual(value)
       if (node.kind === 'object') {
@@ -23,17 +23,17 @@ describe('scanning', () => {
     )
   })
 
-  it.each(['', '{', '{"a":1}}', "{'a':1}", '{"a":01}', '[1,]'])('refuses %s', (text) => {
+  it.each(['', '{', '{"a":1}}', "{'a':1}", '{"a":01}', '[1,]'])('rejects %j', (text) => {
     expect(() => scanJson(text)).toThrow(SyntaxError)
   })
 
-  it('takes deep nesting', () => {
+  it('handles deep nesting', () => {
     const text = `${'['.repeat(50_000)}${']'.repeat(50_000)}`
     expect(scanJson(text).text).toBe(text)
   })
 })
 
-describe('paths', () => {
+describe('compileJsonPath', () => {
   it.each([
     ['$', SOURCE],
     ['$.a.n', '1.0'],
@@ -47,12 +47,12 @@ describe('paths', () => {
     ['$.a.missing', undefined],
     ['$.a.n.deeper', undefined],
     ['$.a.list[*].missing', undefined],
-  ])('%s gives %s', (path, expected) => {
+  ])('evaluates %s to %s', (path, expected) => {
     expect(compileJsonPath(path)?.find(scanJson(SOURCE))?.text).toBe(expected)
   })
 
   it.each(['', 'a', '$a', '$.', '$..a', "$['a']", '$.a[', '$.a[-1]', '$.a[?(@.b)]', '$.a b'])(
-    'refuses %s',
+    'rejects %j',
     (path) => {
       expect(compileJsonPath(path)).toBeUndefined()
     },

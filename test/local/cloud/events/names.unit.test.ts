@@ -9,11 +9,11 @@ describe.each<[string, string, number, (name: string) => Record<string, unknown>
   ['CreateEventBus', 'name', 256, (Name) => ({ Name })],
   ['CreateArchive', 'archiveName', 48, (ArchiveName) => ({ ArchiveName })],
   ['StartReplay', 'replayName', 64, (ReplayName) => ({ ReplayName })],
-])('%s says what is wrong with %s', (operation, member, maxLength, input) => {
+])('%s validates %s', (operation, member, maxLength, input) => {
   it.each([
     [`have length less than or equal to ${maxLength}`, 'x'.repeat(maxLength + 1)],
     ['satisfy regular expression pattern', 'a b'.padEnd(maxLength, 'x')],
-  ])('it must %s', async (rule, name) => {
+  ])('says that the name must %s', async (rule, name) => {
     const { service } = createEventsService(recordingEnvironment())
     await callAction(service, 'PutRule', { Name: 'r', EventPattern: '{"source":["shop"]}' })
     await expect(callAction(service, operation, input(name))).rejects.toThrow(

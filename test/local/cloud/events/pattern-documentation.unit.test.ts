@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { compilePattern } from '../../../../local/cloud/events/pattern/event-pattern.js'
 
-/** An example of AWS's documentation: the pattern as it stands there, with events that it does and does not match. */
+/** A pattern from the AWS documentation, with events that it must and must not match. */
 interface Example {
   readonly pattern: unknown
   readonly matches: readonly unknown[]
@@ -205,7 +205,7 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
       pattern: detail({ 'c-count': [{ exists: false }] }),
       matches: [
         detail({ state: ['initializing', 'running'] }),
-        // "because c-count isn't a leaf node"
+        // `exists` sees only leaves, and here c-count is an object.
         detail({ state: ['initializing', 'running'], 'c-count': { c1: 100 } }),
       ],
       fails: [detail({ 'c-count': 1 }), detail({ 'c-count': null })],
@@ -231,7 +231,7 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
       fails: [detail({ FilePath: 'dir/cat.jpg' }), detail({ FilePath: 'other/cat.png' })],
     },
     {
-      // "\\* represents the literal * character, \\\\ represents the literal \\ character"
+      // A backslash escapes an asterisk or another backslash.
       pattern: detail({ FilePath: [{ wildcard: 'a\\*b*' }, { wildcard: '\\\\server*' }] }),
       matches: [detail({ FilePath: 'a*bc' }), detail({ FilePath: '\\server\\share' })],
       fails: [detail({ FilePath: 'axbc' }), detail({ FilePath: 'server' })],
@@ -330,7 +330,7 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
       fails: [{ dynamodb: { NewImage: { lastname: { S: 'Lee' } } } }],
     },
     {
-      // "Exists only works on leaf nodes": the attribute itself is none.
+      // `exists` sees only leaves, and a DynamoDB attribute is an object.
       pattern: { dynamodb: { NewImage: { firstname: [{ exists: true }] } } },
       matches: [],
       fails: [{ dynamodb: { NewImage: { firstname: { S: 'Ann' } } } }],
@@ -338,8 +338,8 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
   ],
 }
 
-describe.each(Object.entries(examples))('%s', (_page, rows) => {
-  it.each(rows)('$pattern', ({ pattern, matches, fails }) => {
+describe.each(Object.entries(examples))('the examples at %s', (_page, rows) => {
+  it.each(rows)('$pattern matches the documented events', ({ pattern, matches, fails }) => {
     const compiled = compilePattern(pattern)
     for (const event of matches) expect([event, compiled.matches(event)]).toEqual([event, true])
     for (const event of fails) expect([event, compiled.matches(event)]).toEqual([event, false])

@@ -5,7 +5,7 @@ import { compilePattern, compilePatternText } from '../../../../local/cloud/even
 
 const ABSENT = [{ exists: false }]
 
-describe('`exists: false` looks only at the array elements that earlier paths chose', () => {
+describe('`exists: false` checks only the array elements that earlier paths selected', () => {
   it.each<[object, object, boolean]>([
     [{ b: ['x'], c: ABSENT }, [{ b: 'x' }, { c: 1 }], true],
     [{ c: ABSENT, b: ['x'] }, [{ c: 1 }, { b: 'x' }], true],
@@ -14,11 +14,11 @@ describe('`exists: false` looks only at the array elements that earlier paths ch
     [{ b: ['x'], c: [2, ...ABSENT] }, [{ b: 'x' }, { c: 2 }], true],
     [{ b: ['x'], c: [2, ...ABSENT] }, [{ b: 'x', c: 1 }, { c: 2 }], false],
     [{ b: ['x'], c: { d: ABSENT } }, [{ b: 'x', c: [{}, { d: 1 }] }], false],
-    // No element has been chosen yet when the absent path sorts first.
+    // When the absent path sorts first, no element has been selected yet.
     [{ c: ['x'], b: ABSENT }, [{ c: 'x' }, { b: 1 }], false],
     [{ b: ['x'], C: ABSENT }, [{ b: 'x' }, { C: 1 }], false],
     [{ c: ABSENT }, [{ b: 'x' }, { c: 1 }], false],
-  ])('%j on %j: %s', (pattern, elements, expected) => {
+  ])('matching %j against %j gives %s', (pattern, elements, expected) => {
     expect(compilePattern({ a: pattern }).matches({ a: elements })).toBe(expected)
   })
 
@@ -30,7 +30,7 @@ describe('`exists: false` looks only at the array elements that earlier paths ch
   })
 })
 
-describe('ignoring case, each character of the pattern matches its own lower and upper case', () => {
+describe('equals-ignore-case matches each pattern character in its lower and upper case', () => {
   it.each([
     ['ς', 'Σ', true],
     ['σ', 'Σ', true],
@@ -43,7 +43,7 @@ describe('ignoring case, each character of the pattern matches its own lower and
     ['SS', 'ß', false],
     ['a.(😀', 'A.(😀', true],
     ['a.', 'ab', false],
-  ])('%s and %s: %s', (text, value, expected) => {
+  ])('matching %s against %s gives %s', (text, value, expected) => {
     const ignoringCase = { 'equals-ignore-case': text }
     const matches = (expression: object, x: string): boolean =>
       compilePattern({ x: [expression] }).matches({ x })
@@ -54,7 +54,7 @@ describe('ignoring case, each character of the pattern matches its own lower and
   })
 })
 
-describe('a repeated key', () => {
+describe('a repeated key in a pattern', () => {
   const OBJECTS = '{"d":{"a":[1]},"d":{"b":[2]}}'
   const ORS = '{"$or":[{"a":[1]},{"b":[1]}],"$or":[{"c":[1]},{"d":[1]}]}'
   const LISTS = '{"a":[1],"a":[2]}'
@@ -68,7 +68,7 @@ describe('a repeated key', () => {
     // Only a second list for the same path replaces the first.
     [LISTS, { a: 1 }, false],
     [LISTS, { a: 2 }, true],
-  ])('%s on %j: %s', (text, event, expected) => {
+  ])('matching %s against %j gives %s', (text, event, expected) => {
     expect(compilePatternText(text).matches(event)).toBe(expected)
   })
 
@@ -76,7 +76,7 @@ describe('a repeated key', () => {
     ['{"a":[],"a":[1]}', 'Empty arrays are not allowed'],
     ['{"a":[{"prefix":"x","prefix":"y"}]}', 'Only one key allowed'],
     ['{"a":[{"anything-but":{"prefix":"x","prefix":"y"}}]}', 'Only one key allowed'],
-  ])('does not hide an error: %s', (text, reason) => {
+  ])('does not hide the error in %s', (text, reason) => {
     expect(() => compilePatternText(text)).toThrow(reason)
   })
 })
@@ -85,7 +85,7 @@ describe.each(['prefix', 'exactly', '>=', 'regex', 'date-after'])('the reserved 
   const field = { [name]: ['x'] }
 
   it.each([field, { a: field }, { a: { b: field } }, { $or: [{ a: field }, { b: [1] }] }])(
-    'is rejected in a branch: %j',
+    'is rejected in the $or branch %j',
     (branch) => {
       expect(() => compilePattern({ $or: [{ z: [1] }, branch] })).toThrow(
         expect.objectContaining({ code: 'InvalidEventPatternException' }),
@@ -108,7 +108,7 @@ describe('a field with an empty name', () => {
     [{ '.a': [1] }, { '': { a: 1 } }, true],
     [{ '': { a: { b: [1] } } }, { '': { a: { b: 1 } } }, true],
     [{ '': { a: [1] } }, { a: 1 }, true],
-  ])('%j on %j: %s', (pattern, event, expected) => {
+  ])('matching %j against %j gives %s', (pattern, event, expected) => {
     expect(compilePattern(pattern).matches(event)).toBe(expected)
   })
 })

@@ -3,7 +3,7 @@ import { compilePattern, compilePatternText } from '../../../../local/cloud/even
 
 const field = (...list: readonly unknown[]): unknown => ({ detail: { x: list } })
 
-describe('a malformed pattern is refused with the reason that AWS gives', () => {
+describe('a malformed pattern', () => {
   it.each([
     [['a'], 'Filter is not an object'],
     [null, 'Filter is not an object'],
@@ -79,7 +79,7 @@ describe('a malformed pattern is refused with the reason that AWS gives', () => 
     ],
     [{ $or: [{ a: [1] }] }, 'Unrecognized match type a'],
     [{ $or: [{ prefix: ['a'] }, { b: [1] }] }, 'prefix match pattern must be a string'],
-  ])('%j', (pattern, reason) => {
+  ])("is rejected with AWS's reason: %j", (pattern, reason) => {
     expect(() => compilePattern(pattern)).toThrow(
       expect.objectContaining({
         code: 'InvalidEventPatternException',
@@ -89,19 +89,22 @@ describe('a malformed pattern is refused with the reason that AWS gives', () => 
     )
   })
 
-  it.each(['this is no JSON', "{'bad': 'quotation'}", '{"not": closed', ''])('%s', (text) => {
-    expect(() => compilePatternText(text)).toThrow(
-      expect.objectContaining({ code: 'InvalidEventPatternException' }),
-    )
-  })
+  it.each(['this is no JSON', "{'bad': 'quotation'}", '{"not": closed', ''])(
+    'is rejected if it is not JSON: %j',
+    (text) => {
+      expect(() => compilePatternText(text)).toThrow(
+        expect.objectContaining({ code: 'InvalidEventPatternException' }),
+      )
+    },
+  )
 })
 
-describe('too complex', () => {
+describe('the complexity limit of a pattern', () => {
   const TOO_COMPLEX =
     'Event pattern is not valid. Reason: Rule is too complex - try using fewer wildcard characters or fewer repeating character sequences after a wildcard character'
 
   it.each([
-    // The example of the documentation, and its remedy.
+    // The example from the AWS documentation, and its suggested fix.
     [[{ wildcard: '*:*:*:*:*:event-bus/*' }], [{ wildcard: 'arn:aws:events:*:*:event-bus/*' }]],
     [[{ wildcard: '*aaaaaaaaaaaa*' }], [{ wildcard: '*abcdefghijkl*' }]],
     [
@@ -112,16 +115,16 @@ describe('too complex', () => {
       [{ 'anything-but': { wildcard: ['*a*a*a*a*a*a*a*', 'b'] } }],
       [{ 'anything-but': { wildcard: ['*a*', 'b'] } }],
     ],
-  ])('%j is, %j is not', (complex, simple) => {
+  ])('rejects %j, but accepts %j', (complex, simple) => {
     expect(() => compilePattern(field(...complex))).toThrow(TOO_COMPLEX)
     expect(() => compilePattern(field(...simple))).not.toThrow()
   })
 
-  it('is judged at once, however many wildcards there are', () => {
+  it('rejects 500 wildcards quickly', () => {
     expect(() => compilePattern(field({ wildcard: `${'ab*'.repeat(500)}c` }))).toThrow(TOO_COMPLEX)
   })
 
-  it('are more than 1000 combinations of $or', () => {
+  it('rejects more than 1000 combinations of $or', () => {
     const or = (name: string, count: number): unknown => ({
       $or: Array.from({ length: count }, (_, index) => ({ [name]: [index] })),
     })
@@ -131,7 +134,7 @@ describe('too complex', () => {
   })
 })
 
-it('matches what a filter on a DynamoDB stream looks like', () => {
+it('a pattern can filter DynamoDB stream records', () => {
   const { matches } = compilePattern({
     eventName: ['INSERT'],
     dynamodb: { NewImage: { obShard: { S: [{ prefix: 'P#us-east-1#' }] } } },

@@ -10,7 +10,7 @@ interface Row {
   readonly fails: readonly unknown[]
 }
 
-/** `undefined` stands for an event without the field. */
+/** Represents an event without the field. */
 const absent = undefined
 
 const rows: Readonly<Record<string, readonly Row[]>> = {
@@ -134,15 +134,15 @@ const rows: Readonly<Record<string, readonly Row[]>> = {
   ],
 }
 
-describe.each(Object.entries(rows))('%s', (_operator, table) => {
-  it.each(table)('$list', ({ list, matches, fails }) => {
+describe.each(Object.entries(rows))('pattern matching with %s', (_operator, table) => {
+  it.each(table)('$list matches the expected values and no others', ({ list, matches, fails }) => {
     const pattern = compilePattern({ detail: { x: list } })
     for (const x of matches) expect([x, pattern.matches({ detail: { x } })]).toEqual([x, true])
     for (const x of fails) expect([x, pattern.matches({ detail: { x } })]).toEqual([x, false])
   })
 })
 
-it('takes time that grows with the text only, however many wildcards there are', () => {
+it('a pattern with several wildcards is matched quickly against a long text', () => {
   const pattern = compilePattern({ x: [{ wildcard: `*${'ab*'.repeat(4)}c` }] })
   expect(pattern.matches({ x: 'ab'.repeat(200_000) })).toBe(false)
 })

@@ -31,7 +31,7 @@ const people = {
   ],
 }
 
-describe('nesting', () => {
+describe('nested fields', () => {
   it.each<Row>([
     { pattern: { source: ['aws.ec2'] }, event: ec2, expected: true },
     { pattern: { source: ['aws.ec2'], detail: { state: ['running'] } }, event: ec2, expected: false },
@@ -49,7 +49,7 @@ describe('nesting', () => {
     { pattern: { detail: { nested: { other: [{ exists: false }] } } }, event: ec2, expected: true },
     { pattern: { detail: { nested: { other: [{ 'anything-but': 'x' }] } } }, event: ec2, expected: false },
     { pattern: { constructor: [{ exists: true }] }, event: ec2, expected: false },
-  ])('$pattern: $expected', ({ pattern, event, expected }) => {
+  ])('matching $pattern gives $expected', ({ pattern, event, expected }) => {
     expect(compilePattern(pattern).matches(event)).toBe(expected)
   })
 })
@@ -63,7 +63,7 @@ describe('arrays of objects', () => {
     { pattern: { employees: { first: ['Anna'], roles: { name: ['ops'], level: [1] } } }, expected: true },
     { pattern: { employees: { first: ['Anna'], roles: { name: ['ops'], level: [2] } } }, expected: false },
     { pattern: { employees: { first: ['Peter'], roles: { name: ['dev'] } } }, expected: false },
-  ])('$pattern: $expected', ({ pattern, expected }) => {
+  ])('matching $pattern gives $expected', ({ pattern, expected }) => {
     expect(compilePattern(pattern).matches(people)).toBe(expected)
   })
 })
@@ -102,11 +102,11 @@ describe('$or', () => {
       expected: false,
     },
     { pattern: { detail: { $or: [{ a: [{ exists: false }] }, { state: ['running'] }] } }, expected: true },
-  ])('$pattern: $expected', ({ pattern, expected }) => {
+  ])('matching $pattern gives $expected', ({ pattern, expected }) => {
     expect(compilePattern(pattern).matches(ec2)).toBe(expected)
   })
 
-  it('joins with conditions on the same array', () => {
+  it('requires a branch and a condition outside it to match the same array element', () => {
     const pattern = compilePattern({
       $or: [{ employees: { first: ['Anna'] } }, { x: [1] }],
       employees: { last: ['Jones'] },

@@ -11,7 +11,7 @@ import { ManualClock } from '../lambda/manual-clock.js'
 
 const DAY = { maximumRetryAttempts: 185, maximumEventAgeInSeconds: 86_400 }
 
-function scenario(attempt: () => Promise<void>, policy = DAY, random = 0.5) {
+function setUp(attempt: () => Promise<void>, policy = DAY, random = 0.5) {
   const clock = new ManualClock(0)
   const stopper = new AbortController()
   const activity = new Activity()
@@ -22,7 +22,7 @@ function scenario(attempt: () => Promise<void>, policy = DAY, random = 0.5) {
   return { clock, activity, stopper, outcome }
 }
 
-async function untilDone(clock: ManualClock, outcome: Promise<RetryOutcome>): Promise<RetryOutcome> {
+async function runToEnd(clock: ManualClock, outcome: Promise<RetryOutcome>): Promise<RetryOutcome> {
   let done = false
   const end = outcome.finally(() => {
     done = true
@@ -35,29 +35,29 @@ const throttled = async (): Promise<void> => {
   throw new DeliveryError('THROTTLING', 'slow down')
 }
 
-describe('retries', () => {
-  it('until the target takes the event', async () => {
+describe('retry', () => {
+  it('retries until the target accepts the event', async () => {
     let attempts = 0
-    const { clock, outcome } = scenario(async () => {
+    const { clock, outcome } = setUp(async () => {
       attempts += 1
       if (attempts < 4) await throttled()
     })
-    expect(await untilDone(clock, outcome)).toEqual({ kind: 'delivered' })
+    expect(await runToEnd(clock, outcome)).toEqual({ kind: 'delivered' })
     expect(clock.sleeps).toEqual([750, 1500, 3000])
   })
 
-  it('with a back off that doubles to ten minutes, half of it random', async () => {
+  it('doubles its backoff up to ten minutes, of which half is random', async () => {
     const policy = { ...DAY, maximumRetryAttempts: 12 }
-    const least = scenario(throttled, policy, 0)
-    await untilDone(least.clock, least.outcome)
+    const least = setUp(throttled, policy, 0)
+    await runToEnd(least.clock, least.outcome)
     expect(least.clock.sleeps).toEqual([
       500, 1000, 2000, 4000, 8000, 16_000, 32_000, 64_000, 128_000, 256_000, 300_000, 300_000,
     ])
   })
 
-  it('as often as the policy says', async () => {
-    const { clock, outcome } = scenario(throttled, { ...DAY, maximumRetryAttempts: 2 })
-    expect(await untilDone(clock, outcome)).toMatchObject({
+  it('stops after MaximumRetryAttempts', async () => {
+    const { clock, outcome } = setUp(throttled, { ...DAY, maximumRetryAttempts: 2 })
+    expect(await runToEnd(clock, outcome)).toMatchObject({
       kind: 'failed',
       retries: 2,
       exhausted: 'MaximumRetryAttempts',
@@ -65,23 +65,23 @@ describe('retries', () => {
     })
   })
 
-  it('not once with zero attempts', async () => {
-    const { clock, outcome } = scenario(throttled, { ...DAY, maximumRetryAttempts: 0 })
+  it('does not retry when MaximumRetryAttempts is 0', async () => {
+    const { clock, outcome } = setUp(throttled, { ...DAY, maximumRetryAttempts: 0 })
     expect(await outcome).toMatchObject({ retries: 0, exhausted: 'MaximumRetryAttempts' })
     expect(clock.sleeps).toEqual([])
   })
 
-  it('as long as the policy says', async () => {
-    const { clock, outcome } = scenario(throttled, { ...DAY, maximumEventAgeInSeconds: 60 })
-    expect(await untilDone(clock, outcome)).toMatchObject({
+  it('stops after MaximumEventAgeInSeconds', async () => {
+    const { clock, outcome } = setUp(throttled, { ...DAY, maximumEventAgeInSeconds: 60 })
+    expect(await runToEnd(clock, outcome)).toMatchObject({
       kind: 'failed',
       exhausted: 'MaximumEventAgeInSeconds',
     })
     expect(clock.now()).toBe(60_000)
   })
 
-  it('not for an error that only a person can repair', async () => {
-    const { outcome } = scenario(async () => {
+  it('does not retry a permanent error', async () => {
+    const { outcome } = setUp(async () => {
       throw new DeliveryError('NO_PERMISSIONS', 'denied')
     })
     const result = await outcome
@@ -89,8 +89,8 @@ describe('retries', () => {
     expect(result).not.toHaveProperty('exhausted')
   })
 
-  it('no longer after the stop', async () => {
-    const { clock, stopper, outcome } = scenario(throttled)
+  it('stops retrying when the cloud stops', async () => {
+    const { clock, stopper, outcome } = setUp(throttled)
     await clock.untilSleeping()
     stopper.abort()
     expect(await outcome).toEqual({ kind: 'stopped' })
@@ -98,12 +98,12 @@ describe('retries', () => {
   })
 })
 
-it('an attempt is work, the wait for the next one is not', async () => {
+it('the cloud counts as busy during an attempt, and as idle during the backoff', async () => {
   let end = (): void => {}
   const attempt = new Promise<void>((_resolve, reject) => {
     end = () => reject(new DeliveryError('THROTTLING', 'slow down'))
   })
-  const { activity, clock, stopper, outcome } = scenario(() => attempt)
+  const { activity, clock, stopper, outcome } = setUp(() => attempt)
   let quiet = false
   const rest = activity.quiet().then(() => {
     quiet = true
@@ -118,7 +118,7 @@ it('an attempt is work, the wait for the next one is not', async () => {
   await outcome
 })
 
-describe('kinds of errors', () => {
+describe('toDeliveryError', () => {
   const sdkError = (name: string, status?: number): Error =>
     Object.assign(new Error('message'), {
       name,
@@ -139,7 +139,7 @@ describe('kinds of errors', () => {
     [Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }), 'CONNECTION_FAILURE', true],
     [new TypeError('a fault of this program'), 'UNKNOWN', false],
     ['no error at all', 'UNKNOWN', false],
-  ])('%s is %s', (error, code, retryable) => {
+  ])('classifies %s as %s', (error, code, retryable) => {
     expect(toDeliveryError(error)).toMatchObject({ code, retryable })
   })
 })

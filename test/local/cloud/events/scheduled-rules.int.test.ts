@@ -16,7 +16,7 @@ import { queues } from './fixture/target-resources.js'
 
 const RULE_ARN = 'arn:aws:events:us-east-1:000000000000:rule/tick'
 
-it('a rule of a template runs at its rate and sends its own event', async () => {
+it('a rule with a rate expression sends a Scheduled Event at that rate', async () => {
   const cloud = await startCloud({
     ...queues('Q'),
     Tick: {
@@ -27,7 +27,7 @@ it('a rule of a template runs at its rate and sends its own event', async () => 
         Targets: [{ Id: 't', Arn: { 'Fn::GetAtt': ['Q', 'Arn'] } }],
       },
     },
-    // Scheduled events do not pass over the bus.
+    // Scheduled events do not pass through the bus, so this rule must match nothing.
     Spy: {
       Type: 'AWS::Events::Rule',
       Properties: {
@@ -88,7 +88,7 @@ it('a rule with a cron expression runs on the minute, while it is enabled', asyn
   expect(await times()).toEqual([])
 })
 
-it('only the default bus has scheduled rules', async () => {
+it('a scheduled rule is rejected on any bus but the default one', async () => {
   const cloud = await startCloud({})
   const client = new EventBridgeClient(cloud.clientConfig)
   await client.send(new CreateEventBusCommand({ Name: 'orders' }))

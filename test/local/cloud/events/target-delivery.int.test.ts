@@ -17,9 +17,9 @@ import { ASSETS, FUNCTION, queues, serviceRole } from './fixture/target-resource
 
 const DETAIL = '{ "z": 1.0, "a": 1e2, "group": "g-7" }'
 const COMPACT = '{"z":1.0,"a":1e2,"group":"g-7"}'
-const shop = { source: ['shop'] }
+const FROM_SHOP = { source: ['shop'] }
 
-interface World {
+interface Setup {
   readonly cloud: LocalCloud
   readonly rule: (
     name: string,
@@ -27,12 +27,12 @@ interface World {
     targets: readonly Omit<Target, 'Id'>[],
     bus?: string,
   ) => Promise<void>
-  /** Gives the event's id. */
+  /** Returns the event's ID. */
   readonly put: (change?: Partial<PutEventsRequestEntry>) => Promise<string | undefined>
   readonly client: EventBridgeClient
 }
 
-async function start(resources: Readonly<Record<string, unknown>>): Promise<World> {
+async function setUp(resources: Readonly<Record<string, unknown>>): Promise<Setup> {
   const cloud = await startCloud(resources, { assets: ASSETS })
   const client = new EventBridgeClient(cloud.clientConfig)
   return {
@@ -51,18 +51,18 @@ async function start(resources: Readonly<Record<string, unknown>>): Promise<Worl
   }
 }
 
-const idsIn = async (cloud: LocalCloud, queue: string): Promise<readonly unknown[]> =>
+const receiveEventIds = async (cloud: LocalCloud, queue: string): Promise<readonly unknown[]> =>
   (await receiveMessages(cloud, queue)).map(({ body }) => JSON.parse(body).id)
 
-describe('a queue', () => {
-  it('gets the whole event, a part of it, or what the transformer makes, with a compact detail', async () => {
-    const { cloud, rule, put } = await start(queues('Whole', 'Part', 'Made'))
+describe('a queue target', () => {
+  it("receives the whole event, a part of it, or the transformer's output, with a compact detail", async () => {
+    const { cloud, rule, put } = await setUp(queues('Whole', 'Part', 'Made'))
     const arn = (id: string): string => cloud.attribute(id, 'Arn')
     const InputTransformer = {
       InputPathsMap: { z: '$.detail.z' },
       InputTemplate: '{"z": <z>, "by": <aws.events.rule-name>}',
     }
-    await rule('r', shop, [
+    await rule('r', FROM_SHOP, [
       { Arn: arn('Whole') },
       { Arn: arn('Part'), InputPath: '$.detail' },
       { Arn: arn('Made'), InputTransformer },
@@ -77,41 +77,41 @@ describe('a queue', () => {
     expect(await receiveMessages(cloud, 'Made')).toMatchObject([{ body: '{"z": 1.0, "by": "r"}' }])
   })
 
-  it('of FIFO kind gets the group from the event', async () => {
+  it('takes its message group from the event if it is FIFO', async () => {
     const fifo = {
       Type: 'AWS::SQS::Queue',
       Properties: { QueueName: 'q.fifo', FifoQueue: true, ContentBasedDeduplication: true },
     }
-    const { cloud, rule, put } = await start({ ...queues('Fifo'), Fifo: fifo })
+    const { cloud, rule, put } = await setUp({ ...queues('Fifo'), Fifo: fifo })
     const SqsParameters = { MessageGroupId: '$.detail.group' }
-    await rule('r', shop, [{ Arn: cloud.attribute('Fifo', 'Arn'), SqsParameters }])
+    await rule('r', FROM_SHOP, [{ Arn: cloud.attribute('Fifo', 'Arn'), SqsParameters }])
     await put()
     expect(await receiveMessages(cloud, 'Fifo')).toMatchObject([{ groupId: 'g-7' }])
   })
 })
 
 describe('rules', () => {
-  it('get what their pattern matches, each on its own, and nothing when disabled', async () => {
-    const { cloud, client, rule, put } = await start(queues('Placed', 'All', 'Off', 'None'))
+  it('each receive the events that match their pattern, and nothing when disabled', async () => {
+    const { cloud, client, rule, put } = await setUp(queues('Placed', 'All', 'Off', 'None'))
     const target = (id: string): Omit<Target, 'Id'> => ({ Arn: cloud.attribute(id, 'Arn') })
     await rule('placed', { 'detail-type': ['Placed'] }, [target('Placed')])
     await rule('all', { account: [{ exists: true }] }, [target('All')])
-    await rule('off', shop, [target('Off')])
+    await rule('off', FROM_SHOP, [target('Off')])
     await rule('none', { source: ['other'] }, [target('None')])
     await client.send(new DisableRuleCommand({ Name: 'off' }))
     const first = await put()
     const second = await put({ DetailType: 'Paid' })
-    expect(await idsIn(cloud, 'Placed')).toEqual([first])
-    expect(new Set(await idsIn(cloud, 'All'))).toEqual(new Set([first, second]))
-    expect(await idsIn(cloud, 'Off')).toEqual([])
-    expect(await idsIn(cloud, 'None')).toEqual([])
+    expect(await receiveEventIds(cloud, 'Placed')).toEqual([first])
+    expect(new Set(await receiveEventIds(cloud, 'All'))).toEqual(new Set([first, second]))
+    expect(await receiveEventIds(cloud, 'Off')).toEqual([])
+    expect(await receiveEventIds(cloud, 'None')).toEqual([])
   })
 })
 
-describe('a function', () => {
-  it('gets the event; when it fails, Lambda tries twice more, after one and two minutes', async () => {
-    const { cloud, rule, put } = await start({ ...FUNCTION, ...queues('Dlq') })
-    await rule('r', shop, [
+describe('a function target', () => {
+  it('is retried by Lambda after one and two minutes when it fails', async () => {
+    const { cloud, rule, put } = await setUp({ ...FUNCTION, ...queues('Dlq') })
+    await rule('r', FROM_SHOP, [
       { Arn: cloud.attribute('Worker', 'Arn'), DeadLetterConfig: { Arn: cloud.attribute('Dlq', 'Arn') } },
     ])
     const id = await put({ Detail: '{"note":"please fail"}' })
@@ -127,35 +127,35 @@ describe('a function', () => {
     expect(attempts()).toBe(3)
     await cloud.clock.advance('6h')
     expect(attempts()).toBe(3)
-    // The function's error is Lambda's affair: the rule's dead-letter queue gets nothing.
+    // Lambda handles the function's error, so the rule's dead-letter queue gets nothing.
     expect(await receiveMessages(cloud, 'Dlq')).toEqual([])
   })
 })
 
-describe('another event bus', () => {
+describe('an event bus target', () => {
   const arn = (name: string): string => `arn:aws:events:us-east-1:000000000000:event-bus/${name}`
   const role = serviceRole('events.amazonaws.com', ['events:PutEvents'])
 
-  it('gets the event as it is, with the rules of that bus', async () => {
-    const { cloud, client, rule, put } = await start({ ...queues('Q'), Role: role })
+  it('receives the event unchanged, and applies its rules to it', async () => {
+    const { cloud, client, rule, put } = await setUp({ ...queues('Q'), Role: role })
     await client.send(new CreateEventBusCommand({ Name: 'audit' }))
-    await rule('to-audit', shop, [{ Arn: arn('audit'), RoleArn: cloud.attribute('Role', 'Arn') }])
-    await rule('r', shop, [{ Arn: cloud.attribute('Q', 'Arn') }], 'audit')
+    await rule('to-audit', FROM_SHOP, [{ Arn: arn('audit'), RoleArn: cloud.attribute('Role', 'Arn') }])
+    await rule('r', FROM_SHOP, [{ Arn: cloud.attribute('Q', 'Arn') }], 'audit')
     const id = await put()
-    expect(await idsIn(cloud, 'Q')).toEqual([id])
+    expect(await receiveEventIds(cloud, 'Q')).toEqual([id])
     expect(cloud.events().map(({ busName, envelope }) => [busName, envelope['id']])).toEqual([
       ['default', id],
       ['audit', id],
     ])
   })
 
-  it('gets nothing without a role, and not what it had before', async () => {
-    const { cloud, client, rule, put } = await start({ Role: role })
+  it('receives nothing without a role, and never the same event twice', async () => {
+    const { cloud, client, rule, put } = await setUp({ Role: role })
     const RoleArn = cloud.attribute('Role', 'Arn')
     await client.send(new CreateEventBusCommand({ Name: 'a' }))
     await client.send(new CreateEventBusCommand({ Name: 'b' }))
-    await rule('there', shop, [{ Arn: arn('a'), RoleArn }, { Arn: arn('b') }])
-    await rule('back', shop, [{ Arn: arn('default'), RoleArn }], 'a')
+    await rule('there', FROM_SHOP, [{ Arn: arn('a'), RoleArn }, { Arn: arn('b') }])
+    await rule('back', FROM_SHOP, [{ Arn: arn('default'), RoleArn }], 'a')
     await put()
     await cloud.clock.quiet()
     expect(cloud.events().map(({ busName }) => busName)).toEqual(['default', 'a'])
@@ -168,7 +168,7 @@ describe('another event bus', () => {
   })
 
   it('that is deleted takes events without a word and drops them', async () => {
-    const { cloud, client, put } = await start({})
+    const { cloud, client, put } = await setUp({})
     await client.send(new CreateEventBusCommand({ Name: 'gone' }))
     await put({ EventBusName: 'gone' })
     await client.send(new DeleteEventBusCommand({ Name: 'gone' }))
@@ -178,23 +178,24 @@ describe('another event bus', () => {
 })
 
 describe('a dead-letter queue', () => {
-  it('gets the original event at once when the target does not exist or refuses', async () => {
-    const { cloud, rule, put } = await start({
+  it('receives the original event immediately when the target is missing or denies access', async () => {
+    const { cloud, rule, put } = await setUp({
       ...queues('Dlq'),
       Closed: { Type: 'AWS::SQS::Queue' },
       Worker: FUNCTION['Worker'],
     })
     const missing = 'arn:aws:sqs:us-east-1:000000000000:missing'
     const DeadLetterConfig = { Arn: cloud.attribute('Dlq', 'Arn') }
-    await rule('r', shop, [
+    await rule('r', FROM_SHOP, [
       { Arn: missing, InputPath: '$.detail', DeadLetterConfig },
       { Arn: cloud.attribute('Closed', 'Arn'), DeadLetterConfig },
       { Arn: cloud.attribute('Worker', 'Arn'), DeadLetterConfig },
     ])
     const id = await put()
-    const letters = await receiveMessages(cloud, 'Dlq')
-    const of = (arn: string): unknown => letters.find(({ attributes }) => attributes['TARGET_ARN'] === arn)
-    expect(of(missing)).toEqual({
+    const deadLetters = await receiveMessages(cloud, 'Dlq')
+    const deadLetterFor = (arn: string): unknown =>
+      deadLetters.find(({ attributes }) => attributes['TARGET_ARN'] === arn)
+    expect(deadLetterFor(missing)).toEqual({
       body: expect.stringMatching(new RegExp(`^{"version":"0","id":"${id}".*"detail":`)),
       attributes: {
         RULE_ARN: 'arn:aws:events:us-east-1:000000000000:rule/r',
@@ -205,7 +206,7 @@ describe('a dead-letter queue', () => {
       },
     })
     for (const arn of [cloud.attribute('Closed', 'Arn'), cloud.attribute('Worker', 'Arn')]) {
-      expect(of(arn)).toMatchObject({
+      expect(deadLetterFor(arn)).toMatchObject({
         body: expect.stringContaining(COMPACT),
         attributes: { ERROR_CODE: 'NO_PERMISSIONS', RETRY_ATTEMPTS: '0' },
       })
@@ -213,8 +214,8 @@ describe('a dead-letter queue', () => {
     expect(cloud.logLines('Worker')).toEqual([])
   })
 
-  it('gets it when the retries, or the time, are used up', async () => {
-    const { cloud, rule, put } = await start(queues('Q', 'Dlq'))
+  it('receives the event when the retry attempts or the maximum age are exceeded', async () => {
+    const { cloud, rule, put } = await setUp(queues('Q', 'Dlq'))
     cloud.intercept(async (call, next) => {
       if (call.operation === 'SendMessage' && String(call.input['QueueUrl']) === cloud.physicalId('Q'))
         throw new AwsError('RequestThrottled', 'slow down', 403)
@@ -222,8 +223,8 @@ describe('a dead-letter queue', () => {
     })
     const DeadLetterConfig = { Arn: cloud.attribute('Dlq', 'Arn') }
     const target = { Arn: cloud.attribute('Q', 'Arn'), DeadLetterConfig }
-    await rule('twice', shop, [{ ...target, RetryPolicy: { MaximumRetryAttempts: 2 } }])
-    await rule('hour', shop, [{ ...target, RetryPolicy: { MaximumEventAgeInSeconds: 3600 } }])
+    await rule('twice', FROM_SHOP, [{ ...target, RetryPolicy: { MaximumRetryAttempts: 2 } }])
+    await rule('hour', FROM_SHOP, [{ ...target, RetryPolicy: { MaximumEventAgeInSeconds: 3600 } }])
     await put()
     await cloud.clock.advance('59m')
     expect(await receiveMessages(cloud, 'Dlq')).toMatchObject([
@@ -246,10 +247,10 @@ describe('a dead-letter queue', () => {
     ])
   })
 
-  it('that is not there, or does not exist, is told in a warning without the payload', async () => {
-    const { cloud, rule, put } = await start({})
+  it('causes a warning without the payload if it is not configured or does not exist', async () => {
+    const { cloud, rule, put } = await setUp({})
     const Arn = 'arn:aws:sqs:us-east-1:000000000000:missing'
-    await rule('r', shop, [{ Arn }, { Arn, DeadLetterConfig: { Arn: `${Arn}-dlq` } }])
+    await rule('r', FROM_SHOP, [{ Arn }, { Arn, DeadLetterConfig: { Arn: `${Arn}-dlq` } }])
     const id = await put()
     await cloud.clock.quiet()
     const warnings = cloud.warnings().filter((warning) => warning.includes(`Event ${id}`))
@@ -261,22 +262,22 @@ describe('a dead-letter queue', () => {
   })
 })
 
-describe('metrics', () => {
-  it('carry the rule, on a custom bus the bus, too', async () => {
-    const { cloud, client, rule, put } = await start(queues('Q'))
+describe('delivery metrics', () => {
+  it('have the rule as a dimension, and also the bus unless it is the default one', async () => {
+    const { cloud, client, rule, put } = await setUp(queues('Q'))
     await client.send(new CreateEventBusCommand({ Name: 'orders' }))
-    await rule('good', shop, [{ Arn: cloud.attribute('Q', 'Arn') }], 'orders')
-    await rule('bad', shop, [{ Arn: 'arn:aws:sqs:us-east-1:000000000000:missing' }])
-    const seen: unknown[] = []
+    await rule('good', FROM_SHOP, [{ Arn: cloud.attribute('Q', 'Arn') }], 'orders')
+    await rule('bad', FROM_SHOP, [{ Arn: 'arn:aws:sqs:us-east-1:000000000000:missing' }])
+    const metrics: unknown[] = []
     cloud.listen({
       onMetric: ({ namespace, name, dimensions, value }) => {
-        if (namespace === 'AWS/Events' && !name.endsWith('Latency')) seen.push([name, dimensions, value])
+        if (namespace === 'AWS/Events' && !name.endsWith('Latency')) metrics.push([name, dimensions, value])
       },
     })
     await put({ EventBusName: 'orders' })
     await cloud.clock.quiet()
     const custom = { EventBusName: 'orders', RuleName: 'good' }
-    expect(seen).toEqual(
+    expect(metrics).toEqual(
       expect.arrayContaining([
         ['PutEventsEntriesCount', {}, 1],
         ['MatchedEvents', { EventBusName: 'orders' }, 1],
@@ -289,13 +290,13 @@ describe('metrics', () => {
         ['Invocations', {}, 1],
       ]),
     )
-    expect(seen.map((metric) => JSON.stringify(metric))).not.toContain(
+    expect(metrics.map((metric) => JSON.stringify(metric))).not.toContain(
       JSON.stringify(['FailedInvocations', custom, 1]),
     )
-    seen.length = 0
+    metrics.length = 0
     await put()
     await cloud.clock.quiet()
-    expect(seen).toEqual(
+    expect(metrics).toEqual(
       expect.arrayContaining([
         ['FailedInvocations', { RuleName: 'bad' }, 1],
         ['Invocations', { RuleName: 'bad' }, 1],
@@ -304,13 +305,13 @@ describe('metrics', () => {
   })
 })
 
-it('a stop gives up what waits for a retry', async () => {
-  const { cloud, rule, put } = await start(queues('Q'))
+it('the cloud stops without waiting for pending retries', async () => {
+  const { cloud, rule, put } = await setUp(queues('Q'))
   cloud.intercept(async (call, next) => {
     if (call.operation === 'SendMessage') throw new AwsError('ServiceUnavailable', 'later', 503)
     return next()
   })
-  await rule('r', shop, [{ Arn: cloud.attribute('Q', 'Arn') }])
+  await rule('r', FROM_SHOP, [{ Arn: cloud.attribute('Q', 'Arn') }])
   await put()
   await cloud.clock.quiet()
   await cloud.stop()

@@ -23,14 +23,14 @@ const rule = {
 const render = (definition: Readonly<Record<string, unknown>>): string =>
   targetInput(definition, 't')(event, rule)
 
-describe('without transformation', () => {
+describe('the input of a target without a transformer', () => {
   it('is the whole event, with no white space outside the strings of its detail', () => {
     expect(render({})).toBe(
       `{"version":"0","id":"7bf73129-1428-4cd3-a780-95db273d1602","detail-type":"Changed","source":"aws.ec2","account":"123456789012","time":"2026-01-02T03:04:05Z","region":"us-east-1","resources":["arn:one"],"detail":${DETAIL}}`,
     )
   })
 
-  it('or the constant Input', () => {
+  it('is the constant Input if there is one, which must be valid JSON', () => {
     expect(render({ Input: '{ "x": 1.0 }' })).toBe('{ "x": 1.0 }')
     expect(() => render({ Input: '{x' })).toThrow('JSON syntax error in input for target t')
   })
@@ -45,17 +45,17 @@ describe('InputPath', () => {
     ['$.detail.none', 'null'],
     ['$.source', '"aws.ec2"'],
     ['$.resources[*]', '["arn:one"]'],
-  ])('%s gives the exact text', (InputPath, expected) => {
+  ])('%s selects the exact source text', (InputPath, expected) => {
     expect(render({ InputPath })).toBe(expected)
   })
 
-  it('of a value that is not there cannot be delivered', () => {
+  it('fails the delivery when the value is missing', () => {
     expect(() => render({ InputPath: '$.detail.nowhere' })).toThrow(
       expect.objectContaining({ code: 'INVALID_PARAMETER', retryable: false }),
     )
   })
 
-  it('is checked', () => {
+  it('is rejected when its syntax is not supported', () => {
     expect(() => targetInput({ InputPath: "$['detail']" }, 't')).toThrow(/Invalid InputPath for target t/)
   })
 })
@@ -107,12 +107,12 @@ describe('InputTransformer', () => {
       '{"e": <aws.events.event>}',
       '{"e": {"id":"7bf73129-1428-4cd3-a780-95db273d1602","account":"123456789012","detailType":"Changed","time":"2026-01-02T03:04:05Z","source":"aws.ec2","region":"us-east-1","resources":["arn:one"],"version":"0"}}',
     ],
-  ])('%s', (template, expected) => {
+  ])('renders the template %s', (template, expected) => {
     expect(transform(template)).toBe(expected)
   })
 
   it.each(['{"tags": "<tags>"}', '{"d": "<detail>"}', '{"path": "a/<detail>", "d": <detail>}', '["<tags>"]'])(
-    'delivers nothing for an object or array inside a string of the JSON template %s',
+    'fails the delivery for an object or array inside a string of the JSON template %s',
     (template) => {
       expect(() => transform(template)).toThrow(
         expect.objectContaining({
@@ -141,21 +141,21 @@ describe('InputTransformer', () => {
       'Invalid InputTransformer for target t : InputTemplate has a placeholder as an object key.',
     ],
     ['', 'Invalid InputTransformer for target t : InputTemplate must have 1 to 8192 characters, got 0.'],
-  ])('refuses the template %s', (template, message) => {
+  ])('rejects the template %s', (template, message) => {
     expect(() => transform(template)).toThrow(
       expect.objectContaining({ code: 'ValidationException', message }),
     )
   })
 
   it.each([{ 'a b': '$.detail' }, { AWSx: '$.detail' }, { a: 'detail' }, { a: 1 }])(
-    'refuses the paths %j',
+    'rejects the paths %j',
     (map) => {
       const transformer = { InputPathsMap: map, InputTemplate: '"x"' }
       expect(() => render({ InputTransformer: transformer })).toThrow(/InputPathsMap has an invalid/)
     },
   )
 
-  it('is alone: Input, InputPath and InputTransformer exclude each other', () => {
+  it('rejects a target with more than one of Input, InputPath and InputTransformer', () => {
     expect(() => render({ Input: '{}', InputPath: '$.detail' })).toThrow(
       'Only one of Input, InputPath, or InputTransformer must be provided for target t.',
     )
@@ -169,13 +169,16 @@ describe('MessageGroupId', () => {
     ['$.detail.n', '1.0'],
     ['$.source', 'aws.ec2'],
     ['$5', '$5'],
-  ])('%s gives %s', (value, expected) => {
+  ])('resolves %s to %s', (value, expected) => {
     expect(messageGroupId(value, 't')(event)).toBe(expected)
   })
 
-  it.each(['$.detail.gone', '$.detail.tags', '$.detail'])('%s has no text to give', (value) => {
-    expect(() => messageGroupId(value, 't')(event)).toThrow(
-      expect.objectContaining({ code: 'INVALID_PARAMETER', retryable: false }),
-    )
-  })
+  it.each(['$.detail.gone', '$.detail.tags', '$.detail'])(
+    'fails the delivery when %s is missing, an array or an object',
+    (value) => {
+      expect(() => messageGroupId(value, 't')(event)).toThrow(
+        expect.objectContaining({ code: 'INVALID_PARAMETER', retryable: false }),
+      )
+    },
+  )
 })

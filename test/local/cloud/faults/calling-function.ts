@@ -1,6 +1,6 @@
 /**
- * The code of a function that sends the given number of messages to its queue, one after the other, by plain HTTP: an
- * asset has no packages.
+ * The code of a function that sends `count` messages to its queue, one by one. It uses plain HTTP, because the asset
+ * has no packages.
  */
 export const CALLING_FUNCTION: string = `
 exports.handler = async ({ count, text = 'x' }) => {

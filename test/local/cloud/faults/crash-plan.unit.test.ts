@@ -11,7 +11,7 @@ const call: ApiCall = {
   idle: (waiting) => waiting(),
 }
 
-it('calls that an environment makes between two invocations are not those of an invocation', () => {
+it('CrashPlan does not count calls that are made between two invocations', () => {
   const plan = new CrashPlan(
     { call: 2, when: 'before' },
     { callerName: 'Worker', functionName: 'worker', kill: async () => undefined },

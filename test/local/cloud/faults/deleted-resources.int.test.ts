@@ -8,10 +8,10 @@ import {
 import { DeleteQueueCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
-import { details, entry, putEvents } from './put-events.js'
+import { entry, publishedDetails, putEvents } from './put-events.js'
 
-describe('what is deleted', () => {
-  it('a bus: PutEvents succeeds and drops the event, and a new bus of the name takes events again', async () => {
+describe('deleting a resource', () => {
+  it('PutEvents drops events for a deleted bus, and accepts them again once the bus is recreated', async () => {
     const cloud = await startCloud({ Bus: { Type: 'AWS::Events::EventBus', Properties: { Name: 'orders' } } })
     const events = new EventBridgeClient(cloud.clientConfig)
     const put = (n: number): Promise<unknown> =>
@@ -23,13 +23,13 @@ describe('what is deleted', () => {
     })
     expect(await put(2)).toMatchObject({ FailedEntryCount: 0, Entries: [{ EventId: expect.any(String) }] })
     await cloud.quiet()
-    expect(details(cloud)).toEqual(['{"n":1}'])
+    expect(publishedDetails(cloud)).toEqual(['{"n":1}'])
     await events.send(new CreateEventBusCommand({ Name: 'orders' }))
     await put(3)
-    expect(details(cloud)).toEqual(['{"n":1}', '{"n":3}'])
+    expect(publishedDetails(cloud)).toEqual(['{"n":1}', '{"n":3}'])
   })
 
-  it('the queue of a target: the event goes to the dead-letter queue; without that one a warning tells', async () => {
+  it('an event for a deleted queue goes to the dead-letter queue, or causes a warning if that is deleted too', async () => {
     const target = { Arn: { 'Fn::GetAtt': ['Target', 'Arn'] } }
     const queue = { Type: 'AWS::SQS::Queue' }
     const cloud = await startCloud({

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { FAULT_FORM, parseFault } from '../../../../local/cloud/faults/fault-spec.js'
 
-describe('a fault as text', () => {
+describe('parseFault', () => {
   it.each([
     [
       'events:PutEvents throttle 10%',
@@ -41,7 +41,7 @@ describe('a fault as text', () => {
       '  dynamodb:*   reset by Orders/Relay on Orders/Table ',
       { service: 'dynamodb', kind: 'reset', caller: 'Orders/Relay', resource: 'Orders/Table' },
     ],
-  ])('%s', (text, fault) => {
+  ])('parses %j', (text, fault) => {
     expect(parseFault(text)).toEqual(fault)
   })
 
@@ -68,7 +68,7 @@ describe('a fault as text', () => {
     ],
     ['sqs:SendMessage partial', 'Expected `operation` to be one of events:PutEvents, sqs:SendMessageBatch'],
     ['dynamodb:* partial', 'Expected `operation` to be one of events:PutEvents'],
-  ])('%j is refused with one reason and the form', (text, reason) => {
+  ])('rejects %j with the reason and the expected syntax', (text, reason) => {
     expect(() => parseFault(text)).toThrow(reason)
     expect(() => parseFault(text)).toThrow(`'${text}' is not a valid fault: `)
     expect(() => parseFault(text)).toThrow(`Expected ${FAULT_FORM}`)

@@ -6,7 +6,7 @@ import { seededRandom } from '../../../../local/cloud/time/seeded-random.js'
 
 let now = 1_000_000
 
-function trigger(more: Partial<Fault>, seed = 1): FaultTrigger {
+function makeTrigger(more: Partial<Fault>, seed = 1): FaultTrigger {
   return new FaultTrigger({ service: 'sqs', kind: 'reset', ...more } as Fault, {
     now: () => now,
     random: seededRandom(seed),
@@ -18,7 +18,7 @@ function trigger(more: Partial<Fault>, seed = 1): FaultTrigger {
   })
 }
 
-function call(more: Partial<ApiCall> = {}): ApiCall {
+function makeCall(more: Partial<ApiCall> = {}): ApiCall {
   return {
     service: 'sqs',
     operation: 'SendMessage',
@@ -30,13 +30,13 @@ function call(more: Partial<ApiCall> = {}): ApiCall {
   }
 }
 
-function struck(of: FaultTrigger, calls: number): number[] {
-  return Array.from({ length: calls }, (_, place) => place + 1).filter(() => of.strikes(call()))
+function affectedCalls(fault: FaultTrigger, calls: number): number[] {
+  return Array.from({ length: calls }, (_, index) => index + 1).filter(() => fault.strikes(makeCall()))
 }
 
-describe('a fault strikes', () => {
-  it('every call unless told otherwise', () => {
-    expect(struck(trigger({}), 3)).toEqual([1, 2, 3])
+describe('FaultTrigger', () => {
+  it('fires on every call by default', () => {
+    expect(affectedCalls(makeTrigger({}), 3)).toEqual([1, 2, 3])
   })
 
   it.each([
@@ -46,24 +46,24 @@ describe('a fault strikes', () => {
     [{ every: 2, times: 2 }, [2, 4]],
     [{ share: 0 }, []],
     [{ share: 1 }, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]],
-  ])('%j of ten calls', (moment, expected) => {
-    expect(struck(trigger(moment), 10)).toEqual(expected)
+  ])('with %j fires on the calls %j out of ten', (schedule, expected) => {
+    expect(affectedCalls(makeTrigger(schedule), 10)).toEqual(expected)
   })
 
-  it('about its share of the calls, the same ones for the same seed', () => {
-    const some = struck(trigger({ share: 0.2 }, 7), 1000)
+  it('fires on about `share` of the calls, and on the same ones for the same seed', () => {
+    const some = affectedCalls(makeTrigger({ share: 0.2 }, 7), 1000)
     expect(some.length).toBeGreaterThan(150)
     expect(some.length).toBeLessThan(250)
-    expect(struck(trigger({ share: 0.2 }, 7), 1000)).toEqual(some)
-    expect(struck(trigger({ share: 0.2 }, 8), 1000)).not.toEqual(some)
+    expect(affectedCalls(makeTrigger({ share: 0.2 }, 7), 1000)).toEqual(some)
+    expect(affectedCalls(makeTrigger({ share: 0.2 }, 8), 1000)).not.toEqual(some)
   })
 
-  it('within its span only, and counts the calls within it', () => {
+  it('fires and counts calls only between `from` and `to`', () => {
     const start = now
-    const inside = trigger({ from: '1m', to: new Date(start + 120_000), nth: 2 })
+    const inside = makeTrigger({ from: '1m', to: new Date(start + 120_000), nth: 2 })
     const at = (time: number): boolean => {
       now = start + time
-      return inside.strikes(call())
+      return inside.strikes(makeCall())
     }
     expect([at(0), at(59_999), at(60_000), at(119_999), at(120_000)]).toEqual([
       false,
@@ -86,7 +86,7 @@ describe('a fault strikes', () => {
     [{ resource: 'orders' }, { input: { QueueUrl: 'http://x/1/orders' } }, true],
     [{ resource: 'orders' }, { input: { QueueUrl: 'http://x/1/other' } }, false],
     [{ resource: 'arn:aws:sqs:us-east-1:1:orders' }, { input: { QueueUrl: 'http://x/1/orders' } }, true],
-  ])('%j at %j: %s', (fault, made, expected) => {
-    expect(trigger(fault).strikes(call(made))).toBe(expected)
+  ])('matching the fault %j against the call %j gives %s', (fault, call, expected) => {
+    expect(makeTrigger(fault).strikes(makeCall(call))).toBe(expected)
   })
 })

@@ -2,13 +2,13 @@ import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/c
 import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { QUEUES } from '../../../support/local/templates.js'
-import { once, putEvents, queued } from './put-events.js'
+import { NO_RETRIES, putEvents, queueDepth } from './put-events.js'
 
 describe('an outage', () => {
-  it('fails every call of its service from one time to another, and no other service', async () => {
+  it('fails every call to its service between `from` and `to`, and affects no other service', async () => {
     const cloud = await startCloud(QUEUES)
     cloud.faults.outage('sqs', { from: '5m', to: '10m' })
-    const sqs = new SQSClient({ ...cloud.clientConfig, ...once })
+    const sqs = new SQSClient({ ...cloud.clientConfig, ...NO_RETRIES })
     const send = (): Promise<unknown> =>
       sqs.send(new SendMessageCommand({ QueueUrl: cloud.physicalId('Orders'), MessageBody: 'x' }))
     await send()
@@ -23,29 +23,29 @@ describe('an outage', () => {
     await putEvents(cloud, [1])
     await cloud.clock.advance('5m')
     await send()
-    expect(await queued(cloud)).toBe(2)
+    expect(await queueDepth(cloud)).toBe(2)
   })
 })
 
-describe('a fault', () => {
-  it('may be about one queue only', async () => {
+describe('faults.inject', () => {
+  it('can limit a fault to one queue', async () => {
     const cloud = await startCloud(QUEUES)
     cloud.faults.inject({ service: 'sqs', kind: 'throttle', resource: 'Orders' })
-    const sqs = new SQSClient({ ...cloud.clientConfig, ...once })
+    const sqs = new SQSClient({ ...cloud.clientConfig, ...NO_RETRIES })
     const send = (name: string): Promise<unknown> =>
       sqs.send(new SendMessageCommand({ QueueUrl: cloud.physicalId(name), MessageBody: 'x' }))
     await expect(send('Orders')).rejects.toMatchObject({ name: 'RequestThrottled' })
     await send('DeadLetters')
   })
 
-  it('that is wrong is refused', async () => {
+  it('rejects an invalid fault', async () => {
     const cloud = await startCloud(QUEUES)
     const reset = { service: 'sqs', kind: 'reset' } as const
     for (const [more, message] of [
       [{ service: 'SQS' }, "There is no service 'SQS'."],
       [{ share: 2 }, 'Expected `share` to be from 0 to 1, got `2` (number).'],
       [{ to: 'soon' }, 'Expected `to` to be milliseconds or text such as 90s, 2h or 1d, got `soon`'],
-      [{ caller: 'Nobody' }, "There is no resource 'Nobody' in the local cloud."],
+      [{ caller: 'Unknown' }, "There is no resource 'Unknown' in the local cloud."],
       [{ resource: 'Nothing' }, "There is no resource 'Nothing' in the local cloud."],
     ] as const)
       expect(() => cloud.faults.inject({ ...reset, ...more })).toThrow(message)

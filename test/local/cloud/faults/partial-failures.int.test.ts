@@ -11,10 +11,10 @@ import { SendMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { QUEUES, TABLE } from '../../../support/local/templates.js'
-import { details, entry, once, putEvents, queued } from './put-events.js'
+import { entry, NO_RETRIES, publishedDetails, putEvents, queueDepth } from './put-events.js'
 
-describe('some entries fail', () => {
-  it('of PutEvents, by place, with the code told; the others are published', async () => {
+describe('a partial fault', () => {
+  it('fails PutEvents entries by index with the given code, and publishes the others', async () => {
     const cloud = await startCloud({})
     cloud.faults.inject({
       service: 'events',
@@ -30,12 +30,12 @@ describe('some entries fail', () => {
       FailedEntryCount: 2,
       Entries: [published, failed, published, failed],
     })
-    expect(details(cloud)).toEqual(['{"n":0}', '{"n":2}'])
+    expect(publishedDetails(cloud)).toEqual(['{"n":0}', '{"n":2}'])
     expect(cloud.faults.applied()).toMatchObject([{ kind: 'partial', entries: [1, 3] }])
     expect(await putEvents(cloud, [4, 5, 6])).toMatchObject({ FailedEntryCount: 1 })
   })
 
-  it('of PutEvents, by what they say, beside those that the service refuses itself', async () => {
+  it('fails PutEvents entries by a predicate, in addition to those that the service rejects', async () => {
     const cloud = await startCloud({})
     cloud.faults.inject({
       service: 'events',
@@ -43,7 +43,7 @@ describe('some entries fail', () => {
       kind: 'partial',
       entries: ({ Detail }) => String(Detail).includes('1'),
     })
-    const events = new EventBridgeClient({ ...cloud.clientConfig, ...once })
+    const events = new EventBridgeClient({ ...cloud.clientConfig, ...NO_RETRIES })
     const malformed = { Source: 'shop', DetailType: 'OrderPlaced', Detail: 'no JSON' }
     expect(
       await events.send(new PutEventsCommand({ Entries: [malformed, entry(1), entry(2)] })),
@@ -56,25 +56,25 @@ describe('some entries fail', () => {
       ],
     })
     expect(await putEvents(cloud, [1])).toMatchObject({ FailedEntryCount: 1 })
-    expect(details(cloud)).toEqual(['{"n":2}'])
+    expect(publishedDetails(cloud)).toEqual(['{"n":2}'])
   })
 
-  it('of PutEvents, at least one by chance, the same ones for the same seed', async () => {
+  it('fails at least one random PutEvents entry by default, and the same ones for the same seed', async () => {
     const failures = async (seed: number): Promise<unknown> => {
       const cloud = await startCloud({}, { seed })
       cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'partial' })
       for (let call = 0; call < 10; call += 1) await putEvents(cloud, [0, 1, 2])
-      const struck = cloud.faults.applied().map(({ entries = [] }) => entries)
-      expect(struck.every(({ length }) => length >= 1)).toBe(true)
-      expect(details(cloud)).toHaveLength(30 - struck.flat().length)
-      return struck
+      const failedEntries = cloud.faults.applied().map(({ entries = [] }) => entries)
+      expect(failedEntries.every(({ length }) => length >= 1)).toBe(true)
+      expect(publishedDetails(cloud)).toHaveLength(30 - failedEntries.flat().length)
+      return failedEntries
     }
     const first = await failures(3)
     expect(await failures(3)).toEqual(first)
     expect(await failures(4)).not.toEqual(first)
   })
 
-  it('of a batch of messages', async () => {
+  it('fails single messages of SendMessageBatch', async () => {
     const cloud = await startCloud(QUEUES)
     cloud.faults.inject({
       service: 'sqs',
@@ -91,10 +91,10 @@ describe('some entries fail', () => {
       Successful: [{ Id: 'b' }],
       Failed: [{ Id: 'a', Code: 'ServiceUnavailable', SenderFault: false }],
     })
-    expect(await queued(cloud)).toBe(1)
+    expect(await queueDepth(cloud)).toBe(1)
   })
 
-  it('of a batch of statements, each with its own error', async () => {
+  it('fails single statements of BatchExecuteStatement', async () => {
     const cloud = await startCloud({ Table: TABLE })
     const TableName = cloud.physicalId('Table')
     const dynamodb = new DynamoDBClient(cloud.clientConfig)
@@ -126,7 +126,7 @@ describe('some entries fail', () => {
     expect(await Promise.all(['0', '1', '2'].map(done))).toEqual([true, undefined, true])
   })
 
-  it('of batches of items, which come back as unprocessed', async () => {
+  it('returns items of BatchWriteItem and BatchGetItem as unprocessed', async () => {
     const cloud = await startCloud({ Table: TABLE })
     const TableName = cloud.physicalId('Table')
     const dynamodb = new DynamoDBClient(cloud.clientConfig)

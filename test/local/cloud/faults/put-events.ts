@@ -2,8 +2,8 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 
-/** For clients that do not try again. */
-export const once = { maxAttempts: 1 }
+/** Client settings that turn off retries. */
+export const NO_RETRIES = { maxAttempts: 1 }
 
 export const entry = (n: number): object => ({
   Source: 'shop',
@@ -14,17 +14,18 @@ export const entry = (n: number): object => ({
 export function putEvents(
   cloud: LocalCloud,
   numbers: readonly number[],
-  config: object = once,
+  config: object = NO_RETRIES,
 ): Promise<unknown> {
   const Entries = numbers.map(entry)
   return new EventBridgeClient({ ...cloud.clientConfig, ...config }).send(new PutEventsCommand({ Entries }))
 }
 
-/** Of the events that were published. */
-export const details = (cloud: LocalCloud): string[] => cloud.events().map(({ detailText }) => detailText)
+/** The details of all published events. */
+export const publishedDetails = (cloud: LocalCloud): string[] =>
+  cloud.events().map(({ detailText }) => detailText)
 
 /** How many messages are in the queue `Orders`. */
-export async function queued(cloud: LocalCloud): Promise<number> {
+export async function queueDepth(cloud: LocalCloud): Promise<number> {
   const { Attributes } = await new SQSClient(cloud.clientConfig).send(
     new GetQueueAttributesCommand({
       QueueUrl: cloud.physicalId('Orders'),

@@ -9,10 +9,10 @@ import { startCloud } from '../../../support/local/start-cloud.js'
 import { QUEUES, TABLE } from '../../../support/local/templates.js'
 import { putEvents } from './put-events.js'
 
-type OwnError = readonly [service: string, name: string, httpStatusCode: number]
+type ServiceError = readonly [service: string, name: string, httpStatusCode: number]
 
-describe("a service's own error", () => {
-  it.each<[FaultKind & ('throttle' | 'server-error' | 'unavailable'), readonly OwnError[]]>([
+describe('error faults', () => {
+  it.each<[FaultKind & ('throttle' | 'server-error' | 'unavailable'), readonly ServiceError[]]>([
     [
       'throttle',
       [
@@ -37,26 +37,26 @@ describe("a service's own error", () => {
       'unavailable',
       ['dynamodb', 'events', 'sqs', 'lambda', 's3'].map((service) => [service, 'ServiceUnavailable', 503]),
     ],
-  ])('%s is seen as AWS means it, and the SDK tries again', async (kind, errors) => {
+  ])("%s returns each service's AWS error, and the SDK retries", async (kind, errors) => {
     const cloud = await startCloud({ ...QUEUES, Table: TABLE })
     for (const [service, name, httpStatusCode] of errors) {
       const remove = cloud.faults.inject({ service, kind })
-      await expect(callOf(service, cloud, 1), service).rejects.toMatchObject({
+      await expect(callService(service, cloud, 1), service).rejects.toMatchObject({
         name,
         $metadata: { httpStatusCode, attempts: 1 },
       })
       expect(cloud.calls({ service }).at(-1)?.errorCode).toBe(name)
       remove()
-      const strike = { kind, service, caller: { kind: 'user', name: 'user' } }
+      const applied = { kind, service, caller: { kind: 'user', name: 'user' } }
       cloud.faults.inject({ service, kind, times: 1 })
-      expect(await callOf(service, cloud, 2), service).toMatchObject({
+      expect(await callService(service, cloud, 2), service).toMatchObject({
         $metadata: { httpStatusCode: 200, attempts: 2 },
       })
-      expect(cloud.faults.applied().slice(-2)).toMatchObject([strike, strike])
+      expect(cloud.faults.applied().slice(-2)).toMatchObject([applied, applied])
     }
   })
 
-  it('may be any other one', async () => {
+  it('error returns the given code and message', async () => {
     const cloud = await startCloud({})
     cloud.faults.inject({ service: 'events', kind: 'error', code: 'AccessDeniedException', message: 'No.' })
     await expect(putEvents(cloud, [1], { maxAttempts: 3 })).rejects.toMatchObject({
@@ -67,7 +67,7 @@ describe("a service's own error", () => {
   })
 })
 
-function callOf(service: string, cloud: LocalCloud, maxAttempts: number): Promise<unknown> {
+function callService(service: string, cloud: LocalCloud, maxAttempts: number): Promise<unknown> {
   const config = { ...cloud.clientConfig, maxAttempts }
   switch (service) {
     case 'dynamodb': {

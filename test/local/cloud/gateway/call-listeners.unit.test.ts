@@ -22,25 +22,30 @@ function failing(): never {
 }
 
 it.each<[string, Partial<GatewayOptions>]>([
-  ['who records', { spies: { recordCall: failing, warn: () => undefined } }],
-  ['who counts', { onServed: failing }],
-])('%s and fails breaks no call, and nothing stays at work', async (_who, options) => {
-  const activity = new Activity()
-  const warnings: string[] = []
-  const warn = (warning: string): void => void warnings.push(warning)
-  const spies = { recordCall: () => undefined, ...options.spies, warn }
-  const gateway = new Gateway({
-    keys: new AccessKeys(),
-    clock: new VirtualClock(activity),
-    activity,
-    heldCalls: new HeldCalls(),
-    ...options,
-    spies,
-  })
-  gateway.register(serviceBackend({ name: 'events', actions: { PutEvents: async () => ({ done: true }) } }))
-  const { statusCode, body } = await gateway.answer(REQUEST)
-  expect([statusCode, body.toString()]).toEqual([200, '{"done":true}'])
-  await activity.quiet()
-  expect(warnings).toEqual([expect.stringMatching(/^A listener for events PutEvents failed: TypeError at /)])
-  expect(warnings.join()).not.toContain('payload')
-})
+  ['recordCall', { spies: { recordCall: failing, warn: () => undefined } }],
+  ['onServed', { onServed: failing }],
+])(
+  'a failing %s listener causes a warning, but neither fails the call nor keeps the cloud busy',
+  async (_listener, options) => {
+    const activity = new Activity()
+    const warnings: string[] = []
+    const warn = (warning: string): void => void warnings.push(warning)
+    const spies = { recordCall: () => undefined, ...options.spies, warn }
+    const gateway = new Gateway({
+      keys: new AccessKeys(),
+      clock: new VirtualClock(activity),
+      activity,
+      heldCalls: new HeldCalls(),
+      ...options,
+      spies,
+    })
+    gateway.register(serviceBackend({ name: 'events', actions: { PutEvents: async () => ({ done: true }) } }))
+    const { statusCode, body } = await gateway.answer(REQUEST)
+    expect([statusCode, body.toString()]).toEqual([200, '{"done":true}'])
+    await activity.quiet()
+    expect(warnings).toEqual([
+      expect.stringMatching(/^A listener for events PutEvents failed: TypeError at /),
+    ])
+    expect(warnings.join()).not.toContain('payload')
+  },
+)

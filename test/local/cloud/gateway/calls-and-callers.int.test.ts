@@ -21,7 +21,7 @@ import { startCloud } from '../../../support/local/start-cloud.js'
 import { QUEUES } from '../../../support/local/templates.js'
 
 const BUCKET = { Type: 'AWS::S3::Bucket' }
-const once = { maxAttempts: 1 }
+const NO_RETRIES = { maxAttempts: 1 }
 
 describe('the gateway', () => {
   it('records each call with its caller, input and error', async () => {
@@ -46,12 +46,12 @@ describe('the gateway', () => {
     ])
   })
 
-  it('lets an interceptor hold a call until it is let go', async () => {
+  it('lets an interceptor hold a call until it is released', async () => {
     const cloud = await startCloud(QUEUES)
     const order: string[] = []
-    let letGo = (): void => {}
+    let release = (): void => {}
     const held = new Promise<void>((resolve) => {
-      letGo = resolve
+      release = resolve
     })
     const arrived = new Promise<void>((resolve) => {
       cloud.intercept(async (call, next) => {
@@ -63,12 +63,12 @@ describe('the gateway', () => {
     })
     const sent = new SQSClient(cloud.clientConfig)
       .send(new SendMessageCommand({ QueueUrl: cloud.physicalId('Orders'), MessageBody: 'x' }))
-      .then(() => order.push('answered'))
+      .then(() => order.push('responded'))
     await arrived
-    order.push('let go')
-    letGo()
+    order.push('released')
+    release()
     await sent
-    expect(order).toEqual(['sqs:SendMessage by user in us-east-1', 'let go', 'answered'])
+    expect(order).toEqual(['sqs:SendMessage by user in us-east-1', 'released', 'responded'])
   })
 
   it.each([
@@ -78,12 +78,12 @@ describe('the gateway', () => {
     ['EventBridge', 'AccessDeniedException', 400],
     ['SQS', 'OverLimit', 403],
     ['S3', 'SlowDown', 503],
-  ])("answers an interceptor's error for %s in wire form: %s", async (service, code, statusCode) => {
+  ])("sends an interceptor's error in the wire format of %s: %s", async (service, code, statusCode) => {
     const cloud = await startCloud({})
     const remove = cloud.intercept(async () => {
       throw new AwsError(code, 'Slow <down>.', statusCode)
     })
-    const config = { ...cloud.clientConfig, ...once }
+    const config = { ...cloud.clientConfig, ...NO_RETRIES }
     const calls: Record<string, () => Promise<unknown>> = {
       DynamoDB: () => new DynamoDBClient(config).send(new ListTablesCommand({})),
       EventBridge: () => new EventBridgeClient(config).send(new DescribeEventBusCommand({})),
@@ -102,7 +102,7 @@ describe('the gateway', () => {
     expect(cloud.calls().at(-1)?.errorCode).toBeUndefined()
   })
 
-  it('lets an interceptor answer in the place of the service', async () => {
+  it('lets an interceptor respond instead of the service', async () => {
     const cloud = await startCloud({})
     cloud.intercept(async () =>
       jsonResponse({ FailedEntryCount: 1, Entries: [{ ErrorCode: 'InternalFailure' }] }),
@@ -114,13 +114,13 @@ describe('the gateway', () => {
     expect(cloud.events()).toEqual([])
   })
 
-  it('lets an interceptor lose the answer of a call that took effect', async () => {
+  it('lets an interceptor drop the response of a call that took effect', async () => {
     const cloud = await startCloud({})
     const remove = cloud.intercept(async (_call, next) => {
       await next()
       throw new ConnectionReset()
     })
-    const events = new EventBridgeClient({ ...cloud.clientConfig, ...once })
+    const events = new EventBridgeClient({ ...cloud.clientConfig, ...NO_RETRIES })
     const put = new PutEventsCommand({ Entries: [{ Source: 'a', DetailType: 'b', Detail: '{"n":1}' }] })
     await expect(events.send(put)).rejects.toMatchObject({ code: 'ECONNRESET' })
     expect(cloud.events().map(({ detailText }) => detailText)).toEqual(['{"n":1}'])
@@ -143,7 +143,7 @@ describe('the gateway', () => {
 
   it('names an operation that is not emulated', async () => {
     const cloud = await startCloud({ Bucket: BUCKET })
-    const config = { ...cloud.clientConfig, ...once }
+    const config = { ...cloud.clientConfig, ...NO_RETRIES }
     await expect(
       new EventBridgeClient(config).send(new ListApiDestinationsCommand({})),
     ).rejects.toMatchObject({
@@ -161,7 +161,7 @@ describe('the gateway', () => {
     })
   })
 
-  it('stores objects of a bucket of the template', async () => {
+  it('stores and returns a large object in a bucket from the template', async () => {
     const cloud = await startCloud({ Bucket: BUCKET })
     const s3 = new S3Client(cloud.clientConfig)
     const object = { Bucket: cloud.physicalId('Bucket'), Key: 'a folder/é.gz' }
@@ -180,7 +180,7 @@ describe('the gateway', () => {
   it.each([
     ['GET', '/'],
     ['POST', '/orders'],
-  ])('turns away an unsigned %s %s with a hint', async (method, path) => {
+  ])('rejects an unsigned %s %s with a hint', async (method, path) => {
     const cloud = await startCloud({})
     const response = await fetch(`${cloud.endpoint}${path}`, { method })
     expect(response.status).toBe(403)
@@ -188,12 +188,12 @@ describe('the gateway', () => {
   })
 
   it.each([
-    ['no JSON', '{'],
-    ['no object', '[]'],
-  ])('refuses a body that is %s', async (_name, body) => {
+    ['not JSON', '{'],
+    ['not an object', '[]'],
+  ])('rejects a body that is %s', async (_name, body) => {
     const cloud = await startCloud({})
-    const answer = await signedPost(cloud.endpoint, body)
-    expect(answer).toMatchObject({ statusCode: 400, body: { __type: 'SerializationException' } })
+    const response = await signedPost(cloud.endpoint, body)
+    expect(response).toMatchObject({ statusCode: 400, body: { __type: 'SerializationException' } })
   })
 })
 

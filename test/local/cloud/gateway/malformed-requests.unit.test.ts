@@ -5,17 +5,18 @@ import { Gateway } from '../../../../local/cloud/gateway/gateway.js'
 import { Activity, HeldCalls } from '../../../../local/cloud/time/activity.js'
 import { VirtualClock } from '../../../../local/cloud/time/virtual-clock.js'
 
-function gateway(): Gateway {
+function setUp(): Gateway {
   const activity = new Activity()
-  const made = new Gateway({
+  const gateway = new Gateway({
     keys: new AccessKeys(),
     clock: new VirtualClock(activity),
     activity,
     heldCalls: new HeldCalls(),
     spies: { recordCall: () => undefined, warn: () => undefined },
   })
-  for (const name of ['events', 'sts', 'lambda', 's3']) made.register(serviceBackend({ name, actions: {} }))
-  return made
+  for (const name of ['events', 'sts', 'lambda', 's3'])
+    gateway.register(serviceBackend({ name, actions: {} }))
+  return gateway
 }
 
 type Headers = Readonly<Record<string, string>>
@@ -36,17 +37,17 @@ it.each<[string, string, string, Headers, string, string]>([
   ['lambda', 'POST', '/2015-03-31/functions/%zz/invocations', {}, '{}', 'ValidationException'],
   ['scheduler', 'GET', '/schedules/%zz', {}, '', 'ValidationException'],
 ])(
-  'of %s: %s %s %j is told that it is wrong, so that nobody tries it again',
+  'a malformed %s request gets a client error, which the SDK does not retry: %s %s %j',
   async (service, method, path, headers, body, code) => {
     const authorization = `AWS4-HMAC-SHA256 Credential=any/20260101/us-east-1/${service}/aws4_request`
-    const answer = await gateway().answer({
+    const response = await setUp().answer({
       method,
       url: new URL(path, 'http://gateway'),
       headers: { authorization, ...headers },
       body: Buffer.from(body),
       signal: new AbortController().signal,
     })
-    expect([400, 404]).toContain(answer.statusCode)
-    expect(`${answer.headers['x-amzn-errortype']} ${answer.body.toString()}`).toContain(code)
+    expect([400, 404]).toContain(response.statusCode)
+    expect(`${response.headers['x-amzn-errortype']} ${response.body.toString()}`).toContain(code)
   },
 )

@@ -18,7 +18,7 @@ const request = (body: string): GatewayRequest => ({
 })
 const scope = (service: string) => ({ accessKeyId: 'key', region: 'eu-west-1', service })
 
-describe('the parameters of a query', () => {
+describe('queryInput', () => {
   it.each([
     ['StackName=Shop', { StackName: 'Shop' }],
     ['StackName=a%26b+c%3D', { StackName: 'a&b c=' }],
@@ -37,12 +37,12 @@ describe('the parameters of a query', () => {
       'Tags.entry.1.key=a&Tags.entry.1.value=b&Tags.entry.2.key=c&Tags.entry.2.value=',
       { Tags: { a: 'b', c: '' } },
     ],
-  ])('%s', (text, expected) => {
+  ])('parses %s', (text, expected) => {
     expect(queryInput(new URLSearchParams(text))).toEqual(expected)
   })
 
   it.each([['A=1&A.B=2'], ['A.B=2&A=1']])(
-    'are refused when a name is a value and a structure: %s',
+    'rejects a name that is both a value and a structure: %s',
     (text) => {
       expect(() => queryInput(new URLSearchParams(text))).toThrow(
         expect.objectContaining({ code: 'MalformedQueryString' }),
@@ -51,8 +51,8 @@ describe('the parameters of a query', () => {
   )
 })
 
-describe('a query', () => {
-  it('names its operation, and is for the service that it is signed for', () => {
+describe('identifyQueryCall', () => {
+  it('takes the operation from Action, and the service from the signature', () => {
     const call = identifyQueryCall(request('Action=DescribeAlarms&Version=2010-08-01'), scope('monitoring'))
     expect(call).toEqual({ service: 'cloudwatch', operation: 'DescribeAlarms', protocol: 'query', input: {} })
   })
@@ -60,16 +60,16 @@ describe('a query', () => {
   it.each([
     ['without an Action', 'Version=1', 'sts', 'MissingAction'],
     ['for a service without this protocol', 'Action=A', 'ec2', 'UnknownOperationException'],
-  ])('%s is refused', (_name, body, service, code) => {
+  ])('rejects a request %s', (_name, body, service, code) => {
     expect(() => identifyQueryCall(request(body), scope(service))).toThrow(expect.objectContaining({ code }))
   })
 })
 
-describe('the answer to a query', () => {
+describe('the response to a query', () => {
   const text = (response: { readonly body: Buffer }): string =>
     response.body.toString().replace(UUID, 'an-id')
 
-  it('is XML with the result, lists as members, times in UTC', () => {
+  it('is XML, with lists as member elements and times in UTC', () => {
     const output = {
       Stacks: [
         { Name: 'a <b> & "c"', At: new Date(0), Gone: undefined },
@@ -87,7 +87,7 @@ describe('the answer to a query', () => {
     )
   })
 
-  it('has no result when the operation has none', () => {
+  it('has no result element when the operation returns nothing', () => {
     expect(text(queryResponse('cloudwatch', 'PutMetricData', {}))).toBe(
       '<PutMetricDataResponse xmlns="http://monitoring.amazonaws.com/doc/2010-08-01/">' +
         '<ResponseMetadata><RequestId>an-id</RequestId></ResponseMetadata></PutMetricDataResponse>',
@@ -97,7 +97,7 @@ describe('the answer to a query', () => {
   it.each([
     [400, 'Sender'],
     [500, 'Receiver'],
-  ])('is an error with its fault: %s', (statusCode, type) => {
+  ])('reports an error with status %s as a %s fault', (statusCode, type) => {
     const response = queryErrorResponse(new AwsError('Broken', 'It <is>.', statusCode), 'sts')
     expect(response.statusCode).toBe(statusCode)
     expect(text(response)).toBe(

@@ -13,7 +13,7 @@ const identify = (method: string, path: string, headers: Readonly<Record<string,
 const SIGNED =
   'X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=a&X-Amz-Date=b&X-Amz-Expires=9&X-Amz-SignedHeaders=host&X-Amz-Signature=c&X-Amz-Security-Token=d&X-Amz-Content-Sha256=e'
 
-describe('an S3 request is the operation of its method, path and query', () => {
+describe('identifyS3Call', () => {
   it.each([
     ['GET', '/?x-id=ListBuckets', 'ListBuckets'],
     ['PUT', '/archive', 'CreateBucket'],
@@ -30,17 +30,17 @@ describe('an S3 request is the operation of its method, path and query', () => {
     ['DELETE', '/archive/a?uploadId=u&x-id=AbortMultipartUpload', 'AbortMultipartUpload'],
     ['POST', '/archive/a?uploads', 'CreateMultipartUpload'],
     ['POST', '/archive/a?uploadId=u', 'CompleteMultipartUpload'],
-  ])('%s %s', (method, path, operation) => {
+  ])('identifies %s %s as %s', (method, path, operation) => {
     expect(identify(method, path).operation).toBe(operation)
   })
 
-  it('a copy', () => {
+  it('identifies a PUT with a copy source as CopyObject', () => {
     const headers = { 'x-amz-copy-source': '/archive/a%20b' }
     expect(identify('PUT', '/archive/b?x-id=CopyObject', headers).operation).toBe('CopyObject')
   })
 })
 
-describe('with any other parameter it is refused, and the parameter named', () => {
+describe('an unsupported S3 query parameter', () => {
   it.each([
     ...['publicAccessBlock', 'website', 'analytics', 'metrics', 'ownershipControls', 'tagging'].flatMap(
       (name) => ['GET', 'PUT', 'DELETE'].map((method) => [method, '/archive', name]),
@@ -59,7 +59,7 @@ describe('with any other parameter it is refused, and the parameter named', () =
     ['DELETE', '/archive/a', 'versionId'],
     ['POST', '/archive/a', 'restore'],
     ['GET', '/', 'max-buckets'],
-  ])('%s %s?%s', (method, path, name) => {
+  ])('is named in the error for %s %s?%s', (method, path, name) => {
     expect(() => identify(method, `${path}?${name}=1`)).toThrow(
       expect.objectContaining({
         code: 'NotImplemented',
@@ -75,7 +75,7 @@ it.each([
   ['PUT', '/archive/b?partNumber=1&uploadId=u&x-id=UploadPartCopy', 'UploadPartCopy'],
   ['GET', '/archive/b?uploadId=u', 'ListParts'],
   ['GET', '/?x-id=ListDirectoryBuckets', 'ListDirectoryBuckets'],
-])('an operation that the engine has not is refused by its name: %s %s', (method, path, name) => {
+])('an unsupported S3 operation is named in the error for %s %s', (method, path, name) => {
   expect(() => identify(method, path, { 'x-amz-copy-source': 'archive/a' })).toThrow(
     expect.objectContaining({ code: 'NotImplemented', message: expect.stringContaining(`${name}, `) }),
   )

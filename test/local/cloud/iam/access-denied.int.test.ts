@@ -10,14 +10,14 @@ import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClientConfig, LocalCloud } from '../../../../local/cloud/index.js'
 import { TABLE } from '../../../support/local/templates.js'
-import { type RoleCloud, startRoleCloud } from './role-clouds.js'
+import { type RolesSetup, setUpRoles } from './role-clouds.js'
 
-let shop: RoleCloud
+let setup: RolesSetup
 
 const EVERYTHING = { Effect: 'Allow', Action: '*', Resource: '*' }
 
 beforeAll(async () => {
-  shop = await startRoleCloud(
+  setup = await setUpRoles(
     {
       Table: TABLE,
       Queue: { Type: 'AWS::SQS::Queue' },
@@ -25,30 +25,30 @@ beforeAll(async () => {
       Bucket: { Type: 'AWS::S3::Bucket', Properties: { BucketName: 'archive' } },
     },
     {
-      Nobody: [],
-      Anybody: [EVERYTHING],
+      NoAccess: [],
+      FullAccess: [EVERYTHING],
       Forbidden: [EVERYTHING, { ...EVERYTHING, Effect: 'Deny' }],
     },
   )
 })
 
-afterAll(() => shop?.stop())
+afterAll(() => setup?.stop())
 
 type Call = (config: ClientConfig, cloud: LocalCloud) => Promise<unknown>
 
-interface Refused {
+interface DeniedCall {
   readonly call: Call
   readonly name: string
   readonly status: number
   readonly action: string
-  /** Of the message. */
+  /** The resource as the error message names it. */
   readonly resource: (cloud: LocalCloud) => string
 }
 
 const account = (service: string, path: string) => (): string =>
   `arn:aws:${service}:us-east-1:000000000000:${path}`
 
-const CALLS: Readonly<Record<string, Refused>> = {
+const CALLS: Readonly<Record<string, DeniedCall>> = {
   GetItem: {
     call: (config, cloud) =>
       new DynamoDBClient(config).send(
@@ -145,50 +145,50 @@ const CALLS: Readonly<Record<string, Refused>> = {
   },
 }
 
-async function refusal(role: string, { call }: Refused): Promise<unknown> {
-  const config = { ...(await shop.cloud.clientConfigAs(role)), maxAttempts: 1 }
-  return call(config, shop.cloud).then(
+async function errorAs(role: string, { call }: DeniedCall): Promise<unknown> {
+  const config = { ...(await setup.cloud.clientConfigAs(role)), maxAttempts: 1 }
+  return call(config, setup.cloud).then(
     () => 'no error',
     (error: unknown) => error,
   )
 }
 
-describe.each(Object.entries(CALLS))('%s', (_, refused) => {
+describe.each(Object.entries(CALLS))('%s', (_, denied) => {
   const user = (role: string): string => {
-    const roleName = shop.cloud.physicalId(`${role}Role`)
-    return `User: arn:aws:sts::000000000000:assumed-role/${roleName}/${shop.cloud.physicalId(role)}`
+    const roleName = setup.cloud.physicalId(`${role}Role`)
+    return `User: arn:aws:sts::000000000000:assumed-role/${roleName}/${setup.cloud.physicalId(role)}`
   }
 
-  it('without a permission is refused in the words of AWS', async () => {
-    expect(await refusal('Nobody', refused)).toMatchObject({
-      name: refused.name,
-      message: `${user('Nobody')} is not authorized to perform: ${refused.action} on resource: ${refused.resource(shop.cloud)} because no identity-based policy allows the ${refused.action} action`,
-      $metadata: { httpStatusCode: refused.status },
+  it("is denied with AWS's error message when no policy allows it", async () => {
+    expect(await errorAs('NoAccess', denied)).toMatchObject({
+      name: denied.name,
+      message: `${user('NoAccess')} is not authorized to perform: ${denied.action} on resource: ${denied.resource(setup.cloud)} because no identity-based policy allows the ${denied.action} action`,
+      $metadata: { httpStatusCode: denied.status },
     })
   })
 
-  it('that is denied says so', async () => {
-    expect(await refusal('Forbidden', refused)).toMatchObject({
-      name: refused.name,
-      message: `${user('Forbidden')} is not authorized to perform: ${refused.action} on resource: ${refused.resource(shop.cloud)} with an explicit deny in an identity-based policy`,
+  it('reports an explicit deny when a policy denies it', async () => {
+    expect(await errorAs('Forbidden', denied)).toMatchObject({
+      name: denied.name,
+      message: `${user('Forbidden')} is not authorized to perform: ${denied.action} on resource: ${denied.resource(setup.cloud)} with an explicit deny in an identity-based policy`,
     })
   })
 
-  it('with the permission is not refused', async () => {
-    const answer = await refusal('Anybody', refused)
-    expect(answer instanceof Error ? answer.name : 'no error').not.toBe(refused.name)
+  it('is not denied when a policy allows it', async () => {
+    const response = await errorAs('FullAccess', denied)
+    expect(response instanceof Error ? response.name : 'no error').not.toBe(denied.name)
   })
 })
 
-it('who one is needs no permission, and no policy can deny it', async () => {
-  const config = await shop.cloud.clientConfigAs('Forbidden')
+it('GetCallerIdentity needs no permission, and no policy can deny it', async () => {
+  const config = await setup.cloud.clientConfigAs('Forbidden')
   const { Arn } = await new STSClient(config).send(new GetCallerIdentityCommand({}))
   expect(Arn).toContain(':assumed-role/')
 })
 
-it('an operation of which nobody knows the permissions is refused, to the administrator, too', async () => {
-  const { cloud } = shop
-  const answer = await fetch(cloud.endpoint, {
+it('an operation with unknown permissions is rejected, even for the administrator', async () => {
+  const { cloud } = setup
+  const response = await fetch(cloud.endpoint, {
     method: 'POST',
     headers: {
       'x-amz-target': 'AWSEvents.InventBus',
@@ -196,7 +196,7 @@ it('an operation of which nobody knows the permissions is refused, to the admini
     },
     body: '{}',
   })
-  expect(await answer.json()).toEqual({
+  expect(await response.json()).toEqual({
     __type: 'UnknownOperationException',
     message:
       'The local cloud does not emulate the operation InventBus of events while it enforces IAM, because it does not know the required permissions.',

@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { TABLE } from '../../../support/local/templates.js'
-import { outcome, type RoleCloud, type Statement, startRoleCloud } from './role-clouds.js'
+import { accessResult, type RolesSetup, type Statement, setUpRoles } from './role-clouds.js'
 
 const TABLE_ARN = { 'Fn::GetAtt': ['Table', 'Arn'] }
 const LEADING_KEYS = 'dynamodb:LeadingKeys'
@@ -25,7 +25,7 @@ const ALL = statement('Allow')
 const onKeys = (operator: string): unknown => ({ [operator]: { [LEADING_KEYS]: ['OUTBOX#*'] } })
 const onTransaction = (operator: string): unknown => ({ [operator]: { [ENCLOSING]: 'TransactWriteItems' } })
 
-/** By what the condition is. */
+/** Each role is named after the effect and the operator of its condition. */
 const ROLES: Readonly<Record<string, readonly Statement[]>> = {
   DenyForAnyValue: [ALL, statement('Deny', onKeys('ForAnyValue:StringLike'))],
   DenyForAllValues: [ALL, statement('Deny', onKeys('ForAllValues:StringLike'))],
@@ -49,23 +49,26 @@ const ROLES: Readonly<Record<string, readonly Statement[]>> = {
   AllowNoTransaction: [statement('Allow', { Null: { [ENCLOSING]: 'true' } })],
 }
 
-let shop: RoleCloud
+let setup: RolesSetup
 
 beforeAll(async () => {
-  shop = await startRoleCloud({ Table: TABLE }, ROLES)
+  setup = await setUpRoles({ Table: TABLE }, ROLES)
 })
 
-afterAll(() => shop?.stop())
+afterAll(() => setup?.stop())
 
 const key = (pk: string): Record<string, { S: string }> => ({ pk: { S: pk }, sk: { S: '1' } })
 const EVENT = 'OUTBOX#Order#1'
-const OWN = 'ORDER#1'
+const AGGREGATE = 'ORDER#1'
 
 const CALLS: Readonly<Record<string, (client: DynamoDBClient, TableName: string) => Promise<unknown>>> = {
   'get an event': (client, TableName) => client.send(new GetItemCommand({ TableName, Key: key(EVENT) })),
-  'get an aggregate': (client, TableName) => client.send(new GetItemCommand({ TableName, Key: key(OWN) })),
+  'get an aggregate': (client, TableName) =>
+    client.send(new GetItemCommand({ TableName, Key: key(AGGREGATE) })),
   'get both': (client, TableName) =>
-    client.send(new BatchGetItemCommand({ RequestItems: { [TableName]: { Keys: [key(EVENT), key(OWN)] } } })),
+    client.send(
+      new BatchGetItemCommand({ RequestItems: { [TableName]: { Keys: [key(EVENT), key(AGGREGATE)] } } }),
+    ),
   scan: (client, TableName) => client.send(new ScanCommand({ TableName })),
   'query events': (client, TableName) =>
     client.send(
@@ -79,19 +82,22 @@ const CALLS: Readonly<Record<string, (client: DynamoDBClient, TableName: string)
   'put both in a transaction': (client, TableName) =>
     client.send(
       new TransactWriteItemsCommand({
-        TransactItems: [EVENT, OWN].map((pk) => ({ Put: { TableName, Item: key(pk) } })),
+        TransactItems: [EVENT, AGGREGATE].map((pk) => ({ Put: { TableName, Item: key(pk) } })),
       }),
     ),
-  'put by itself': (client, TableName) => client.send(new PutItemCommand({ TableName, Item: key(OWN) })),
+  'put without a transaction': (client, TableName) =>
+    client.send(new PutItemCommand({ TableName, Item: key(AGGREGATE) })),
   'put in a transaction': (client, TableName) =>
-    client.send(new TransactWriteItemsCommand({ TransactItems: [{ Put: { TableName, Item: key(OWN) } }] })),
+    client.send(
+      new TransactWriteItemsCommand({ TransactItems: [{ Put: { TableName, Item: key(AGGREGATE) } }] }),
+    ),
 }
 
 async function attempt(role: string, call: string): Promise<string> {
-  const { cloud } = shop
+  const { cloud } = setup
   const client = new DynamoDBClient(await cloud.clientConfigAs(role))
   try {
-    return await outcome(async () => CALLS[call]?.(client, cloud.physicalId('Table')))
+    return await accessResult(async () => CALLS[call]?.(client, cloud.physicalId('Table')))
   } finally {
     client.destroy()
   }
@@ -102,7 +108,7 @@ const DENIED = 'AccessDeniedException'
 describe.each<[string, string, Record<string, string>]>([
   [
     'DenyForAnyValue',
-    'strikes as soon as one key matches, and never where there is none',
+    'denies if any key matches, and never a call without keys',
     {
       'get an event': DENIED,
       'query events': DENIED,
@@ -113,67 +119,75 @@ describe.each<[string, string, Record<string, string>]>([
   ],
   [
     'DenyForAllValues',
-    'spares a batch that hides one key among others, and strikes where there is none',
+    'allows a batch with mixed keys, and denies a call without keys',
     { 'get an event': DENIED, 'get both': 'allowed', 'get an aggregate': 'allowed', scan: DENIED },
   ],
-  ['DenyForAllValuesPresent', 'spares where there is none', { 'get an event': DENIED, scan: 'allowed' }],
+  ['DenyForAllValuesPresent', 'allows a call without keys', { 'get an event': DENIED, scan: 'allowed' }],
   [
     'AllowForAnyValue',
-    'lets one key open the way to all others, and nothing where there is none',
+    'allows a whole batch if one key matches, and denies a call without keys',
     { 'get an event': 'allowed', 'get both': 'allowed', 'get an aggregate': DENIED, scan: DENIED },
   ],
   [
     'AllowForAllValues',
-    'lets everything through where there is none',
+    'allows a call without keys',
     { 'get an event': 'allowed', 'get both': DENIED, 'get an aggregate': DENIED, scan: 'allowed' },
   ],
   [
     'AllowForAllValuesPresent',
-    'lets nothing through where there is none',
+    'denies a call without keys',
     { 'get an event': 'allowed', 'query events': 'allowed', 'get both': DENIED, scan: DENIED },
   ],
-  ['DenyForAllValues', 'sees each part of a transaction alone', { 'put both in a transaction': DENIED }],
-  ['AllowForAnyValue', 'sees each part of a transaction alone', { 'put both in a transaction': DENIED }],
-  ['AllowNoKeys', 'lets through what has no keys only', { scan: 'allowed', 'get an event': DENIED }],
+  [
+    'DenyForAllValues',
+    'checks each part of a transaction separately',
+    { 'put both in a transaction': DENIED },
+  ],
+  [
+    'AllowForAnyValue',
+    'checks each part of a transaction separately',
+    { 'put both in a transaction': DENIED },
+  ],
+  ['AllowNoKeys', 'allows only a call without keys', { scan: 'allowed', 'get an event': DENIED }],
   [
     'DenyNotEquals',
-    'strikes where the key is absent: a negated operator is true then',
-    { 'put by itself': DENIED, 'put in a transaction': 'allowed' },
+    'denies when the condition key is absent, because a negated operator is then true',
+    { 'put without a transaction': DENIED, 'put in a transaction': 'allowed' },
   ],
   [
     'DenyNotEqualsIfExists',
-    'strikes where the key is absent',
-    { 'put by itself': DENIED, 'put in a transaction': 'allowed' },
+    'denies when the condition key is absent',
+    { 'put without a transaction': DENIED, 'put in a transaction': 'allowed' },
   ],
   [
     'DenyForAnyValueNotEquals',
-    'spares where the key is absent: there is no value that differs',
-    { 'put by itself': 'allowed', 'put in a transaction': 'allowed' },
+    'allows when the condition key is absent, because no value differs',
+    { 'put without a transaction': 'allowed', 'put in a transaction': 'allowed' },
   ],
   [
     'DenyEquals',
-    'spares where the key is absent',
-    { 'put by itself': 'allowed', 'put in a transaction': DENIED },
+    'allows when the condition key is absent',
+    { 'put without a transaction': 'allowed', 'put in a transaction': DENIED },
   ],
   [
     'AllowEquals',
-    'allows nothing where the key is absent',
-    { 'put by itself': DENIED, 'put in a transaction': 'allowed' },
+    'denies when the condition key is absent',
+    { 'put without a transaction': DENIED, 'put in a transaction': 'allowed' },
   ],
   [
     'AllowEqualsIfExists',
-    'allows where the key is absent',
-    { 'put by itself': 'allowed', 'put in a transaction': 'allowed' },
+    'allows when the condition key is absent',
+    { 'put without a transaction': 'allowed', 'put in a transaction': 'allowed' },
   ],
   [
     'AllowForAnyValueEquals',
-    'allows nothing where the key is absent',
-    { 'put by itself': DENIED, 'put in a transaction': 'allowed' },
+    'denies when the condition key is absent',
+    { 'put without a transaction': DENIED, 'put in a transaction': 'allowed' },
   ],
   [
     'AllowNoTransaction',
-    'allows only where the key is absent',
-    { 'put by itself': 'allowed', 'put in a transaction': DENIED },
+    'allows only when the condition key is absent',
+    { 'put without a transaction': 'allowed', 'put in a transaction': DENIED },
   ],
 ])('%s %s', (role, _, expected) => {
   it.each(Object.entries(expected))('%s: %s', async (call, result) => {

@@ -24,18 +24,23 @@ it.each<[string, JsonRecord, number]>([
   ['a policy variable', { Action: '*', Resource: `\${aws:CurrentTime}` }, 5],
   ['a date', { Action: '*', Condition: { DateLessThan: { 'aws:CurrentTime': at(3) } } }, 3],
   ['a date in seconds', { Action: '*', Condition: { DateLessThan: { 'aws:CurrentTime': 1767236400 } } }, 5],
-])('with %s, requests share a decision only if the policy cannot tell them apart', (_, statement, count) => {
-  const keys = new DecisionKeys()
-  const request = { ...REQUEST, identityStatements: [statement] }
-  const all = [1, 2, 3, 4, 5].map((hour) => keys.of({ ...request, context: { 'aws:CurrentTime': at(hour) } }))
-  expect(new Set(all).size).toBe(count)
-})
+])(
+  'with %s, requests at different times share a decision only if the policy cannot tell them apart',
+  (_, statement, count) => {
+    const keys = new DecisionKeys()
+    const request = { ...REQUEST, identityStatements: [statement] }
+    const all = [1, 2, 3, 4, 5].map((hour) =>
+      keys.of({ ...request, context: { 'aws:CurrentTime': at(hour) } }),
+    )
+    expect(new Set(all).size).toBe(count)
+  },
+)
 
 it.each<Partial<AuthorisationRequest>>([
   { action: 'events:PutRule' },
   { context: { 'events:source': 'shop' } },
   { boundaryStatements: [] },
-])('%j needs a decision of its own', (change) => {
+])('a request with %j needs a separate decision', (change) => {
   const keys = new DecisionKeys()
   expect(keys.of({ ...REQUEST, ...change })).not.toBe(keys.of(REQUEST))
 })

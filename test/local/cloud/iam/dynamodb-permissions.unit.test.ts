@@ -1,20 +1,21 @@
 import { describe, expect, it } from 'vitest'
 import { elementwise } from '../../../../local/cloud/iam/requests/permissions.js'
 import type { RequestedAction } from '../../../../local/cloud/iam/requests/requested-action.js'
-import { asked, SCOPE } from './request-scope.js'
+import { requiredPermissions, SCOPE } from './request-scope.js'
 
 const TABLE = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'
 
 const dynamodb = (
   operation: string,
   input: Readonly<Record<string, unknown>>,
-): Promise<readonly RequestedAction[]> => asked('dynamodb', operation, { TableName: 'orders', ...input })
+): Promise<readonly RequestedAction[]> =>
+  requiredPermissions('dynamodb', operation, { TableName: 'orders', ...input })
 
 const item = (pk: string): unknown => ({ pk: { S: pk }, sk: { S: '1' }, total: { N: '3' } })
 const key = (pk: string): unknown => ({ pk: { S: pk }, sk: { S: '1' } })
 
-describe('an item is known by its partition key and the attributes that the request names', () => {
-  it('PutItem', async () => {
+describe('the condition keys of a single-item call', () => {
+  it('PutItem has its partition key, its attributes and its return settings', async () => {
     const input = {
       Item: item('a'),
       ConditionExpression: 'attribute_not_exists(#p) OR version < :v',
@@ -36,7 +37,7 @@ describe('an item is known by its partition key and the attributes that the requ
     ])
   })
 
-  it('UpdateItem, top level of document paths only', async () => {
+  it('UpdateItem lists only the top level of each document path', async () => {
     const [first] = await dynamodb('UpdateItem', {
       Key: key('a'),
       UpdateExpression:
@@ -54,7 +55,7 @@ describe('an item is known by its partition key and the attributes that the requ
     ])
   })
 
-  it('GetItem: all attributes, unless it has a projection', async () => {
+  it('GetItem selects all attributes unless it has a projection', async () => {
     const [all] = await dynamodb('GetItem', { Key: key('a') })
     const [some] = await dynamodb('GetItem', { Key: key('a'), ProjectionExpression: 'pk, total' })
     expect(all?.context).toMatchObject({ 'dynamodb:Select': 'ALL_ATTRIBUTES' })
@@ -64,7 +65,7 @@ describe('an item is known by its partition key and the attributes that the requ
     })
   })
 
-  it('numbers and bytes are text, and without a table there is no key', async () => {
+  it('a numeric key becomes a string, and an unknown table has no leading keys', async () => {
     const [number] = await dynamodb('DeleteItem', { Key: { pk: { N: '7' } } })
     const [missing] = await dynamodb('DeleteItem', { TableName: 'missing', Key: key('a') })
     expect(number?.context).toMatchObject({ 'dynamodb:LeadingKeys': ['7'] })
@@ -72,17 +73,17 @@ describe('an item is known by its partition key and the attributes that the requ
   })
 })
 
-describe('Query and Scan', () => {
+describe('the condition keys of Query and Scan', () => {
   it.each([
     [
-      'a condition',
+      'a key condition',
       {
         KeyConditionExpression: 'pk = :k AND begins_with(sk, :s)',
         ExpressionAttributeValues: { ':k': { S: 'a' } },
       },
     ],
     [
-      'a condition the other way round',
+      'a key condition with swapped operands',
       {
         KeyConditionExpression: 'sk > :s and :k = #k',
         ExpressionAttributeNames: { '#k': 'pk' },
@@ -90,10 +91,10 @@ describe('Query and Scan', () => {
       },
     ],
     [
-      'the former form',
+      'legacy KeyConditions',
       { KeyConditions: { pk: { ComparisonOperator: 'EQ', AttributeValueList: [{ S: 'a' }] } } },
     ],
-  ])('a Query has the key of its condition: %s', async (_, input) => {
+  ])('a Query takes its leading key from %s', async (_, input) => {
     const [query] = await dynamodb('Query', input)
     expect(query?.context).toMatchObject({
       'dynamodb:LeadingKeys': ['a'],
@@ -101,7 +102,7 @@ describe('Query and Scan', () => {
     })
   })
 
-  it('on an index are on the index, by its own partition key', async () => {
+  it('a Query on an index uses the ARN and the partition key of the index', async () => {
     const [query] = await dynamodb('Query', {
       IndexName: 'by-owner',
       KeyConditionExpression: 'obShard = :s',
@@ -113,7 +114,7 @@ describe('Query and Scan', () => {
     })
   })
 
-  it('a Scan has no key, whatever it filters', async () => {
+  it('a Scan has no leading keys, even if it filters on the key', async () => {
     const [scan] = await dynamodb('Scan', {
       FilterExpression: 'pk = :k',
       ExpressionAttributeValues: { ':k': { S: 'a' } },
@@ -148,7 +149,7 @@ describe('batches and transactions', () => {
     ])
   })
 
-  it('each part of a transaction is authorised alone, with its own key', async () => {
+  it('each part of a transaction is authorised separately, with its key', async () => {
     const TableName = 'orders'
     const TransactItems = [
       { Put: { TableName, Item: item('a') } },
@@ -177,7 +178,7 @@ describe('batches and transactions', () => {
   })
 })
 
-describe('a PartiQL statement needs the permission of what it does', () => {
+describe('the permission for a PartiQL statement', () => {
   const S = (text: string): { S: string } => ({ S: text })
 
   it.each<[string, readonly unknown[], string, string, readonly string[] | undefined, string | undefined]>([
@@ -233,14 +234,17 @@ describe('a PartiQL statement needs the permission of what it does', () => {
       ['k'],
       'false',
     ],
-  ])('%s', async (Statement, Parameters, action, resource, leadingKeys, fullScan) => {
-    const [permission] = await dynamodb('ExecuteStatement', { Statement, Parameters })
-    expect(permission).toMatchObject({ action: `dynamodb:${action}`, resource })
-    expect(permission?.context?.['dynamodb:LeadingKeys']).toEqual(leadingKeys)
-    expect(permission?.context?.['dynamodb:FullTableScan']).toBe(fullScan)
-  })
+  ])(
+    'has the action, resource and keys of %s',
+    async (Statement, Parameters, action, resource, leadingKeys, fullScan) => {
+      const [permission] = await dynamodb('ExecuteStatement', { Statement, Parameters })
+      expect(permission).toMatchObject({ action: `dynamodb:${action}`, resource })
+      expect(permission?.context?.['dynamodb:LeadingKeys']).toEqual(leadingKeys)
+      expect(permission?.context?.['dynamodb:FullTableScan']).toBe(fullScan)
+    },
+  )
 
-  it('names its attributes and what it returns', async () => {
+  it('lists the attributes and the return values', async () => {
     const Statement = `UPDATE "orders" SET a = list_append(b, ?) REMOVE c.d WHERE pk=? AND sk=? RETURNING MODIFIED NEW *`
     const [permission] = await dynamodb('ExecuteStatement', {
       Statement,
@@ -254,7 +258,7 @@ describe('a PartiQL statement needs the permission of what it does', () => {
   })
 
   it.each(['', 'GRANT ALL', 'SELECT', 'UPDATE', `INSERT "orders"`])(
-    'that cannot be read is refused: %j',
+    'rejects the invalid statement %j',
     async (Statement) => {
       await expect(dynamodb('ExecuteStatement', { Statement })).rejects.toMatchObject({
         code: 'ValidationException',
@@ -264,7 +268,7 @@ describe('a PartiQL statement needs the permission of what it does', () => {
 })
 
 // Measured on AWS by https://github.com/ExtendDB/extenddb
-describe('condition keys that a request does not spell out', () => {
+describe('default values of condition keys', () => {
   const part = { TableName: 'orders', Key: key('a') }
 
   it.each<[string, Record<string, unknown>, string | undefined]>([
@@ -279,7 +283,7 @@ describe('condition keys that a request does not spell out', () => {
     ['TransactGetItems', { TransactItems: [{ Get: part }] }, undefined],
     ['TransactWriteItems', { TransactItems: [{ Update: part }] }, 'NONE'],
     ['TransactWriteItems', { TransactItems: [{ ConditionCheck: part }] }, undefined],
-  ])('%s %j', async (operation, input, returnValues) => {
+  ])('%s %j gets the defaults that AWS uses', async (operation, input, returnValues) => {
     const [permission] = await dynamodb(operation, input)
     expect(permission?.context?.['dynamodb:ReturnValues']).toBe(returnValues)
     expect(permission?.context).toMatchObject({
@@ -288,7 +292,7 @@ describe('condition keys that a request does not spell out', () => {
     })
   })
 
-  it('each read of a transaction has its own attributes and Select', async () => {
+  it('each read of a transaction has separate attributes and Select', async () => {
     const TransactItems = [{ Get: { ...part, ProjectionExpression: 'total' } }, { Get: part }]
     expect(await dynamodb('TransactGetItems', { TransactItems })).toMatchObject([
       { context: { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES', 'dynamodb:Attributes': ['pk', 'sk', 'total'] } },
@@ -302,18 +306,27 @@ describe('condition keys that a request does not spell out', () => {
     [`SELECT * FROM orders."by-owner" WHERE obShard='a'`, ['obShard'], 'ALL_PROJECTED_ATTRIBUTES', undefined],
     [`UPDATE orders SET total=1 WHERE pk='a' AND sk='s'`, ['total'], undefined, 'NONE'],
     [`DELETE FROM orders WHERE pk='a' AND sk='s'`, [], undefined, 'NONE'],
-  ])('alone, in a batch and in a transaction: %s', async (Statement, attributes, select, returnValues) => {
-    const common = {
-      'dynamodb:LeadingKeys': ['a'],
-      'dynamodb:Attributes': ['pk', 'sk', ...attributes],
-      'dynamodb:Select': select,
-      'dynamodb:ReturnValues': returnValues,
-    }
-    const [alone] = await dynamodb('ExecuteStatement', { Statement })
-    const inBatch = await elementwise('dynamodb', 'BatchExecuteStatement')?.permissionOf({ Statement }, SCOPE)
-    const [inTransaction] = await dynamodb('ExecuteTransaction', { TransactStatements: [{ Statement }] })
-    expect(alone?.context).toEqual({ ...common, 'dynamodb:FullTableScan': select && 'false' })
-    expect(inBatch?.context).toEqual({ ...common, 'dynamodb:EnclosingOperation': 'BatchExecuteStatement' })
-    expect(inTransaction?.context).toEqual({ ...common, 'dynamodb:EnclosingOperation': 'ExecuteTransaction' })
-  })
+  ])(
+    'are the same alone, in a batch and in a transaction: %s',
+    async (Statement, attributes, select, returnValues) => {
+      const common = {
+        'dynamodb:LeadingKeys': ['a'],
+        'dynamodb:Attributes': ['pk', 'sk', ...attributes],
+        'dynamodb:Select': select,
+        'dynamodb:ReturnValues': returnValues,
+      }
+      const [alone] = await dynamodb('ExecuteStatement', { Statement })
+      const inBatch = await elementwise('dynamodb', 'BatchExecuteStatement')?.permissionOf(
+        { Statement },
+        SCOPE,
+      )
+      const [inTransaction] = await dynamodb('ExecuteTransaction', { TransactStatements: [{ Statement }] })
+      expect(alone?.context).toEqual({ ...common, 'dynamodb:FullTableScan': select && 'false' })
+      expect(inBatch?.context).toEqual({ ...common, 'dynamodb:EnclosingOperation': 'BatchExecuteStatement' })
+      expect(inTransaction?.context).toEqual({
+        ...common,
+        'dynamodb:EnclosingOperation': 'ExecuteTransaction',
+      })
+    },
+  )
 })

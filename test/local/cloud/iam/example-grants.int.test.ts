@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AwsError, type Caller, type LocalCloud, type RecordedCall } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 
-// What the example may do and the other tests do not make it do.
+// These tests use the example app's grants that no other test needs.
 
 let cloud: LocalCloud
 
@@ -22,7 +22,7 @@ async function post(path: string, body: object): Promise<Record<string, unknown>
 
 const ORDER = '0198a9c4-0000-7000-8000-000000000001'
 
-const place = (): Promise<unknown> =>
+const placeOrder = (): Promise<unknown> =>
   post('orders', {
     orderId: ORDER,
     customerId: 'customer-1',
@@ -31,7 +31,7 @@ const place = (): Promise<unknown> =>
   })
 
 /** Resolves with the first call, past or future, that the predicate accepts. */
-function called(accepts: (call: RecordedCall) => boolean): Promise<RecordedCall> {
+function waitForCall(accepts: (call: RecordedCall) => boolean): Promise<RecordedCall> {
   return new Promise((resolve) => {
     const stop = cloud.listen({
       onCall: (call) => {
@@ -45,7 +45,7 @@ function called(accepts: (call: RecordedCall) => boolean): Promise<RecordedCall>
   })
 }
 
-const sent =
+const isMessageFrom =
   (caller: string, queuePath: string) =>
   ({
     operation,
@@ -58,11 +58,11 @@ const sent =
   }): boolean =>
     operation === 'SendMessage' && name === caller && input['QueueUrl'] === cloud.physicalId(queuePath)
 
-it('an order is paid and shipped', async () => {
-  await place()
+it('the shipping consumer may write to its table when an order is paid', async () => {
+  await placeOrder()
   await post(`orders/${ORDER}/pay`, { paymentId: 'payment-1' })
   const name = cloud.logicalId('Orders/Shipping/Function')
-  const shipped = await called(
+  const shipped = await waitForCall(
     ({ operation, caller }) => operation === 'TransactWriteItems' && caller.name === name,
   )
   expect(shipped.errorCode).toBeUndefined()
@@ -70,31 +70,36 @@ it('an order is paid and shipped', async () => {
 
 const CONSUMERS = ['Shipping', 'Notifications', 'Audit'] as const
 
-it('what the queues of the consumers do not take goes to their queues for the undelivered', async () => {
+it("EventBridge may send to a consumer's undelivered queue when its main queue rejects an event", async () => {
   cloud.intercept(async (call, next) => {
-    if (CONSUMERS.some((name) => sent('events.amazonaws.com', `Orders/${name}/Consumer/Queue`)(call)))
+    if (
+      CONSUMERS.some((name) => isMessageFrom('events.amazonaws.com', `Orders/${name}/Consumer/Queue`)(call))
+    )
       throw new AwsError('AccessDenied', 'No.', 403)
     return next()
   })
   const undelivered = CONSUMERS.map((name) =>
-    called(sent('events.amazonaws.com', `Orders/${name}/Consumer/UndeliveredQueue`)),
+    waitForCall(isMessageFrom('events.amazonaws.com', `Orders/${name}/Consumer/UndeliveredQueue`)),
   )
-  await place()
+  await placeOrder()
   await post(`orders/${ORDER}/pay`, { paymentId: 'payment-1' })
   for (const { errorCode } of await Promise.all(undelivered)) expect(errorCode).toBeUndefined()
 })
 
-it('a mail that cannot be sent is sent at the next delivery', async () => {
-  const isMail = sent(cloud.logicalId('Orders/Notifications/Function'), 'Orders/Notifications/MailQueue')
-  // As often as the SDK tries.
+it('the notifications consumer may send a mail on redelivery after the first attempt failed', async () => {
+  const isMail = isMessageFrom(
+    cloud.logicalId('Orders/Notifications/Function'),
+    'Orders/Notifications/MailQueue',
+  )
+  // The SDK makes three attempts.
   let failures = 3
   cloud.intercept(async (call, next) => {
     if (isMail(call) && failures-- > 0) throw new AwsError('ServiceUnavailable', 'Later.', 503)
     return next()
   })
-  await place()
+  await placeOrder()
   await post(`orders/${ORDER}/pay`, { paymentId: 'payment-1' })
-  await called((call) => isMail(call) && call.errorCode !== undefined)
+  await waitForCall((call) => isMail(call) && call.errorCode !== undefined)
   await cloud.clock.advance('5m')
   expect(
     cloud
@@ -104,7 +109,7 @@ it('a mail that cannot be sent is sent at the next delivery', async () => {
   ).toContain(undefined)
 })
 
-it('what the mapping gives up goes to its queue', async () => {
+it("the relay's mapping may send to its failure queue when it gives up on a batch", async () => {
   const lambda = new LambdaClient(cloud.clientConfig)
   const UUID = cloud.physicalId('Orders/Outbox/RelayMapping')
   await lambda.send(new UpdateEventSourceMappingCommand({ UUID, MaximumRetryAttempts: 0 }))
@@ -113,8 +118,10 @@ it('what the mapping gives up goes to its queue', async () => {
     if (service === 'events') throw new AwsError('InternalFailure', 'An outage.', 500)
     return next()
   })
-  await place()
+  await placeOrder()
   await cloud.clock.advance('5m')
-  const { errorCode } = await called(sent('lambda.amazonaws.com', 'Orders/Outbox/RelayFailureQueue'))
+  const { errorCode } = await waitForCall(
+    isMessageFrom('lambda.amazonaws.com', 'Orders/Outbox/RelayFailureQueue'),
+  )
   expect(errorCode).toBeUndefined()
 })

@@ -1,5 +1,5 @@
-/** A function that nothing invokes, with the given role. */
-export function functionOf(role: unknown): unknown {
+/** A minimal function with the given role. */
+export function functionWithRole(role: unknown): unknown {
   return {
     Type: 'AWS::Lambda::Function',
     Properties: {
@@ -12,11 +12,11 @@ export function functionOf(role: unknown): unknown {
 }
 
 /** The trust policy of a role that a service may assume. */
-export function trust(service: string): unknown {
+export function trustPolicy(service: string): unknown {
   return { Statement: { Effect: 'Allow', Principal: { Service: service }, Action: 'sts:AssumeRole' } }
 }
 
-/** The code that `functionOf` names. */
+/** The asset that `functionWithRole` refers to. */
 export const CODE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   code: { 'index.mjs': 'export const handler = async (event) => event' },
 }

@@ -9,7 +9,7 @@ const statement = {
   Resource: [BUCKET, `${BUCKET}/*`],
 }
 
-it('remembers which of a statement’s own patterns were used, not each object', () => {
+it('GrantLog records which patterns of a statement were used, not each resource', () => {
   const log = new GrantLog()
   for (let object = 0; object < 100; object += 1)
     log.record([statement], 's3:GetObject', `${BUCKET}/${object}`)
@@ -28,7 +28,7 @@ it('remembers which of a statement’s own patterns were used, not each object',
   expect(log.used({ ...statement }, 's3:Get*', `${BUCKET}/*`)).toBe(false)
 })
 
-it('a call on all of a kind uses the grant of one', () => {
+it('GrantLog counts a call on a wildcard ARN as a use of the grant for one matching resource', () => {
   const log = new GrantLog()
   const one = { Effect: 'Allow', Action: 'cloudformation:DescribeStacks', Resource: 'arn:stack/Shop/id' }
   log.record([one], 'cloudformation:DescribeStacks', 'arn:stack/Shop/*')

@@ -5,7 +5,7 @@ import {
   PutItemCommand,
 } from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type RoleCloud, startRoleCloud } from './role-clouds.js'
+import { type RolesSetup, setUpRoles } from './role-clouds.js'
 
 const TABLE = {
   Type: 'AWS::DynamoDB::Table',
@@ -27,19 +27,19 @@ const OWN = {
 }
 const ANY = { Effect: 'Allow', Action: ['dynamodb:*', 'sqs:*', 'events:*'], Resource: '*' }
 
-let shop: RoleCloud
+let setup: RolesSetup
 beforeAll(async () => {
-  shop = await startRoleCloud({ Table: TABLE }, { Owner: [OWN], Anybody: [ANY] })
-  const user = new DynamoDBClient(shop.cloud.clientConfig)
+  setup = await setUpRoles({ Table: TABLE }, { Owner: [OWN], FullAccess: [ANY] })
+  const user = new DynamoDBClient(setup.cloud.clientConfig)
   for (const pk of ['me', 'other'])
     await user.send(new PutItemCommand({ TableName: 'mine', Item: { pk: { S: pk } } }))
 })
-afterAll(() => shop.stop())
+afterAll(() => setup.stop())
 
 async function post(target: string, input: unknown): Promise<readonly [number, unknown]> {
-  const { credentials } = await shop.cloud.clientConfigAs('Anybody')
+  const { credentials } = await setup.cloud.clientConfigAs('FullAccess')
   const service = target.startsWith('AmazonSQS') ? 'sqs' : 'dynamodb'
-  const answer = await fetch(shop.cloud.endpoint, {
+  const response = await fetch(setup.cloud.endpoint, {
     method: 'POST',
     headers: {
       'x-amz-target': target,
@@ -47,8 +47,8 @@ async function post(target: string, input: unknown): Promise<readonly [number, u
     },
     body: JSON.stringify(input),
   })
-  const { __type: type } = (await answer.json()) as { readonly __type?: unknown }
-  return [answer.status, String(type).replace(/^.*#/, '')]
+  const { __type: type } = (await response.json()) as { readonly __type?: unknown }
+  return [response.status, String(type).replace(/^.*#/, '')]
 }
 
 it.each<[string, unknown, string]>([
@@ -65,7 +65,7 @@ it.each<[string, unknown, string]>([
   ['DynamoDB_20120810.toString', {}, 'UnknownOperationException'],
   ['constructor.GetItem', {}, 'UnknownOperationException'],
   ['AmazonSQS.SendMessage', {}, 'MissingParameter'],
-])('%s %j is answered with 400 before IAM is asked', async (target, input, code) => {
+])('%s %j is rejected with 400 before IAM is checked', async (target, input, code) => {
   expect(await post(target, input)).toEqual([400, code])
 })
 
@@ -75,11 +75,14 @@ it.each([
   [`SELECT pk FROM "mine" -- WHERE pk = 'me'`, 'ValidationError'],
   [`INSERT INTO "mine" VALUE {'m': {'pk':'me'}, 'pk':'third'}`, 'AccessDenied'],
   [`INSERT INTO "mine" VALUE {'pk':'me', 'pk':'third'}`, 'ValidationError'],
-])('who may have its own key only gets no other one, alone or in a batch: %s', async (Statement, code) => {
-  const client = new DynamoDBClient(await shop.cloud.clientConfigAs('Owner'))
-  const alone = client.send(new ExecuteStatementCommand({ Statement }))
-  if (code === undefined) expect((await alone).Items).toEqual([{ pk: { S: 'me' } }])
-  else await expect(alone).rejects.toMatchObject({ name: expect.stringMatching(/AccessDenied|Validation/) })
-  const { Responses } = await client.send(new BatchExecuteStatementCommand({ Statements: [{ Statement }] }))
-  expect(Responses?.map(({ Error: error }) => error?.Code)).toEqual([code])
-})
+])(
+  'a role that is limited to one partition key cannot reach another, alone or in a batch: %s',
+  async (Statement, code) => {
+    const client = new DynamoDBClient(await setup.cloud.clientConfigAs('Owner'))
+    const alone = client.send(new ExecuteStatementCommand({ Statement }))
+    if (code === undefined) expect((await alone).Items).toEqual([{ pk: { S: 'me' } }])
+    else await expect(alone).rejects.toMatchObject({ name: expect.stringMatching(/AccessDenied|Validation/) })
+    const { Responses } = await client.send(new BatchExecuteStatementCommand({ Statements: [{ Statement }] }))
+    expect(Responses?.map(({ Error: error }) => error?.Code)).toEqual([code])
+  },
+)

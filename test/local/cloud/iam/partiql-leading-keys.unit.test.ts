@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { parsePartiql } from '../../../../local/cloud/dynamodb/partiql/statement.js'
 
-const keysOf = (statement: string, ...parameters: readonly unknown[]): readonly unknown[] =>
+const leadingKeys = (statement: string, ...parameters: readonly unknown[]): readonly unknown[] =>
   parsePartiql(statement, parameters).valuesOf('pk')
 
 const select = (conditions: string): string => `SELECT * FROM "mine" WHERE ${conditions}`
 
-describe('conditions that items with any key can meet demand no key', () => {
+describe('a SELECT whose conditions do not restrict the partition key', () => {
   it.each([
     `NOT pk = 'me'`,
     `NOT (pk = 'me')`,
@@ -32,12 +32,12 @@ describe('conditions that items with any key can meet demand no key', () => {
     `pk <> 'me'`,
     `pk = 'me' LIMIT 1`,
     `(pk = 'me'`,
-  ])('%s', (conditions) => {
-    expect(keysOf(select(conditions))).toEqual([])
+  ])('has no leading keys: %s', (conditions) => {
+    expect(leadingKeys(select(conditions))).toEqual([])
   })
 })
 
-describe('conditions that AND joins demand the key', () => {
+describe('a SELECT whose conditions require a partition key', () => {
   it.each([
     `pk = 'me'`,
     `(pk = 'me')`,
@@ -47,18 +47,18 @@ describe('conditions that AND joins demand the key', () => {
     `a.b[0].c = [1, {'pk': 'other'}] AND size(a) > 2 AND pk = ? AND d = TRUE`,
     `pk = 'me' ORDER BY sk DESC`,
     `pk IN ('me') AND sk = '-- it''s'`,
-  ])('%s', (conditions) => {
-    expect(keysOf(select(conditions), { S: 'me' })).toEqual([{ S: 'me' }])
+  ])('has that leading key: %s', (conditions) => {
+    expect(leadingKeys(select(conditions), { S: 'me' })).toEqual([{ S: 'me' }])
   })
 
-  it('each of its values counts', () => {
-    expect(keysOf(select(`pk = 'me' AND pk IN [?, 'x'] AND pk = 7`), { S: 'other' })).toEqual(
+  it('has every value of the key as a leading key', () => {
+    expect(leadingKeys(select(`pk = 'me' AND pk IN [?, 'x'] AND pk = 7`), { S: 'other' })).toEqual(
       ['me', 'other', 'x', '7'].map((S) => ({ S })),
     )
   })
 })
 
-describe.each(['UPDATE mine SET a = 1', 'DELETE FROM mine'])('%s has the key of its item', (write) => {
+describe.each(['UPDATE mine SET a = 1', 'DELETE FROM mine'])('the leading key of %s', (write) => {
   it.each([
     `pk = 'me' AND (a = 1 OR a = 2)`,
     `(pk = 'other' OR a = 2) AND pk = 'me'`,
@@ -67,25 +67,25 @@ describe.each(['UPDATE mine SET a = 1', 'DELETE FROM mine'])('%s has the key of 
     `NOT (a = 1 OR a = 2) AND pk = 'me'`,
     `pk = 'me' AND a NOT IN [1, 2]`,
     `a + 1 = 2 AND pk = 'me'`,
-  ])('%s', (conditions) => {
-    expect(keysOf(`${write} WHERE ${conditions}`)).toEqual([{ S: 'me' }])
+  ])('is found in %s', (conditions) => {
+    expect(leadingKeys(`${write} WHERE ${conditions}`)).toEqual([{ S: 'me' }])
   })
 
-  it('unless OR makes the key optional', () => {
-    expect(keysOf(`${write} WHERE pk = 'me' AND a = 1 OR pk = 'other'`)).toEqual([])
+  it('is missing when OR makes the key optional', () => {
+    expect(leadingKeys(`${write} WHERE pk = 'me' AND a = 1 OR pk = 'other'`)).toEqual([])
   })
 })
 
-describe('an INSERT has the key of its item', () => {
+describe('the leading key of an INSERT', () => {
   it.each([
     `INSERT INTO "mine" VALUE {'m': {'pk':'me'}, 'pk':'other'}`,
     `INSERT INTO "mine" VALUE {'l': [{'pk':'me'}, 1], 'pk': ?}`,
-  ])('%s', (statement) => {
-    expect(keysOf(statement, { S: 'other' })).toEqual([{ S: 'other' }])
+  ])('comes from the top level of the item in %s', (statement) => {
+    expect(leadingKeys(statement, { S: 'other' })).toEqual([{ S: 'other' }])
   })
 })
 
-describe('what an engine may read otherwise is refused', () => {
+describe('a statement that an engine could interpret differently', () => {
   it.each([
     `SELECT * FROM "mine" -- WHERE pk = 'me'`,
     `SELECT * FROM "mine" /* WHERE pk = 'me' */`,
@@ -105,7 +105,7 @@ describe('what an engine may read otherwise is refused', () => {
     `INSERT INTO "mine" VALUE ?`,
     `INSERT INTO "mine"`,
     `INSERT INTO "mine" VALUE {'pk': 'm' || 'e'}`,
-  ])('%s', (statement) => {
-    expect(() => keysOf(statement)).toThrow(expect.objectContaining({ code: 'ValidationException' }))
+  ])('is rejected: %s', (statement) => {
+    expect(() => leadingKeys(statement)).toThrow(expect.objectContaining({ code: 'ValidationException' }))
   })
 })

@@ -2,8 +2,8 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ClientConfig } from '../../../../local/cloud/index.js'
-import { functionOf, trust } from './function-with-role.js'
-import { type RoleCloud, startRoleCloud } from './role-clouds.js'
+import { functionWithRole, trustPolicy } from './function-with-role.js'
+import { type RolesSetup, setUpRoles } from './role-clouds.js'
 
 const UNKNOWN = 'arn:aws:iam::000000000000:policy/limits-of-elsewhere'
 const WIDE = { Effect: 'Allow', Action: ['events:PutEvents', 'sqs:SendMessage'], Resource: '*' }
@@ -14,22 +14,22 @@ const policy = (...Statement: readonly unknown[]): unknown => ({
 })
 
 /** A function whose role may publish and send, with a permissions boundary. */
-const bounded = (name: string, boundary: unknown): Readonly<Record<string, unknown>> => ({
+const functionWithBoundary = (name: string, boundary: unknown): Readonly<Record<string, unknown>> => ({
   [`${name}Role`]: {
     Type: 'AWS::IAM::Role',
     Properties: {
-      AssumeRolePolicyDocument: trust('lambda.amazonaws.com'),
+      AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com'),
       Policies: [{ PolicyName: 'own', PolicyDocument: { Statement: WIDE } }],
       PermissionsBoundary: boundary,
     },
   },
-  [name]: functionOf({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] }),
+  [name]: functionWithRole({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] }),
 })
 
-let shop: RoleCloud
+let setup: RolesSetup
 
 beforeAll(async () => {
-  shop = await startRoleCloud(
+  setup = await setUpRoles(
     {
       Queue: { Type: 'AWS::SQS::Queue' },
       QueuePolicy: {
@@ -59,17 +59,17 @@ beforeAll(async () => {
         Resource: '*',
         Condition: { StringEquals: { 'events:source': 'warehouse' } },
       }),
-      ...bounded('Limited', { Ref: 'SendOnly' }),
-      ...bounded('Denied', { Ref: 'NotPublish' }),
-      ...bounded('OtherSource', { Ref: 'WarehouseOnly' }),
-      ...bounded('Administrator', 'arn:aws:iam::aws:policy/AdministratorAccess'),
-      ...bounded('Unknown', UNKNOWN),
+      ...functionWithBoundary('Limited', { Ref: 'SendOnly' }),
+      ...functionWithBoundary('Denied', { Ref: 'NotPublish' }),
+      ...functionWithBoundary('OtherSource', { Ref: 'WarehouseOnly' }),
+      ...functionWithBoundary('Administrator', 'arn:aws:iam::aws:policy/AdministratorAccess'),
+      ...functionWithBoundary('Unknown', UNKNOWN),
     },
     { Unlimited: [WIDE] },
   )
 })
 
-afterAll(() => shop?.stop())
+afterAll(() => setup?.stop())
 
 const CALLS: Readonly<Record<string, (config: ClientConfig) => Promise<unknown>>> = {
   PutEvents: async (config) => {
@@ -80,22 +80,23 @@ const CALLS: Readonly<Record<string, (config: ClientConfig) => Promise<unknown>>
   },
   SendMessage: (config) =>
     new SQSClient(config).send(
-      new SendMessageCommand({ QueueUrl: shop.cloud.physicalId('Queue'), MessageBody: 'x' }),
+      new SendMessageCommand({ QueueUrl: setup.cloud.physicalId('Queue'), MessageBody: 'x' }),
     ),
   ReceiveMessage: (config) =>
     new SQSClient(config).send(
-      new ReceiveMessageCommand({ QueueUrl: shop.cloud.physicalId('Queue'), WaitTimeSeconds: 0 }),
+      new ReceiveMessageCommand({ QueueUrl: setup.cloud.physicalId('Queue'), WaitTimeSeconds: 0 }),
     ),
 }
 
-const NOT_WITHIN = (action: string): string => `because no permissions boundary allows the ${action} action`
+const outsideBoundary = (action: string): string =>
+  `because no permissions boundary allows the ${action} action`
 
 it.each([
   ['Unlimited', 'PutEvents', 'allowed'],
-  ['Limited', 'PutEvents', NOT_WITHIN('events:PutEvents')],
+  ['Limited', 'PutEvents', outsideBoundary('events:PutEvents')],
   ['Limited', 'SendMessage', 'allowed'],
   // The queue's policy names the role, not its session.
-  ['Limited', 'ReceiveMessage', NOT_WITHIN('sqs:receivemessage')],
+  ['Limited', 'ReceiveMessage', outsideBoundary('sqs:receivemessage')],
   ['Denied', 'PutEvents', 'with an explicit deny in a permissions boundary'],
   ['Denied', 'ReceiveMessage', 'allowed'],
   ['OtherSource', 'PutEvents', 'NotAuthorizedForSourceException'],
@@ -108,17 +109,17 @@ it.each([
   ],
   ['Unknown', 'PutEvents', 'allowed'],
   ['Unknown', 'SendMessage', 'allowed'],
-])('%s: %s is %s', async (role, call, expected) => {
-  const config = await shop.cloud.clientConfigAs(role)
-  const answer = await CALLS[call]?.(config).then(
+])('the role %s calls %s: %s', async (role, call, expected) => {
+  const config = await setup.cloud.clientConfigAs(role)
+  const response = await CALLS[call]?.(config).then(
     () => 'allowed',
     ({ message }: Error) => message,
   )
-  expect(answer).toContain(expected)
+  expect(response).toContain(expected)
 })
 
-it('a boundary that is not of the templates limits nothing, and a warning says so once', () => {
-  expect(shop.cloud.warnings().filter((text) => text.includes('boundary'))).toEqual([
+it('an unknown boundary is not enforced, and causes one warning', () => {
+  expect(setup.cloud.warnings().filter((text) => text.includes('boundary'))).toEqual([
     expect.stringMatching(
       `does not know ${UNKNOWN}, the permissions boundary of .*The boundary is not enforced`,
     ),

@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-eventbridge'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { TABLE } from '../../../support/local/templates.js'
-import { type RoleCloud, type Statement, startRoleCloud } from './role-clouds.js'
+import { type RolesSetup, type Statement, setUpRoles } from './role-clouds.js'
 
 const TABLE_ARN = { 'Fn::GetAtt': ['Table', 'Arn'] }
 const BUS_ARN = { 'Fn::GetAtt': ['Bus', 'Arn'] }
@@ -19,10 +19,10 @@ const put = (condition: unknown, effect = 'Allow'): Statement => ({
   ...(condition === undefined ? {} : { Condition: condition }),
 })
 
-let shop: RoleCloud
+let setup: RolesSetup
 
 beforeAll(async () => {
-  shop = await startRoleCloud(
+  setup = await setUpRoles(
     {
       Table: TABLE,
       Bus: { Type: 'AWS::Events::EventBus', Properties: { Name: 'orders' } },
@@ -61,7 +61,7 @@ beforeAll(async () => {
       OneType: [put({ StringEquals: { 'events:detail-type': 'Sold' } })],
       NoBroken: [put(undefined), put({ StringEquals: { 'events:detail-type': 'Broken' } }, 'Deny')],
       Direct: [put({ Bool: { 'events:eventBusInvocation': 'false' } })],
-      Nobody: [],
+      NoAccess: [],
       Marker: [
         {
           Effect: 'Allow',
@@ -77,7 +77,7 @@ beforeAll(async () => {
   )
 })
 
-afterAll(() => shop?.stop())
+afterAll(() => setup?.stop())
 
 const entry = (Source: string, DetailType: string, EventBusName = 'orders'): PutEventsRequestEntry => ({
   Source,
@@ -90,57 +90,72 @@ async function send(
   role: string,
   ...Entries: readonly PutEventsRequestEntry[]
 ): Promise<{ readonly failed: number | undefined; readonly codes: readonly (string | undefined)[] }> {
-  const client = new EventBridgeClient(await shop.cloud.clientConfigAs(role))
+  const client = new EventBridgeClient(await setup.cloud.clientConfigAs(role))
   const output = await client.send(new PutEventsCommand({ Entries: [...Entries] }))
   const codes = output.Entries?.map(({ ErrorCode }: PutEventsResultEntry) => ErrorCode) ?? []
   return { failed: output.FailedEntryCount, codes }
 }
 
-describe('of the entries of PutEvents', () => {
+describe('IAM checks on the entries of PutEvents', () => {
   it.each<[string, string, readonly PutEventsRequestEntry[], readonly (string | undefined)[]]>([
-    ['all pass', 'Publisher', [entry('shop', 'Sold'), entry('other', 'Sold')], [undefined, undefined]],
     [
-      'those of another source are refused',
+      'accepts all entries when the policy has no condition',
+      'Publisher',
+      [entry('shop', 'Sold'), entry('other', 'Sold')],
+      [undefined, undefined],
+    ],
+    [
+      'fails only the entries with another source',
       'OneSource',
       [entry('shop', 'Sold'), entry('other', 'Sold'), entry('shop', 'Paid')],
       [undefined, 'NotAuthorizedForSourceException', undefined],
     ],
     [
-      'those of another detail type are refused',
+      'fails only the entries with another detail type',
       'OneType',
       [entry('shop', 'Paid'), entry('shop', 'Sold')],
       ['NotAuthorizedForDetailTypeException', undefined],
     ],
     [
-      'those of a denied detail type are refused',
+      'fails only the entries with a denied detail type',
       'NoBroken',
       [entry('shop', 'Broken'), entry('shop', 'Sold')],
       ['NotAuthorizedForDetailTypeException', undefined],
     ],
-    ['all are refused', 'OneSource', [entry('other', 'Sold')], ['NotAuthorizedForSourceException']],
-    ['those sent by a call are no invocation by a bus', 'Direct', [entry('shop', 'Sold')], [undefined]],
+    [
+      'reports a failure per entry even if all are denied',
+      'OneSource',
+      [entry('other', 'Sold')],
+      ['NotAuthorizedForSourceException'],
+    ],
+    [
+      'sets events:eventBusInvocation to false for a direct call',
+      'Direct',
+      [entry('shop', 'Sold')],
+      [undefined],
+    ],
   ])('%s (%s)', async (_, role, entries, codes) => {
-    const before = shop.cloud.events().length
-    const answer = await send(role, ...entries)
+    const before = setup.cloud.events().length
+    const response = await send(role, ...entries)
     const failed = codes.filter((code) => code !== undefined).length
-    expect(answer).toEqual({ failed, codes })
-    expect(shop.cloud.events().length - before).toBe(codes.length - failed)
+    expect(response).toEqual({ failed, codes })
+    expect(setup.cloud.events().length - before).toBe(codes.length - failed)
   })
 
   it.each([
-    ['the source of one', entry('secret', 'Sold')],
+    ['the source of one entry', entry('secret', 'Sold')],
     ['everything', entry('shop', 'Sold', 'closed')],
-  ])("none is sent when a bus's policy denies %s", async (_, denied) => {
-    const before = shop.cloud.events().length
+  ])("rejects the whole call when a bus's policy denies %s", async (_, denied) => {
+    const before = setup.cloud.events().length
     await expect(send('Publisher', entry('shop', 'Sold'), denied)).rejects.toMatchObject({
       name: 'AccessDeniedException',
       message: expect.stringContaining('with an explicit deny in a resource-based policy'),
     })
-    expect(shop.cloud.events()).toHaveLength(before)
+    expect(setup.cloud.events()).toHaveLength(before)
   })
 
-  it('none is looked at when the caller may not put events on the bus at all', async () => {
-    await expect(send('Nobody', entry('shop', 'Sold'))).rejects.toMatchObject({
+  it('rejects the whole call when the caller may not put events on the bus', async () => {
+    await expect(send('NoAccess', entry('shop', 'Sold'))).rejects.toMatchObject({
       name: 'AccessDeniedException',
       message: expect.stringContaining(
         'is not authorized to perform: events:PutEvents on resource: arn:aws:events:us-east-1:000000000000:event-bus/orders because no identity-based policy allows the events:PutEvents action',
@@ -150,9 +165,9 @@ describe('of the entries of PutEvents', () => {
   })
 })
 
-it('of the statements of BatchExecuteStatement only the refused ones fail', async () => {
-  const client = new DynamoDBClient(await shop.cloud.clientConfigAs('Marker'))
-  const TableName = shop.cloud.physicalId('Table')
+it('BatchExecuteStatement fails only the statements that IAM denies', async () => {
+  const client = new DynamoDBClient(await setup.cloud.clientConfigAs('Marker'))
+  const TableName = setup.cloud.physicalId('Table')
   const mark = (pk: string): { Statement: string; Parameters: { S: string }[] } => ({
     Statement: `UPDATE "${TableName}" SET obStatus=? WHERE pk=? AND sk=?`,
     Parameters: [{ S: 'PUBLISHED' }, { S: pk }, { S: '1' }],
@@ -166,11 +181,11 @@ it('of the statements of BatchExecuteStatement only the refused ones fail', asyn
       Error: {
         Code: 'AccessDenied',
         Message: expect.stringContaining(
-          `dynamodb:PartiQLUpdate on resource: ${shop.cloud.attribute('Table', 'Arn')}`,
+          `dynamodb:PartiQLUpdate on resource: ${setup.cloud.attribute('Table', 'Arn')}`,
         ),
       },
     },
-    // The row does not exist: the second was judged by the table.
+    // The second statement passed IAM and reached the table, where the row does not exist.
     { Error: { Code: 'ConditionalCheckFailed' } },
   ])
 })

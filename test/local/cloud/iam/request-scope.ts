@@ -21,8 +21,8 @@ export const SCOPE: RequestScope = {
   mappedFunction: async (uuid) => (uuid === 'known' ? 'arn:fn' : undefined),
 }
 
-/** The permissions that IAM is asked for when this call comes in. */
-export async function asked(
+/** The permissions that IAM checks for this call. */
+export async function requiredPermissions(
   service: string,
   operation: string,
   input: Readonly<Record<string, unknown>>,

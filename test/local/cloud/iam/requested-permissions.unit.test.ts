@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { RequestedAction } from '../../../../local/cloud/iam/requests/requested-action.js'
-import { asked } from './request-scope.js'
+import { requiredPermissions } from './request-scope.js'
 
-describe('services other than DynamoDB', () => {
+describe('the permissions of services other than DynamoDB', () => {
   const sqs = (path: string): string => `arn:aws:sqs:eu-west-1:111122223333:${path}`
   const events = (path: string): string => `arn:aws:events:eu-west-1:111122223333:${path}`
   const lambda = (path: string): string => `arn:aws:lambda:eu-west-1:111122223333:${path}`
@@ -157,7 +157,7 @@ describe('services other than DynamoDB', () => {
         },
       ],
     ],
-  ])('%s %s', async (service, operation, input, expected) => {
-    expect(await asked(service, operation, input)).toEqual(expected)
+  ])('%s %s needs the right actions on the right resources', async (service, operation, input, expected) => {
+    expect(await requiredPermissions(service, operation, input)).toEqual(expected)
   })
 })

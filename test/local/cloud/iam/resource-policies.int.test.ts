@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { TABLE } from '../../../support/local/templates.js'
-import { CODE, functionOf, trust } from './function-with-role.js'
-import { outcome } from './role-clouds.js'
+import { CODE, functionWithRole, trustPolicy } from './function-with-role.js'
+import { accessResult } from './role-clouds.js'
 
 const arn = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
 
@@ -27,7 +27,7 @@ const fromEvents = (action: string, condition: unknown): Readonly<Record<string,
   Condition: condition,
 })
 
-/** A rule whose target is refused or not; what is refused goes to `Dead`. */
+/** A rule with one target. Events that the target denies go to the queue `Dead`. */
 const rule = (target: string): Readonly<Record<string, unknown>> => ({
   Rule: {
     Type: 'AWS::Events::Rule',
@@ -47,7 +47,7 @@ async function publish(cloud: LocalCloud): Promise<void> {
   await cloud.clock.quiet()
 }
 
-/** The error code of the dead letter; undefined when there is none. */
+/** The error code of the dead letter, or undefined if there is none. */
 async function deadLetterCode(cloud: LocalCloud): Promise<string | undefined> {
   const { Messages = [] } = await new SQSClient(cloud.clientConfig).send(
     new ReceiveMessageCommand({ QueueUrl: cloud.physicalId('Dead'), MessageAttributeNames: ['All'] }),
@@ -55,51 +55,51 @@ async function deadLetterCode(cloud: LocalCloud): Promise<string | undefined> {
   return Messages[0]?.MessageAttributes?.['ERROR_CODE']?.StringValue
 }
 
-describe('a rule sends to a queue', () => {
+describe('a rule with a queue target', () => {
   const bySource = (operator: string, key: string, value: unknown): unknown => ({
     [operator]: { [key]: value },
   })
 
   it.each<[string, string, unknown, string | undefined]>([
     [
-      'whose policy names the rule',
+      "delivers when the queue's policy names the rule",
       'sqs:SendMessage',
       bySource('ArnEquals', 'aws:SourceArn', arn('Rule')),
       undefined,
     ],
     [
-      'whose policy names the account',
+      "delivers when the queue's policy names the account",
       'sqs:SendMessage',
       bySource('StringEquals', 'aws:SourceAccount', '000000000000'),
       undefined,
     ],
     [
-      'whose policy asks for a service',
+      "delivers when the queue's policy requires an AWS service",
       'sqs:SendMessage',
       bySource('Bool', 'aws:PrincipalIsAWSService', 'true'),
       undefined,
     ],
     [
-      'whose policy asks for EventBridge',
+      "delivers when the queue's policy requires EventBridge",
       'sqs:SendMessage',
       bySource('StringEquals', 'aws:PrincipalServiceName', 'events.amazonaws.com'),
       undefined,
     ],
     [
-      'whose policy asks for TLS',
+      "delivers when the queue's policy requires TLS",
       'sqs:SendMessage',
       bySource('Bool', 'aws:SecureTransport', 'true'),
       undefined,
     ],
     [
-      'whose policy names another rule',
+      "is denied when the queue's policy names another rule",
       'sqs:SendMessage',
       bySource('ArnEquals', 'aws:SourceArn', 'arn:aws:events:us-east-1:000000000000:rule/other'),
       'NO_PERMISSIONS',
     ],
-    ['whose policy allows to receive only', 'sqs:ReceiveMessage', {}, 'NO_PERMISSIONS'],
+    ["is denied when the queue's policy only allows receiving", 'sqs:ReceiveMessage', {}, 'NO_PERMISSIONS'],
     [
-      'whose policy asks for a role, which a service does not have',
+      "is denied when the queue's policy requires a role, because a service has none",
       'sqs:SendMessage',
       bySource('ArnLike', 'aws:PrincipalArn', '*'),
       'NO_PERMISSIONS',
@@ -114,17 +114,20 @@ describe('a rule sends to a queue', () => {
     expect(await deadLetterCode(cloud)).toBe(code)
   })
 
-  it('not without a policy: the event becomes a dead letter at once', async () => {
+  it('is denied when the queue has no policy, and dead-letters the event immediately', async () => {
     const cloud = await startCloud({ ...rule('Queue'), Queue: { Type: 'AWS::SQS::Queue' } })
     await publish(cloud)
     expect(await deadLetterCode(cloud)).toBe('NO_PERMISSIONS')
   })
 })
 
-describe('a rule invokes a function', () => {
+describe('a Lambda permission', () => {
   const lambda = {
-    Role: { Type: 'AWS::IAM::Role', Properties: { AssumeRolePolicyDocument: trust('lambda.amazonaws.com') } },
-    Function: functionOf(arn('Role')),
+    Role: {
+      Type: 'AWS::IAM::Role',
+      Properties: { AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com') },
+    },
+    Function: functionWithRole(arn('Role')),
   }
   const permission = (more: Readonly<Record<string, unknown>>): unknown => ({
     Type: 'AWS::Lambda::Permission',
@@ -137,43 +140,49 @@ describe('a rule invokes a function', () => {
   })
 
   it.each<[string, Readonly<Record<string, unknown>>, string | undefined]>([
-    ['that permits the rule', { Permission: permission({ SourceArn: arn('Rule') }) }, undefined],
-    ['that permits the account', { Permission: permission({ SourceAccount: '000000000000' }) }, undefined],
+    ['allows the rule that it names', { Permission: permission({ SourceArn: arn('Rule') }) }, undefined],
     [
-      'not one that permits another rule',
+      'allows a rule in the account that it names',
+      { Permission: permission({ SourceAccount: '000000000000' }) },
+      undefined,
+    ],
+    [
+      'does not allow another rule',
       { Permission: permission({ SourceArn: 'arn:aws:events:us-east-1:000000000000:rule/other' }) },
       'NO_PERMISSIONS',
     ],
     [
-      'not one that permits another service',
+      'does not allow another service',
       { Permission: permission({ Principal: 's3.amazonaws.com' }) },
       'NO_PERMISSIONS',
     ],
-    ['not one without a permission', {}, 'NO_PERMISSIONS'],
+    ['is required for a rule to invoke the function', {}, 'NO_PERMISSIONS'],
   ])('%s', async (_, resources, code) => {
     const cloud = await startCloud({ ...rule('Function'), ...lambda, ...resources }, { assets: CODE })
     await publish(cloud)
     expect(await deadLetterCode(cloud)).toBe(code)
   })
 
-  it('a permission lets a role in, too, which needs no permission of its own then', async () => {
+  it('allows a role that has no identity-based permission', async () => {
     const caller = {
       Type: 'AWS::IAM::Role',
-      Properties: { AssumeRolePolicyDocument: trust('lambda.amazonaws.com') },
+      Properties: { AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com') },
     }
     const cloud = await startCloud(
       {
         ...lambda,
         CallerRole: caller,
-        Caller: functionOf(arn('CallerRole')),
-        Stranger: functionOf(arn('Role')),
+        Caller: functionWithRole(arn('CallerRole')),
+        Stranger: functionWithRole(arn('Role')),
         Permission: permission({ Principal: arn('CallerRole') }),
       },
       { assets: CODE },
     )
     const invoke = async (name: string): Promise<string> => {
       const client = new LambdaClient(await cloud.clientConfigAs(name))
-      return outcome(() => client.send(new InvokeCommand({ FunctionName: cloud.physicalId('Function') })))
+      return accessResult(() =>
+        client.send(new InvokeCommand({ FunctionName: cloud.physicalId('Function') })),
+      )
     }
     expect(await invoke('Caller')).toBe('allowed')
     expect(await invoke('Stranger')).toBe('AccessDeniedException')
@@ -181,14 +190,14 @@ describe('a rule invokes a function', () => {
 })
 
 describe('a function URL', () => {
-  const start = (authType: string, more: Readonly<Record<string, unknown>> = {}): Promise<LocalCloud> =>
+  const setUp = (authType: string, more: Readonly<Record<string, unknown>> = {}): Promise<LocalCloud> =>
     startCloud(
       {
         Role: {
           Type: 'AWS::IAM::Role',
-          Properties: { AssumeRolePolicyDocument: trust('lambda.amazonaws.com') },
+          Properties: { AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com') },
         },
-        Function: functionOf(arn('Role')),
+        Function: functionWithRole(arn('Role')),
         Url: {
           Type: 'AWS::Lambda::Url',
           Properties: { TargetFunctionArn: arn('Function'), AuthType: authType },
@@ -206,25 +215,25 @@ describe('a function URL', () => {
   const status = async (cloud: LocalCloud): Promise<number> =>
     (await fetch(cloud.attribute('Url', 'FunctionUrl'))).status
 
-  it('that is open to all needs both permissions', async () => {
-    expect(await status(await start('NONE', { Url1: open(url), Url2: open(invoke) }))).toBe(200)
-    expect(await status(await start('NONE', { Url1: open(url) }))).toBe(403)
-    expect(await status(await start('NONE', { Url2: open(invoke) }))).toBe(403)
+  it('needs both permissions to be public', async () => {
+    expect(await status(await setUp('NONE', { Url1: open(url), Url2: open(invoke) }))).toBe(200)
+    expect(await status(await setUp('NONE', { Url1: open(url) }))).toBe(403)
+    expect(await status(await setUp('NONE', { Url2: open(invoke) }))).toBe(403)
   })
 
-  it('whose permission is for another AuthType is closed', async () => {
+  it('denies access when its permission is for another AuthType', async () => {
     const other = open({ ...url, FunctionUrlAuthType: 'AWS_IAM' })
-    expect(await status(await start('NONE', { Url1: other, Url2: open(invoke) }))).toBe(403)
+    expect(await status(await setUp('NONE', { Url1: other, Url2: open(invoke) }))).toBe(403)
   })
 
-  it('answers a refusal as AWS does', async () => {
-    const cloud = await start('NONE')
+  it('denies access with the same body as AWS', async () => {
+    const cloud = await setUp('NONE')
     const response = await fetch(cloud.attribute('Url', 'FunctionUrl'))
     expect(await response.json()).toEqual({ Message: 'Forbidden' })
   })
 
-  it('with IAM lets the administrator in, signed or not, and a function by its own permissions', async () => {
-    const cloud = await start('AWS_IAM')
+  it('with IAM auth allows an unsigned call as the administrator, but denies a function without permission', async () => {
+    const cloud = await setUp('AWS_IAM')
     expect(await status(cloud)).toBe(200)
     const { accessKeyId } = (await cloud.clientConfigAs('Function')).credentials
     const signed = await fetch(cloud.attribute('Url', 'FunctionUrl'), {
@@ -236,36 +245,36 @@ describe('a function URL', () => {
   })
 })
 
-describe('even the administrator is stopped by the policy', () => {
-  const nobody = { Effect: 'Deny', Principal: '*' }
+describe('a Deny in a resource policy', () => {
+  const denyAll = { Effect: 'Deny', Principal: '*' }
 
-  it('of a queue', async () => {
+  it('blocks the administrator on a queue', async () => {
     const cloud = await startCloud({
       Queue: { Type: 'AWS::SQS::Queue' },
-      Policy: queuePolicy('Queue', { ...nobody, Action: 'sqs:SendMessage' }),
+      Policy: queuePolicy('Queue', { ...denyAll, Action: 'sqs:SendMessage' }),
     })
     const QueueUrl = cloud.physicalId('Queue')
     const client = new SQSClient(cloud.clientConfig)
-    expect(await outcome(() => client.send(new SendMessageCommand({ QueueUrl, MessageBody: 'x' })))).toBe(
-      'AccessDenied',
-    )
-    expect(await outcome(() => client.send(new ReceiveMessageCommand({ QueueUrl })))).toBe('allowed')
+    expect(
+      await accessResult(() => client.send(new SendMessageCommand({ QueueUrl, MessageBody: 'x' }))),
+    ).toBe('AccessDenied')
+    expect(await accessResult(() => client.send(new ReceiveMessageCommand({ QueueUrl })))).toBe('allowed')
   })
 
-  it("of a queue that wants TLS: not stopped, since AWS's endpoints have it", async () => {
+  it("does not block a call for lack of TLS, because AWS's endpoints use it", async () => {
     const cloud = await startCloud({
       Queue: { Type: 'AWS::SQS::Queue' },
       Policy: queuePolicy('Queue', {
-        ...nobody,
+        ...denyAll,
         Action: 'sqs:*',
         Condition: { Bool: { 'aws:SecureTransport': 'false' } },
       }),
     })
     const send = new SendMessageCommand({ QueueUrl: cloud.physicalId('Queue'), MessageBody: 'x' })
-    expect(await outcome(() => new SQSClient(cloud.clientConfig).send(send))).toBe('allowed')
+    expect(await accessResult(() => new SQSClient(cloud.clientConfig).send(send))).toBe('allowed')
   })
 
-  it('of a bucket, for the objects that it names', async () => {
+  it('blocks the administrator on the bucket objects that it names', async () => {
     const cloud = await startCloud({
       Bucket: { Type: 'AWS::S3::Bucket', Properties: { BucketName: 'archive' } },
       Policy: {
@@ -273,20 +282,20 @@ describe('even the administrator is stopped by the policy', () => {
         Properties: {
           Bucket: { Ref: 'Bucket' },
           PolicyDocument: {
-            Statement: { ...nobody, Action: 's3:PutObject', Resource: 'arn:aws:s3:::archive/locked/*' },
+            Statement: { ...denyAll, Action: 's3:PutObject', Resource: 'arn:aws:s3:::archive/locked/*' },
           },
         },
       },
     })
     const put = (Key: string): Promise<string> =>
-      outcome(() =>
+      accessResult(() =>
         new S3Client(cloud.clientConfig).send(new PutObjectCommand({ Bucket: 'archive', Key, Body: 'x' })),
       )
     expect(await put('locked/a')).toBe('AccessDenied')
     expect(await put('open/a')).toBe('allowed')
   })
 
-  it('of a table', async () => {
+  it('blocks the administrator on a table', async () => {
     const cloud = await startCloud({
       Table: {
         ...TABLE,
@@ -296,7 +305,7 @@ describe('even the administrator is stopped by the policy', () => {
             {
               Region: 'us-east-1',
               ResourcePolicy: {
-                PolicyDocument: { Statement: { ...nobody, Action: 'dynamodb:GetItem', Resource: '*' } },
+                PolicyDocument: { Statement: { ...denyAll, Action: 'dynamodb:GetItem', Resource: '*' } },
               },
             },
           ],
@@ -307,7 +316,7 @@ describe('even the administrator is stopped by the policy', () => {
       TableName: cloud.physicalId('Table'),
       Key: { pk: { S: 'a' }, sk: { S: 'b' } },
     })
-    expect(await outcome(() => new DynamoDBClient(cloud.clientConfig).send(get))).toBe(
+    expect(await accessResult(() => new DynamoDBClient(cloud.clientConfig).send(get))).toBe(
       'AccessDeniedException',
     )
   })

@@ -1,36 +1,36 @@
 import type { LocalCloud, LocalCloudOptions } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
-import { CODE, functionOf, trust } from './function-with-role.js'
+import { CODE, functionWithRole, trustPolicy } from './function-with-role.js'
 
 export type Statement = Readonly<Record<string, unknown>>
 
-export interface RoleCloud {
+export interface RolesSetup {
   readonly cloud: LocalCloud
   readonly stop: () => Promise<void>
 }
 
 /**
- * A stack `Shop` with the given resources and, for each name, a function of that name whose role has the given
- * statements: one acts as it with `cloud.clientConfigAs(name)`.
+ * Starts a stack `Shop` with the given resources. For each entry of `roles`, it adds a function of that name whose
+ * role has the given statements. Use `cloud.clientConfigAs(name)` to act as that function.
  */
-export async function startRoleCloud(
+export async function setUpRoles(
   resources: Readonly<Record<string, unknown>>,
   roles: Readonly<Record<string, readonly Statement[]>>,
   options: Omit<LocalCloudOptions, 'assembly'> = {},
-): Promise<RoleCloud> {
+): Promise<RolesSetup> {
   const functions = Object.entries(roles).flatMap(([name, statements]) => [
     [
       `${name}Role`,
       {
         Type: 'AWS::IAM::Role',
         Properties: {
-          AssumeRolePolicyDocument: trust('lambda.amazonaws.com'),
+          AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com'),
           Policies: [{ PolicyName: 'own', PolicyDocument: { Statement: statements } }],
         },
       },
     ],
-    [name, functionOf({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] })],
+    [name, functionWithRole({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] })],
   ])
   const template = { Resources: { ...resources, ...Object.fromEntries(functions) } }
   const assembly = await writeAssembly({ stacks: { Shop: { template } }, assets: CODE })
@@ -49,8 +49,8 @@ export async function startRoleCloud(
   }
 }
 
-/** `allowed`, or the name of the error that refuses; another error is thrown. */
-export async function outcome(call: () => Promise<unknown>): Promise<string> {
+/** Returns `allowed`, or the name of the access-denied error. Rethrows any other error. */
+export async function accessResult(call: () => Promise<unknown>): Promise<string> {
   try {
     await call()
     return 'allowed'

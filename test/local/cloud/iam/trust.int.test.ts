@@ -1,62 +1,62 @@
 import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
-import { CODE, functionOf, trust } from './function-with-role.js'
+import { CODE, functionWithRole, trustPolicy } from './function-with-role.js'
 
 const arn = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
 const role = (document: unknown): unknown => ({
   Type: 'AWS::IAM::Role',
   Properties: { AssumeRolePolicyDocument: document },
 })
-const CANNOT = 'The role defined for the function cannot be assumed by Lambda.'
+const CANNOT_ASSUME = 'The role defined for the function cannot be assumed by Lambda.'
 
 describe('a function', () => {
-  const start = (assumeRolePolicy: unknown): Promise<unknown> =>
-    startCloud({ Role: role(assumeRolePolicy), Function: functionOf(arn('Role')) }, { assets: CODE })
+  const setUp = (assumeRolePolicy: unknown): Promise<unknown> =>
+    startCloud({ Role: role(assumeRolePolicy), Function: functionWithRole(arn('Role')) }, { assets: CODE })
 
-  it('is made when its role trusts Lambda', async () => {
-    await start(trust('lambda.amazonaws.com'))
+  it('is created when its role trusts Lambda', async () => {
+    await setUp(trustPolicy('lambda.amazonaws.com'))
   })
 
-  it('is made when its role trusts Lambda for this account', async () => {
+  it('is created when its role trusts Lambda for this account', async () => {
     const statement = {
       Effect: 'Allow',
       Principal: { Service: ['edgelambda.amazonaws.com', 'lambda.amazonaws.com'] },
       Action: 'sts:AssumeRole',
       Condition: { StringEquals: { 'aws:SourceAccount': '000000000000' } },
     }
-    await start({ Statement: [statement] })
+    await setUp({ Statement: [statement] })
   })
 
-  it('is not made when its role trusts another service', async () => {
-    await expect(start(trust('ec2.amazonaws.com'))).rejects.toThrow(CANNOT)
+  it('is not created when its role trusts another service', async () => {
+    await expect(setUp(trustPolicy('ec2.amazonaws.com'))).rejects.toThrow(CANNOT_ASSUME)
   })
 
-  it('is not made when its role denies Lambda', async () => {
+  it('is not created when its role denies Lambda', async () => {
     const deny = { Effect: 'Deny', Principal: '*', Action: 'sts:AssumeRole' }
-    const { Statement } = trust('lambda.amazonaws.com') as { Statement: unknown }
-    await expect(start({ Statement: [Statement, deny] })).rejects.toThrow(CANNOT)
+    const { Statement } = trustPolicy('lambda.amazonaws.com') as { Statement: unknown }
+    await expect(setUp({ Statement: [Statement, deny] })).rejects.toThrow(CANNOT_ASSUME)
   })
 
-  it('is not made when its role is none of the templates', async () => {
+  it('is not created when its role is not in any template', async () => {
     const unknown = { 'Fn::Sub': 'arn:aws:iam::000000000000:role/elsewhere' }
-    await expect(startCloud({ Function: functionOf(unknown) }, { assets: CODE })).rejects.toThrow(
-      `${CANNOT} (arn:aws:iam::000000000000:role/elsewhere)`,
+    await expect(startCloud({ Function: functionWithRole(unknown) }, { assets: CODE })).rejects.toThrow(
+      `${CANNOT_ASSUME} (arn:aws:iam::000000000000:role/elsewhere)`,
     )
   })
 })
 
-describe('a mapping reads its queue as the function', () => {
-  const start = (statements: readonly unknown[]): Promise<unknown> =>
+describe('a queue mapping', () => {
+  const setUp = (statements: readonly unknown[]): Promise<unknown> =>
     startCloud(
       {
         Role: {
           Type: 'AWS::IAM::Role',
           Properties: {
-            AssumeRolePolicyDocument: trust('lambda.amazonaws.com'),
+            AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com'),
             Policies: [{ PolicyName: 'own', PolicyDocument: { Statement: statements } }],
           },
         },
-        Function: functionOf(arn('Role')),
+        Function: functionWithRole(arn('Role')),
         Queue: { Type: 'AWS::SQS::Queue' },
         Mapping: {
           Type: 'AWS::Lambda::EventSourceMapping',
@@ -71,16 +71,16 @@ describe('a mapping reads its queue as the function', () => {
     Resource: arn('Queue'),
   })
 
-  it('whose role may receive, delete and look at it', async () => {
-    await start([allow('sqs:ReceiveMessage', 'sqs:DeleteMessage', 'sqs:GetQueueAttributes')])
+  it("is created when the function's role may receive, delete and get attributes", async () => {
+    await setUp([allow('sqs:ReceiveMessage', 'sqs:DeleteMessage', 'sqs:GetQueueAttributes')])
   })
 
-  it('and is not made when the role may not', async () => {
-    await expect(start([])).rejects.toThrow(/'Mapping' cannot run: .*(ReceiveMessage|getqueueattributes)/)
+  it("is not created when the function's role lacks those permissions", async () => {
+    await expect(setUp([])).rejects.toThrow(/'Mapping' cannot run: .*(ReceiveMessage|getqueueattributes)/)
   })
 })
 
-it('managed policies count, those of the template and those of AWS, and an unknown one is named', async () => {
+it('a role gets the statements of customer and AWS managed policies, and an unknown policy causes a warning', async () => {
   const cloud = await startCloud({
     Own: {
       Type: 'AWS::IAM::ManagedPolicy',
@@ -91,7 +91,7 @@ it('managed policies count, those of the template and those of AWS, and an unkno
     Role: {
       Type: 'AWS::IAM::Role',
       Properties: {
-        AssumeRolePolicyDocument: trust('lambda.amazonaws.com'),
+        AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com'),
         ManagedPolicyArns: [
           { Ref: 'Own' },
           'arn:aws:iam::aws:policy/service-role/AWSLambdaBasicExecutionRole',

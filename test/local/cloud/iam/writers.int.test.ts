@@ -24,7 +24,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Outbox } from '../../../../lib/index.js'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
-import { outcome } from './role-clouds.js'
+import { accessResult } from './role-clouds.js'
 
 let cloud: LocalCloud
 let outdir: string
@@ -44,11 +44,11 @@ beforeAll(async () => {
       code: Code.fromAsset(code),
     })
   outbox.grantWrite(fn('Writer'))
-  // Given all rights on the table, too: the denials must hold against them.
+  // This function also has full access to the table. The denials must still apply.
   const powerful = fn('Powerful')
   outbox.table.grantFullAccess(powerful)
   outbox.grantWrite(powerful)
-  // Never granted to write by the outbox: nothing but the table's own policy stands in its way.
+  // This function never gets grantWrite, so only the table's resource policy restricts it.
   const stranger = fn('Stranger')
   outbox.table.grantFullAccess(stranger)
   for (const writer of [powerful, stranger])
@@ -83,7 +83,7 @@ const transact = (client: DynamoDBClient, TransactItems: object[]): Promise<unkn
 const statement = (client: DynamoDBClient, Statement: string, ...keys: string[]): Promise<unknown> =>
   client.send(new ExecuteStatementCommand({ Statement, Parameters: keys.map((S) => ({ S })) }))
 
-/** Every verb by which an item can be written or read. */
+/** Every way to write or read an item. */
 const CALLS = {
   put: (client, pk) => client.send(new PutItemCommand({ TableName, Item: key(pk) })),
   update: (client, pk) => client.send(new UpdateItemCommand({ ...update(), TableName, Key: key(pk) })),
@@ -92,7 +92,7 @@ const CALLS = {
     client.send(
       new BatchWriteItemCommand({ RequestItems: { [TableName]: [{ PutRequest: { Item: key(pk, '2') } }] } }),
     ),
-  'batch put beside an aggregate': (client, pk) =>
+  'batch put together with an aggregate': (client, pk) =>
     client.send(
       new BatchWriteItemCommand({
         RequestItems: {
@@ -128,7 +128,7 @@ const CALLS = {
   'transaction: put': (client, pk) => transact(client, [{ Put: { TableName, Item: key(pk) } }]),
   'transaction: update': (client, pk) => transact(client, [{ Update: { ...update(), Key: key(pk) } }]),
   'transaction: delete': (client, pk) => transact(client, [{ Delete: { TableName, Key: key(pk, 'gone') } }]),
-  'transaction: update beside an aggregate': (client, pk) =>
+  'transaction: update together with an aggregate': (client, pk) =>
     transact(
       client,
       ['ORDER#5', pk].map((each) => ({ Update: { ...update(), Key: key(each) } })),
@@ -138,7 +138,7 @@ const CALLS = {
       { ConditionCheck: { TableName, Key: key(pk), ConditionExpression: condition } },
       { Put: { TableName, Item: key('ORDER#3') } },
     ]),
-  'transaction: put beside an aggregate': (client, pk) =>
+  'transaction: put together with an aggregate': (client, pk) =>
     transact(client, [
       { Put: { TableName, Item: key('ORDER#4') } },
       { Put: { TableName, Item: key(pk, '5') } },
@@ -154,29 +154,29 @@ const CALLS = {
 type Verb = keyof typeof CALLS
 
 const EVENT = 'OUTBOX#Order#1'
-const OWN = 'ORDER#1'
+const AGGREGATE = 'ORDER#1'
 
 async function attempt(writer: string, verb: Verb, pk: string): Promise<string> {
   const client = new DynamoDBClient(await cloud.clientConfigAs(`Writers/${writer}`))
   try {
-    return await outcome(() => CALLS[verb](client, pk))
+    return await accessResult(() => CALLS[verb](client, pk))
   } finally {
     client.destroy()
   }
 }
 
-const IN_TRANSACTIONS: ReadonlySet<Verb> = new Set([
+const TRANSACTIONAL_WRITES: ReadonlySet<Verb> = new Set([
   'transaction: put',
   'transaction: update',
-  'transaction: update beside an aggregate',
+  'transaction: update together with an aggregate',
   'transaction: delete',
   'transaction: check',
-  'transaction: put beside an aggregate',
+  'transaction: put together with an aggregate',
 ])
-const ON_EVENTS: ReadonlySet<Verb> = new Set([
+const ALLOWED_ON_EVENTS: ReadonlySet<Verb> = new Set([
   'transaction: put',
   'transaction: check',
-  'transaction: put beside an aggregate',
+  'transaction: put together with an aggregate',
 ])
 const READS: ReadonlySet<Verb> = new Set([
   'get',
@@ -188,13 +188,13 @@ const READS: ReadonlySet<Verb> = new Set([
 const VERBS = Object.keys(CALLS) as Verb[]
 const expected = (allowed: boolean): string => (allowed ? 'allowed' : 'AccessDeniedException')
 
-describe('with grantWrite alone, a function writes in transactions only', () => {
-  it.each(VERBS)('%s of an aggregate', async (verb) => {
-    expect(await attempt('Writer', verb, OWN)).toBe(expected(IN_TRANSACTIONS.has(verb)))
+describe('a function with only grantWrite, on an aggregate', () => {
+  it.each(VERBS)('may only write in transactions: %s', async (verb) => {
+    expect(await attempt('Writer', verb, AGGREGATE)).toBe(expected(TRANSACTIONAL_WRITES.has(verb)))
   })
 })
 
-it('with grantWrite alone, a function can use idempotency keys', async () => {
+it('a function with only grantWrite can use idempotency keys', async () => {
   const client = new DynamoDBClient(await cloud.clientConfigAs('Writers/Writer'))
   const outbox = new Outbox({ tableName: TableName, source: 'shop', client })
   const once = { idempotency: { key: 'alice:1', input: 1 } }
@@ -207,45 +207,45 @@ it('with grantWrite alone, a function can use idempotency keys', async () => {
   }
 })
 
-describe('with grantWrite alone, a function adds events in transactions, and that is all', () => {
-  it.each(VERBS)('%s of an event', async (verb) => {
-    expect(await attempt('Writer', verb, EVENT)).toBe(expected(ON_EVENTS.has(verb)))
+describe('a function with only grantWrite, on an event', () => {
+  it.each(VERBS)('may only put or check in transactions: %s', async (verb) => {
+    expect(await attempt('Writer', verb, EVENT)).toBe(expected(ALLOWED_ON_EVENTS.has(verb)))
   })
 })
 
 describe.each([
-  ['with all rights on the table, too, a function', 'Powerful'],
-  ['with all rights on the table, and without grantWrite, a function', 'Stranger'],
+  ['a function with grantWrite and full access to the table', 'Powerful'],
+  ['a function with full access to the table, but without grantWrite', 'Stranger'],
 ])('%s', (_, name) => {
-  it.each(VERBS)('does with aggregates what it likes: %s', async (verb) => {
-    expect(await attempt(name, verb, OWN)).toBe('allowed')
+  it.each(VERBS)('may do anything with aggregates: %s', async (verb) => {
+    expect(await attempt(name, verb, AGGREGATE)).toBe('allowed')
   })
 
-  it.each(VERBS)('cannot write events but in a transaction: %s', async (verb) => {
-    expect(await attempt(name, verb, EVENT)).toBe(expected(ON_EVENTS.has(verb) || READS.has(verb)))
+  it.each(VERBS)('may read events, but write them only with a put in a transaction: %s', async (verb) => {
+    expect(await attempt(name, verb, EVENT)).toBe(expected(ALLOWED_ON_EVENTS.has(verb) || READS.has(verb)))
   })
 })
 
-it('an event can be replaced by a put in a transaction that has no condition: no policy could refuse that', async () => {
+it('an unconditional put in a transaction can overwrite an event, because no policy can prevent that', async () => {
   const client = new DynamoDBClient(await cloud.clientConfigAs('Writers/Writer'))
   const put = (text: string, more: object = {}): Promise<string> =>
-    outcome(() =>
+    accessResult(() =>
       transact(client, [{ Put: { TableName, Item: { ...key(EVENT, 'same'), text: { S: text } }, ...more } }]),
     )
   expect(await put('first')).toBe('allowed')
   expect(await put('second')).toBe('allowed')
-  // As the outbox's own puts have it.
-  const unlessThere = { ConditionExpression: 'attribute_not_exists(pk)' }
-  await expect(put('third', unlessThere)).rejects.toThrow('ConditionalCheckFailed')
+  // The outbox's puts have this condition.
+  const ifAbsent = { ConditionExpression: 'attribute_not_exists(pk)' }
+  await expect(put('third', ifAbsent)).rejects.toThrow('ConditionalCheckFailed')
   client.destroy()
 })
 
-it('a batch of statements hides no event: the one on it is refused, the other is not', async () => {
+it('in a batch of statements, the update of an event is denied and the update of an aggregate succeeds', async () => {
   const client = new DynamoDBClient(await cloud.clientConfigAs('Writers/Powerful'))
   const Statement = `UPDATE "${TableName}" SET z='z' WHERE pk=? AND sk=?`
   const { Responses } = await client.send(
     new BatchExecuteStatementCommand({
-      Statements: [EVENT, OWN].map((S) => ({ Statement, Parameters: [{ S }, { S: '1' }] })),
+      Statements: [EVENT, AGGREGATE].map((S) => ({ Statement, Parameters: [{ S }, { S: '1' }] })),
     }),
   )
   expect(Responses?.map(({ Error: error }) => error?.Code)).toEqual(['AccessDenied', undefined])

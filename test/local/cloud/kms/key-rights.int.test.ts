@@ -16,17 +16,17 @@ import {
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ClientConfig } from '../../../../local/cloud/index.js'
 import { queues } from '../events/fixture/target-resources.js'
-import { functionOf } from '../iam/function-with-role.js'
-import { outcome, type RoleCloud, type Statement, startRoleCloud } from '../iam/role-clouds.js'
+import { functionWithRole } from '../iam/function-with-role.js'
+import { accessResult, type RolesSetup, type Statement, setUpRoles } from '../iam/role-clouds.js'
 
 const ACCOUNT = '000000000000'
-const OF_ELSEWHERE = `arn:aws:kms:us-east-1:${ACCOUNT}:key/of-elsewhere`
-const PER_KEY = 'kms:EncryptionContext:aws'
+const EXTERNAL_KEY = `arn:aws:kms:us-east-1:${ACCOUNT}:key/external`
+const CONTEXT = 'kms:EncryptionContext:aws'
 const arnOf = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
 const queueArn = (name: string): string => `arn:aws:sqs:us-east-1:${ACCOUNT}:${name}`
 
-/** The account's roles may use the key by their own policies, in one encryption context. */
-const within = (Action: string, Condition: unknown): Statement => ({
+/** Allows the account's roles to use the key under a condition, if their identity policies allow it too. */
+const allowAccountIf = (Action: string, Condition: unknown): Statement => ({
   Effect: 'Allow',
   Principal: { AWS: `arn:aws:iam::${ACCOUNT}:root` },
   Action,
@@ -54,58 +54,60 @@ const bucket = (BucketName: string, BucketKeyEnabled: boolean): unknown => ({
   },
 })
 
-/** A function that always fails, and tells a queue in its role's name. */
-const failing = (role: string, told: string): Readonly<Record<string, unknown>> => ({
-  [`${told}Function`]: Object.assign({}, functionOf(arnOf(`${role}Role`)), {
-    Properties: { ...Object(functionOf(arnOf(`${role}Role`))).Properties, Handler: 'index.absent' },
+/** A function that always fails, with a mapping that sends failure records to a queue as the function's role. */
+const failingFunction = (role: string, failureQueue: string): Readonly<Record<string, unknown>> => ({
+  [`${failureQueue}Function`]: Object.assign({}, functionWithRole(arnOf(`${role}Role`)), {
+    Properties: { ...Object(functionWithRole(arnOf(`${role}Role`))).Properties, Handler: 'index.absent' },
   }),
-  [`${told}Mapping`]: {
+  [`${failureQueue}Mapping`]: {
     Type: 'AWS::Lambda::EventSourceMapping',
     Properties: {
-      FunctionName: { Ref: `${told}Function` },
+      FunctionName: { Ref: `${failureQueue}Function` },
       EventSourceArn: { 'Fn::GetAtt': ['Table', 'StreamArn'] },
       StartingPosition: 'TRIM_HORIZON',
       MaximumRetryAttempts: 0,
-      DestinationConfig: { OnFailure: { Destination: arnOf(told) } },
+      DestinationConfig: { OnFailure: { Destination: arnOf(failureQueue) } },
     },
   },
 })
 
-const may = (...Action: readonly string[]): Statement => ({ Effect: 'Allow', Action, Resource: '*' })
-const ALL_SERVICES = may('dynamodb:*', 'events:*', 's3:*', 'sqs:*')
+const allow = (...Action: readonly string[]): Statement => ({ Effect: 'Allow', Action, Resource: '*' })
+const ALL_SERVICES = allow('dynamodb:*', 'events:*', 's3:*', 'sqs:*')
 
-let shop: RoleCloud
+let setup: RolesSetup
 
 beforeAll(async () => {
-  shop = await startRoleCloud(
+  setup = await setUpRoles(
     {
       Key: {
         Type: 'AWS::KMS::Key',
         Properties: {
           KeyPolicy: {
             Statement: [
-              within('kms:*', {
-                ArnEquals: { [`${PER_KEY}:sqs:arn`]: ['orders', 'dead', 'told', 'untold'].map(queueArn) },
+              allowAccountIf('kms:*', {
+                ArnEquals: {
+                  [`${CONTEXT}:sqs:arn`]: ['orders', 'dead', 'reachable', 'unreachable'].map(queueArn),
+                },
                 'ForAllValues:StringEquals': { 'kms:EncryptionContextKeys': 'aws:sqs:arn' },
                 StringEquals: {
                   'kms:CallerAccount': ACCOUNT,
                   'kms:ViaService': 'sqs.us-east-1.amazonaws.com',
                 },
               }),
-              within('kms:*', {
-                ArnEquals: { [`${PER_KEY}:sqs:arn`]: queueArn('unserved') },
+              allowAccountIf('kms:*', {
+                ArnEquals: { [`${CONTEXT}:sqs:arn`]: queueArn('unserved') },
                 StringEquals: { 'kms:ViaService': 's3.us-east-1.amazonaws.com' },
               }),
-              within('kms:*', {
+              allowAccountIf('kms:*', {
                 StringEquals: {
-                  [`${PER_KEY}:dynamodb:tableName`]: 'orders',
-                  [`${PER_KEY}:dynamodb:subscriberId`]: ACCOUNT,
+                  [`${CONTEXT}:dynamodb:tableName`]: 'orders',
+                  [`${CONTEXT}:dynamodb:subscriberId`]: ACCOUNT,
                 },
               }),
-              within('kms:*', {
-                StringLike: { [`${PER_KEY}:s3:arn`]: ['arn:aws:s3:::objects/*', 'arn:aws:s3:::whole'] },
+              allowAccountIf('kms:*', {
+                StringLike: { [`${CONTEXT}:s3:arn`]: ['arn:aws:s3:::objects/*', 'arn:aws:s3:::whole'] },
               }),
-              within('kms:DescribeKey', {}),
+              allowAccountIf('kms:DescribeKey', {}),
             ],
           },
         },
@@ -129,22 +131,22 @@ beforeAll(async () => {
       },
       Objects: bucket('objects', false),
       Whole: bucket('whole', true),
-      Told: queue('told', arnOf('Key')),
-      Untold: queue('untold', arnOf('Key')),
-      ...failing('Everything', 'Told'),
-      ...failing('NoDataKey', 'Untold'),
+      Reachable: queue('reachable', arnOf('Key')),
+      Unreachable: queue('unreachable', arnOf('Key')),
+      ...failingFunction('Everything', 'Reachable'),
+      ...failingFunction('NoDataKey', 'Unreachable'),
       Plain: { Type: 'AWS::KMS::Key', Properties: {} },
       WithoutPolicy: queue('without-policy', arnOf('Plain')),
-      Foreign: queue('foreign', OF_ELSEWHERE),
+      Foreign: queue('foreign', EXTERNAL_KEY),
       Late: queue('late', 'alias/late'),
       LateAlias: {
         Type: 'AWS::KMS::Alias',
         Properties: { AliasName: 'alias/late', TargetKeyId: arnOf('Plain') },
         DependsOn: 'Late',
       },
-      // CloudWatch Logs and EventBridge may use a key of elsewhere.
-      Logs: { Type: 'AWS::Logs::LogGroup', Properties: { KmsKeyId: OF_ELSEWHERE } },
-      Bus: { Type: 'AWS::Events::EventBus', Properties: { Name: 'bus', KmsKeyIdentifier: OF_ELSEWHERE } },
+      // CloudWatch Logs and EventBridge may use a key that is not in the template.
+      Logs: { Type: 'AWS::Logs::LogGroup', Properties: { KmsKeyId: EXTERNAL_KEY } },
+      Bus: { Type: 'AWS::Events::EventBus', Properties: { Name: 'bus', KmsKeyIdentifier: EXTERNAL_KEY } },
       Rule: {
         Type: 'AWS::Events::Rule',
         Properties: {
@@ -156,20 +158,20 @@ beforeAll(async () => {
       ...queues('Routed'),
     },
     {
-      Everything: [ALL_SERVICES, may('kms:*')],
+      Everything: [ALL_SERVICES, allow('kms:*')],
       NoDecrypt: [
         ALL_SERVICES,
-        may('kms:DescribeKey', 'kms:Encrypt', 'kms:GenerateDataKey*', 'kms:ReEncrypt*'),
+        allow('kms:DescribeKey', 'kms:Encrypt', 'kms:GenerateDataKey*', 'kms:ReEncrypt*'),
       ],
-      NoDataKey: [ALL_SERVICES, may('kms:Decrypt', 'kms:DescribeKey', 'kms:Encrypt', 'kms:ReEncrypt*')],
-      Reader: [ALL_SERVICES, may('kms:Decrypt')],
+      NoDataKey: [ALL_SERVICES, allow('kms:Decrypt', 'kms:DescribeKey', 'kms:Encrypt', 'kms:ReEncrypt*')],
+      Reader: [ALL_SERVICES, allow('kms:Decrypt')],
     },
   )
 })
 
-afterAll(() => shop?.stop())
+afterAll(() => setup?.stop())
 
-const url = (logicalId: string): string => shop.cloud.physicalId(logicalId)
+const url = (logicalId: string): string => setup.cloud.physicalId(logicalId)
 const send =
   (logicalId: string) =>
   (config: ClientConfig): Promise<unknown> =>
@@ -203,7 +205,7 @@ const CALLS: Readonly<Record<string, (config: ClientConfig) => Promise<unknown>>
     ),
   GetRecords: async (config) => {
     const streams = new DynamoDBStreamsClient(config)
-    const StreamArn = shop.cloud.attribute('Table', 'StreamArn')
+    const StreamArn = setup.cloud.attribute('Table', 'StreamArn')
     const { StreamDescription } = await streams.send(new DescribeStreamCommand({ StreamArn }))
     const ShardId = StreamDescription?.Shards?.[0]?.ShardId
     const { ShardIterator } = await streams.send(
@@ -214,11 +216,11 @@ const CALLS: Readonly<Record<string, (config: ClientConfig) => Promise<unknown>>
   PutObject: put('objects'),
   'PutObject with a bucket key': put('whole'),
   GetObject: (config) => new S3Client(config).send(new GetObjectCommand({ Bucket: 'objects', Key: 'a/b' })),
-  'SendMessage in an encryption context that the key does not know': send('Unnamed'),
+  'SendMessage in an encryption context that the key does not allow': send('Unnamed'),
   'SendMessage under a key for another service': send('Unserved'),
   'SendMessage under a key without a policy': send('WithoutPolicy'),
-  'SendMessage under a key of elsewhere': send('Foreign'),
-  'SendMessage under an alias that is younger than the queue': send('Late'),
+  'SendMessage under a key that is not in the template': send('Foreign'),
+  'SendMessage under an alias that is created after the queue': send('Late'),
 }
 
 it.each([
@@ -243,42 +245,42 @@ it.each([
   ['PutObject with a bucket key', 'NoDecrypt', 'allowed'],
   ['GetObject', 'Reader', 'allowed'],
   ['GetObject', 'NoDecrypt', 'AccessDenied'],
-  ['SendMessage in an encryption context that the key does not know', 'Everything', 'KmsAccessDenied'],
+  ['SendMessage in an encryption context that the key does not allow', 'Everything', 'KmsAccessDenied'],
   ['SendMessage under a key for another service', 'Everything', 'KmsAccessDenied'],
   ['SendMessage under a key without a policy', 'Everything', 'allowed'],
   ['SendMessage under a key without a policy', 'NoDecrypt', 'KmsAccessDenied'],
-  ['SendMessage under a key of elsewhere', 'Everything', 'allowed'],
-  ['SendMessage under a key of elsewhere', 'NoDecrypt', 'KmsAccessDenied'],
-  ['SendMessage under an alias that is younger than the queue', 'Everything', 'allowed'],
-  ['SendMessage under an alias that is younger than the queue', 'NoDecrypt', 'KmsAccessDenied'],
-])('%s with the rights of %s: %s', async (call, role, expected) => {
-  const config = await shop.cloud.clientConfigAs(role)
-  expect(await outcome(async () => CALLS[call]?.(config))).toBe(expected)
+  ['SendMessage under a key that is not in the template', 'Everything', 'allowed'],
+  ['SendMessage under a key that is not in the template', 'NoDecrypt', 'KmsAccessDenied'],
+  ['SendMessage under an alias that is created after the queue', 'Everything', 'allowed'],
+  ['SendMessage under an alias that is created after the queue', 'NoDecrypt', 'KmsAccessDenied'],
+])('%s as the role %s: %s', async (call, role, expected) => {
+  const config = await setup.cloud.clientConfigAs(role)
+  expect(await accessResult(async () => CALLS[call]?.(config))).toBe(expected)
 })
 
-const bodies = async (logicalId: string): Promise<number> => {
-  const { Messages = [] } = await new SQSClient(shop.cloud.clientConfig).send(
+const messageCount = async (logicalId: string): Promise<number> => {
+  const { Messages = [] } = await new SQSClient(setup.cloud.clientConfig).send(
     new ReceiveMessageCommand({ QueueUrl: url(logicalId) }),
   )
   return Messages.length
 }
 
-it('a mapping tells its on-failure queue with the rights of its role on the key of the queue', async () => {
-  await CALLS['PutItem']?.(shop.cloud.clientConfig)
-  await shop.cloud.clock.advance('1m')
-  expect(await bodies('Told')).toBeGreaterThan(0)
-  expect(await bodies('Untold')).toBe(0)
-  expect(shop.cloud.warnings().join()).toMatch(
-    /sending the failure record to \S+untold failed: KmsAccessDenied/,
+it("a mapping can send to an encrypted on-failure queue only if its role may use the queue's key", async () => {
+  await CALLS['PutItem']?.(setup.cloud.clientConfig)
+  await setup.cloud.clock.advance('1m')
+  expect(await messageCount('Reachable')).toBeGreaterThan(0)
+  expect(await messageCount('Unreachable')).toBe(0)
+  expect(setup.cloud.warnings().join()).toMatch(
+    /sending the failure record to \S+unreachable failed: KmsAccessDenied/,
   )
 })
 
-it('EventBridge may use the key of a bus that was made elsewhere', async () => {
-  await new EventBridgeClient(shop.cloud.clientConfig).send(
+it("EventBridge may use a bus's key that is not in the template", async () => {
+  await new EventBridgeClient(setup.cloud.clientConfig).send(
     new PutEventsCommand({
       Entries: [{ EventBusName: 'bus', Source: 'shop', DetailType: 'Sold', Detail: '{}' }],
     }),
   )
-  await shop.cloud.clock.quiet()
-  expect(await bodies('Routed')).toBe(1)
+  await setup.cloud.clock.quiet()
+  expect(await messageCount('Routed')).toBe(1)
 })

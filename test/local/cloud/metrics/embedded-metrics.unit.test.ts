@@ -14,8 +14,8 @@ const DIRECTIVE = {
 }
 const MEMBERS = { service: 'orders', region: 'eu', Orders: [1, 2], Latency: 7 }
 
-describe('metrics in log lines', () => {
-  it('come once for each value and dimension set', () => {
+describe('embeddedMetrics', () => {
+  it('returns one datum for each value and dimension set', () => {
     const both = [{ service: 'orders' }, { service: 'orders', region: 'eu' }]
     const datum = (name: string, value: number, unit: string): unknown[] =>
       both.map((dimensions) => ({ namespace: 'Shop', name, dimensions, value, unit, at: new Date(AT) }))
@@ -25,7 +25,7 @@ describe('metrics in log lines', () => {
     })
   })
 
-  it('have no dimensions when none are stated, and none at all without a value', () => {
+  it('defaults to no dimensions, and skips a metric without a value', () => {
     const bare = { Namespace: 'Shop', Metrics: [{ Name: 'Orders' }, { Name: 'Absent' }] }
     expect(embeddedMetrics(line(bare, { Orders: 1 }))).toMatchObject({
       data: [{ name: 'Orders', dimensions: {}, value: 1 }],
@@ -35,8 +35,8 @@ describe('metrics in log lines', () => {
   it.each([
     ['plain text', 'START RequestId: 1'],
     ['a structured log line', '{"level":"INFO","message":"about _aws"}'],
-    ['metadata of something else', '{"_aws":{"Timestamp":1}}'],
-  ])('are not looked for in %s', (_, text) => {
+    ['`_aws` metadata without metrics', '{"_aws":{"Timestamp":1}}'],
+  ])('finds no metrics in %s', (_, text) => {
     expect(embeddedMetrics(text)).toEqual({ kind: 'none' })
   })
 
@@ -64,7 +64,7 @@ describe('metrics in log lines', () => {
       '`Metrics` has more than 100 elements',
       line({ ...DIRECTIVE, Metrics: Array(101).fill({ Name: 'Orders' }) }, MEMBERS),
     ],
-  ])('are malformed: %s', (reason, text) => {
+  ])('reports a malformed line: %s', (reason, text) => {
     expect(embeddedMetrics(text)).toEqual({ kind: 'malformed', reason })
   })
 })

@@ -2,11 +2,13 @@ import { describe, expect, it } from 'vitest'
 import { isRecord, type JsonRecord } from '../../../../local/cloud/core/json.js'
 import { MetricStore } from '../../../../local/cloud/metrics/metric-store.js'
 
-/** Midnight. Seconds since the epoch. */
+/** Midnight, in seconds since the epoch. */
 const START = 1_767_225_600
 const MINUTE = 60
 
-function stored(values: Readonly<Record<string, Readonly<Record<number, readonly number[]>>>>): MetricStore {
+function makeStore(
+  values: Readonly<Record<string, Readonly<Record<number, readonly number[]>>>>,
+): MetricStore {
   const store = new MetricStore()
   for (const [name, byMinute] of Object.entries(values)) {
     for (const [minute, list] of Object.entries(byMinute)) {
@@ -36,7 +38,11 @@ function metric(id: string, name: string, more: JsonRecord = {}): JsonRecord {
   }
 }
 
-function ask(store: MetricStore, queries: readonly JsonRecord[], more: JsonRecord = {}): JsonRecord {
+function getMetricData(
+  store: MetricStore,
+  queries: readonly JsonRecord[],
+  more: JsonRecord = {},
+): JsonRecord {
   return store.getMetricData({
     MetricDataQueries: queries,
     StartTime: START,
@@ -46,14 +52,14 @@ function ask(store: MetricStore, queries: readonly JsonRecord[], more: JsonRecor
   })
 }
 
-/** Values by minute. */
-function values(answer: JsonRecord, id: string): Readonly<Record<string, number>> {
-  const results = Array.isArray(answer['MetricDataResults'])
-    ? answer['MetricDataResults'].filter(isRecord)
+/** The values of one result, by minute. */
+function valuesByMinute(response: JsonRecord, id: string): Readonly<Record<string, number>> {
+  const results = Array.isArray(response['MetricDataResults'])
+    ? response['MetricDataResults'].filter(isRecord)
     : []
   const { Timestamps: times, Values: list } = results.find((result) => result['Id'] === id) ?? {}
   if (!Array.isArray(times) || !Array.isArray(list)) throw new Error(`no result ${id}`)
-  return Object.fromEntries(times.map((time, place) => [(Number(time) - START) / MINUTE, list[place]]))
+  return Object.fromEntries(times.map((time, index) => [(Number(time) - START) / MINUTE, list[index]]))
 }
 
 const ORDERS = { Orders: { 0: [1, 2, 3, 4], 1: [10], 3: [5, 5] } }
@@ -68,14 +74,19 @@ describe('GetMetricData', () => {
     ['p50', { 0: 2, 1: 10, 3: 5 }],
     ['p99', { 0: 4, 1: 10, 3: 5 }],
     ['p0', { 0: 1, 1: 10, 3: 5 }],
-  ])('gives the statistic %s of each period', (Stat, expected) => {
-    expect(values(ask(stored(ORDERS), [metric('m', 'Orders', { Stat })]), 'm')).toEqual(expected)
+  ])('returns the statistic %s for each period', (Stat, expected) => {
+    expect(valuesByMinute(getMetricData(makeStore(ORDERS), [metric('m', 'Orders', { Stat })]), 'm')).toEqual(
+      expected,
+    )
   })
 
-  it('gives the newest first unless told otherwise, and the end is exclusive', () => {
+  it('returns the newest values first by default, and excludes the end time', () => {
     const queries = [metric('m', 'Orders')]
-    const answer = ask(stored(ORDERS), queries, { ScanBy: undefined, EndTime: START + 3 * MINUTE })
-    expect(answer).toEqual({
+    const response = getMetricData(makeStore(ORDERS), queries, {
+      ScanBy: undefined,
+      EndTime: START + 3 * MINUTE,
+    })
+    expect(response).toEqual({
       MetricDataResults: [
         {
           Id: 'm',
@@ -89,9 +100,11 @@ describe('GetMetricData', () => {
     })
   })
 
-  it('adds up longer periods from their own beginning', () => {
-    const answer = ask(stored(ORDERS), [metric('m', 'Orders', { Period: 180 })], { StartTime: START + 70 })
-    expect(values(answer, 'm')).toEqual({ 0: 20, 3: 10 })
+  it('rounds StartTime down to the start of a longer period', () => {
+    const response = getMetricData(makeStore(ORDERS), [metric('m', 'Orders', { Period: 180 })], {
+      StartTime: START + 70,
+    })
+    expect(valuesByMinute(response, 'm')).toEqual({ 0: 20, 3: 10 })
   })
 
   it.each([
@@ -107,17 +120,17 @@ describe('GetMetricData', () => {
       },
     ],
     ['another namespace', { Namespace: 'Other' }],
-    ['a name that nobody used', { MetricName: 'Order' }],
+    ['an unknown name', { MetricName: 'Order' }],
   ])('finds nothing under %s', (_, more) => {
-    expect(values(ask(stored(ORDERS), [metric('m', 'Orders', more)]), 'm')).toEqual({})
+    expect(valuesByMinute(getMetricData(makeStore(ORDERS), [metric('m', 'Orders', more)]), 'm')).toEqual({})
   })
 
-  it('gives only what is asked to be returned', () => {
-    const answer = ask(stored(ORDERS), [
+  it('leaves out queries with ReturnData false', () => {
+    const response = getMetricData(makeStore(ORDERS), [
       metric('m', 'Orders', { ReturnData: false }),
       { Id: 'e', Expression: 'm / 2', Label: 'half' },
     ])
-    expect(answer['MetricDataResults']).toMatchObject([{ Id: 'e', Label: 'half', Values: [5, 5, 5] }])
+    expect(response['MetricDataResults']).toMatchObject([{ Id: 'e', Label: 'half', Values: [5, 5, 5] }])
   })
 
   it.each([
@@ -132,14 +145,14 @@ describe('GetMetricData', () => {
     ],
     [6, [['before', 'm', 'between', 'n', 'after']]],
   ])('returns an empty series on one page only, with %i points a page', (MaxDatapoints, expected) => {
-    const store = stored(ORDERS)
+    const store = makeStore(ORDERS)
     const queries = ['before', 'm', 'between', 'n', 'after'].map((id) =>
       metric(id, ['m', 'n'].includes(id) ? 'Orders' : 'Nothing'),
     )
     const pages: unknown[] = []
     let NextToken: unknown
     do {
-      const response = ask(store, queries, { MaxDatapoints, NextToken })
+      const response = getMetricData(store, queries, { MaxDatapoints, NextToken })
       pages.push((response['MetricDataResults'] as JsonRecord[]).map(({ Id }) => Id))
       NextToken = response['NextToken']
     } while (NextToken !== undefined)
@@ -147,25 +160,25 @@ describe('GetMetricData', () => {
   })
 
   it('pages by data points', () => {
-    const store = stored({ ...ORDERS, Errors: { 0: [1], 1: [1], 2: [1] } })
+    const store = makeStore({ ...ORDERS, Errors: { 0: [1], 1: [1], 2: [1] } })
     const queries = [metric('m', 'Orders'), metric('n', 'Errors')]
-    const seen: unknown[] = []
+    const results: unknown[] = []
     let token: unknown
     do {
-      const answer = ask(store, queries, {
+      const response = getMetricData(store, queries, {
         MaxDatapoints: 2,
         ...(token === undefined ? {} : { NextToken: token }),
       })
-      seen.push(
-        ...(answer['MetricDataResults'] as JsonRecord[]).map(({ Id, Values, StatusCode }) => [
+      results.push(
+        ...(response['MetricDataResults'] as JsonRecord[]).map(({ Id, Values, StatusCode }) => [
           Id,
           Values,
           StatusCode,
         ]),
       )
-      token = answer['NextToken']
+      token = response['NextToken']
     } while (token !== undefined)
-    expect(seen).toEqual([
+    expect(results).toEqual([
       ['m', [10, 10], 'PartialData'],
       ['m', [10], 'Complete'],
       ['n', [1], 'PartialData'],
@@ -174,8 +187,8 @@ describe('GetMetricData', () => {
   })
 })
 
-describe('an expression', () => {
-  const store = stored({
+describe('a metric math expression', () => {
+  const store = makeStore({
     Orders: { 0: [10], 1: [20], 3: [40] },
     Errors: { 0: [1], 3: [0], 4: [2] },
   })
@@ -204,22 +217,27 @@ describe('an expression', () => {
     ["SUM(METRICS('m'))", { 0: 10, 1: 20, 3: 40 }],
     ['m / PERIOD(m)', { 0: 10 / 60, 1: 20 / 60, 3: 40 / 60 }],
     ['ABS(0 - m) + CEIL(0.5) + FLOOR(0.5)', { 0: 11, 1: 21, 3: 41 }],
-  ])('%s', (expression, expected) => {
-    expect(values(ask(store, [...metrics, { Id: 'e', Expression: expression }]), 'e')).toEqual(expected)
+  ])('evaluates %s', (expression, expected) => {
+    expect(
+      valuesByMinute(getMetricData(store, [...metrics, { Id: 'e', Expression: expression }]), 'e'),
+    ).toEqual(expected)
   })
 
-  it('may use another one that stands after it', () => {
-    const answer = ask(store, [
+  it('may refer to a later expression', () => {
+    const response = getMetricData(store, [
       { Id: 'f', Expression: 'e * 10' },
       ...metrics,
       { Id: 'e', Expression: 'FILL(n, 5)' },
     ])
-    expect(values(answer, 'f')).toEqual({ 0: 10, 1: 50, 2: 50, 3: 0, 4: 20 })
+    expect(valuesByMinute(response, 'f')).toEqual({ 0: 10, 1: 50, 2: 50, 3: 0, 4: 20 })
   })
 
-  it('gives one result for each series of a list', () => {
-    const answer = ask(store, [...metrics, { Id: 'e', Expression: 'METRICS() * 2', Label: 'twice' }])
-    expect((answer['MetricDataResults'] as JsonRecord[]).slice(2)).toMatchObject([
+  it('returns one result for each series of a list', () => {
+    const response = getMetricData(store, [
+      ...metrics,
+      { Id: 'e', Expression: 'METRICS() * 2', Label: 'twice' },
+    ])
+    expect((response['MetricDataResults'] as JsonRecord[]).slice(2)).toMatchObject([
       { Id: 'e', Label: 'twice Orders', Values: [20, 40, 80] },
       { Id: 'e', Label: 'twice Errors', Values: [2, 0, 4] },
     ])
@@ -237,14 +255,14 @@ describe('an expression', () => {
     ['FILL(m)', 'FILL takes a number, REPEAT or LINEAR'],
     ['IF(m)', 'IF takes a condition'],
     ["m + 'text'", "'text' is neither a number nor a series"],
-  ])('%s is refused', (expression, reason) => {
+  ])('rejects %s', (expression, reason) => {
     const queries = [...metrics, { Id: 'e', Expression: expression }, { Id: 'f', Expression: 'e + 1' }]
-    expect(() => ask(store, queries)).toThrow(reason)
+    expect(() => getMetricData(store, queries)).toThrow(reason)
   })
 })
 
-describe('a question that CloudWatch refuses', () => {
-  const store = stored(ORDERS)
+describe('an invalid GetMetricData request', () => {
+  const store = makeStore(ORDERS)
   const one = metric('m', 'Orders')
 
   it.each<[string, readonly JsonRecord[], JsonRecord]>([
@@ -258,14 +276,14 @@ describe('a question that CloudWatch refuses', () => {
     ["Invalid period '45'", [metric('m', 'Orders', { Period: 45 })], {}],
     ["the statistic 'tm99'", [metric('m', 'Orders', { Stat: 'tm99' })], {}],
     ['next token', [one], { NextToken: 'x' }],
-  ])('%s', (reason, queries, more) => {
-    expect(() => ask(store, queries, more)).toThrow(reason)
+  ])('is rejected with an error that mentions "%s"', (reason, queries, more) => {
+    expect(() => getMetricData(store, queries, more)).toThrow(reason)
   })
 })
 
-describe('the store', () => {
+describe('MetricStore', () => {
   it('counts equal values of a minute in one point', () => {
-    const store = stored({ Orders: { 0: [1, 1, 2, 1] } })
+    const store = makeStore({ Orders: { 0: [1, 1, 2, 1] } })
     expect(
       store.points({ namespace: 'Shop', name: 'Orders' }).map(({ value, count }) => [value, count]),
     ).toEqual([
@@ -275,7 +293,7 @@ describe('the store', () => {
   })
 
   it('lists metrics by namespace, name and dimensions', () => {
-    const store = stored({ Orders: { 0: [1] }, Errors: { 0: [1] } })
+    const store = makeStore({ Orders: { 0: [1] }, Errors: { 0: [1] } })
     const errors = {
       Namespace: 'Shop',
       MetricName: 'Errors',
@@ -291,7 +309,7 @@ describe('the store', () => {
     expect(store.listMetrics({ Namespace: 'Other' })).toEqual({ Metrics: [] })
   })
 
-  it('forgets the oldest points', () => {
+  it('drops the oldest points when it is full', () => {
     const store = new MetricStore(10)
     for (let value = 0; value < 35; value += 1)
       store.record({ namespace: 'Shop', name: `m${value % 2}`, dimensions: {}, value, at: new Date(0) })

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { evaluate } from '../../../../local/cloud/metrics/expression/evaluate.js'
 import { statistic } from '../../../../local/cloud/metrics/metric-series.js'
 
-describe.each(['constructor', 'toString', '__proto__'])('%s, which every object inherits,', (name) => {
+describe.each(['constructor', 'toString', '__proto__'])('the inherited property name %s', (name) => {
   it('is not a statistic', () => {
     expect(statistic(name)).toBeUndefined()
   })

@@ -22,8 +22,8 @@ import { functionResource } from '../lambda/lambda-resources.js'
 
 const MINUTE = 60_000
 
-/** The values of a metric, each as often as it came. */
-async function values(
+/** The values of a metric, each repeated as often as it was recorded. */
+async function metricValues(
   cloud: LocalCloud,
   namespace: string,
   name: string,
@@ -45,8 +45,8 @@ function embedded(at: number, more: object = {}): string {
   return JSON.stringify({ _aws: { Timestamp: at, CloudWatchMetrics }, service: 'orders', Orders: 3, ...more })
 }
 
-describe('metrics of functions', () => {
-  it('are those of their logs and of their invocations', async () => {
+describe('function metrics', () => {
+  it("include embedded metrics from the logs, and Lambda's invocation metrics", async () => {
     const resources = {
       Worker: functionResource('emf'),
       Busy: functionResource('emf', { ReservedConcurrentExecutions: 0 }),
@@ -81,7 +81,7 @@ describe('metrics of functions', () => {
     const lambda = (
       name: string,
       dimensions: Readonly<Record<string, string>> = { FunctionName },
-    ): Promise<number[]> => values(cloud, 'AWS/Lambda', name, dimensions)
+    ): Promise<number[]> => metricValues(cloud, 'AWS/Lambda', name, dimensions)
     expect(await lambda('Invocations')).toEqual([1, 1, 1, 1])
     expect((await lambda('Errors')).sort()).toEqual([0, 0, 0, 1])
     expect(await lambda('ConcurrentExecutions')).toEqual([1, 1, 1, 1])
@@ -91,8 +91,8 @@ describe('metrics of functions', () => {
   })
 })
 
-describe('metrics of services', () => {
-  it('tell of PutEvents what came in, what failed and what was throttled', async () => {
+describe('service metrics', () => {
+  it('count the calls, entries, failures and throttles of PutEvents', async () => {
     const cloud = await startCloud({})
     const events = new EventBridgeClient({ ...cloud.clientConfig, maxAttempts: 1 })
     const put = (...details: readonly string[]): Promise<unknown> =>
@@ -117,7 +117,7 @@ describe('metrics of services', () => {
     })
     await put('{}', '{}', '{}')
     const sum = async (name: string): Promise<number> =>
-      (await values(cloud, 'AWS/Events', name, {})).reduce((total, value) => total + value, 0)
+      (await metricValues(cloud, 'AWS/Events', name, {})).reduce((total, value) => total + value, 0)
     expect({
       calls: await sum('PutEventsApproximateCallCount'),
       succeeded: await sum('PutEventsApproximateSuccessCount'),
@@ -126,10 +126,10 @@ describe('metrics of services', () => {
       entries: await sum('PutEventsEntriesCount'),
       failedEntries: await sum('PutEventsFailedEntriesCount'),
     }).toEqual({ calls: 4, succeeded: 3, throttled: 1, failed: 0, entries: 6, failedEntries: 3 })
-    expect(await values(cloud, 'AWS/Events', 'PutEventsLatency', {})).toHaveLength(4)
+    expect(await metricValues(cloud, 'AWS/Events', 'PutEventsLatency', {})).toHaveLength(4)
   })
 
-  it('tell of DynamoDB by table and operation', async () => {
+  it('count DynamoDB calls by table and operation', async () => {
     const cloud = await startCloud({ Table: TABLE })
     const dynamodb = new DynamoDBClient({ ...cloud.clientConfig, maxAttempts: 1 })
     const TableName = cloud.physicalId('Table')
@@ -158,7 +158,7 @@ describe('metrics of services', () => {
     ]
     await Promise.all(throttled.map((call) => expect(call).rejects.toThrow()))
     const metric = (name: string, dimensions: Readonly<Record<string, string>>): Promise<number[]> =>
-      values(cloud, 'AWS/DynamoDB', name, dimensions)
+      metricValues(cloud, 'AWS/DynamoDB', name, dimensions)
     const ofIndex = { TableName, GlobalSecondaryIndexName: IndexName }
     expect(await metric('ReadThrottleEvents', { TableName })).toEqual([1, 1])
     expect(await metric('ReadThrottleEvents', ofIndex)).toEqual([1])
@@ -174,23 +174,23 @@ describe('metrics of services', () => {
     expect(await metric('ConsumedReadCapacityUnits', { TableName })).toEqual([1])
   })
 
-  it('tell of a transaction over two tables what it cost each of them', async () => {
+  it('split the capacity of a transaction between its tables', async () => {
     const cloud = await startCloud({ One: TABLE, Other: TABLE })
     const Item = { pk: { S: 'a' }, sk: { S: 'b' } }
     const puts = (...names: readonly string[]) =>
-      names.map((name, place) => ({
-        Put: { TableName: cloud.physicalId(name), Item: { ...Item, sk: { S: String(place) } } },
+      names.map((name, index) => ({
+        Put: { TableName: cloud.physicalId(name), Item: { ...Item, sk: { S: String(index) } } },
       }))
     await new DynamoDBClient(cloud.clientConfig).send(
       new TransactWriteItemsCommand({ TransactItems: puts('One', 'Other', 'Other') }),
     )
     const consumed = (name: string): Promise<number[]> =>
-      values(cloud, 'AWS/DynamoDB', 'ConsumedWriteCapacityUnits', { TableName: cloud.physicalId(name) })
+      metricValues(cloud, 'AWS/DynamoDB', 'ConsumedWriteCapacityUnits', { TableName: cloud.physicalId(name) })
     expect(await consumed('One')).toEqual([2])
     expect(await consumed('Other')).toEqual([4])
   })
 
-  it('tell of queues what is sent, received and deleted', async () => {
+  it('count the messages that are sent, received and deleted', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const QueueUrl = cloud.physicalId('Orders')
@@ -199,7 +199,7 @@ describe('metrics of services', () => {
     await sqs.send(new ReceiveMessageCommand({ QueueUrl }))
     await sqs.send(new DeleteMessageCommand({ QueueUrl, ReceiptHandle: Messages[0]?.ReceiptHandle }))
     const QueueName = cloud.attribute('Orders', 'QueueName')
-    const metric = (name: string): Promise<number[]> => values(cloud, 'AWS/SQS', name, { QueueName })
+    const metric = (name: string): Promise<number[]> => metricValues(cloud, 'AWS/SQS', name, { QueueName })
     expect(await metric('NumberOfMessagesSent')).toEqual([1])
     expect(await metric('SentMessageSize')).toEqual([2])
     expect(await metric('NumberOfMessagesReceived')).toEqual([1, 0])
@@ -208,12 +208,12 @@ describe('metrics of services', () => {
   })
 })
 
-describe('the gauges of a queue', () => {
-  it('follow its messages minute by minute, also those that move by themselves', async () => {
+describe('queue gauges', () => {
+  it('track messages minute by minute, including delays and moves to the dead-letter queue', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     const QueueUrl = cloud.physicalId('Orders')
-    // The middle of a minute.
+    // Start in the middle of a minute.
     await cloud.clock.advance(90_000 - (cloud.clock.now() % MINUTE))
     const start = Math.floor(cloud.clock.now() / MINUTE) * MINUTE
     await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: 'delayed', DelaySeconds: 165 }))
@@ -221,7 +221,7 @@ describe('the gauges of a queue', () => {
     await sqs.send(new ReceiveMessageCommand({ QueueUrl, VisibilityTimeout: 60 }))
     await cloud.clock.advance('30s')
     await cloud.clock.advance('1m')
-    // It gets nothing: the message was received once, and goes to the dead-letter queue.
+    // This receives nothing. The message was already received once, so it moves to the dead-letter queue.
     await sqs.send(new ReceiveMessageCommand({ QueueUrl }))
     await cloud.clock.advance('3m')
 
@@ -242,7 +242,7 @@ describe('the gauges of a queue', () => {
     expect(await orders('ApproximateNumberOfMessagesNotVisible')).toEqual([0, 0, 0, 0, 1, 0, 0, 0, 0])
     const sentAt = cloud.calls({ operation: 'SendMessage' })[0]?.at.getTime() ?? 0
     const ages = (await byMinute('ApproximateAgeOfOldestMessage', 'Orders')).map(Number)
-    // The call came in a little before the message.
+    // The call is recorded slightly before the message is stored, so the ages can differ a little.
     for (const [minute, age] of ages.slice(0, 6).entries())
       expect(Math.abs((start + (minute + 1) * MINUTE - sentAt) / 1000 - age)).toBeLessThan(2)
     expect(ages.slice(6)).toEqual([0, 0, 0])
@@ -250,7 +250,7 @@ describe('the gauges of a queue', () => {
     expect(deadLetters).toEqual([0, 0, 0, 0, 0, 0, 1, 1, 1])
   })
 
-  it('leave a message that nobody can handle out of the age, which would hide all others', async () => {
+  it('leave a poison message out of the age of the oldest message', async () => {
     const cloud = await startCloud({ Orders: { Type: 'AWS::SQS::Queue' } })
     const sqs = new SQSClient(cloud.clientConfig)
     const QueueUrl = cloud.physicalId('Orders')
@@ -268,12 +268,12 @@ describe('the gauges of a queue', () => {
     for (let receives = 0; receives < 4; receives += 1)
       await sqs.send(new ReceiveMessageCommand({ QueueUrl, VisibilityTimeout: 0 }))
     expect(await age()).toBe(0)
-    // Nor does its age grow while nobody looks.
+    // The age must not grow while the queue is idle either.
     await cloud.clock.advance('1h')
     expect(await age()).toBe(0)
   })
 
-  it('cost nothing while nothing changes: a day with a full queue is one jump', async () => {
+  it('need no timers while the queue is unchanged, so the clock advances a day in one jump', async () => {
     const cloud = await startCloud(QUEUES)
     const sqs = new SQSClient(cloud.clientConfig)
     await sqs.send(new SendMessageCommand({ QueueUrl: cloud.physicalId('Orders'), MessageBody: 'x' }))
@@ -295,10 +295,10 @@ describe('the gauges of a queue', () => {
 })
 
 describe('CloudWatch', () => {
-  it('answers a real client with what was measured', async () => {
+  it('returns the recorded metrics to an SDK client', async () => {
     const cloud = await startCloud(QUEUES)
     const cloudwatch = new CloudWatchClient(cloud.clientConfig)
-    // What is sent in one minute and measured in the next one belongs to two points.
+    // Start at a full minute, so that the message and the gauge fall into the same data point.
     await cloud.clock.advance(MINUTE - (cloud.clock.now() % MINUTE))
     await new SQSClient(cloud.clientConfig).send(
       new SendMessageCommand({ QueueUrl: cloud.physicalId('Orders'), MessageBody: 'x' }),

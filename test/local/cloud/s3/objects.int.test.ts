@@ -18,7 +18,7 @@ import { startQueueWorld } from '../sqs/queue-world.js'
 
 const Bucket = 'archive'
 
-async function bucket() {
+async function setUp() {
   const { s3, clock } = await startQueueWorld()
   await s3.send(new CreateBucketCommand({ Bucket }))
   return {
@@ -39,8 +39,8 @@ async function bucket() {
   }
 }
 
-it('an object comes back byte for byte, with its headers and metadata', async () => {
-  const { s3, put } = await bucket()
+it('an object is returned byte for byte, with its headers and metadata', async () => {
+  const { s3, put } = await setUp()
   const Key = 'outbox/2026/11/30/events 🎉 1+2.ndjson.gz'
   const lines = gzipSync('{"a":1}\n{"a":"é🎉"}\n')
   await put(Key, lines, {
@@ -62,8 +62,8 @@ it('an object comes back byte for byte, with its headers and metadata', async ()
   }
 })
 
-it("the time of an object is the clock's", async () => {
-  const { s3, clock, put } = await bucket()
+it('LastModified comes from the virtual clock', async () => {
+  const { s3, clock, put } = await setUp()
   await clock.advance('400d')
   const before = Math.floor(clock.now() / 1000) * 1000
   await put('a')
@@ -72,8 +72,8 @@ it("the time of an object is the clock's", async () => {
   expect(modified?.getTime()).toBeLessThanOrEqual(clock.now())
 })
 
-it('what is not there is named', async () => {
-  const { s3 } = await bucket()
+it("a missing key or bucket gets S3's error code", async () => {
+  const { s3 } = await setUp()
   const Key = 'missing'
   await expect(s3.send(new GetObjectCommand({ Bucket, Key }))).rejects.toMatchObject({ name: 'NoSuchKey' })
   await expect(s3.send(new HeadObjectCommand({ Bucket, Key }))).rejects.toMatchObject({ name: 'NotFound' })
@@ -82,8 +82,8 @@ it('what is not there is named', async () => {
   })
 })
 
-it('a list has the order of the bytes, and pages lose nothing', async () => {
-  const { put, keys } = await bucket()
+it('ListObjectsV2 sorts keys by their bytes, and returns all of them across pages', async () => {
+  const { put, keys } = await setUp()
   const all = ['B', 'a', 'a-1', 'a/1', 'a/2', 'a1', 'b', 'é', '\u{FFFD}', '🎉']
   for (const key of [...all].reverse()) await put(key)
   const ordered = all.sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other)))
@@ -94,24 +94,24 @@ it('a list has the order of the bytes, and pages lose nothing', async () => {
   expect(await keys({ Prefix: 'a/' })).toEqual([['a/1', 'a/2']])
 })
 
-it('a list with a delimiter names each common prefix once, over pages, too', async () => {
-  const { s3, put } = await bucket()
+it('ListObjectsV2 with a delimiter returns each common prefix once, across pages', async () => {
+  const { s3, put } = await setUp()
   for (const key of ['a', 'b/1', 'b/2', 'c', 'd/1', 'e/1', 'f']) await put(key)
-  const seen: (string | undefined)[] = []
+  const listed: (string | undefined)[] = []
   let ContinuationToken: string | undefined
   do {
     const page = await s3.send(
       new ListObjectsV2Command({ Bucket, Delimiter: '/', MaxKeys: 2, ContinuationToken }),
     )
-    seen.push(...(page.Contents ?? []).map(({ Key }) => Key))
-    seen.push(...(page.CommonPrefixes ?? []).map(({ Prefix }) => Prefix))
+    listed.push(...(page.Contents ?? []).map(({ Key }) => Key))
+    listed.push(...(page.CommonPrefixes ?? []).map(({ Prefix }) => Prefix))
     ContinuationToken = page.NextContinuationToken
   } while (ContinuationToken !== undefined)
-  expect(seen.sort()).toEqual(['a', 'b/', 'c', 'd/', 'e/', 'f'])
+  expect(listed.sort()).toEqual(['a', 'b/', 'c', 'd/', 'e/', 'f'])
 })
 
-it('objects are deleted one by one and many at once, missing ones, too', async () => {
-  const { s3, put, keys } = await bucket()
+it('objects can be deleted singly or in a batch, which may include missing keys', async () => {
+  const { s3, put, keys } = await setUp()
   for (const key of ['a', 'b', 'c']) await put(key)
   await s3.send(new DeleteObjectCommand({ Bucket, Key: 'a' }))
   const { Deleted } = await s3.send(
@@ -121,22 +121,22 @@ it('objects are deleted one by one and many at once, missing ones, too', async (
   expect(await keys()).toEqual([['c']])
 })
 
-it('a key is written only once when the writer says so', async () => {
-  const { put } = await bucket()
+it('a write with If-None-Match fails when the key exists', async () => {
+  const { put } = await setUp()
   await put('a', 'first', { IfNoneMatch: '*' })
   await expect(put('a', 'second', { IfNoneMatch: '*' })).rejects.toMatchObject({ name: 'PreconditionFailed' })
 })
 
-it('a write with If-Match replaces only the object that the writer saw', async () => {
-  const { put } = await bucket()
+it('a write with If-Match succeeds only while the ETag is unchanged', async () => {
+  const { put } = await setUp()
   const { ETag: IfMatch } = await put('a', 'first')
   await put('a', 'second', { IfMatch })
   await expect(put('a', 'third', { IfMatch })).rejects.toMatchObject({ name: 'PreconditionFailed' })
   await expect(put('b', 'first', { IfMatch })).rejects.toMatchObject({ name: 'NoSuchKey' })
 })
 
-it('an upload in parts is one object when it is completed, and nothing when it is aborted', async () => {
-  const { s3, keys } = await bucket()
+it('a multipart upload creates one object when completed, and none when aborted', async () => {
+  const { s3, keys } = await setUp()
   const upload = async (Key: string) => {
     const { UploadId } = await s3.send(
       new CreateMultipartUploadCommand({ Bucket, Key, ContentEncoding: 'gzip' }),

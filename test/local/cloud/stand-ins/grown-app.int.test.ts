@@ -10,7 +10,7 @@ import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { thingHappened } from '../../../support/events.js'
 import { synthGrownApp } from './grown-app.js'
 
-const HERE = 'eu-west-1:111122223333'
+const LOCATION = 'eu-west-1:111122223333'
 const lines: string[] = []
 let assembly: string
 let cloud: LocalCloud
@@ -39,8 +39,8 @@ async function publish(): Promise<string> {
 
 const logOf = (path: string): string => cloud.logLines(`Dev/Shop/${path}`).join('\n')
 
-describe('an app with much that the local cloud cannot run', () => {
-  it('starts, and says in short lines what it skipped', () => {
+describe('an app with many resources that the local cloud cannot run', () => {
+  it('starts, and lists the skipped resources in short lines', () => {
     expect(cloud.warnings().filter((line) => line.startsWith('Skipped'))).toEqual([
       'Skipped Dev/Shared/Users: the local cloud does not run Cognito.',
       expect.stringMatching(/^Skipped Dev\/Shop\/Report: .*python3.13/),
@@ -61,10 +61,10 @@ describe('an app with much that the local cloud cannot run', () => {
   it('gives its functions stand-in values', async () => {
     expect(await cloud.invoke('Dev/Shop/Api', {})).toMatchObject({
       payload: {
-        POOL: `arn:aws:cognito-idp:${HERE}:userpool/stand-in-dev-shared-users`,
-        SECRET_ARN: `arn:aws:secretsmanager:${HERE}:secret:stand-in-dev-shop-key`,
+        POOL: `arn:aws:cognito-idp:${LOCATION}:userpool/stand-in-dev-shared-users`,
+        SECRET_ARN: `arn:aws:secretsmanager:${LOCATION}:secret:stand-in-dev-shop-key`,
         PASSWORD: 'stand-in-database-password',
-        MACHINE: `arn:aws:states:${HERE}:stateMachine:stand-in-dev-shop-machine`,
+        MACHINE: `arn:aws:states:${LOCATION}:stateMachine:stand-in-dev-shop-machine`,
         CURRENCY: 'EUR',
         COUNTRY: 'stand-in-shop-country',
         LOOKED_UP: 'stand-in-dev-shop-lookup-parameter-value',
@@ -77,7 +77,7 @@ describe('an app with much that the local cloud cannot run', () => {
     expect(cloud.standIns()).toContainEqual({ name: 'ssm:/shop/currency', value: 'EUR', isSet: true })
   })
 
-  it('sends events from an imported table over an imported bus, and shows what other targets would get', async () => {
+  it('sends events from an imported table to an imported bus, and shows what skipped targets would receive', async () => {
     const { url, stop } = await startConsole(cloud, { port: 0, onWarning: expect.unreachable })
     onTestFinished(stop)
     const eventId = await publish()
@@ -87,7 +87,7 @@ describe('an app with much that the local cloud cannot run', () => {
       'Dev/Shop/Log',
       'Dev/Shop/Machine',
       'Dev/Shop/Report',
-      `arn:aws:lambda:${HERE}:function:legacy`,
+      `arn:aws:lambda:${LOCATION}:function:legacy`,
       'arn:aws:events:us-east-2:999988887777:event-bus/company',
     ])
       expect(
@@ -127,13 +127,13 @@ describe('an app with much that the local cloud cannot run', () => {
     expect(logOf('Api')).toContain('teapot')
   })
 
-  it('changes nothing and repeats no line when it is deployed again', async () => {
+  it('changes nothing and repeats no warning when it is deployed again', async () => {
     const before = cloud.warnings().length
     expect(await cloud.deploy(assembly)).toEqual([])
     expect(cloud.warnings().slice(before)).toEqual([])
   })
 
-  it('runs a skipped function once it can, and skips it again when it cannot', async () => {
+  it('runs a skipped function after a deployment makes it runnable, and skips it again after a change back', async () => {
     await cloud.deploy(synthGrownApp(Runtime.NODEJS_24_X))
     const handled = await publish()
     expect(logOf('Report')).toContain(handled)

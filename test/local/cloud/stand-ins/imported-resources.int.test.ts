@@ -20,7 +20,7 @@ const ruleOn = (EventBusName: string): unknown => ({
   Type: 'AWS::Events::Rule',
   Properties: { EventBusName, EventPattern: { source: ['shop'] } },
 })
-const naming = (Value: string): unknown => ({
+const parameterWithValue = (Value: string): unknown => ({
   Type: 'AWS::SSM::Parameter',
   Properties: { Type: 'String', Value },
 })
@@ -71,7 +71,7 @@ describe('an imported bus', () => {
 
   it('can be created by a test', async () => {
     const cloud = await startCloud({
-      Name: naming('arn:aws:events:us-east-1:000000000000:event-bus/company'),
+      Name: parameterWithValue('arn:aws:events:us-east-1:000000000000:event-bus/company'),
     })
     const events = new EventBridgeClient(cloud.clientConfig)
     onTestFinished(() => events.destroy())
@@ -80,7 +80,7 @@ describe('an imported bus', () => {
     expect((await events.send(new DescribeEventBusCommand({ Name: 'company' }))).Description).toBe('mine')
   })
 
-  it("skips the rules on it if it is a partner's", async () => {
+  it('has its rules skipped if it is a partner bus', async () => {
     const cloud = await startCloud({ Rule: ruleOn('aws.partner/example.com/1') })
     expect(cloud.warnings()).toEqual(['Skipped Shop/Rule: partner event buses do not run here.'])
   })
@@ -92,7 +92,7 @@ describe('two stacks with the same bus name', () => {
     template: { Resources: { Bus: BUS } },
   })
 
-  it('start as one if they are meant for different accounts', async () => {
+  it('start without the second stack if they are for different accounts', async () => {
     const cloud = await startStacks({
       Dev: stage('aws://111111111111/eu-west-1'),
       Prod: stage('aws://222222222222/eu-west-1'),
@@ -113,10 +113,10 @@ it.each([
   [{ 'table:order': 'id' }, "There is no stand-in 'table:order'. The app has: ssm:/size, table:orders."],
   [{ 'table:orders': 'id:X' }, "Expected the stand-in 'table:orders' to list keys, such as 'id'"],
   [{ 'ssm:/size': 3 as never }, "Expected the stand-in 'ssm:/size' to be a string"],
-])('refuses the stand-ins %j', async (standIns, message) => {
+])('the cloud rejects the invalid stand-ins %j', async (standIns, message) => {
   const resources = {
-    A: naming('arn:aws:dynamodb:us-east-1:000000000000:table/orders'),
-    B: naming('{{resolve:ssm:/size}}'),
+    A: parameterWithValue('arn:aws:dynamodb:us-east-1:000000000000:table/orders'),
+    B: parameterWithValue('{{resolve:ssm:/size}}'),
   }
   await expect(startCloud(resources, { standIns })).rejects.toThrow(message)
 })

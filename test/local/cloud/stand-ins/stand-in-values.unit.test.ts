@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { deploy, idsOf, one, thing } from '../assembly/deploy-stacks.js'
+import { deploy, logicalIds, oneStack, thing } from '../assembly/deploy-stacks.js'
 
-const HERE = 'eu-west-1:123456789012'
+const LOCATION = 'eu-west-1:123456789012'
 const attribute = (logicalId: string, name: string): unknown => ({ 'Fn::GetAtt': [logicalId, name] })
 
-const OUTSIDE = {
+const USES_AWS_VALUES = {
   Parameters: {
     Size: { Type: 'AWS::SSM::Parameter::Value<String>', Default: '/elsewhere/size' },
     Stage: { Type: 'String', AllowedValues: ['test', 'live'] },
@@ -26,7 +26,7 @@ const OUTSIDE = {
       count: { Ref: 'Count' },
       imported: { 'Fn::ImportValue': 'Shared:TopicArn' },
       output: { 'Fn::GetStackOutput': { StackName: 'Other', OutputName: 'Url' } },
-      secret: `{{resolve:secretsmanager:arn:aws:secretsmanager:${HERE}:secret:db:SecretString:password::}}`,
+      secret: `{{resolve:secretsmanager:arn:aws:secretsmanager:${LOCATION}:secret:db:SecretString:password::}}`,
       secure: 'Bearer {{resolve:ssm-secure:/token:2}}',
       lookup: 'dummy-value-for-/shop/currency',
     }),
@@ -35,14 +35,14 @@ const OUTSIDE = {
 
 describe('a value that only AWS knows', () => {
   it('gets a stand-in in a plausible shape', async () => {
-    const { made } = await deploy(one(OUTSIDE))
-    expect(made[0]?.properties).toEqual({
+    const { created } = await deploy(oneStack(USES_AWS_VALUES))
+    expect(created[0]?.properties).toEqual({
       pool: 'stand-in-shop-users',
       custom: 'https://stand-in-shop-broken-endpoint.invalid',
       size: 'stand-in-elsewhere-size',
       stage: 'test',
       count: '3',
-      imported: `arn:aws:sns:${HERE}:stand-in-shared-topicarn`,
+      imported: `arn:aws:sns:${LOCATION}:stand-in-shared-topicarn`,
       output: 'https://stand-in-other-url.invalid',
       secret: 'stand-in-db-password',
       secure: 'Bearer stand-in-token',
@@ -50,8 +50,8 @@ describe('a value that only AWS knows', () => {
     })
   })
 
-  it('is listed if something that runs uses it, and can be set by that name', async () => {
-    const names = (await deploy(one(OUTSIDE))).standIns.map(({ name }) => name)
+  it('is listed if a running resource uses it, and can be set by that name', async () => {
+    const names = (await deploy(oneStack(USES_AWS_VALUES))).standIns.map(({ name }) => name)
     expect(names).toEqual([
       'Shop/Broken.Endpoint',
       'Shop/Users',
@@ -64,46 +64,46 @@ describe('a value that only AWS knows', () => {
       'ssm:/shop/currency',
       'ssm:/token',
     ])
-    const { made, standIns } = await deploy(
-      one(OUTSIDE),
+    const { created, standIns } = await deploy(
+      oneStack(USES_AWS_VALUES),
       undefined,
       Object.fromEntries(names.map((name) => [name, 'mine'])),
     )
-    expect(new Set(Object.values(made[0]?.properties ?? {}))).toEqual(new Set(['mine', 'Bearer mine']))
+    expect(new Set(Object.values(created[0]?.properties ?? {}))).toEqual(new Set(['mine', 'Bearer mine']))
     expect(standIns.map(({ isSet }) => isSet)).not.toContain(false)
   })
 
-  it('is an ARN of the service whose actions are granted on it', async () => {
+  it('becomes an ARN of the service whose actions are granted on it', async () => {
     const company = { 'Fn::ImportValue': 'Company' }
-    const { made } = await deploy(
-      one({ Resources: { A: thing({ Action: 'events:PutEvents', Resource: company }) } }),
+    const { created } = await deploy(
+      oneStack({ Resources: { A: thing({ Action: 'events:PutEvents', Resource: company }) } }),
     )
-    expect(made[0]?.properties['Resource']).toBe(`arn:aws:events:${HERE}:event-bus/stand-in-company`)
+    expect(created[0]?.properties['Resource']).toBe(`arn:aws:events:${LOCATION}:event-bus/stand-in-company`)
   })
 
   it('can be used as a list of any length', async () => {
     const third = { 'Fn::Select': [2, { 'Fn::Split': [',', { 'Fn::ImportValue': 'Subnets' }] }] }
     const joined = { 'Fn::Join': [',', attribute('Zone', 'NameServers')] }
-    const { made } = await deploy(
-      one({ Resources: { Zone: { Type: 'AWS::Route53::HostedZone' }, A: thing({ third, joined }) } }),
+    const { created } = await deploy(
+      oneStack({ Resources: { Zone: { Type: 'AWS::Route53::HostedZone' }, A: thing({ third, joined }) } }),
     )
-    expect(made[0]?.properties).toEqual({
+    expect(created[0]?.properties).toEqual({
       third: 'stand-in-subnets',
       joined: 'stand-in-shop-zone-nameservers',
     })
   })
 
-  it('skips a resource that it does not suit, instead of failing the stack', async () => {
-    const { made, warnings } = await deploy(
-      one({ Resources: { A: thing({ fail: { 'Fn::ImportValue': 'Size' } }), B: thing() } }),
+  it('skips a resource that needs a real value, instead of failing the stack', async () => {
+    const { created, warnings } = await deploy(
+      oneStack({ Resources: { A: thing({ fail: { 'Fn::ImportValue': 'Size' } }), B: thing() } }),
     )
-    expect(idsOf(made)).toEqual(['B'])
+    expect(logicalIds(created)).toEqual(['B'])
     expect(warnings).toEqual([
       'Skipped Shop/A: it needs a real value in place of a stand-in (it is stand-in-size).',
     ])
   })
 
-  it('does not hide that a stack imports from a later one', async () => {
+  it('causes a warning when a stack imports it from a later stack', async () => {
     const { warnings } = await deploy({
       stacks: {
         Early: { template: { Resources: { A: thing({ x: { 'Fn::ImportValue': 'Name' } }) } } },
@@ -117,33 +117,35 @@ describe('a value that only AWS knows', () => {
 })
 
 describe('a resource that the local cloud cannot run', () => {
-  it('shares one short line with the others of its service', async () => {
+  it('is listed in one short line with the others of its service', async () => {
     const pools = Object.fromEntries(
       ['A', 'B', 'C', 'D'].map((id) => [id, { Type: 'AWS::Cognito::UserPool' }]),
     )
-    const { warnings } = await deploy(one({ Resources: { ...pools, E: thing({ x: { 'Fn::Cidr': [] } }) } }))
+    const { warnings } = await deploy(
+      oneStack({ Resources: { ...pools, E: thing({ x: { 'Fn::Cidr': [] } }) } }),
+    )
     expect(warnings).toEqual([
       'Skipped Shop/A, Shop/B and 2 more: the local cloud does not run Cognito.',
       'Skipped Shop/E: the local cloud does not support the intrinsic function Fn::Cidr.',
     ])
   })
 
-  it('still fails its stack with a reference that AWS would refuse', async () => {
+  it('still fails its stack if it has a reference that AWS would reject', async () => {
     const pool = { Type: 'AWS::Cognito::UserPool', Properties: { x: { Ref: 'Typo' } } }
-    await expect(deploy(one({ Resources: { pool } }))).rejects.toThrow(
+    await expect(deploy(oneStack({ Resources: { pool } }))).rejects.toThrow(
       "'Typo', which the template does not have",
     )
   })
 
   it.each([
-    ['AWS::SNS::Topic', { TopicName: 'bell' }, `arn:aws:sns:${HERE}:bell`, 'TopicName', 'bell'],
+    ['AWS::SNS::Topic', { TopicName: 'bell' }, `arn:aws:sns:${LOCATION}:bell`, 'TopicName', 'bell'],
     ['AWS::IAM::User', { UserName: 'ann' }, 'ann', 'Arn', 'arn:aws:iam::123456789012:user/ann'],
     [
       'AWS::ResourceGroups::Group',
       { Name: 'shop' },
       'shop',
       'Arn',
-      `arn:aws:resource-groups:${HERE}:group/shop`,
+      `arn:aws:resource-groups:${LOCATION}:group/shop`,
     ],
     ['AWS::EC2::SecurityGroup', {}, 'stand-in-shop-it', 'GroupId', 'stand-in-shop-it-groupid'],
     [
@@ -153,16 +155,16 @@ describe('a resource that the local cloud cannot run', () => {
       'LogGroupName',
       '/aws/lambda/x',
     ],
-  ])('is quiet if it only needs a name: %s', async (Type, Properties, ref, name, value) => {
-    const { made, warnings, standIns } = await deploy(
-      one({
+  ])('causes no warning if only its name is needed: %s', async (Type, Properties, ref, name, value) => {
+    const { created, warnings, standIns } = await deploy(
+      oneStack({
         Resources: {
           It: { Type, Properties },
           A: thing({ ref: { Ref: 'It' }, value: attribute('It', name) }),
         },
       }),
     )
-    expect(made.map(({ properties }) => properties)).toEqual([{ ref, value }])
+    expect(created.map(({ properties }) => properties)).toEqual([{ ref, value }])
     expect([warnings, standIns]).toEqual([[], []])
   })
 })

@@ -7,7 +7,7 @@ const ASSETS = {
   who: {
     'index.mjs': `
       import { request } from 'node:http'
-      // As every SDK sends it; the local cloud checks no signature.
+      // This is the request that an SDK sends. The local cloud does not check signatures.
       export const handler = () => new Promise((resolve, reject) => {
         const { AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID } = process.env
         const outgoing = request(AWS_ENDPOINT_URL, {
@@ -27,8 +27,8 @@ const ASSETS = {
   },
 }
 
-describe('the caller', () => {
-  it('outside the cloud is a user', async () => {
+describe('STS', () => {
+  it('identifies a caller outside the cloud as a user', async () => {
     const cloud = await startCloud({})
     const identity = await new STSClient(cloud.clientConfig).send(new GetCallerIdentityCommand({}))
     expect(identity).toMatchObject({
@@ -38,7 +38,7 @@ describe('the caller', () => {
     })
   })
 
-  it("inside a function is a session of its role, by the function's name", async () => {
+  it('identifies a function as a session of its role, named after the function', async () => {
     const cloud = await startCloud({ Who: functionResource('who') }, { assets: ASSETS })
     const result = await cloud.invoke('Who', {})
     const { status, text } = (result.kind === 'success' ? result.payload : {}) as {
@@ -51,7 +51,7 @@ describe('the caller', () => {
     expect(text).toMatch(new RegExp(`<UserId>AROA\\w+:${name}</UserId>`))
   })
 
-  it('gets no other identity', async () => {
+  it('rejects AssumeRole', async () => {
     const cloud = await startCloud({})
     const assume = new AssumeRoleCommand({
       RoleArn: 'arn:aws:iam::000000000000:role/x',
