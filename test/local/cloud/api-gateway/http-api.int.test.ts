@@ -8,7 +8,7 @@ import { overview } from '../../../../lib/cli/local/overview.js'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { logLineOf } from '../lambda/lambda-resources.js'
-import { call, echoFunction, queryToReturn, receivedEvent, synthesise } from './api-fixture.js'
+import { call, echoFunction, queryToReturn, receivedEvent, synthesise } from './set-up.js'
 
 const ORIGIN = 'https://shop.example'
 

@@ -8,7 +8,7 @@ import { newAddressLines, overview, overviewLines } from '../../../../lib/cli/lo
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { logLineOf } from '../lambda/lambda-resources.js'
-import { call, echoFunction, queryToReturn, receivedEvent, synthesise } from './api-fixture.js'
+import { call, echoFunction, queryToReturn, receivedEvent, synthesise } from './set-up.js'
 
 function defineShop(stack: Stack, changingPath = 'old'): void {
   const echo = echoFunction(stack)

@@ -1,5 +1,5 @@
 import type { FilterConfiguration, SqsParameters } from '@aws-sdk/client-eventbridgev2'
-import { functionWithRole, trustPolicy } from '../iam/function-with-role.js'
+import { functionWithRole, trustPolicy } from '../iam/set-up.js'
 
 export const BY_GROUP: SqsParameters = {
   MessageGroupId: '{% $events.SystemMetadata.EventGroupId %}',

@@ -1,15 +1,7 @@
-import {
-  BatchGetItemCommand,
-  DynamoDBClient,
-  GetItemCommand,
-  PutItemCommand,
-  QueryCommand,
-  ScanCommand,
-  TransactWriteItemsCommand,
-} from '@aws-sdk/client-dynamodb'
+import { BatchGetItemCommand, DynamoDBClient, GetItemCommand, PutItemCommand, QueryCommand, ScanCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { TABLE } from '../../../support/local/templates.js'
-import { accessResult, type RolesSetup, type Statement, setUpRoles } from './role-clouds.js'
+import { accessResult, type RolesSetup, type Statement, setUpRoles } from './set-up.js'
 
 const TABLE_ARN = { 'Fn::GetAtt': ['Table', 'Arn'] }
 const LEADING_KEYS = 'dynamodb:LeadingKeys'

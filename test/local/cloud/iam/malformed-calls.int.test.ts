@@ -1,11 +1,6 @@
-import {
-  BatchExecuteStatementCommand,
-  DynamoDBClient,
-  ExecuteStatementCommand,
-  PutItemCommand,
-} from '@aws-sdk/client-dynamodb'
+import { BatchExecuteStatementCommand, DynamoDBClient, ExecuteStatementCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type RolesSetup, setUpRoles } from './role-clouds.js'
+import { type RolesSetup, setUpRoles } from './set-up.js'
 
 const TABLE = {
   Type: 'AWS::DynamoDB::Table',

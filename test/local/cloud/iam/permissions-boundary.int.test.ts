@@ -2,8 +2,8 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ClientConfig } from '../../../../local/cloud/index.js'
-import { functionWithRole, trustPolicy } from './function-with-role.js'
-import { type RolesSetup, setUpRoles } from './role-clouds.js'
+import { functionWithRole, trustPolicy } from './set-up.js'
+import { type RolesSetup, setUpRoles } from './set-up.js'
 
 const UNKNOWN = 'arn:aws:iam::000000000000:policy/limits-of-elsewhere'
 const WIDE = { Effect: 'Allow', Action: ['events:PutEvents', 'sqs:SendMessage'], Resource: '*' }

@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { TABLE } from '../../../support/local/templates.js'
-import { CODE, functionWithRole, trustPolicy } from './function-with-role.js'
-import { accessResult } from './role-clouds.js'
+import { CODE, functionWithRole, trustPolicy } from './set-up.js'
+import { accessResult } from './set-up.js'
 
 const arn = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
 

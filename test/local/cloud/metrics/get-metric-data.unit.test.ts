@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { isRecord, type JsonRecord } from '../../../../local/cloud/core/json.js'
 import { MetricStore } from '../../../../local/cloud/metrics/metric-store.js'
+import { evaluate } from '../../../../local/cloud/metrics/expression/evaluate.js'
+import { statistic } from '../../../../local/cloud/metrics/metric-series.js'
 
 /** Midnight, in seconds since the epoch. */
 const START = 1_767_225_600
@@ -320,5 +322,18 @@ describe('MetricStore', () => {
     for (let value = 0; value < 10; value += 1)
       store.record({ namespace: 'Shop', name: 'other', dimensions: {}, value, at: new Date(0) })
     expect(store.listMetrics({})).toMatchObject({ Metrics: [{ MetricName: 'other' }] })
+  })
+})
+
+
+describe.each(['constructor', 'toString', '__proto__'])('the inherited property name %s', (name) => {
+  it('is not a statistic', () => {
+    expect(statistic(name)).toBeUndefined()
+  })
+
+  it('is not a metric math function', () => {
+    const range = { from: 0, to: 60_000 }
+    const context = { id: 'e', label: undefined, known: new Map(), metrics: [], range, period: 60 }
+    expect(() => evaluate(`${name}(1)`, context)).toThrow(`does not support the function ${name}`)
   })
 })
