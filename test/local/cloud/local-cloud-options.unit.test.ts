@@ -34,7 +34,6 @@ describe('assertOptions', () => {
   })
 })
 
-
 describe('a duration', () => {
   it.each(['1h foo', '1h30', '', 'soon', [1], undefined])('rejects %j', (duration) => {
     expect(() => milliseconds(untyped(duration))).toThrow('to be milliseconds or text such as 90s, 2h or 1d')

@@ -1,41 +1,7 @@
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
-import type { LocalCloud } from '../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
-import { startCloud } from '../../support/local/start-cloud.js'
-import { QUEUES } from '../../support/local/templates.js'
-import { writeAssembly } from '../../support/local/write-assembly.js'
-
-const put = (cloud: LocalCloud, type: string): Promise<unknown> =>
-  new EventBridgeClient(cloud.clientConfig).send(
-    new PutEventsCommand({ Entries: [{ Source: 'shop', DetailType: type, Detail: '{}' }] }),
-  )
-const ofType =
-  (type: string) =>
-  ({ envelope }: { readonly envelope: Readonly<Record<string, unknown>> }): boolean =>
-    envelope['detail-type'] === type
-
-describe('waitForEvent', () => {
-  it('resolves when the event arrives, or immediately if it already has', async () => {
-    const cloud = await startCloud({})
-    const waited = cloud.waitForEvent(ofType('OrderPlaced'))
-    await put(cloud, 'OrderPaid')
-    await put(cloud, 'OrderPlaced')
-    expect((await waited).envelope).toMatchObject({ source: 'shop', 'detail-type': 'OrderPlaced' })
-    expect((await cloud.waitForEvent(ofType('OrderPaid'))).busName).toBe('default')
-  })
-
-  it('fails after the timeout, and lists the events that were published', async () => {
-    const cloud = await startCloud({})
-    await expect(cloud.waitForEvent(ofType('Never'), { timeoutMs: 1 })).rejects.toThrow(
-      'No matching event arrived within 1 ms. No event was published at all.',
-    )
-    await put(cloud, 'OrderPaid')
-    await expect(cloud.waitForEvent(ofType('Never'), { timeoutMs: 1 })).rejects.toThrow(
-      'No matching event arrived within 1 ms. Events seen (latest 1 of 1): OrderPaid from shop on default.',
-    )
-  })
-})
+import { startCloud, startStacks } from '../../support/local/start-cloud.js'
+import { arnOf, QUEUES } from '../../support/local/templates.js'
 
 describe('looking up a resource', () => {
   const resources = {
@@ -63,14 +29,11 @@ describe('looking up a resource', () => {
 
   it('needs the stack name when two stacks have the same logical ID', async () => {
     const template = { Resources: QUEUES }
-    const assembly = await writeAssembly({ stacks: { One: { template }, Two: { template } } })
-    const cloud = await startEnforcedCloud({ assembly: assembly.directory })
+    const cloud = await startStacks({ stacks: { One: { template }, Two: { template } } })
     expect(() => cloud.physicalId('Orders')).toThrow(
       "Several resources match 'Orders': One/Orders, Two/Orders.",
     )
     expect(cloud.physicalId('One/Orders')).not.toBe(cloud.physicalId('Two/Orders'))
-    await cloud.stop()
-    await assembly.remove()
   })
 })
 
@@ -83,15 +46,12 @@ describe('the local cloud', () => {
 
   it('runs in the account and Region of its stacks', async () => {
     const template = { Resources: QUEUES }
-    const assembly = await writeAssembly({
+    const cloud = await startStacks({
       stacks: { Shop: { template, environment: 'aws://123456789012/eu-west-1' } },
     })
-    const cloud = await startEnforcedCloud({ assembly: assembly.directory })
     expect([cloud.accountId, cloud.region]).toEqual(['123456789012', 'eu-west-1'])
     expect(cloud.attribute('Orders', 'Arn')).toMatch(/^arn:aws:sqs:eu-west-1:123456789012:/)
     expect(cloud.warnings()).toEqual([])
-    await cloud.stop()
-    await assembly.remove()
   })
 
   it('lists skipped resources in one line per service', async () => {
@@ -118,7 +78,7 @@ describe('the local cloud', () => {
           PolicyName: 'p',
           Roles: [{ Ref: 'Role' }],
           PolicyDocument: {
-            Statement: [statement, { ...statement, Resource: { 'Fn::GetAtt': ['Role', 'Arn'] } }],
+            Statement: [statement, { ...statement, Resource: arnOf('Role') }],
           },
         },
       },
@@ -130,7 +90,9 @@ describe('the local cloud', () => {
 
   it('stops even though clients keep connections open, and can be stopped twice', async () => {
     const cloud = await startCloud({})
-    await put(cloud, 'OrderPaid')
+    await new EventBridgeClient(cloud.clientConfig).send(
+      new PutEventsCommand({ Entries: [{ Source: 'shop', DetailType: 'OrderPaid', Detail: '{}' }] }),
+    )
     await Promise.all([cloud.stop(), cloud.stop()])
     await expect(fetch(cloud.endpoint)).rejects.toThrow()
   })

@@ -3,7 +3,7 @@ import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 import { administratorRoles } from '../../support/local/administrator-roles.js'
-import { TABLE } from '../../support/local/templates.js'
+import { arnOf, TABLE } from '../../support/local/templates.js'
 import { type WrittenAssembly, writeAssembly } from '../../support/local/write-assembly.js'
 import { enginesOf } from '../../support/processes.js'
 import { collectGarbage, heldBytes } from './collect-garbage.js'
@@ -21,12 +21,12 @@ const RESOURCES = {
   ...queues('Jobs'),
   Table: TABLE,
   OfTable: mapping({ 'Fn::GetAtt': ['Table', 'StreamArn'] }, { StartingPosition: 'TRIM_HORIZON' }),
-  OfQueue: mapping({ 'Fn::GetAtt': ['Jobs', 'Arn'] }, {}),
+  OfQueue: mapping(arnOf('Jobs'), {}),
   Hourly: {
     Type: 'AWS::Events::Rule',
     Properties: {
       ScheduleExpression: 'rate(1 hour)',
-      Targets: [{ Id: 'jobs', Arn: { 'Fn::GetAtt': ['Jobs', 'Arn'] } }],
+      Targets: [{ Id: 'jobs', Arn: arnOf('Jobs') }],
     },
   },
   Archive: {

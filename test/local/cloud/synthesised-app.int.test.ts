@@ -3,7 +3,6 @@ import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import { runnerOf } from '../../docs/runner-of.js'
 import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 import { WRITTEN_PAGES } from '../../support/docs/pages.js'
 import { shellCommands } from '../../support/docs/shell.js'
@@ -41,7 +40,7 @@ describe('the synthesised example app', () => {
       currency: 'EUR',
       lines: [{ sku: 'book', quantity: 1, priceCents: 990 }],
     }
-    const shipped = new Promise<void>((resolve) => {
+    const audited = new Promise<void>((resolve) => {
       cloud.listen({
         onCall: () => {
           if (successfulCalls('Orders/Audit/Function', 'UpdateItem') > 0) resolve()
@@ -66,7 +65,7 @@ describe('the synthesised example app', () => {
       metadata: { eventId },
       data: { customerId: order.customerId },
     })
-    await shipped
+    await audited
   })
 
   it('records each function as a separate caller', () => {
@@ -80,13 +79,13 @@ describe('the synthesised example app', () => {
   it('responds with success to the curl commands in the docs', async () => {
     const url = cloud.outputs['Orders']?.['OrdersUrl']
     const requests = WRITTEN_PAGES.flatMap((page) =>
-      shellCommands(page).filter(({ command }) => runnerOf(page, command)?.includes('synthesised-app')),
+      shellCommands(page).filter(({ command }) => /^curl .*\$\{ORDERS_URL\}/.test(command)),
     )
     expect(requests.length).toBeGreaterThan(1)
     // Makes curl fail, and print the response, on an error status.
-    const strictly = 'curl() { command curl --fail-with-body --no-progress-meter "$@"; }'
+    const strictCurl = 'curl() { command curl --fail-with-body --no-progress-meter "$@"; }'
     for (const { command } of requests)
-      await promisify(execFile)('bash', ['-ec', `${strictly}\n${command}`], {
+      await promisify(execFile)('bash', ['-ec', `${strictCurl}\n${command}`], {
         env: { ...process.env, ORDERS_URL: url },
       })
   })

@@ -4,34 +4,56 @@ import { startEnforcedCloud } from '../cloud/enforced-cloud.js'
 import { administratorRoles } from './administrator-roles.js'
 import { type AssemblyContent, writeAssembly } from './write-assembly.js'
 
+type Options = Omit<LocalCloudOptions, 'assembly'>
+
+export interface StacksSetup {
+  readonly cloud: LocalCloud
+  /** Stops the cloud, and deletes its assembly. */
+  readonly stop: () => Promise<void>
+}
+
+/** Starts a local cloud that enforces IAM, from hand-written stacks. Use it in `beforeAll` to share a cloud in a file. */
+export async function setUpStacks(content: AssemblyContent, options: Options = {}): Promise<StacksSetup> {
+  const assembly = await writeAssembly(content)
+  try {
+    const cloud = await startEnforcedCloud({ assembly: assembly.directory, ...options })
+    return {
+      cloud,
+      stop: async () => {
+        await cloud.stop()
+        await assembly.remove()
+      },
+    }
+  } catch (error) {
+    await assembly.remove()
+    throw error
+  }
+}
+
+/** Like `setUpStacks`, but the cloud stops when the test ends. */
+export async function startStacks(content: AssemblyContent, options: Options = {}): Promise<LocalCloud> {
+  const { cloud, stop } = await setUpStacks(content, options)
+  onTestFinished(stop)
+  return cloud
+}
+
 /**
  * Starts a local cloud that enforces IAM, with the given resources in one stack, `Shop`. It stops when the test ends.
  * A function that refers to its role by ARN gets an administrator role.
  */
 export async function startCloud(
   resources: Readonly<Record<string, unknown>>,
-  more: Omit<AssemblyContent, 'stacks'> &
-    Omit<LocalCloudOptions, 'assembly'> & { readonly outputs?: unknown } = {},
+  more: Omit<AssemblyContent, 'stacks'> & Options & { readonly outputs?: unknown } = {},
 ): Promise<LocalCloud> {
   const { assets, files, outputs, ...options } = more
   const template = {
     Resources: { ...administratorRoles(resources), ...resources },
     ...(outputs === undefined ? {} : { Outputs: outputs }),
   }
-  const assembly = await writeAssembly({
+  const content = {
     stacks: { Shop: { template } },
     ...(assets === undefined ? {} : { assets }),
     ...(files === undefined ? {} : { files }),
-  })
-  try {
-    const cloud = await startEnforcedCloud({ assembly: assembly.directory, ...options })
-    onTestFinished(async () => {
-      await cloud.stop()
-      await assembly.remove()
-    })
-    return cloud
-  } catch (error) {
-    await assembly.remove()
-    throw error
   }
+  return startStacks(content, options)
 }

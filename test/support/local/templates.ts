@@ -1,3 +1,8 @@
+/** The ARN of another resource of the same template. */
+export function arnOf(logicalId: string): object {
+  return { 'Fn::GetAtt': [logicalId, 'Arn'] }
+}
+
 /** A table with the outbox's keys, index, stream and TTL, for hand-written templates. */
 export const TABLE = {
   Type: 'AWS::DynamoDB::GlobalTable',
@@ -37,7 +42,7 @@ export const QUEUES = {
     Type: 'AWS::SQS::Queue',
     Properties: {
       VisibilityTimeout: 60,
-      RedrivePolicy: { deadLetterTargetArn: { 'Fn::GetAtt': ['DeadLetters', 'Arn'] }, maxReceiveCount: 1 },
+      RedrivePolicy: { deadLetterTargetArn: arnOf('DeadLetters'), maxReceiveCount: 1 },
       RedriveAllowPolicy: { redrivePermission: 'denyAll' },
     },
   },

@@ -157,10 +157,10 @@ describe('errors of an HTTP API', () => {
   })
 
   it('responds with 503 when the integration times out', async () => {
-    const pending = call(`${url}?wait=50000`)
+    const response = call(`${url}?wait=50000`)
     await logLineOf(cloud, 'waiting for')
     await cloud.clock.advance('1m')
-    expect(await pending).toMatchObject({ status: 503, text: '{"message":"Service Unavailable"}' })
+    expect(await response).toMatchObject({ status: 503, text: '{"message":"Service Unavailable"}' })
   })
 })
 

@@ -210,10 +210,10 @@ describe('errors of a REST API', () => {
     ['the function', 'short?wait=40000', 502, 'Internal server error'],
     ['the integration', '?wait=50000', 504, 'Endpoint request timed out'],
   ])('responds with an error when %s times out', async (_case, path, status, message) => {
-    const pending = statusAndMessage(path)
+    const response = statusAndMessage(path)
     await logLineOf(cloud, `waiting for ${path.slice(-5)}`)
     await cloud.clock.advance('1m')
-    expect(await pending).toEqual([status, message])
+    expect(await response).toEqual([status, message])
   })
 })
 

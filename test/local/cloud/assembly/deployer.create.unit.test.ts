@@ -156,8 +156,6 @@ describe('deploying stacks', () => {
   })
 })
 
-
-
 describe('a custom resource', () => {
   const custom = (properties: unknown, type = 'Custom::Thing'): unknown => ({
     Type: type,
@@ -223,4 +221,3 @@ describe('a value from SSM', () => {
     })
   })
 })
-

@@ -8,7 +8,7 @@ import { SQS } from '@aws-sdk/client-sqs'
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
-import { QUEUES, TABLE } from '../../../support/local/templates.js'
+import { arnOf, QUEUES, TABLE } from '../../../support/local/templates.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
 import { queues, serviceRole } from '../events/fixture/target-resources.js'
 
@@ -28,7 +28,6 @@ const code = (version: string): Record<string, string> => ({
       return '${version}'
     }`,
 })
-const arn = (logicalId: string, name = 'Arn'): object => ({ 'Fn::GetAtt': [logicalId, name] })
 const aws = (type: string, Properties: object = {}): object => ({ Type: `AWS::${type}`, Properties })
 const table = (more: object = {}): object => aws('DynamoDB::Table', { ...TABLE.Properties, ...more })
 const worker = (version = 'one', role = 'Role'): object => ({
@@ -37,7 +36,7 @@ const worker = (version = 'one', role = 'Role'): object => ({
     Runtime: 'nodejs24.x',
     Handler: 'index.handler',
     Timeout: 900,
-    Role: arn(role),
+    Role: arnOf(role),
     Code: { S3Key: `${version}.zip` },
   }),
 })
@@ -95,7 +94,7 @@ it('a running invocation finishes with the old code, even if its function is del
 it('a function URL keeps its address, and a rollback brings the old code back', async () => {
   const app = (version: string, AuthType: string): object => ({
     ...worker(version),
-    Url: aws('Lambda::Url', { TargetFunctionArn: arn('Worker'), AuthType }),
+    Url: aws('Lambda::Url', { TargetFunctionArn: arnOf('Worker'), AuthType }),
     Alias: aws('Lambda::Alias', { FunctionName: { Ref: 'Worker' }, Name: AuthType }),
   })
   await deploy(app('one', 'NONE'))
@@ -113,7 +112,7 @@ it('a mapping keeps its position when its settings or role change, and switches 
   const mapping = (Enabled: boolean): object =>
     aws('Lambda::EventSourceMapping', {
       FunctionName: { Ref: 'Worker' },
-      EventSourceArn: arn('Table', 'StreamArn'),
+      EventSourceArn: { 'Fn::GetAtt': ['Table', 'StreamArn'] },
       StartingPosition: 'TRIM_HORIZON',
       Enabled,
     })
@@ -189,11 +188,11 @@ it('a rule changes its targets while its bus and archive keep their contents', a
   const app = (target: string): object => ({
     ...queues('A', 'B'),
     Bus: aws('Events::EventBus', { Name: 'orders', Description: target }),
-    Archive: aws('Events::Archive', { ArchiveName: 'all', SourceArn: arn('Bus'), Description: target }),
+    Archive: aws('Events::Archive', { ArchiveName: 'all', SourceArn: arnOf('Bus'), Description: target }),
     Rule: aws('Events::Rule', {
       EventBusName: { Ref: 'Bus' },
       EventPattern: { source: ['shop'] },
-      Targets: [{ Id: target, Arn: arn(target) }],
+      Targets: [{ Id: target, Arn: arnOf(target) }],
     }),
   })
   const events = new EventBridge(cloud.clientConfig)
@@ -225,7 +224,7 @@ it('a changed policy or encryption key takes effect with the deployment', async 
     Key: aws('KMS::Key'),
     Queue: aws('SQS::Queue', queue),
   })
-  await deploy(app('sqs:SendMessage', { KmsMasterKeyId: arn('Key') }))
+  await deploy(app('sqs:SendMessage', { KmsMasterKeyId: arnOf('Key') }))
   const sqs = new SQS(await cloud.clientConfigAs('Worker'))
   const message = { QueueUrl: cloud.physicalId('Queue'), MessageBody: 'a' }
   await expect(sqs.sendMessage(message)).rejects.toThrow('kms:')
@@ -243,7 +242,7 @@ it('schedules and alarms are updated and deleted, but a bucket with objects is k
       Name: 'tick',
       ScheduleExpression: `rate(${size} days)`,
       FlexibleTimeWindow: { Mode: 'OFF' },
-      Target: { Arn: arn('A'), RoleArn: arn('Role') },
+      Target: { Arn: arnOf('A'), RoleArn: arnOf('Role') },
     }),
     Alarm: aws('CloudWatch::Alarm', {
       Namespace: 'Shop',
@@ -273,7 +272,7 @@ it('a custom resource receives Update and Delete requests', async () => {
   for (const Id of ['a', 'b']) {
     await deploy({
       ...worker(),
-      Seed: { Type: 'Custom::Seed', Properties: { ServiceToken: arn('Worker'), Id } },
+      Seed: { Type: 'Custom::Seed', Properties: { ServiceToken: arnOf('Worker'), Id } },
     })
   }
   await deploy(worker())

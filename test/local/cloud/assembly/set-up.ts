@@ -1,7 +1,10 @@
 import { readCloudAssembly, stackDefinition } from '../../../../local/cloud/assembly/cloud-assembly.js'
 import { type RunningStack, StackRegistry } from '../../../../local/cloud/assembly/deployed-stack.js'
 import { Deployer } from '../../../../local/cloud/assembly/deployer.js'
-import type { CustomResourceToProvision, DeploymentTarget } from '../../../../local/cloud/assembly/deployment.js'
+import type {
+  CustomResourceToProvision,
+  DeploymentTarget,
+} from '../../../../local/cloud/assembly/deployment.js'
 import { selectStacks } from '../../../../local/cloud/assembly/select-stacks.js'
 import { NotEmulated } from '../../../../local/cloud/core/errors.js'
 import type { ResourceProvider, ResourceToProvision } from '../../../../local/cloud/core/resource-provider.js'

@@ -1,15 +1,25 @@
-import { CloudFormationClient, CreateChangeSetCommand, DescribeStackResourceCommand, DescribeStackResourcesCommand, DescribeStacksCommand, GetTemplateCommand, ListStackResourcesCommand, ListStacksCommand, paginateListStackResources, type Stack } from '@aws-sdk/client-cloudformation'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import {
+  CloudFormationClient,
+  CreateChangeSetCommand,
+  DescribeStackResourceCommand,
+  DescribeStackResourcesCommand,
+  DescribeStacksCommand,
+  GetTemplateCommand,
+  ListStackResourcesCommand,
+  ListStacksCommand,
+  paginateListStackResources,
+  type Stack,
+} from '@aws-sdk/client-cloudformation'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
-import { writeAssembly } from '../../../support/local/write-assembly.js'
+import { type StacksSetup, setUpStacks } from '../../../support/local/start-cloud.js'
 
 const TOPIC = { Type: 'AWS::SNS::Topic' }
 const SHOP = {
   Description: 'A shop & more',
   Parameters: { Size: { Type: 'Number', Default: 3 }, Zones: { Type: 'CommaDelimitedList', Default: 'a,b' } },
   Resources: {
-    Bell: { ...TOPIC, Metadata: { 'aws:cdk:path': 'Shop/Bell/Resource' } },
+    Topic: { ...TOPIC, Metadata: { 'aws:cdk:path': 'Shop/Topic/Resource' } },
     Nested: {
       Type: 'AWS::CloudFormation::Stack',
       Properties: { TemplateURL: 'https://example' },
@@ -17,10 +27,10 @@ const SHOP = {
     },
   },
   Outputs: {
-    BellName: {
-      Description: 'Rings',
-      Value: { 'Fn::GetAtt': ['Bell', 'TopicName'] },
-      Export: { Name: 'shop-bell' },
+    TopicName: {
+      Description: 'The topic',
+      Value: { 'Fn::GetAtt': ['Topic', 'TopicName'] },
+      Export: { Name: 'shop-topic' },
     },
     Plain: { Value: 'x' },
   },
@@ -29,20 +39,24 @@ const MANY = {
   Resources: Object.fromEntries(Array.from({ length: 205 }, (_none, index) => [`Topic${index}`, TOPIC])),
 }
 
-async function start(): Promise<{ cloud: LocalCloud; client: CloudFormationClient }> {
-  const assembly = await writeAssembly({
+let setup: StacksSetup
+let cloud: LocalCloud
+let client: CloudFormationClient
+let startedAt: number
+
+beforeAll(async () => {
+  setup = await setUpStacks({
     stacks: { Shop: { template: SHOP, tags: { team: 'orders' } }, Many: { template: MANY } },
     files: { 'Nested.template.json': { Resources: { Inner: TOPIC } } },
   })
-  const cloud = await startEnforcedCloud({ assembly: assembly.directory })
-  onTestFinished(async () => {
-    await cloud.stop()
-    await assembly.remove()
-  })
-  return { cloud, client: new CloudFormationClient(cloud.clientConfig) }
-}
+  cloud = setup.cloud
+  client = new CloudFormationClient(cloud.clientConfig)
+  startedAt = cloud.clock.now()
+})
 
-async function describeStack(client: CloudFormationClient, StackName: string): Promise<Stack> {
+afterAll(() => setup?.stop())
+
+async function describeStack(StackName: string): Promise<Stack> {
   const { Stacks: [stack] = [] } = await client.send(new DescribeStacksCommand({ StackName }))
   if (stack === undefined) throw new Error(`no stack ${StackName}`)
   return stack
@@ -50,10 +64,8 @@ async function describeStack(client: CloudFormationClient, StackName: string): P
 
 describe('reading stacks through the CloudFormation API', () => {
   it('describes a stack by name and by ID', async () => {
-    const { cloud, client } = await start()
-    const before = cloud.clock.now()
     await cloud.clock.advance('3h')
-    const stack = await describeStack(client, 'Shop')
+    const stack = await describeStack('Shop')
     expect(stack).toMatchObject({
       StackName: 'Shop',
       StackId: expect.stringMatching(/^arn:aws:cloudformation:us-east-1:000000000000:stack\/Shop\/.+/),
@@ -65,10 +77,10 @@ describe('reading stacks through the CloudFormation API', () => {
       ],
       Outputs: [
         {
-          OutputKey: 'BellName',
-          OutputValue: cloud.attribute('Bell', 'TopicName'),
-          Description: 'Rings',
-          ExportName: 'shop-bell',
+          OutputKey: 'TopicName',
+          OutputValue: cloud.attribute('Topic', 'TopicName'),
+          Description: 'The topic',
+          ExportName: 'shop-topic',
         },
         { OutputKey: 'Plain', OutputValue: 'x' },
       ],
@@ -76,12 +88,11 @@ describe('reading stacks through the CloudFormation API', () => {
       EnableTerminationProtection: false,
     })
     expect(stack.ParentId).toBeUndefined()
-    expect(Math.abs((stack.CreationTime?.getTime() ?? 0) - before)).toBeLessThan(60_000)
-    expect(await describeStack(client, stack.StackId ?? '')).toEqual(stack)
+    expect(Math.abs((stack.CreationTime?.getTime() ?? 0) - startedAt)).toBeLessThan(60_000)
+    expect(await describeStack(stack.StackId ?? '')).toEqual(stack)
   })
 
   it('lists all stacks, and the parents of nested ones', async () => {
-    const { client } = await start()
     const { StackSummaries: summaries = [] } = await client.send(
       new ListStacksCommand({ StackStatusFilter: ['CREATE_COMPLETE', 'UPDATE_COMPLETE'] }),
     )
@@ -102,16 +113,15 @@ describe('reading stacks through the CloudFormation API', () => {
   })
 
   it('lists and describes resources, with the value of Ref as their physical ID', async () => {
-    const { cloud, client } = await start()
-    const bell = {
-      LogicalResourceId: 'Bell',
-      PhysicalResourceId: cloud.physicalId('Bell'),
+    const topic = {
+      LogicalResourceId: 'Topic',
+      PhysicalResourceId: cloud.physicalId('Topic'),
       ResourceType: 'AWS::SNS::Topic',
       ResourceStatus: 'CREATE_COMPLETE',
     }
     const listed = await client.send(new ListStackResourcesCommand({ StackName: 'Shop' }))
     expect(listed.StackResourceSummaries).toMatchObject([
-      { ...bell, LastUpdatedTimestamp: expect.any(Date) },
+      { ...topic, LastUpdatedTimestamp: expect.any(Date) },
       { LogicalResourceId: 'Nested', PhysicalResourceId: cloud.physicalId('Nested') },
     ])
     const nested = await client.send(new ListStackResourcesCommand({ StackName: cloud.physicalId('Nested') }))
@@ -120,22 +130,21 @@ describe('reading stacks through the CloudFormation API', () => {
     ])
 
     const StackName = 'Shop'
-    const one = new DescribeStackResourceCommand({ StackName, LogicalResourceId: 'Bell' })
+    const one = new DescribeStackResourceCommand({ StackName, LogicalResourceId: 'Topic' })
     const { StackResourceDetail: detail } = await client.send(one)
-    expect(detail).toMatchObject({ ...bell, StackName })
-    expect(JSON.parse(detail?.Metadata ?? '')).toEqual({ 'aws:cdk:path': 'Shop/Bell/Resource' })
+    expect(detail).toMatchObject({ ...topic, StackName })
+    expect(JSON.parse(detail?.Metadata ?? '')).toEqual({ 'aws:cdk:path': 'Shop/Topic/Resource' })
 
     for (const input of [
-      { StackName, LogicalResourceId: 'Bell' },
-      { PhysicalResourceId: cloud.physicalId('Bell'), LogicalResourceId: 'Bell' },
+      { StackName, LogicalResourceId: 'Topic' },
+      { PhysicalResourceId: cloud.physicalId('Topic'), LogicalResourceId: 'Topic' },
     ]) {
       const { StackResources: resources } = await client.send(new DescribeStackResourcesCommand(input))
-      expect(resources).toMatchObject([{ ...bell, StackName, Timestamp: expect.any(Date) }])
+      expect(resources).toMatchObject([{ ...topic, StackName, Timestamp: expect.any(Date) }])
     }
   })
 
   it('lists resources in pages of 100', async () => {
-    const { client } = await start()
     const pages: number[] = []
     for await (const page of paginateListStackResources({ client }, { StackName: 'Many' })) {
       pages.push(page.StackResourceSummaries?.length ?? 0)
@@ -144,7 +153,6 @@ describe('reading stacks through the CloudFormation API', () => {
   })
 
   it('returns the template of a stack', async () => {
-    const { client } = await start()
     const { TemplateBody: body } = await client.send(new GetTemplateCommand({ StackName: 'Shop' }))
     expect(JSON.parse(body ?? '')).toEqual(SHOP)
   })
@@ -164,13 +172,13 @@ describe('an invalid CloudFormation request', () => {
     ],
     [
       'an unknown resource',
-      new DescribeStackResourceCommand({ StackName: 'Shop', LogicalResourceId: 'Bel' }),
-      'Resource Bel does not exist for stack Shop',
+      new DescribeStackResourceCommand({ StackName: 'Shop', LogicalResourceId: 'Topci' }),
+      'Resource Topci does not exist for stack Shop',
     ],
     [
       'an unknown physical ID',
-      new DescribeStackResourcesCommand({ PhysicalResourceId: 'bell' }),
-      'Stack for bell does not exist',
+      new DescribeStackResourcesCommand({ PhysicalResourceId: 'topic' }),
+      'Stack for topic does not exist',
     ],
     [
       'an invalid NextToken',
@@ -178,7 +186,6 @@ describe('an invalid CloudFormation request', () => {
       'Expected `NextToken` to come from an earlier response of this operation.',
     ],
   ])('fails with a ValidationError for %s', async (_name, command, message) => {
-    const { client } = await start()
     const error: unknown = await client
       .send(command as DescribeStacksCommand)
       .catch((caught: unknown) => caught)
@@ -186,7 +193,6 @@ describe('an invalid CloudFormation request', () => {
   })
 
   it('fails with an error that names the operation if it is not emulated', async () => {
-    const { client } = await start()
     await expect(
       client.send(new CreateChangeSetCommand({ StackName: 'New', ChangeSetName: 'First' })),
     ).rejects.toMatchObject({

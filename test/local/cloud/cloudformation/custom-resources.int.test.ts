@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
 import { functionResource, logLineOf } from '../lambda/lambda-resources.js'
 
 /** The wrapper that the CDK puts around the handlers of its built-in custom resources. */
@@ -28,19 +29,19 @@ const respondingHandler = (send: string): string => `
 const SENDERS = {
   fetch: `await fetch(event.ResponseURL, { method: 'PUT', body })`,
   'https.request with a URL': `await new Promise((resolve, reject) => {
-      const outgoing = https.request(event.ResponseURL, { method: 'PUT' }, (answer) => answer.resume().on('end', resolve))
+      const outgoing = https.request(event.ResponseURL, { method: 'PUT' }, (incoming) => incoming.resume().on('end', resolve))
       outgoing.on('error', reject).end(body)
     })`,
   'request with host and path': `await new Promise((resolve, reject) => {
       const { hostname, pathname } = new URL(event.ResponseURL)
       const options = { hostname, port: 443, path: pathname, method: 'PUT', headers: { 'content-length': body.length } }
-      request(options, (answer) => answer.resume().on('end', resolve)).on('error', reject).end(body)
+      request(options, (incoming) => incoming.resume().on('end', resolve)).on('error', reject).end(body)
     })`,
 }
 
 const custom = (properties: object = {}): unknown => ({
   Type: 'Custom::Thing',
-  Properties: { ServiceToken: { 'Fn::GetAtt': ['Maker', 'Arn'] }, ...properties },
+  Properties: { ServiceToken: arnOf('Maker'), ...properties },
 })
 
 function setUp(
@@ -92,7 +93,7 @@ describe('a custom resource', () => {
     const cloud = await startCloud(
       {
         Maker: functionResource('maker', { Handler: '__entrypoint__.handler' }),
-        Made: custom({ ServiceToken: { 'Fn::GetAtt': ['Maker', 'Arn'] } }),
+        Made: custom({ ServiceToken: arnOf('Maker') }),
       },
       { assets: { maker: { '__entrypoint__.js': entry, 'index.js': handler } } },
     )

@@ -1,8 +1,18 @@
-import { CloudWatchClient, DescribeAlarmsCommand, GetDashboardCommand, GetMetricDataCommand, ListMetricsCommand, type MetricDatum, PutMetricDataCommand, paginateDescribeAlarms } from '@aws-sdk/client-cloudwatch'
+import {
+  CloudWatchClient,
+  DescribeAlarmsCommand,
+  GetDashboardCommand,
+  GetMetricDataCommand,
+  ListMetricsCommand,
+  type MetricDatum,
+  PutMetricDataCommand,
+  paginateDescribeAlarms,
+} from '@aws-sdk/client-cloudwatch'
 import { AwsQueryProtocol } from '@aws-sdk/core/protocols'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
 
 const TOPIC = { Type: 'AWS::SNS::Topic', Properties: { TopicName: 'alarms' } }
 const DIMENSIONS = [{ Name: 'Shop', Value: 'north' }]
@@ -154,7 +164,7 @@ describe('DescribeAlarms', () => {
       One: alarm({ AlarmName: 'one' }),
       Two: alarm({ AlarmName: 'two', MetricName: 'Other' }),
       Both: composite({
-        'Fn::Join': ['', ['ALARM("', { 'Fn::GetAtt': ['One', 'Arn'] }, '") AND ALARM(two)']],
+        'Fn::Join': ['', ['ALARM("', arnOf('One'), '") AND ALARM(two)']],
       }),
       Either: composite('ALARM(one) OR ALARM(two)'),
       Lost: composite('ALARM(unknown)'),

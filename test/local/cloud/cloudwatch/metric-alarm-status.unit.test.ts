@@ -1,9 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { metricAlarm } from '../../../../local/cloud/cloudwatch/metric-alarm.js'
-import { metricAlarmStatus } from '../../../../local/cloud/cloudwatch/metric-alarm-status.js'
+import {
+  evaluateWindow,
+  type MissingDataTreatment,
+  metricAlarmStatus,
+} from '../../../../local/cloud/cloudwatch/metric-alarm-status.js'
 import type { JsonRecord } from '../../../../local/cloud/core/json.js'
 import { MetricStore } from '../../../../local/cloud/metrics/metric-store.js'
-import { evaluateWindow, type MissingDataTreatment } from '../../../../local/cloud/cloudwatch/metric-alarm-status.js'
 
 const MINUTE = 60_000
 const CREATED = Date.UTC(2026, 0, 1, 12, 0, 0)
@@ -184,7 +187,6 @@ describe('metricAlarm', () => {
     expect(creating({ ...SINGLE, ...change })).toThrow(`Expected \`${name}\` to be `)
   })
 })
-
 
 /** `0` is within the threshold, `X` breaches it, and `-` is missing. The latest point comes last. */
 const parsePoints = (text: string): readonly (boolean | undefined)[] =>

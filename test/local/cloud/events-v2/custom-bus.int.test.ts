@@ -1,9 +1,30 @@
-import { DescribeEventBusCommand, EventBridgeV2Client, ListSubscribersCommand, PutEventsCommand, UpdateSubscriberCommand } from '@aws-sdk/client-eventbridgev2'
+import {
+  DescribeEventBusCommand,
+  EventBridgeV2Client,
+  ListSubscribersCommand,
+  PutEventsCommand,
+  UpdateSubscriberCommand,
+} from '@aws-sdk/client-eventbridgev2'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Ledger } from '../../../../local/cloud/index.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
 import { CODE } from '../iam/set-up.js'
-import { awsError, client, cloud, deliveredBodies, deliveredIds, EventBusArn, entry, eventIds, metricValues, put, setUpCustomBus, source, storedEvents, subscribe } from './set-up.js'
+import {
+  awsError,
+  client,
+  cloud,
+  deliveredBodies,
+  deliveredIds,
+  EventBusArn,
+  entry,
+  eventIds,
+  metricValues,
+  put,
+  setUpCustomBus,
+  source,
+  storedEvents,
+  subscribe,
+} from './set-up.js'
 import { RESOURCES, sourceFilter } from './template.js'
 
 setUpCustomBus()

@@ -1,13 +1,19 @@
-import { CreateSubscriberCommand, type CreateSubscriberRequest, DeleteSubscriberCommand, EventBridgeV2Client, PutEventsCommand, type PutEventsRequestEntry } from '@aws-sdk/client-eventbridgev2'
+import {
+  CreateSubscriberCommand,
+  type CreateSubscriberRequest,
+  DeleteSubscriberCommand,
+  EventBridgeV2Client,
+  PutEventsCommand,
+  type PutEventsRequestEntry,
+} from '@aws-sdk/client-eventbridgev2'
 import { afterAll, afterEach, beforeAll, onTestFinished } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { sentMessages } from '../../../../local/cloud/recording/spy-log.js'
-import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
-import { type WrittenAssembly, writeAssembly } from '../../../support/local/write-assembly.js'
+import { type StacksSetup, setUpStacks } from '../../../support/local/start-cloud.js'
 import { CODE } from '../iam/set-up.js'
 import { BY_GROUP, RESOURCES, sourceFilter } from './template.js'
 
-let assembly: WrittenAssembly
+let setup: StacksSetup
 export let cloud: LocalCloud
 export let client: EventBridgeV2Client
 export let EventBusArn: string
@@ -18,8 +24,11 @@ let firstCall = 0
 /** Starts one local cloud for the calling test file. */
 export function setUpCustomBus(): void {
   beforeAll(async () => {
-    assembly = await writeAssembly({ stacks: { Shop: { template: { Resources: RESOURCES } } }, assets: CODE })
-    cloud = await startEnforcedCloud({ assembly: assembly.directory, seed: 1 })
+    setup = await setUpStacks(
+      { stacks: { Shop: { template: { Resources: RESOURCES } } }, assets: CODE },
+      { seed: 1 },
+    )
+    cloud = setup.cloud
     client = new EventBridgeV2Client({ ...cloud.clientConfig, maxAttempts: 1 })
     EventBusArn = cloud.physicalId('Bus')
   })
@@ -32,8 +41,7 @@ export function setUpCustomBus(): void {
 
   afterAll(async () => {
     client?.destroy()
-    await cloud?.stop()
-    await assembly?.remove()
+    await setup?.stop()
   })
 }
 

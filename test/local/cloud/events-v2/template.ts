@@ -1,4 +1,5 @@
 import type { FilterConfiguration, SqsParameters } from '@aws-sdk/client-eventbridgev2'
+import { arnOf } from '../../../support/local/templates.js'
 import { functionWithRole, trustPolicy } from '../iam/set-up.js'
 
 export const BY_GROUP: SqsParameters = {
@@ -11,7 +12,6 @@ export function sourceFilter(source: string): FilterConfiguration {
 }
 
 const resource = (type: string, Properties: object = {}) => ({ Type: `AWS::${type}`, Properties })
-const arnOf = (logicalId: string) => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
 
 /** An encrypted bus with a policy and one subscriber. The delivery role may use every target except `Forbidden`. */
 export const RESOURCES = {

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createEventsService } from '../../../../local/cloud/events/events-service.js'
-import { callAction } from './set-up.js'
-import { recordingEnvironment } from './set-up.js'
+import { callAction, recordingEnvironment } from './set-up.js'
 
 describe.each<[string, string, number, (name: string) => Record<string, unknown>]>([
   ['PutTargets', 'targets.1.member.id', 64, (Id) => ({ Rule: 'r', Targets: [{ Id }] })],

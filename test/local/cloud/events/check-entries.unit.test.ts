@@ -1,7 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { createEventsService, type EventsService } from '../../../../local/cloud/events/events-service.js'
-import { callAction } from './set-up.js'
-import { type RecordingEnvironment, recordingEnvironment } from './set-up.js'
+import { callAction, type RecordingEnvironment, recordingEnvironment } from './set-up.js'
 
 let environment: RecordingEnvironment
 let events: EventsService

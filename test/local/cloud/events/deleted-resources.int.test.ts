@@ -1,7 +1,14 @@
-import { CreateEventBusCommand, DeleteEventBusCommand, DescribeEventBusCommand, EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
+import {
+  CreateEventBusCommand,
+  DeleteEventBusCommand,
+  DescribeEventBusCommand,
+  EventBridgeClient,
+  PutEventsCommand,
+} from '@aws-sdk/client-eventbridge'
 import { DeleteQueueCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
 import { entry, publishedDetails, putEvents } from '../faults/set-up.js'
 
 describe('deleting a resource', () => {
@@ -24,7 +31,7 @@ describe('deleting a resource', () => {
   })
 
   it('an event for a deleted queue goes to the dead-letter queue, or causes a warning if that is deleted too', async () => {
-    const target = { Arn: { 'Fn::GetAtt': ['Target', 'Arn'] } }
+    const target = { Arn: arnOf('Target') }
     const queue = { Type: 'AWS::SQS::Queue' }
     const cloud = await startCloud({
       Target: queue,
@@ -47,9 +54,7 @@ describe('deleting a resource', () => {
         Type: 'AWS::Events::Rule',
         Properties: {
           EventPattern: { source: ['shop'] },
-          Targets: [
-            { Id: 'one', ...target, DeadLetterConfig: { Arn: { 'Fn::GetAtt': ['DeadLetters', 'Arn'] } } },
-          ],
+          Targets: [{ Id: 'one', ...target, DeadLetterConfig: { Arn: arnOf('DeadLetters') } }],
         },
       },
     })

@@ -1,8 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { ProvisionedResource } from '../../../../local/cloud/core/resource-provider.js'
 import { createEventsService, type EventsService } from '../../../../local/cloud/events/events-service.js'
-import { callAction } from './set-up.js'
-import { type RecordingEnvironment, recordingEnvironment } from './set-up.js'
+import { callAction, type RecordingEnvironment, recordingEnvironment } from './set-up.js'
 
 let environment: RecordingEnvironment
 let events: EventsService

@@ -1,6 +1,17 @@
-import { CreateEventBusCommand, DeleteRuleCommand, DescribeRuleCommand, DisableRuleCommand, EnableRuleCommand, EventBridgeClient, PutRuleCommand, PutTargetsCommand, RemoveTargetsCommand } from '@aws-sdk/client-eventbridge'
+import {
+  CreateEventBusCommand,
+  DeleteRuleCommand,
+  DescribeRuleCommand,
+  DisableRuleCommand,
+  EnableRuleCommand,
+  EventBridgeClient,
+  PutRuleCommand,
+  PutTargetsCommand,
+  RemoveTargetsCommand,
+} from '@aws-sdk/client-eventbridge'
 import { expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
 import { receiveMessages } from './fixture/receive-messages.js'
 import { queues } from './fixture/target-resources.js'
 
@@ -14,7 +25,7 @@ it('a rule with a rate expression sends a Scheduled Event at that rate', async (
       Properties: {
         Name: 'tick',
         ScheduleExpression: 'rate(5 minutes)',
-        Targets: [{ Id: 't', Arn: { 'Fn::GetAtt': ['Q', 'Arn'] } }],
+        Targets: [{ Id: 't', Arn: arnOf('Q') }],
       },
     },
     // Scheduled events do not pass through the bus, so this rule must match nothing.
@@ -22,7 +33,7 @@ it('a rule with a rate expression sends a Scheduled Event at that rate', async (
       Type: 'AWS::Events::Rule',
       Properties: {
         EventPattern: { source: ['aws.events'] },
-        Targets: [{ Id: 't', Arn: { 'Fn::GetAtt': ['Q', 'Arn'] } }],
+        Targets: [{ Id: 't', Arn: arnOf('Q') }],
       },
     },
   })

@@ -1,9 +1,9 @@
 import type { LocalEnvironment } from '../../../../local/cloud/core/resource-provider.js'
+import type { Service } from '../../../../local/cloud/core/service.js'
 import type { BusEvent, MetricDatum } from '../../../../local/cloud/recording/spy-log.js'
 import { Activity } from '../../../../local/cloud/time/activity.js'
 import type { Clock } from '../../../../local/cloud/time/clock.js'
 import { ManualClock } from '../lambda/manual-clock.js'
-import type { Service } from '../../../../local/cloud/core/service.js'
 
 export const ACCOUNT = '000000000000'
 export const REGION = 'us-east-1'
@@ -53,7 +53,6 @@ export function recordingEnvironment(
     metrics,
   }
 }
-
 
 /** Calls an action of the service without HTTP. */
 export async function callAction(

@@ -7,8 +7,7 @@ import { describe, expect, it } from 'vitest'
 import type { FaultKind, LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
 import { QUEUES, TABLE } from '../../../support/local/templates.js'
-import { putEvents } from './set-up.js'
-import { NO_RETRIES, publishedDetails } from './set-up.js'
+import { NO_RETRIES, publishedDetails, putEvents } from './set-up.js'
 
 type ServiceError = readonly [service: string, name: string, httpStatusCode: number]
 
@@ -89,8 +88,6 @@ describe('error faults', () => {
     })
   })
 })
-
-
 
 describe('connection faults', () => {
   it('reset drops the connection before the call takes effect, and the SDK retries', async () => {

@@ -146,4 +146,3 @@ describe('a fault with a function as its caller', () => {
     expect(await receiveBodies(cloud)).toEqual([])
   })
 })
-

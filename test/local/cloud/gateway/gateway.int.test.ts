@@ -1,7 +1,19 @@
 import { request } from 'node:http'
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
-import { DescribeEventBusCommand, EventBridgeClient, ListApiDestinationsCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
-import { GetObjectCommand, HeadObjectCommand, ListBucketsCommand, PutObjectCommand, PutObjectTaggingCommand, S3Client } from '@aws-sdk/client-s3'
+import {
+  DescribeEventBusCommand,
+  EventBridgeClient,
+  ListApiDestinationsCommand,
+  PutEventsCommand,
+} from '@aws-sdk/client-eventbridge'
+import {
+  GetObjectCommand,
+  HeadObjectCommand,
+  ListBucketsCommand,
+  PutObjectCommand,
+  PutObjectTaggingCommand,
+  S3Client,
+} from '@aws-sdk/client-s3'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import { AwsError, ConnectionReset, jsonResponse } from '../../../../local/cloud/index.js'

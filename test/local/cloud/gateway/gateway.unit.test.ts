@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest'
 import { AccessKeys } from '../../../../local/cloud/gateway/access-keys.js'
 import { serviceBackend } from '../../../../local/cloud/gateway/backend.js'
-import { Gateway } from '../../../../local/cloud/gateway/gateway.js'
+import { Gateway, type GatewayOptions } from '../../../../local/cloud/gateway/gateway.js'
+import type { GatewayRequest } from '../../../../local/cloud/gateway/gateway-message.js'
 import { Activity, HeldCalls } from '../../../../local/cloud/time/activity.js'
 import { VirtualClock } from '../../../../local/cloud/time/virtual-clock.js'
-import { type GatewayOptions } from '../../../../local/cloud/gateway/gateway.js'
-import type { GatewayRequest } from '../../../../local/cloud/gateway/gateway-message.js'
 
 function setUp(): Gateway {
   const activity = new Activity()
@@ -53,7 +52,6 @@ it.each<[string, string, string, Headers, string, string]>([
     expect(`${response.headers['x-amzn-errortype']} ${response.body.toString()}`).toContain(code)
   },
 )
-
 
 const REQUEST: GatewayRequest = {
   method: 'POST',

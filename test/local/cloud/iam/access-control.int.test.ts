@@ -9,10 +9,11 @@ import { SendMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClientConfig, LocalCloud } from '../../../../local/cloud/index.js'
+import type { StacksSetup } from '../../../support/local/start-cloud.js'
 import { TABLE } from '../../../support/local/templates.js'
-import { type RolesSetup, setUpRoles } from './set-up.js'
+import { setUpRoles } from './set-up.js'
 
-let setup: RolesSetup
+let setup: StacksSetup
 
 const EVERYTHING = { Effect: 'Allow', Action: '*', Resource: '*' }
 

@@ -1,9 +1,18 @@
-import { BatchGetItemCommand, DynamoDBClient, GetItemCommand, PutItemCommand, QueryCommand, ScanCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
+import {
+  BatchGetItemCommand,
+  DynamoDBClient,
+  GetItemCommand,
+  PutItemCommand,
+  QueryCommand,
+  ScanCommand,
+  TransactWriteItemsCommand,
+} from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { TABLE } from '../../../support/local/templates.js'
-import { accessResult, type RolesSetup, type Statement, setUpRoles } from './set-up.js'
+import type { StacksSetup } from '../../../support/local/start-cloud.js'
+import { arnOf, TABLE } from '../../../support/local/templates.js'
+import { accessResult, type Statement, setUpRoles } from './set-up.js'
 
-const TABLE_ARN = { 'Fn::GetAtt': ['Table', 'Arn'] }
+const TABLE_ARN = arnOf('Table')
 const LEADING_KEYS = 'dynamodb:LeadingKeys'
 const ENCLOSING = 'dynamodb:EnclosingOperation'
 
@@ -41,7 +50,7 @@ const ROLES: Readonly<Record<string, readonly Statement[]>> = {
   AllowNoTransaction: [statement('Allow', { Null: { [ENCLOSING]: 'true' } })],
 }
 
-let setup: RolesSetup
+let setup: StacksSetup
 
 beforeAll(async () => {
   setup = await setUpRoles({ Table: TABLE }, ROLES)

@@ -1,11 +1,17 @@
 import { BatchExecuteStatementCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { EventBridgeClient, PutEventsCommand, type PutEventsRequestEntry, type PutEventsResultEntry } from '@aws-sdk/client-eventbridge'
+import {
+  EventBridgeClient,
+  PutEventsCommand,
+  type PutEventsRequestEntry,
+  type PutEventsResultEntry,
+} from '@aws-sdk/client-eventbridge'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { TABLE } from '../../../support/local/templates.js'
-import { type RolesSetup, type Statement, setUpRoles } from './set-up.js'
+import type { StacksSetup } from '../../../support/local/start-cloud.js'
+import { arnOf, TABLE } from '../../../support/local/templates.js'
+import { type Statement, setUpRoles } from './set-up.js'
 
-const TABLE_ARN = { 'Fn::GetAtt': ['Table', 'Arn'] }
-const BUS_ARN = { 'Fn::GetAtt': ['Bus', 'Arn'] }
+const TABLE_ARN = arnOf('Table')
+const BUS_ARN = arnOf('Bus')
 
 const put = (condition: unknown, effect = 'Allow'): Statement => ({
   Effect: effect,
@@ -14,7 +20,7 @@ const put = (condition: unknown, effect = 'Allow'): Statement => ({
   ...(condition === undefined ? {} : { Condition: condition }),
 })
 
-let setup: RolesSetup
+let setup: StacksSetup
 
 beforeAll(async () => {
   setup = await setUpRoles(
@@ -45,13 +51,13 @@ beforeAll(async () => {
             Effect: 'Deny',
             Principal: '*',
             Action: 'events:PutEvents',
-            Resource: { 'Fn::GetAtt': ['ClosedBus', 'Arn'] },
+            Resource: arnOf('ClosedBus'),
           },
         },
       },
     },
     {
-      Publisher: [put(undefined), { ...put(undefined), Resource: { 'Fn::GetAtt': ['ClosedBus', 'Arn'] } }],
+      Publisher: [put(undefined), { ...put(undefined), Resource: arnOf('ClosedBus') }],
       OneSource: [put({ 'ForAllValues:StringEquals': { 'events:source': ['shop'] } })],
       OneType: [put({ StringEquals: { 'events:detail-type': 'Sold' } })],
       NoBroken: [put(undefined), put({ StringEquals: { 'events:detail-type': 'Broken' } }, 'Deny')],

@@ -1,6 +1,12 @@
-import { BatchExecuteStatementCommand, DynamoDBClient, ExecuteStatementCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
+import {
+  BatchExecuteStatementCommand,
+  DynamoDBClient,
+  ExecuteStatementCommand,
+  PutItemCommand,
+} from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type RolesSetup, setUpRoles } from './set-up.js'
+import type { StacksSetup } from '../../../support/local/start-cloud.js'
+import { setUpRoles } from './set-up.js'
 
 const TABLE = {
   Type: 'AWS::DynamoDB::Table',
@@ -22,7 +28,7 @@ const OWN = {
 }
 const ANY = { Effect: 'Allow', Action: ['dynamodb:*', 'sqs:*', 'events:*'], Resource: '*' }
 
-let setup: RolesSetup
+let setup: StacksSetup
 beforeAll(async () => {
   setup = await setUpRoles({ Table: TABLE }, { Owner: [OWN], FullAccess: [ANY] })
   const user = new DynamoDBClient(setup.cloud.clientConfig)

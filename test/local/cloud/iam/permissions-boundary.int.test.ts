@@ -2,8 +2,9 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ClientConfig } from '../../../../local/cloud/index.js'
-import { functionWithRole, trustPolicy } from './set-up.js'
-import { type RolesSetup, setUpRoles } from './set-up.js'
+import type { StacksSetup } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
+import { functionWithRole, setUpRoles, trustPolicy } from './set-up.js'
 
 const UNKNOWN = 'arn:aws:iam::000000000000:policy/limits-of-elsewhere'
 const WIDE = { Effect: 'Allow', Action: ['events:PutEvents', 'sqs:SendMessage'], Resource: '*' }
@@ -23,10 +24,10 @@ const functionWithBoundary = (name: string, boundary: unknown): Readonly<Record<
       PermissionsBoundary: boundary,
     },
   },
-  [name]: functionWithRole({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] }),
+  [name]: functionWithRole(arnOf(`${name}Role`)),
 })
 
-let setup: RolesSetup
+let setup: StacksSetup
 
 beforeAll(async () => {
   setup = await setUpRoles(
@@ -40,10 +41,10 @@ beforeAll(async () => {
             Statement: {
               Effect: 'Allow',
               Principal: {
-                AWS: ['Limited', 'Denied'].map((name) => ({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] })),
+                AWS: ['Limited', 'Denied'].map((name) => arnOf(`${name}Role`)),
               },
               Action: 'sqs:ReceiveMessage',
-              Resource: { 'Fn::GetAtt': ['Queue', 'Arn'] },
+              Resource: arnOf('Queue'),
             },
           },
         },

@@ -6,17 +6,14 @@ import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/c
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
-import { TABLE } from '../../../support/local/templates.js'
-import { CODE, functionWithRole, trustPolicy } from './set-up.js'
-import { accessResult } from './set-up.js'
-
-const arn = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
+import { arnOf, TABLE } from '../../../support/local/templates.js'
+import { accessResult, CODE, functionWithRole, trustPolicy } from './set-up.js'
 
 const queuePolicy = (queue: string, statement: Readonly<Record<string, unknown>>): unknown => ({
   Type: 'AWS::SQS::QueuePolicy',
   Properties: {
     Queues: [{ Ref: queue }],
-    PolicyDocument: { Statement: [{ Resource: arn(queue), ...statement }] },
+    PolicyDocument: { Statement: [{ Resource: arnOf(queue), ...statement }] },
   },
 })
 
@@ -33,7 +30,7 @@ const rule = (target: string): Readonly<Record<string, unknown>> => ({
     Type: 'AWS::Events::Rule',
     Properties: {
       EventPattern: { source: ['shop'] },
-      Targets: [{ Id: 'target', Arn: arn(target), DeadLetterConfig: { Arn: arn('Dead') } }],
+      Targets: [{ Id: 'target', Arn: arnOf(target), DeadLetterConfig: { Arn: arnOf('Dead') } }],
     },
   },
   Dead: { Type: 'AWS::SQS::Queue' },
@@ -64,7 +61,7 @@ describe('a rule with a queue target', () => {
     [
       "delivers when the queue's policy names the rule",
       'sqs:SendMessage',
-      bySource('ArnEquals', 'aws:SourceArn', arn('Rule')),
+      bySource('ArnEquals', 'aws:SourceArn', arnOf('Rule')),
       undefined,
     ],
     [
@@ -127,12 +124,12 @@ describe('a Lambda permission', () => {
       Type: 'AWS::IAM::Role',
       Properties: { AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com') },
     },
-    Function: functionWithRole(arn('Role')),
+    Function: functionWithRole(arnOf('Role')),
   }
   const permission = (more: Readonly<Record<string, unknown>>): unknown => ({
     Type: 'AWS::Lambda::Permission',
     Properties: {
-      FunctionName: arn('Function'),
+      FunctionName: arnOf('Function'),
       Action: 'lambda:InvokeFunction',
       Principal: 'events.amazonaws.com',
       ...more,
@@ -140,7 +137,7 @@ describe('a Lambda permission', () => {
   })
 
   it.each<[string, Readonly<Record<string, unknown>>, string | undefined]>([
-    ['allows the rule that it names', { Permission: permission({ SourceArn: arn('Rule') }) }, undefined],
+    ['allows the rule that it names', { Permission: permission({ SourceArn: arnOf('Rule') }) }, undefined],
     [
       'allows a rule in the account that it names',
       { Permission: permission({ SourceAccount: '000000000000' }) },
@@ -172,9 +169,9 @@ describe('a Lambda permission', () => {
       {
         ...lambda,
         CallerRole: caller,
-        Caller: functionWithRole(arn('CallerRole')),
-        Stranger: functionWithRole(arn('Role')),
-        Permission: permission({ Principal: arn('CallerRole') }),
+        Caller: functionWithRole(arnOf('CallerRole')),
+        Stranger: functionWithRole(arnOf('Role')),
+        Permission: permission({ Principal: arnOf('CallerRole') }),
       },
       { assets: CODE },
     )
@@ -197,10 +194,10 @@ describe('a function URL', () => {
           Type: 'AWS::IAM::Role',
           Properties: { AssumeRolePolicyDocument: trustPolicy('lambda.amazonaws.com') },
         },
-        Function: functionWithRole(arn('Role')),
+        Function: functionWithRole(arnOf('Role')),
         Url: {
           Type: 'AWS::Lambda::Url',
-          Properties: { TargetFunctionArn: arn('Function'), AuthType: authType },
+          Properties: { TargetFunctionArn: arnOf('Function'), AuthType: authType },
         },
         ...more,
       },
@@ -208,7 +205,7 @@ describe('a function URL', () => {
     )
   const open = (more: Readonly<Record<string, unknown>>): unknown => ({
     Type: 'AWS::Lambda::Permission',
-    Properties: { FunctionName: arn('Function'), Principal: '*', ...more },
+    Properties: { FunctionName: arnOf('Function'), Principal: '*', ...more },
   })
   const url = { Action: 'lambda:InvokeFunctionUrl', FunctionUrlAuthType: 'NONE' }
   const invoke = { Action: 'lambda:InvokeFunction', InvokedViaFunctionUrl: true }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
 import { CODE, functionWithRole, trustPolicy } from './set-up.js'
 
-const arn = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
 const role = (document: unknown): unknown => ({
   Type: 'AWS::IAM::Role',
   Properties: { AssumeRolePolicyDocument: document },
@@ -11,7 +11,7 @@ const CANNOT_ASSUME = 'The role defined for the function cannot be assumed by La
 
 describe('a function', () => {
   const setUp = (assumeRolePolicy: unknown): Promise<unknown> =>
-    startCloud({ Role: role(assumeRolePolicy), Function: functionWithRole(arn('Role')) }, { assets: CODE })
+    startCloud({ Role: role(assumeRolePolicy), Function: functionWithRole(arnOf('Role')) }, { assets: CODE })
 
   it('is created when its role trusts Lambda', async () => {
     await setUp(trustPolicy('lambda.amazonaws.com'))
@@ -56,11 +56,11 @@ describe('a queue mapping', () => {
             Policies: [{ PolicyName: 'own', PolicyDocument: { Statement: statements } }],
           },
         },
-        Function: functionWithRole(arn('Role')),
+        Function: functionWithRole(arnOf('Role')),
         Queue: { Type: 'AWS::SQS::Queue' },
         Mapping: {
           Type: 'AWS::Lambda::EventSourceMapping',
-          Properties: { EventSourceArn: arn('Queue'), FunctionName: { Ref: 'Function' } },
+          Properties: { EventSourceArn: arnOf('Queue'), FunctionName: { Ref: 'Function' } },
         },
       },
       { assets: CODE },
@@ -68,7 +68,7 @@ describe('a queue mapping', () => {
   const allow = (...actions: readonly string[]): unknown => ({
     Effect: 'Allow',
     Action: actions,
-    Resource: arn('Queue'),
+    Resource: arnOf('Queue'),
   })
 
   it("is created when the function's role may receive, delete and get attributes", async () => {

@@ -1,13 +1,7 @@
-import type { LocalCloud, LocalCloudOptions } from '../../../../local/cloud/index.js'
-import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
-import { writeAssembly } from '../../../support/local/write-assembly.js'
+import { type StacksSetup, setUpStacks } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
 
 export type Statement = Readonly<Record<string, unknown>>
-
-export interface RolesSetup {
-  readonly cloud: LocalCloud
-  readonly stop: () => Promise<void>
-}
 
 /**
  * Starts a stack `Shop` with the given resources. For each entry of `roles`, it adds a function of that name whose
@@ -16,8 +10,7 @@ export interface RolesSetup {
 export async function setUpRoles(
   resources: Readonly<Record<string, unknown>>,
   roles: Readonly<Record<string, readonly Statement[]>>,
-  options: Omit<LocalCloudOptions, 'assembly'> = {},
-): Promise<RolesSetup> {
+): Promise<StacksSetup> {
   const functions = Object.entries(roles).flatMap(([name, statements]) => [
     [
       `${name}Role`,
@@ -29,23 +22,10 @@ export async function setUpRoles(
         },
       },
     ],
-    [name, functionWithRole({ 'Fn::GetAtt': [`${name}Role`, 'Arn'] })],
+    [name, functionWithRole(arnOf(`${name}Role`))],
   ])
   const template = { Resources: { ...resources, ...Object.fromEntries(functions) } }
-  const assembly = await writeAssembly({ stacks: { Shop: { template } }, assets: CODE })
-  try {
-    const cloud = await startEnforcedCloud({ assembly: assembly.directory, ...options })
-    return {
-      cloud,
-      stop: async () => {
-        await cloud.stop()
-        await assembly.remove()
-      },
-    }
-  } catch (error) {
-    await assembly.remove()
-    throw error
-  }
+  return setUpStacks({ stacks: { Shop: { template } }, assets: CODE })
 }
 
 /** Returns `allowed`, or the name of the access-denied error. Rethrows any other error. */

@@ -1,18 +1,28 @@
 import { DynamoDBClient, GetItemCommand, PutItemCommand, QueryCommand } from '@aws-sdk/client-dynamodb'
-import { DescribeStreamCommand, DynamoDBStreamsClient, GetRecordsCommand, GetShardIteratorCommand } from '@aws-sdk/client-dynamodb-streams'
+import {
+  DescribeStreamCommand,
+  DynamoDBStreamsClient,
+  GetRecordsCommand,
+  GetShardIteratorCommand,
+} from '@aws-sdk/client-dynamodb-streams'
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
-import { ReceiveMessageCommand, SendMessageCommand, SQSClient, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
+import {
+  ReceiveMessageCommand,
+  SendMessageCommand,
+  SQSClient,
+  StartMessageMoveTaskCommand,
+} from '@aws-sdk/client-sqs'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ClientConfig } from '../../../../local/cloud/index.js'
+import type { StacksSetup } from '../../../support/local/start-cloud.js'
+import { arnOf } from '../../../support/local/templates.js'
 import { queues } from '../events/fixture/target-resources.js'
-import { functionWithRole } from '../iam/set-up.js'
-import { accessResult, type RolesSetup, type Statement, setUpRoles } from '../iam/set-up.js'
+import { accessResult, functionWithRole, type Statement, setUpRoles } from '../iam/set-up.js'
 
 const ACCOUNT = '000000000000'
 const EXTERNAL_KEY = `arn:aws:kms:us-east-1:${ACCOUNT}:key/external`
 const CONTEXT = 'kms:EncryptionContext:aws'
-const arnOf = (logicalId: string): unknown => ({ 'Fn::GetAtt': [logicalId, 'Arn'] })
 const queueArn = (name: string): string => `arn:aws:sqs:us-east-1:${ACCOUNT}:${name}`
 
 /** Allows the account's roles to use the key under a condition, if their identity policies allow it too. */
@@ -64,7 +74,7 @@ const failingFunction = (role: string, failureQueue: string): Readonly<Record<st
 const allow = (...Action: readonly string[]): Statement => ({ Effect: 'Allow', Action, Resource: '*' })
 const ALL_SERVICES = allow('dynamodb:*', 'events:*', 's3:*', 'sqs:*')
 
-let setup: RolesSetup
+let setup: StacksSetup
 
 beforeAll(async () => {
   setup = await setUpRoles(

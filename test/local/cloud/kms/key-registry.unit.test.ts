@@ -4,8 +4,7 @@ import { createEventsService } from '../../../../local/cloud/events/events-servi
 import type { AuthorisationCheck } from '../../../../local/cloud/iam/authoriser.js'
 import { KeyRegistry } from '../../../../local/cloud/kms/key-registry.js'
 import { logGroupProvider, withKeyRegistration } from '../../../../local/cloud/kms/providers.js'
-import { callAction } from '../events/set-up.js'
-import { recordingEnvironment } from '../events/set-up.js'
+import { callAction, recordingEnvironment } from '../events/set-up.js'
 
 const LOCATION = { region: 'eu-west-1', accountId: '123456789012' }
 const KEY = 'arn:aws:kms:eu-west-1:123456789012:key/k'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { isRecord, type JsonRecord } from '../../../../local/cloud/core/json.js'
-import { MetricStore } from '../../../../local/cloud/metrics/metric-store.js'
 import { evaluate } from '../../../../local/cloud/metrics/expression/evaluate.js'
 import { statistic } from '../../../../local/cloud/metrics/metric-series.js'
+import { MetricStore } from '../../../../local/cloud/metrics/metric-store.js'
 
 /** Midnight, in seconds since the epoch. */
 const START = 1_767_225_600
@@ -324,7 +324,6 @@ describe('MetricStore', () => {
     expect(store.listMetrics({})).toMatchObject({ Metrics: [{ MetricName: 'other' }] })
   })
 })
-
 
 describe.each(['constructor', 'toString', '__proto__'])('the inherited property name %s', (name) => {
   it('is not a statistic', () => {

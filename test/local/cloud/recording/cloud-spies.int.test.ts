@@ -110,11 +110,24 @@ describe('expectNoEvent', () => {
 })
 
 describe('waitForEvent', () => {
-  it('resolves when what is under way has happened', async () => {
+  it('resolves when the event arrives, or immediately if it already has', async () => {
     const cloud = await startCloud({})
+    const waited = cloud.waitForEvent(ofType('OrderPlaced'))
     await put(cloud, 'OrderPaid')
-    await cloud.quiet()
-    expect(cloud.events()).toHaveLength(1)
+    await put(cloud, 'OrderPlaced')
+    expect((await waited).envelope).toMatchObject({ source: 'shop', 'detail-type': 'OrderPlaced' })
+    expect((await cloud.waitForEvent(ofType('OrderPaid'))).busName).toBe('default')
+  })
+
+  it('fails after the timeout, and lists the events that were published', async () => {
+    const cloud = await startCloud({})
+    await expect(cloud.waitForEvent(ofType('Never'), { timeoutMs: 1 })).rejects.toThrow(
+      'No matching event arrived within 1 ms. No event was published at all.',
+    )
+    await put(cloud, 'OrderPaid')
+    await expect(cloud.waitForEvent(ofType('Never'), { timeoutMs: 1 })).rejects.toThrow(
+      'No matching event arrived within 1 ms. Events seen (latest 1 of 1): OrderPaid from shop on default.',
+    )
   })
 
   it('does not time out when the virtual clock advances', async () => {

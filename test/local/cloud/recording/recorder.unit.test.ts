@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { BoundedLog } from '../../../../local/cloud/recording/bounded-log.js'
-import { Recorder } from '../../../../local/cloud/recording/recorder.js'
+import { lineListener, Recorder } from '../../../../local/cloud/recording/recorder.js'
 import type { BusEvent, RecordedCall } from '../../../../local/cloud/recording/spy-log.js'
-import { lineListener } from '../../../../local/cloud/recording/recorder.js'
 
 const MEGABYTE = 1024 * 1024
 
@@ -144,7 +143,6 @@ describe('Recorder', () => {
     await expect(recorder.waitForEvent(failing, 60_000)).rejects.toThrow('no such member')
   })
 })
-
 
 it.each([
   ['prints plain text', 'a note', ['log      Notes: a note']],

@@ -9,11 +9,10 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { TransactionalOutbox } from '../../../../lib/cdk/index.js'
 import { Outbox } from '../../../../lib/index.js'
-import type { LocalCloud, LocalCloudOptions } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { thingHappened } from '../../../support/events.js'
-import { startCloud } from '../../../support/local/start-cloud.js'
-import { type StackContent, writeAssembly } from '../../../support/local/write-assembly.js'
+import { startCloud, startStacks } from '../../../support/local/start-cloud.js'
+import type { StackContent } from '../../../support/local/write-assembly.js'
 
 const BUS = { Type: 'AWS::Events::EventBus', Properties: { Name: 'company' } }
 const ruleOn = (EventBusName: string): unknown => ({
@@ -25,18 +24,6 @@ const parameterWithValue = (Value: string): unknown => ({
   Properties: { Type: 'String', Value },
 })
 
-async function start(options: LocalCloudOptions): Promise<LocalCloud> {
-  const cloud = await startEnforcedCloud(options)
-  onTestFinished(() => cloud.stop())
-  return cloud
-}
-
-async function startStacks(stacks: Record<string, StackContent>): Promise<LocalCloud> {
-  const { directory, remove } = await writeAssembly({ stacks })
-  onTestFinished(remove)
-  return start({ assembly: directory })
-}
-
 describe('an imported bus', () => {
   it('gets the events of an outbox although it has no rule and belongs to another account', async () => {
     const app = new App()
@@ -47,7 +34,8 @@ describe('an imported bus', () => {
       'arn:aws:events:us-east-1:999988887777:event-bus/company',
     )
     new TransactionalOutbox(stack, 'Outbox', { source: 'shop', eventBus, monitoring: false })
-    const cloud = await start({ assembly: app.synth().directory })
+    const cloud = await startEnforcedCloud({ assembly: app.synth().directory })
+    onTestFinished(() => cloud.stop())
     const client = new DynamoDBClient(cloud.clientConfig)
     onTestFinished(() => client.destroy())
     const tableName = cloud.resources('AWS::DynamoDB::GlobalTable')[0]?.ref ?? ''
@@ -60,8 +48,10 @@ describe('an imported bus', () => {
 
   it('is taken over by a later stack that declares it, with a warning about the order', async () => {
     const cloud = await startStacks({
-      Consumer: { template: { Resources: { Rule: ruleOn('company') } } },
-      Company: { template: { Resources: { Bus: BUS } } },
+      stacks: {
+        Consumer: { template: { Resources: { Rule: ruleOn('company') } } },
+        Company: { template: { Resources: { Bus: BUS } } },
+      },
     })
     expect(cloud.resources(BUS.Type).map(({ logicalId }) => logicalId)).toEqual(['Bus'])
     expect(cloud.warnings()).toEqual([
@@ -94,8 +84,10 @@ describe('two stacks with the same bus name', () => {
 
   it('start without the second stack if they are for different accounts', async () => {
     const cloud = await startStacks({
-      Dev: stage('aws://111111111111/eu-west-1'),
-      Prod: stage('aws://222222222222/eu-west-1'),
+      stacks: {
+        Dev: stage('aws://111111111111/eu-west-1'),
+        Prod: stage('aws://222222222222/eu-west-1'),
+      },
     })
     expect(Object.keys(cloud.outputs)).toEqual(['Dev'])
     expect(cloud.warnings()).toEqual([
@@ -105,7 +97,7 @@ describe('two stacks with the same bus name', () => {
 
   it('fail in one account, as on AWS', async () => {
     const same = stage('aws://111111111111/eu-west-1')
-    await expect(startStacks({ One: same, Two: same })).rejects.toThrow('already exists')
+    await expect(startStacks({ stacks: { One: same, Two: same } })).rejects.toThrow('already exists')
   })
 })
 

@@ -1,8 +1,7 @@
 import { expect, it } from 'vitest'
 import { createEventsService } from '../../../../../local/cloud/events/events-service.js'
 import { ManualClock } from '../../lambda/manual-clock.js'
-import { callAction } from '../set-up.js'
-import { ACCOUNT, recordingEnvironment } from '../set-up.js'
+import { ACCOUNT, callAction, recordingEnvironment } from '../set-up.js'
 
 const DETAIL = ' { "z": 1.0, "a": 1e2, "big": 9007199254740993, "é": "\\u00e9" } '
 

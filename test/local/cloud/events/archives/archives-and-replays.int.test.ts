@@ -1,7 +1,20 @@
-import { CancelReplayCommand, CreateArchiveCommand, DeleteArchiveCommand, DescribeArchiveCommand, DescribeReplayCommand, type DescribeReplayCommandOutput, EventBridgeClient, ListArchivesCommand, ListReplaysCommand, PutEventsCommand, StartReplayCommand, type StartReplayCommandInput, UpdateArchiveCommand } from '@aws-sdk/client-eventbridge'
+import {
+  CancelReplayCommand,
+  CreateArchiveCommand,
+  DeleteArchiveCommand,
+  DescribeArchiveCommand,
+  DescribeReplayCommand,
+  EventBridgeClient,
+  ListArchivesCommand,
+  ListReplaysCommand,
+  PutEventsCommand,
+  StartReplayCommand,
+  type StartReplayCommandInput,
+  UpdateArchiveCommand,
+} from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
-import type { LocalCloud } from '../../../../../local/cloud/index.js'
 import { startCloud } from '../../../../support/local/start-cloud.js'
+import { arnOf } from '../../../../support/local/templates.js'
 import { receiveMessages } from '../fixture/receive-messages.js'
 import { queues } from '../fixture/target-resources.js'
 
@@ -15,7 +28,7 @@ const rule = (name: string, queue: string): unknown => ({
     Name: name,
     EventBusName: { Ref: 'Bus' },
     EventPattern: { source: ['shop'] },
-    Targets: [{ Id: 't', Arn: { 'Fn::GetAtt': [queue, 'Arn'] } }],
+    Targets: [{ Id: 't', Arn: arnOf(queue) }],
   },
 })
 
@@ -26,32 +39,23 @@ const RESOURCES = {
   SecondRule: rule('second', 'Second'),
   All: {
     Type: 'AWS::Events::Archive',
-    Properties: { ArchiveName: 'all', SourceArn: { 'Fn::GetAtt': ['Bus', 'Arn'] } },
+    Properties: { ArchiveName: 'all', SourceArn: arnOf('Bus') },
   },
 }
 
-interface Setup {
-  readonly cloud: LocalCloud
-  readonly client: EventBridgeClient
-  readonly put: (type: string, Time?: Date) => Promise<void>
-  readonly replay: (change?: Partial<StartReplayCommandInput>) => Promise<void>
-  readonly state: (ReplayName?: string) => Promise<DescribeReplayCommandOutput>
-  readonly bodies: (queue: string) => Promise<readonly Readonly<Record<string, unknown>>[]>
-}
-
-async function setUp(seed?: number): Promise<Setup> {
+async function setUp(seed?: number) {
   const cloud = await startCloud(RESOURCES, seed === undefined ? {} : { seed })
   const client = new EventBridgeClient({ ...cloud.clientConfig, maxAttempts: 1 })
   return {
     cloud,
     client,
-    put: async (DetailType, Time) => {
+    put: async (DetailType: string, Time?: Date) => {
       const entry = { EventBusName: 'orders', Source: 'shop', DetailType, Detail: '{ "n": 1.0 }' }
       await client.send(
         new PutEventsCommand({ Entries: [{ ...entry, ...(Time !== undefined && { Time }) }] }),
       )
     },
-    replay: async (change = {}) => {
+    replay: async (change: Partial<StartReplayCommandInput> = {}) => {
       await client.send(
         new StartReplayCommand({
           ReplayName: 'again',
@@ -64,7 +68,8 @@ async function setUp(seed?: number): Promise<Setup> {
       )
     },
     state: (ReplayName = 'again') => client.send(new DescribeReplayCommand({ ReplayName })),
-    bodies: async (queue) => (await receiveMessages(cloud, queue)).map(({ body }) => JSON.parse(body)),
+    bodies: async (queue: string) =>
+      (await receiveMessages(cloud, queue)).map(({ body }) => JSON.parse(body)),
   }
 }
 

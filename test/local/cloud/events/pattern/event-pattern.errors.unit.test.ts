@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { compilePattern, compilePatternText } from '../../../../../local/cloud/events/pattern/event-pattern.js'
+import {
+  compilePattern,
+  compilePatternText,
+} from '../../../../../local/cloud/events/pattern/event-pattern.js'
 
 const field = (...list: readonly unknown[]): unknown => ({ detail: { x: list } })
 
@@ -133,4 +136,3 @@ describe('the complexity limit of a pattern', () => {
     expect(() => compilePattern(pattern(11))).toThrow('Or operator is producing over 1000 rule combinations')
   })
 })
-

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { compilePattern } from '../../../../../local/cloud/events/pattern/event-pattern.js'
-import { compilePatternText } from '../../../../../local/cloud/events/pattern/event-pattern.js'
+import {
+  compilePattern,
+  compilePatternText,
+} from '../../../../../local/cloud/events/pattern/event-pattern.js'
 
 interface Row {
   readonly pattern: unknown
@@ -116,7 +118,6 @@ describe('$or', () => {
     expect(pattern.matches({ ...people, x: 1 })).toBe(true)
   })
 })
-
 
 // The expected results follow AWS's rule library: https://github.com/aws/event-ruler
 

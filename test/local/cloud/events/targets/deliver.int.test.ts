@@ -1,4 +1,13 @@
-import { CreateEventBusCommand, DeleteEventBusCommand, DisableRuleCommand, EventBridgeClient, PutEventsCommand, type PutEventsRequestEntry, PutRuleCommand, PutTargetsCommand, type Target } from '@aws-sdk/client-eventbridge'
+import {
+  CreateEventBusCommand,
+  DisableRuleCommand,
+  EventBridgeClient,
+  PutEventsCommand,
+  type PutEventsRequestEntry,
+  PutRuleCommand,
+  PutTargetsCommand,
+  type Target,
+} from '@aws-sdk/client-eventbridge'
 import { describe, expect, it } from 'vitest'
 import { AwsError, type LocalCloud } from '../../../../../local/cloud/index.js'
 import { startCloud } from '../../../../support/local/start-cloud.js'
@@ -9,31 +18,24 @@ const DETAIL = '{ "z": 1.0, "a": 1e2, "group": "g-7" }'
 const COMPACT = '{"z":1.0,"a":1e2,"group":"g-7"}'
 const FROM_SHOP = { source: ['shop'] }
 
-interface Setup {
-  readonly cloud: LocalCloud
-  readonly rule: (
-    name: string,
-    pattern: unknown,
-    targets: readonly Omit<Target, 'Id'>[],
-    bus?: string,
-  ) => Promise<void>
-  /** Returns the event's ID. */
-  readonly put: (change?: Partial<PutEventsRequestEntry>) => Promise<string | undefined>
-  readonly client: EventBridgeClient
-}
-
-async function setUp(resources: Readonly<Record<string, unknown>>): Promise<Setup> {
+async function setUp(resources: Readonly<Record<string, unknown>>) {
   const cloud = await startCloud(resources, { assets: ASSETS })
   const client = new EventBridgeClient(cloud.clientConfig)
   return {
     cloud,
     client,
-    rule: async (Name, pattern, targets, EventBusName = 'default') => {
+    rule: async (
+      Name: string,
+      pattern: unknown,
+      targets: readonly Omit<Target, 'Id'>[],
+      EventBusName = 'default',
+    ) => {
       await client.send(new PutRuleCommand({ Name, EventBusName, EventPattern: JSON.stringify(pattern) }))
       const Targets = targets.map((target, index) => ({ Id: `t${index}`, ...target }) as Target)
       await client.send(new PutTargetsCommand({ Rule: Name, EventBusName, Targets }))
     },
-    put: async (change = {}) => {
+    /** Returns the event's ID. */
+    put: async (change: Partial<PutEventsRequestEntry> = {}) => {
       const entry = { Source: 'shop', DetailType: 'Placed', Detail: DETAIL, ...change }
       const { Entries } = await client.send(new PutEventsCommand({ Entries: [entry] }))
       return Entries?.[0]?.EventId
@@ -155,15 +157,6 @@ describe('an event bus target', () => {
         expect.stringContaining('has already passed through event bus default'),
       ]),
     )
-  })
-
-  it('that is deleted takes events without a word and drops them', async () => {
-    const { cloud, client, put } = await setUp({})
-    await client.send(new CreateEventBusCommand({ Name: 'gone' }))
-    await put({ EventBusName: 'gone' })
-    await client.send(new DeleteEventBusCommand({ Name: 'gone' }))
-    expect(await put({ EventBusName: 'gone' })).toEqual(expect.any(String))
-    expect(cloud.events()).toHaveLength(1)
   })
 })
 

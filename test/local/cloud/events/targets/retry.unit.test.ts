@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { AwsError } from '../../../../../local/cloud/core/errors.js'
-import { DeliveryError, type RetryOutcome, retry, toDeliveryError } from '../../../../../local/cloud/events/targets/retry.js'
+import {
+  DeliveryError,
+  type RetryOutcome,
+  retry,
+  toDeliveryError,
+} from '../../../../../local/cloud/events/targets/retry.js'
 import { Activity } from '../../../../../local/cloud/time/activity.js'
 import { ManualClock } from '../../lambda/manual-clock.js'
 

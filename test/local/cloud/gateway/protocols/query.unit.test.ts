@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { AwsError } from '../../../../../local/cloud/core/errors.js'
 import type { GatewayRequest } from '../../../../../local/cloud/gateway/gateway-message.js'
-import { identifyQueryCall, queryErrorResponse, queryInput, queryResponse } from '../../../../../local/cloud/gateway/protocols/query.js'
+import {
+  identifyQueryCall,
+  queryErrorResponse,
+  queryInput,
+  queryResponse,
+} from '../../../../../local/cloud/gateway/protocols/query.js'
 
 const UUID = /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/
 const request = (body: string): GatewayRequest => ({

@@ -1,6 +1,9 @@
 import type { GatewayRequest } from '../../../../../local/cloud/gateway/gateway-message.js'
 import { PERMISSIONS } from '../../../../../local/cloud/iam/requests/permissions.js'
-import type { RequestedAction, RequestScope } from '../../../../../local/cloud/iam/requests/requested-action.js'
+import type {
+  RequestedAction,
+  RequestScope,
+} from '../../../../../local/cloud/iam/requests/requested-action.js'
 import { ResourceArns } from '../../../../../local/cloud/iam/resource-arns.js'
 
 const REQUEST: GatewayRequest = {
