@@ -57,7 +57,7 @@ function setUp(
 
 describe('a custom resource', () => {
   it.each(Object.entries(SENDERS))(
-    'gets its ID and attributes from a response sent with %s',
+    "gets its ID and attributes from the function's response: %s",
     async (_name, send) => {
       const name = { Type: 'AWS::SNS::Topic', Properties: { TopicName: { 'Fn::GetAtt': ['Made', 'Deep'] } } }
       const cloud = await setUp(

@@ -238,12 +238,12 @@ describe('PutMetricData', () => {
   it('records nothing when one datum is rejected', async () => {
     const cloud = await startCloud({})
     const client = new CloudWatchClient(cloud.clientConfig)
-    const refused = putMetrics(
+    const rejected = putMetrics(
       client,
       { Value: 1 },
       { StatisticValues: { SampleCount: 1, Sum: 1, Minimum: 1, Maximum: 1 } },
     )
-    await expect(refused).rejects.toMatchObject({ message: expect.stringContaining('`StatisticValues`') })
+    await expect(rejected).rejects.toMatchObject({ message: expect.stringContaining('`StatisticValues`') })
     const { Metrics: listed } = await client.send(new ListMetricsCommand({ Namespace: 'Shop' }))
     expect(listed).toEqual([])
   })

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import {
   AbortMultipartUploadCommand,
@@ -11,19 +12,29 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
   type PutObjectCommandInput,
+  S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3'
-import { expect, it } from 'vitest'
-import { startQueueWorld } from '../sqs/queue-world.js'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { LocalCloud } from '../../../../local/cloud/index.js'
+import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 
-const Bucket = 'archive'
+let cloud: LocalCloud
+let s3: S3Client
 
+beforeAll(async () => {
+  cloud = await startEnforcedCloud({ stacks: [] })
+  s3 = new S3Client({ ...cloud.clientConfig, maxAttempts: 1 })
+})
+
+afterAll(() => cloud?.stop())
+
+/** Creates an empty bucket for one test. */
 async function setUp() {
-  const { s3, clock } = await startQueueWorld()
+  const Bucket = `archive-${randomUUID()}`
   await s3.send(new CreateBucketCommand({ Bucket }))
   return {
-    s3,
-    clock,
+    Bucket,
     put: (Key: string, Body: string | Uint8Array = Key, input: Partial<PutObjectCommandInput> = {}) =>
       s3.send(new PutObjectCommand({ Bucket, Key, Body, ...input })),
     keys: async (input: { readonly Prefix?: string; readonly MaxKeys?: number } = {}) => {
@@ -40,7 +51,7 @@ async function setUp() {
 }
 
 it('an object is returned byte for byte, with its headers and metadata', async () => {
-  const { s3, put } = await setUp()
+  const { Bucket, put } = await setUp()
   const Key = 'outbox/2026/11/30/events 🎉 1+2.ndjson.gz'
   const lines = gzipSync('{"a":1}\n{"a":"é🎉"}\n')
   await put(Key, lines, {
@@ -63,17 +74,17 @@ it('an object is returned byte for byte, with its headers and metadata', async (
 })
 
 it('LastModified comes from the virtual clock', async () => {
-  const { s3, clock, put } = await setUp()
-  await clock.advance('400d')
-  const before = Math.floor(clock.now() / 1000) * 1000
+  const { Bucket, put } = await setUp()
+  await cloud.clock.advance('400d')
+  const before = Math.floor(cloud.clock.now() / 1000) * 1000
   await put('a')
   const { LastModified: modified } = await s3.send(new HeadObjectCommand({ Bucket, Key: 'a' }))
   expect(modified?.getTime()).toBeGreaterThanOrEqual(before)
-  expect(modified?.getTime()).toBeLessThanOrEqual(clock.now())
+  expect(modified?.getTime()).toBeLessThanOrEqual(cloud.clock.now())
 })
 
 it("a missing key or bucket gets S3's error code", async () => {
-  const { s3 } = await setUp()
+  const { Bucket } = await setUp()
   const Key = 'missing'
   await expect(s3.send(new GetObjectCommand({ Bucket, Key }))).rejects.toMatchObject({ name: 'NoSuchKey' })
   await expect(s3.send(new HeadObjectCommand({ Bucket, Key }))).rejects.toMatchObject({ name: 'NotFound' })
@@ -95,7 +106,7 @@ it('ListObjectsV2 sorts keys by their bytes, and returns all of them across page
 })
 
 it('ListObjectsV2 with a delimiter returns each common prefix once, across pages', async () => {
-  const { s3, put } = await setUp()
+  const { Bucket, put } = await setUp()
   for (const key of ['a', 'b/1', 'b/2', 'c', 'd/1', 'e/1', 'f']) await put(key)
   const listed: (string | undefined)[] = []
   let ContinuationToken: string | undefined
@@ -111,7 +122,7 @@ it('ListObjectsV2 with a delimiter returns each common prefix once, across pages
 })
 
 it('objects can be deleted singly or in a batch, which may include missing keys', async () => {
-  const { s3, put, keys } = await setUp()
+  const { Bucket, put, keys } = await setUp()
   for (const key of ['a', 'b', 'c']) await put(key)
   await s3.send(new DeleteObjectCommand({ Bucket, Key: 'a' }))
   const { Deleted } = await s3.send(
@@ -136,7 +147,7 @@ it('a write with If-Match succeeds only while the ETag is unchanged', async () =
 })
 
 it('a multipart upload creates one object when completed, and none when aborted', async () => {
-  const { s3, keys } = await setUp()
+  const { Bucket, keys } = await setUp()
   const upload = async (Key: string) => {
     const { UploadId } = await s3.send(
       new CreateMultipartUploadCommand({ Bucket, Key, ContentEncoding: 'gzip' }),

@@ -1,7 +1,7 @@
 import { DescribeTableCommand, DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { Runtime } from 'aws-cdk-lib/aws-lambda'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Outbox } from '../../../../lib/index.js'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startConsole } from '../../../../local/console/start-console.js'
@@ -17,6 +17,8 @@ let cloud: LocalCloud
 let dynamodb: DynamoDBClient
 
 beforeAll(async () => {
+  // The app deliberately uses the deprecated `logRetention`, as older apps do.
+  vi.stubEnv('JSII_DEPRECATED', 'quiet')
   assembly = synthGrownApp()
   const standIns = { 'ssm:/shop/currency': 'EUR', 'table:products': 'id:N byName=name' }
   cloud = await startEnforcedCloud({ assembly, standIns, log: (line) => lines.push(line) })

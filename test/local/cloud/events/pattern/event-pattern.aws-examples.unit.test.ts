@@ -339,9 +339,12 @@ const examples: Readonly<Record<string, readonly Example[]>> = {
 }
 
 describe.each(Object.entries(examples))('the examples at %s', (_page, rows) => {
-  it.each(rows)('$pattern matches the documented events', ({ pattern, matches, fails }) => {
-    const compiled = compilePattern(pattern)
-    for (const event of matches) expect([event, compiled.matches(event)]).toEqual([event, true])
-    for (const event of fails) expect([event, compiled.matches(event)]).toEqual([event, false])
-  })
+  it.each(rows.map((row) => [row.pattern, row] as const))(
+    '%j matches only the expected events',
+    (pattern, { matches, fails }) => {
+      const compiled = compilePattern(pattern)
+      for (const event of matches) expect([event, compiled.matches(event)]).toEqual([event, true])
+      for (const event of fails) expect([event, compiled.matches(event)]).toEqual([event, false])
+    },
+  )
 })

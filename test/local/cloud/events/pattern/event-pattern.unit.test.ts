@@ -4,11 +4,7 @@ import {
   compilePatternText,
 } from '../../../../../local/cloud/events/pattern/event-pattern.js'
 
-interface Row {
-  readonly pattern: unknown
-  readonly event?: unknown
-  readonly expected: boolean
-}
+type Row = readonly [pattern: unknown, expected: boolean, event?: unknown]
 
 const ec2 = {
   source: 'aws.ec2',
@@ -36,76 +32,69 @@ const people = {
 
 describe('nested fields', () => {
   it.each<Row>([
-    { pattern: { source: ['aws.ec2'] }, event: ec2, expected: true },
-    { pattern: { source: ['aws.ec2'], detail: { state: ['running'] } }, event: ec2, expected: false },
-    { pattern: { detail: { state: ['running', 'terminated'] } }, event: ec2, expected: true },
-    { pattern: { resources: ['arn:two', 'arn:three'] }, event: ec2, expected: true },
-    { pattern: { resources: ['arn:three'] }, event: ec2, expected: false },
-    { pattern: { Source: ['aws.ec2'] }, event: ec2, expected: false },
-    { pattern: { detail: { 'nested.deep': ['yes'] } }, event: ec2, expected: true },
-    {
-      pattern: { detail: { state: { status: ['run'] } } },
-      event: { detail: { 'state.status': 'run' } },
-      expected: true,
-    },
-    { pattern: { detail: { nested: ['yes'] } }, event: ec2, expected: false },
-    { pattern: { detail: { nested: { other: [{ exists: false }] } } }, event: ec2, expected: true },
-    { pattern: { detail: { nested: { other: [{ 'anything-but': 'x' }] } } }, event: ec2, expected: false },
-    { pattern: { constructor: [{ exists: true }] }, event: ec2, expected: false },
-  ])('matching $pattern gives $expected', ({ pattern, event, expected }) => {
+    [{ source: ['aws.ec2'] }, true],
+    [{ source: ['aws.ec2'], detail: { state: ['running'] } }, false],
+    [{ detail: { state: ['running', 'terminated'] } }, true],
+    [{ resources: ['arn:two', 'arn:three'] }, true],
+    [{ resources: ['arn:three'] }, false],
+    [{ Source: ['aws.ec2'] }, false],
+    [{ detail: { 'nested.deep': ['yes'] } }, true],
+    [{ detail: { state: { status: ['run'] } } }, true, { detail: { 'state.status': 'run' } }],
+    [{ detail: { nested: ['yes'] } }, false],
+    [{ detail: { nested: { other: [{ exists: false }] } } }, true],
+    [{ detail: { nested: { other: [{ 'anything-but': 'x' }] } } }, false],
+    [{ constructor: [{ exists: true }] }, false],
+  ])('matching %j gives %s', (pattern, expected, event = ec2) => {
     expect(compilePattern(pattern).matches(event)).toBe(expected)
   })
 })
 
 describe('arrays of objects', () => {
   it.each<Row>([
-    { pattern: { employees: { first: ['Anna'] } }, expected: true },
-    { pattern: { employees: { first: ['Anna'], last: ['Smith'] } }, expected: true },
-    { pattern: { employees: { first: ['Anna'], last: ['Jones'] } }, expected: false },
-    { pattern: { employees: { first: ['Anna'], last: ['Doe'] } }, expected: false },
-    { pattern: { employees: { first: ['Anna'], roles: { name: ['ops'], level: [1] } } }, expected: true },
-    { pattern: { employees: { first: ['Anna'], roles: { name: ['ops'], level: [2] } } }, expected: false },
-    { pattern: { employees: { first: ['Peter'], roles: { name: ['dev'] } } }, expected: false },
-  ])('matching $pattern gives $expected', ({ pattern, expected }) => {
+    [{ employees: { first: ['Anna'] } }, true],
+    [{ employees: { first: ['Anna'], last: ['Smith'] } }, true],
+    [{ employees: { first: ['Anna'], last: ['Jones'] } }, false],
+    [{ employees: { first: ['Anna'], last: ['Doe'] } }, false],
+    [{ employees: { first: ['Anna'], roles: { name: ['ops'], level: [1] } } }, true],
+    [{ employees: { first: ['Anna'], roles: { name: ['ops'], level: [2] } } }, false],
+    [{ employees: { first: ['Peter'], roles: { name: ['dev'] } } }, false],
+  ])('matching %j gives %s', (pattern, expected) => {
     expect(compilePattern(pattern).matches(people)).toBe(expected)
   })
 })
 
 describe('$or', () => {
   it.each<Row>([
-    { pattern: { $or: [{ source: ['x'] }, { detail: { state: ['terminated'] } }] }, expected: true },
-    { pattern: { $or: [{ source: ['x'] }, { detail: { state: ['running'] } }] }, expected: false },
-    {
-      pattern: { source: ['x'], $or: [{ detail: { count: [5] } }, { detail: { count: [6] } }] },
-      expected: false,
-    },
-    {
-      pattern: {
+    [{ $or: [{ source: ['x'] }, { detail: { state: ['terminated'] } }] }, true],
+    [{ $or: [{ source: ['x'] }, { detail: { state: ['running'] } }] }, false],
+    [{ source: ['x'], $or: [{ detail: { count: [5] } }, { detail: { count: [6] } }] }, false],
+    [
+      {
         source: ['aws.ec2'],
         detail: { $or: [{ count: [{ numeric: ['>', 9] }] }, { state: [{ exists: true }] }] },
       },
-      expected: true,
-    },
-    {
-      pattern: {
+      true,
+    ],
+    [
+      {
         $or: [
           { source: ['x'] },
           { source: ['aws.ec2'], $or: [{ detail: { count: [1] } }, { detail: { count: [5] } }] },
         ],
       },
-      expected: true,
-    },
-    {
-      pattern: {
+      true,
+    ],
+    [
+      {
         $or: [
           { source: ['aws.ec2'], detail: { count: [1] } },
           { source: ['x'], detail: { count: [5] } },
         ],
       },
-      expected: false,
-    },
-    { pattern: { detail: { $or: [{ a: [{ exists: false }] }, { state: ['running'] }] } }, expected: true },
-  ])('matching $pattern gives $expected', ({ pattern, expected }) => {
+      false,
+    ],
+    [{ detail: { $or: [{ a: [{ exists: false }] }, { state: ['running'] }] } }, true],
+  ])('matching %j gives %s', (pattern, expected) => {
     expect(compilePattern(pattern).matches(ec2)).toBe(expected)
   })
 

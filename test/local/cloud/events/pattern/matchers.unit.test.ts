@@ -135,11 +135,14 @@ const rows: Readonly<Record<string, readonly Row[]>> = {
 }
 
 describe.each(Object.entries(rows))('pattern matching with %s', (_operator, table) => {
-  it.each(table)('$list matches the expected values and no others', ({ list, matches, fails }) => {
-    const pattern = compilePattern({ detail: { x: list } })
-    for (const x of matches) expect([x, pattern.matches({ detail: { x } })]).toEqual([x, true])
-    for (const x of fails) expect([x, pattern.matches({ detail: { x } })]).toEqual([x, false])
-  })
+  it.each(table.map((row) => [row.list, row] as const))(
+    '%j matches only the expected values',
+    (list, { matches, fails }) => {
+      const pattern = compilePattern({ detail: { x: list } })
+      for (const x of matches) expect([x, pattern.matches({ detail: { x } })]).toEqual([x, true])
+      for (const x of fails) expect([x, pattern.matches({ detail: { x } })]).toEqual([x, false])
+    },
+  )
 })
 
 it('a pattern with several wildcards is matched quickly against a long text', () => {
