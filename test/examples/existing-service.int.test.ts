@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ShopStack } from '../../examples/existing-service/shop-stack.js'
-import { startExample } from './example-cloud.js'
+import { startExample } from './set-up.js'
 
 it('a checkout becomes an order, and the lists show nothing of the outbox', async () => {
   const { cloud } = await startExample((app) => new ShopStack(app, 'Shop'))

@@ -1,7 +1,7 @@
 import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { NotesStack } from '../../examples/minimal/notes-stack.js'
-import { invocationIn, startExample } from './example-cloud.js'
+import { invocationIn, startExample } from './set-up.js'
 
 it('a note is written once, and read once', async () => {
   const { cloud, documents } = await startExample((app) => new NotesStack(app, 'Notes'))

@@ -1,6 +1,6 @@
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
-import { cancellationReasons } from './cancellation-reasons.js'
 import type { Writer, WriterTools } from './writer.js'
+import { cancellationReasons } from './writer.js'
 
 /** Orders written by the SDK's DocumentClient. */
 export function documentClientWriter({ documents, tableName: TableName, outbox }: WriterTools): Writer {

@@ -1,7 +1,7 @@
 import { TransactWriteCommand, type TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import { Entity, Service } from 'electrodb'
-import { cancellationReasons } from './cancellation-reasons.js'
 import type { Writer, WriterTools } from './writer.js'
+import { cancellationReasons } from './writer.js'
 
 /** Orders written by ElectroDB. */
 export function electroDbWriter({ documents, tableName: table, outbox }: WriterTools): Writer {

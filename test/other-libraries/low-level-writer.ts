@@ -1,7 +1,7 @@
 import { TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 import { marshall } from '@aws-sdk/util-dynamodb'
-import { cancellationReasons } from './cancellation-reasons.js'
 import type { Writer, WriterTools } from './writer.js'
+import { cancellationReasons } from './writer.js'
 
 /** Orders written by the SDK's own client, which takes attribute values. */
 export function lowLevelWriter({ client, tableName: TableName, outbox }: WriterTools): Writer {

@@ -7,8 +7,8 @@ import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { documentClientWriter } from './document-client-writer.js'
 import { electroDbWriter } from './electrodb-writer.js'
 import { lowLevelWriter } from './low-level-writer.js'
-import { orderPlaced } from './order-placed.js'
 import { toolboxWriter } from './toolbox-writer.js'
+import { orderPlaced } from './writer.js'
 
 const { cloud, documents, tableName } = await setUpCliCloud()
 const client = new DynamoDBClient(cloud.clientConfig)

@@ -1,7 +1,9 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import type { Outbox, OutboxEvent } from 'serverless-outbox'
-import type { Order } from './order.js'
+import { defineEvent, type EventDefinition } from 'serverless-outbox'
+import { z } from 'zod'
 
 /** What a service that writes with a library of its own has at hand. */
 export interface WriterTools {
@@ -20,3 +22,22 @@ export interface Writer {
 }
 
 export type Send = () => Promise<unknown>
+
+export interface Order {
+  readonly orderId: string
+  readonly total: number
+}
+
+/** As the SDK tells them: one code per action of the transaction. */
+export function cancellationReasons(error: unknown): readonly (string | undefined)[] {
+  if (!(error instanceof TransactionCanceledException)) return []
+  return (error.CancellationReasons ?? []).map(({ Code }) => Code)
+}
+
+const schema = z.object({ total: z.number() })
+
+export const orderPlaced: EventDefinition<'OrderPlaced', typeof schema> = defineEvent('OrderPlaced', {
+  version: 1,
+  aggregateType: 'Order',
+  schema,
+})

@@ -14,8 +14,8 @@ import { archivedObjects } from '../../support/archive/objects.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { receiveBodies } from '../../support/cloud/queues.js'
 import { recordedReleases } from '../../support/earlier-releases.js'
-import { OF_A_LATER_RELEASE, rowNow, rowOfLaterRelease, text } from './row-now.js'
-import { type UpgradedOutbox, upgradeCloud } from './upgrade-cloud.js'
+import { OF_A_LATER_RELEASE, rowNow, rowOfLaterRelease, text } from './adapt-row.js'
+import { type UpgradedOutbox, upgradeCloud } from './set-up.js'
 
 vi.setConfig({ testTimeout: 120_000 })
 

@@ -1,7 +1,7 @@
 import { App } from 'aws-cdk-lib'
 import { Match, Template } from 'aws-cdk-lib/assertions'
 import { describe, expect, it } from 'vitest'
-import { OrdersStack } from '../../examples/orders/orders-stack.js'
+import { OrdersStack } from '../../../examples/orders/orders-stack.js'
 
 const app = new App()
 const stack = new OrdersStack(app, 'Orders')

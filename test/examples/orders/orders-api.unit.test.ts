@@ -18,7 +18,7 @@ const PLACED = {
 const ORDER_ID = '0b8f2c52-1f5b-4b7e-9d2c-3f1f5a3a9c11'
 const NEW_ORDER = { customerId: 'c-1', currency: 'EUR', lines: PLACED.lines }
 
-let handler: typeof import('../../examples/orders/orders-api.js').handler
+let handler: typeof import('../../../examples/orders/orders-api.js').handler
 
 beforeAll(async () => {
   vi.stubEnv('OUTBOX_TABLE_NAME', 'shop')
@@ -26,7 +26,7 @@ beforeAll(async () => {
   vi.stubEnv('AWS_REGION', 'eu-west-1')
   vi.stubEnv('AWS_ACCESS_KEY_ID', 'test')
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'test')
-  ;({ handler } = await import('../../examples/orders/orders-api.js'))
+  ;({ handler } = await import('../../../examples/orders/orders-api.js'))
 })
 
 beforeEach(() => {

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { cancelOrder, type Order, OrderRefusal, payOrder, placeOrder } from '../../examples/orders/order.js'
+import {
+  cancelOrder,
+  type Order,
+  OrderRefusal,
+  payOrder,
+  placeOrder,
+} from '../../../examples/orders/order.js'
 
 const input = {
   customerId: 'c-1',

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
-import type { Report } from '../../lib/cli/accept/report.js'
+import type { Report } from '../../../lib/cli/accept/report.js'
 
 it("passes every check with --local, whatever the user's AWS settings are", {
   timeout: 180_000,

@@ -8,11 +8,11 @@ import { mockClient } from 'aws-sdk-client-mock'
 import type { OutboxEvent } from 'serverless-outbox'
 import { eventBridgeEvent, sqsEvent } from 'serverless-outbox/testing'
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { orderCancelled, orderPaid } from '../../examples/orders/events.js'
+import { orderCancelled, orderPaid } from '../../../examples/orders/events.js'
 
 const dynamodb = mockClient(DynamoDBDocumentClient)
 
-let handler: typeof import('../../examples/orders/shipping.js').handler
+let handler: typeof import('../../../examples/orders/shipping.js').handler
 
 beforeAll(async () => {
   vi.stubEnv('AWS_REGION', 'eu-west-1')
@@ -20,7 +20,7 @@ beforeAll(async () => {
   vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'shipping')
   vi.stubEnv('OUTBOX_INBOX_PARTITION_KEY', 'pk')
   vi.stubEnv('OUTBOX_INBOX_SORT_KEY', '')
-  ;({ handler } = await import('../../examples/orders/shipping.js'))
+  ;({ handler } = await import('../../../examples/orders/shipping.js'))
 })
 
 beforeEach(() => {

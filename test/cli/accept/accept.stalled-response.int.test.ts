@@ -3,9 +3,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import { CheckRun } from '../../lib/accept/checks/context.js'
-import { Deployment } from '../../lib/cli/accept/deployment.js'
-import { awsTarget } from '../../lib/cli/accept/target.js'
+import { CheckRun } from '../../../lib/accept/checks/context.js'
+import { Deployment } from '../../../lib/cli/accept/deployment.js'
+import { awsTarget } from '../../../lib/cli/accept/target.js'
 
 afterEach(() => vi.unstubAllEnvs())
 

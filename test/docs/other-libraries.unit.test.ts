@@ -6,7 +6,7 @@ const page = await readFile(new URL('../../docs/other-libraries.md', import.meta
 it.each(['electrodb', 'toolbox', 'document-client', 'low-level'])(
   'the page shows the code of the test: %s',
   async (name) => {
-    const source = await readFile(new URL(`./${name}-writer.ts`, import.meta.url), 'utf8')
+    const source = await readFile(new URL(`../other-libraries/${name}-writer.ts`, import.meta.url), 'utf8')
     const [, indent = '', code = ''] =
       new RegExp(`^( *)// docs: ${name}\\n(.*?)^ *// end$`, 'ms').exec(source) ?? []
     const shown = code.replaceAll(new RegExp(`^${indent}`, 'gm'), '')

@@ -1,4 +1,0 @@
-export interface Order {
-  readonly orderId: string
-  readonly total: number
-}
