@@ -31,11 +31,11 @@ const NAMING: Readonly<Record<string, readonly [string, string]>> = {
   'AWS::SQS::Queue': ['sqs:r:a:', 'QueueName'],
 }
 
-it('documents a valid policy', () => {
+it('the IAM policy in the docs is valid', () => {
   expect(validateIdentityPolicy(policy)).toEqual([])
 })
 
-describe.each(SUITES)('the stack $id', (suite) => {
+describe.each(SUITES)('the acceptance stack $id', (suite) => {
   const name = 'outbox-accept-0123456789'
   const folder = mkdtempSync(join(tmpdir(), 'assembly-'))
   const { assembly, stackName, buckets } = synthesise(suite, {
@@ -52,7 +52,7 @@ describe.each(SUITES)('the stack $id', (suite) => {
     expect(retained.map(({ Properties }) => Properties?.['BucketName'])).toEqual(buckets)
   })
 
-  it('has nothing that outlives it or blocks its deletion', () => {
+  it('has no resource that outlives the stack or blocks its deletion', () => {
     const lasting =
       /CreateLogGroup|logs:\*|ManagedPolicyArns|PointInTimeRecovery|DeletionProtection|Versioning|AWS::KMS/g
     expect(template.match(lasting)).toBeNull()

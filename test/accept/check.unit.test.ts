@@ -24,7 +24,7 @@ function start(time: 'local' | 'real' = 'local'): { context: CheckContext; stop:
   return { context: run.context({}), stop: () => controller.abort(new Error('Interrupted.')) }
 }
 
-/** A call that never leaves the process, and ends when `work` does. */
+/** Makes an AWS call that never leaves the process, and finishes when `work` does. */
 function call({ client }: CheckContext, work: () => Promise<unknown>): Promise<unknown> {
   const sts = client(STSClient)
   sts.middlewareStack.add(() => () => work().then(() => ({ response: {}, output: { $metadata: {} } })), {
@@ -33,13 +33,13 @@ function call({ client }: CheckContext, work: () => Promise<unknown>): Promise<u
   return sts.send(new GetCallerIdentityCommand({}))
 }
 
-describe('a verdict', () => {
+describe('runCheck', () => {
   it.each([
     ['requirement', 'yes', 'pass'],
     ['requirement', 'no', 'fail'],
     ['observation', 'yes', 'same'],
     ['observation', 'no', 'differs'],
-  ] as const)('of a %s that finds %s is %s', async (kind, actual, verdict) => {
+  ] as const)('runs a check of kind %s that finds "%s", and reports "%s"', async (kind, actual, verdict) => {
     expect(
       await runCheck(
         check(async () => actual, kind),
@@ -53,7 +53,7 @@ describe('a verdict', () => {
     ['sleeps in local time', 'local', ({ clock }) => clock.sleep(3_600_000)],
     ['waits for a call', 'real', (context) => call(context, () => new Promise(() => undefined))],
     ['ignores the error', 'real', ({ clock }) => clock.sleep(3_600_000).catch(() => undefined)],
-  ])('is "not run" if the run is stopped and the check %s', async (_, time, wait) => {
+  ])('reports "not run" if the run is stopped while the check %s', async (_, time, wait) => {
     const { context, stop } = start(time)
     const result = runCheck(
       check(() => wait(context).then(() => 'yes')),
@@ -64,7 +64,7 @@ describe('a verdict', () => {
   })
 })
 
-describe('the context', () => {
+describe('the context of a check', () => {
   it('does not move the local clock during a call', async () => {
     const { context } = start()
     const sleeping = context.clock.sleep(5000)
@@ -102,13 +102,13 @@ describe('the checks', () => {
     expect(new Set(ids).size).toBe(CHECKS.length)
   })
 
-  it('each name code or pages that exist', () => {
+  it('only name files that exist', () => {
     expect(CHECKS.filter(({ dependents }) => dependents.length === 0)).toEqual([])
     const paths = CHECKS.flatMap(({ dependents }) => dependents)
     expect(paths.filter((path) => !existsSync(new URL(`../../${path}`, import.meta.url)))).toEqual([])
   })
 
-  it('all say why they cannot run without their stack', async () => {
+  it('say why they cannot run if their stack is missing', async () => {
     const { context } = start()
     for (const result of await Promise.all(CHECKS.map((one) => runCheck(one, context))))
       expect(result).toMatchObject({ verdict: 'not run', actual: expect.stringContaining('has no output') })

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 const page = await readFile(new URL('../../docs/other-libraries.md', import.meta.url), 'utf8')
 
 it.each(['electrodb', 'toolbox', 'document-client', 'low-level'])(
-  'the page shows the code of the test: %s',
+  'docs/other-libraries.md shows the tested code for %s',
   async (name) => {
     const source = await readFile(new URL(`../other-libraries/${name}-writer.ts`, import.meta.url), 'utf8')
     const [, indent = '', code = ''] =

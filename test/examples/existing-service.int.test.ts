@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { ShopStack } from '../../examples/existing-service/shop-stack.js'
-import { startExample } from './set-up.js'
+import { setUpExample } from './set-up.js'
 
-it('a checkout becomes an order, and the lists show nothing of the outbox', async () => {
-  const { cloud } = await startExample((app) => new ShopStack(app, 'Shop'))
+it('turns a checkout into an order, and keeps outbox items out of the lists', async () => {
+  const { cloud } = await setUpExample((app) => new ShopStack(app, 'Shop'))
   const send = async (method: string, path: string, body?: object) => {
     const url = `${cloud.outputs['Shop']?.['ApiUrl']}${path}`
     const response = await fetch(url, { method, body: body && JSON.stringify(body) })

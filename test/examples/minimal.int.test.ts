@@ -1,10 +1,10 @@
 import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { NotesStack } from '../../examples/minimal/notes-stack.js'
-import { invocationIn, startExample } from './set-up.js'
+import { invocationIn, setUpExample } from './set-up.js'
 
-it('a note is written once, and read once', async () => {
-  const { cloud, documents } = await startExample((app) => new NotesStack(app, 'Notes'))
+it('the minimal example saves a note once, and its consumer handles the event once', async () => {
+  const { cloud, documents } = await setUpExample((app) => new NotesStack(app, 'Notes'))
 
   expect(await cloud.invoke(...invocationIn(cloud.outputs['Notes']?.['Step1WriteNote']))).toMatchObject({
     kind: 'success',

@@ -8,13 +8,13 @@ import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
-export interface ExampleCloud {
+export interface ExampleSetup {
   readonly cloud: LocalCloud
   readonly documents: DynamoDBDocumentClient
 }
 
-/** The app of an example, with IAM enforced. It ends with the test. */
-export async function startExample(define: (app: App) => void): Promise<ExampleCloud> {
+/** Runs an example's app in a local cloud that enforces IAM. The cloud stops with the test. */
+export async function setUpExample(define: (app: App) => void): Promise<ExampleSetup> {
   const outdir = await mkdtemp(join(tmpdir(), 'outbox-example-'))
   onTestFinished(() => rm(outdir, { recursive: true }))
   const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })

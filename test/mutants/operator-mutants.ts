@@ -21,7 +21,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     file: 'lib/cli/accept/report.ts',
     text: ".replaceAll(account, 'ACCOUNT')",
     instead: '',
-    killedBy: 'test/accept/output.unit.test.ts',
+    killedBy: 'test/cli/accept/report.unit.test.ts',
   },
   {
     without: 'a successful send before a dead letter is deleted',

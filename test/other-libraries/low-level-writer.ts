@@ -3,7 +3,7 @@ import { marshall } from '@aws-sdk/util-dynamodb'
 import type { Writer, WriterTools } from './writer.js'
 import { cancellationReasons } from './writer.js'
 
-/** Orders written by the SDK's own client, which takes attribute values. */
+/** Orders written by the low-level client, which takes attribute values. */
 export function lowLevelWriter({ client, tableName: TableName, outbox }: WriterTools): Writer {
   return {
     request: async (placed, events, token) => {

@@ -15,7 +15,7 @@ const client = new DynamoDBClient(cloud.clientConfig)
 afterAll(() => client.destroy())
 const outbox = new Outbox({ tableName, source: 'shop', client: documents })
 
-/** Every item of the table that names the order: its own, and the rows of its events. */
+/** Returns the order's item and the rows of its events. */
 async function itemsOf(orderId: string): Promise<Record<string, unknown>[]> {
   const { Items = [] } = await documents.send(
     new ScanCommand({
@@ -28,7 +28,7 @@ async function itemsOf(orderId: string): Promise<Record<string, unknown>[]> {
   return Items
 }
 
-/** What the bus accepted of an order's events. */
+/** The details of the order's events that the bus accepted. */
 function publishedOf(orderId: string): readonly string[] {
   return cloud.events().flatMap(({ detailText }) => (detailText.includes(orderId) ? [detailText] : []))
 }
@@ -39,11 +39,11 @@ describe.each([
   ['ElectroDB', electroDbWriter],
   ['dynamodb-toolbox', toolboxWriter],
   ['the DocumentClient', documentClientWriter],
-  ["the SDK's own client", lowLevelWriter],
-])('with %s', (_, writerOf) => {
+  ['the low-level client', lowLevelWriter],
+])('a transaction written with %s', (_, writerOf) => {
   const writer = writerOf({ client, documents, tableName, outbox })
 
-  it('the order and its events commit together, once for one token, and arrive as they were written', async () => {
+  it('commits the order and its events once per token, and the events arrive unchanged', async () => {
     const order = newOrder()
     const events = [1, 2].map((total) => orderPlaced.create({ aggregateId: order.orderId, data: { total } }))
     const send = await writer.request(order, events, randomUUID())
@@ -51,7 +51,7 @@ describe.each([
     await Promise.all(
       events.map(({ eventId }) => cloud.waitForEvent(({ detailText }) => detailText.includes(eventId))),
     )
-    // As after an answer that got lost.
+    // A client sends the request again after a lost response.
     await send()
     await cloud.quiet()
 
@@ -67,7 +67,7 @@ describe.each([
     ])
   })
 
-  it('a condition that fails, of the order or of an event, writes neither', async () => {
+  it('writes nothing if the condition of the order or of an event fails', async () => {
     const order = newOrder()
     const event = orderPlaced.create({ aggregateId: order.orderId, data: { total: 1 } })
     await (await writer.request(order, [event]))()

@@ -5,7 +5,7 @@ import type { Outbox, OutboxEvent } from 'serverless-outbox'
 import { defineEvent, type EventDefinition } from 'serverless-outbox'
 import { z } from 'zod'
 
-/** What a service that writes with a library of its own has at hand. */
+/** What each writer gets from the test. */
 export interface WriterTools {
   readonly client: DynamoDBClient
   readonly documents: DynamoDBDocumentClient
@@ -15,9 +15,9 @@ export interface WriterTools {
 
 /** One way to write an order that must not exist yet, and its events, in one transaction. */
 export interface Writer {
-  /** A function that sends one and the same request each time. */
+  /** Returns a function that sends the same request each time it is called. */
   readonly request: (order: Order, events: readonly OutboxEvent[], token?: string) => Promise<Send>
-  /** The error's reasons, as this library tells them: one code per action, the order's first. */
+  /** Reads the cancellation codes from this library's error. The order's code comes first. */
   readonly reasons: (error: unknown) => readonly (string | undefined)[]
 }
 
@@ -28,7 +28,7 @@ export interface Order {
   readonly total: number
 }
 
-/** As the SDK tells them: one code per action of the transaction. */
+/** Returns the SDK's cancellation codes, one for each action of the transaction. */
 export function cancellationReasons(error: unknown): readonly (string | undefined)[] {
   if (!(error instanceof TransactionCanceledException)) return []
   return (error.CancellationReasons ?? []).map(({ Code }) => Code)

@@ -77,7 +77,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
         )
   })
 
-  it('a writer and a consumer that were right on 0.2.0 are right after the upgrade', async () => {
+  it('a writer and a consumer that got the right data on 0.2.0 still do after the upgrade', async () => {
     let checked = 0
     for (const { writer, consumer, version } of pairs) {
       const event = publish(second, writer.schema)
@@ -92,7 +92,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
     expect(checked).toBeGreaterThan(100)
   })
 
-  it("a consumer is right without an option, unless it converts one of the writer's fields in another way", async () => {
+  it("a consumer gets the right data without an option, unless it converts one of the writer's fields in another way", async () => {
     const repeats = (field: Field) => [toCents, toEuros, prefixed].some((transform) => field[1] === transform)
     for (const { writer, consumer } of pairs) {
       const differs = (name: keyof Fields) =>

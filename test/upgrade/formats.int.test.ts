@@ -54,6 +54,10 @@ sqs.onAnyCommand().resolves({})
 afterAll(() => sqs.restore())
 const first = await releaseCode('0.1.0')
 const second = await releaseCode('0.2.0')
+const RELEASES = [
+  ['0.1.0', first],
+  ['0.2.0', second],
+] as const
 const recording = (format: number): Recording =>
   JSON.parse(readFileSync(new URL(`formats/${format}.json`, import.meta.url), 'utf8'))
 
@@ -291,7 +295,7 @@ describe("the recording of a held event's copy", () => {
     return table
   }
 
-  it.each([first, second])('is handled once if a rollback comes after it has run: %#', async (release) => {
+  it.each(RELEASES)('is handled once if a rollback to %s comes after it has run', async (_, release) => {
     const [table, handled] = [await restored(), []]
     await ledger(current, table, handled)(batchOf(rows.slice(-1)), context)
     expect(handled).toEqual([2, 3])
@@ -299,7 +303,7 @@ describe("the recording of a held event's copy", () => {
     expect(handled).toEqual([2, 3])
   })
 
-  it.each([first, second])('is ignored after a rollback, and after the next upgrade: %#', async (release) => {
+  it.each(RELEASES)('is ignored after a rollback to %s, and after the next upgrade', async (_, release) => {
     const [table, handled] = [await restored(), []]
     await ledger(release, table, handled)(batchOf(rows.slice(-1)), context)
     expect(handled).toEqual([2])
@@ -317,7 +321,7 @@ describe('the recording of a drop and a skip', () => {
     return table
   }
 
-  it('is read whole', async () => {
+  it('is read with all its fields', async () => {
     const table = await restored()
     expect(await readRecords({ documents: table.client }, { name: 'things', ...table })).toEqual({
       drops: [DROP],
@@ -325,7 +329,7 @@ describe('the recording of a drop and a skip', () => {
     })
   })
 
-  it('is no event to the commands of 0.2.0, even in a scan', async () => {
+  it('is not mistaken for an event by the commands of 0.2.0, even in a scan', async () => {
     const table = await restored()
     const folder = checkOut('0.2.0', ['lib'])
     onTestFinished(() => rmSync(folder, { recursive: true }))
@@ -337,33 +341,30 @@ describe('the recording of a drop and a skip', () => {
     expect(events).toEqual([undefined, undefined, 'Changed'])
   })
 
-  it.each([first, second])(
-    'stays as it is after a rollback, and the skip still holds: %#',
-    async (release) => {
-      const [table, handled] = [await restored(), []]
-      const { tableName, client } = table
-      const before = await items(table)
-      const store = new InboxStore(client, 'ledger', { ...table, ttlSeconds: 1 })
-      await client.send(
-        new PutCommand({
-          ...store.moveTo(positionBefore(SKIP.to), THING, undefined, NOW),
-          TableName: tableName,
-        }),
-      )
-      const event = changed(release).create({ aggregateId: 'a', aggregateVersion: 3, data: { step: 0 } })
-      await new release.Outbox({ tableName, client, source: 'things' }).transact((tx) => tx.publish(event))
-      // The relay and the sweeper only get items that have an owner.
-      const rows = (await items(table)).filter((item) => 'obShard' in item)
-      expect(await ledger(release, table, handled)(batchOf(rows), context)).toEqual(succeeded)
-      expect(handled).toEqual([3])
-      expect(await items(table)).toEqual(expect.arrayContaining(before))
-    },
-  )
+  it.each(RELEASES)('stays as it is after a rollback to %s, and the skip still holds', async (_, release) => {
+    const [table, handled] = [await restored(), []]
+    const { tableName, client } = table
+    const before = await items(table)
+    const store = new InboxStore(client, 'ledger', { ...table, ttlSeconds: 1 })
+    await client.send(
+      new PutCommand({
+        ...store.moveTo(positionBefore(SKIP.to), THING, undefined, NOW),
+        TableName: tableName,
+      }),
+    )
+    const event = changed(release).create({ aggregateId: 'a', aggregateVersion: 3, data: { step: 0 } })
+    await new release.Outbox({ tableName, client, source: 'things' }).transact((tx) => tx.publish(event))
+    // The relay and the sweeper only get items that have an owner.
+    const rows = (await items(table)).filter((item) => 'obShard' in item)
+    expect(await ledger(release, table, handled)(batchOf(rows), context)).toEqual(succeeded)
+    expect(handled).toEqual([3])
+    expect(await items(table)).toEqual(expect.arrayContaining(before))
+  })
 })
 
-it.each([first, second])(
-  'the recording of an idempotency key is ignored after a rollback, and counts after the next upgrade: %#',
-  async (release) => {
+it.each(RELEASES)(
+  'the recording of an idempotency key is ignored after a rollback to %s, and counts after the next upgrade',
+  async (_, release) => {
     const [table, Item] = [await engine.table(), recording(3).request]
     await table.client.send(new PutCommand({ TableName: table.tableName, Item }))
     expect(await request(release, table, 2)).toEqual({ step: 2 })
@@ -374,9 +375,9 @@ it.each([first, second])(
   },
 )
 
-it.each([first, second])(
-  'the recording of late tries is ignored after a rollback, and counts after the next upgrade: %#',
-  async (release) => {
+it.each(RELEASES)(
+  'the recording of late tries is ignored after a rollback to %s, and counts after the next upgrade',
+  async (_, release) => {
     const [table, { rows, tries }, handled] = [await engine.table(), recording(3), []]
     await table.client.send(new PutCommand({ TableName: table.tableName, Item: tries }))
     expect(await ledger(release, table, handled)(batchOf(rows), context)).toEqual(succeeded)
@@ -384,7 +385,7 @@ it.each([first, second])(
   },
 )
 
-describe('what the recording of format 3 says about its schemas', () => {
+describe('the schema information in a format 3 event', () => {
   const { rows, transformed = [] } = recording(3)
 
   async function handled(release: Release, definition: Parameters<Release['on']>[0], items: readonly Item[]) {
@@ -409,7 +410,7 @@ describe('what the recording of format 3 says about its schemas', () => {
     expect(await handled(current, paid(current, inEuros), transformed.slice(1))).toEqual([{ total: 5 }])
   })
 
-  it.each([first, second])('is ignored after a rollback: %#', async (release) => {
+  it.each(RELEASES)('is ignored after a rollback to %s', async (_, release) => {
     expect(await handled(release, paid(release, z.int()), transformed)).toEqual([
       { total: 500 },
       { total: 500 },

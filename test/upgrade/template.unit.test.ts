@@ -5,7 +5,7 @@ import { recordTemplate } from '../../scripts/record-release/record-template.js'
 import { recordedStack } from '../../scripts/record-release/recorded-stack.js'
 import { RELEASES, recorded } from '../support/earlier-releases.js'
 
-/** What has data, or a place in a stream. */
+/** These hold data or a stream position. */
 const STATEFUL = new Set([
   'AWS::DynamoDB::GlobalTable',
   'AWS::DynamoDB::Table',
@@ -24,20 +24,19 @@ const HARMS = new Set([
   ResourceImpact.WILL_REPLACE,
 ])
 
-/** By which a resource outlives its stack, or the one that takes its place. */
-const KEEPERS = ['DeletionPolicy', 'UpdateReplacePolicy']
+/** These keep a resource when its stack is deleted, or when it is replaced. */
+const RETENTION_POLICIES = ['DeletionPolicy', 'UpdateReplacePolicy']
 
 /**
- * What an update of a stack would take from those who have it: `<logical id>: <impact>` of each stateful resource that would be
- * removed or replaced, or is no longer kept when the stack is deleted.
+ * Returns `<logical ID>: <impact>` for each stateful resource that an update would remove, replace or stop retaining.
  */
-function upgradeHarm(before: object, after: object): string[] {
+function harmfulChanges(before: object, after: object): string[] {
   return Object.entries(fullDiff(before, after).resources.changes).flatMap(([id, change]) => {
     const { oldResourceType, changeImpact, oldValue, newValue } = change
     if (oldResourceType === undefined || !STATEFUL.has(oldResourceType)) return []
     if (change.resourceTypeChanged || HARMS.has(changeImpact)) return [`${id}: ${changeImpact}`]
-    return KEEPERS.filter((keeper) => oldValue?.[keeper] !== newValue?.[keeper]).map(
-      (keeper) => `${id}: other ${keeper}`,
+    return RETENTION_POLICIES.filter((policy) => oldValue?.[policy] !== newValue?.[policy]).map(
+      (policy) => `${id}: other ${policy}`,
     )
   })
 }
@@ -52,7 +51,7 @@ const releases = RELEASES.map((version) => ({
   version,
   template: JSON.parse(recorded(version, 'template.json')),
 }))
-/** Roles and alarms take most of the time of a comparison, and nothing is changed in them here. */
+/** Roles and alarms are left out, because they make the comparison slow and these tests don't change them. */
 const few: typeof present = {
   ...present,
   Resources: Object.fromEntries(
@@ -64,20 +63,20 @@ it('there is a release to upgrade from', () => {
   expect(releases).not.toEqual([])
 })
 
-it('what is recorded is what the constructs make', async () => {
+it('a newly recorded template is the one that the constructs synthesise', async () => {
   expect(JSON.parse(await recordTemplate())).toEqual(present)
 })
 
 describe.each(releases)('an upgrade from $version', ({ template }) => {
-  it('keeps whatever has data, and the place in the stream', () => {
-    expect(upgradeHarm(template, present)).toEqual([])
+  it('keeps every resource that holds data or a stream position', () => {
+    expect(harmfulChanges(template, present)).toEqual([])
   })
 })
 
-describe('an upgrade would be stopped by', () => {
+describe('the upgrade check reports', () => {
   it.each<[string, string, (resources: Resources) => void]>([
     [
-      'a table of another logical id',
+      'a table with a new logical ID',
       'PlainTable\\w+: WILL_ORPHAN',
       (resources) => {
         const id = idOf(resources, 'PlainTable')
@@ -86,21 +85,21 @@ describe('an upgrade would be stopped by', () => {
       },
     ],
     [
-      "a table's other key",
+      'a table with a new key',
       'PlainTable\\w+: WILL_REPLACE',
       (resources) => {
         of(resources, 'PlainTable').Properties['KeySchema'] = [{ AttributeName: 'id', KeyType: 'HASH' }]
       },
     ],
     [
-      'a table that goes with its stack',
+      'a table that is no longer retained',
       'PlainTable\\w+: other DeletionPolicy',
       (resources) => {
         of(resources, 'PlainTable').DeletionPolicy = 'Delete'
       },
     ],
     [
-      'a queue that is gone',
+      'a removed queue',
       'OrdersStandardQueue\\w+: WILL_ORPHAN',
       (resources) => {
         delete resources[idOf(resources, 'OrdersStandardQueue')]
@@ -114,14 +113,14 @@ describe('an upgrade would be stopped by', () => {
       },
     ],
     [
-      'a queue with a name',
+      'a queue that gets a name',
       'PlainDeadLetterQueue\\w+: WILL_REPLACE',
       (resources) => {
         of(resources, 'PlainDeadLetterQueue').Properties['QueueName'] = 'dead-letters'
       },
     ],
     [
-      'a mapping of another stream',
+      'a mapping that reads another stream',
       'PlainRelayMapping\\w+: WILL_REPLACE',
       (resources) => {
         of(resources, 'PlainRelayMapping').Properties['EventSourceArn'] =
@@ -129,7 +128,7 @@ describe('an upgrade would be stopped by', () => {
       },
     ],
     [
-      'a mapping that begins elsewhere',
+      'a mapping with another starting position',
       'PlainRelayMapping\\w+: WILL_REPLACE',
       (resources) => {
         of(resources, 'PlainRelayMapping').Properties['StartingPosition'] = 'LATEST'
@@ -157,33 +156,33 @@ describe('an upgrade would be stopped by', () => {
       },
     ],
   ])('%s', (_, harm, change) => {
-    expect(upgradeHarm(few, changed(change))).toContainEqual(expect.stringMatching(`^${harm}$`))
+    expect(harmfulChanges(few, changed(change))).toContainEqual(expect.stringMatching(`^${harm}$`))
   })
 })
 
-describe('an upgrade may', () => {
+describe('the upgrade check allows', () => {
   it.each<[string, (resources: Resources) => void]>([
     [
-      'bring other code',
+      'new function code',
       (resources) => {
         of(resources, 'PlainRelay').Properties['Code'] = { S3Bucket: 'assets', S3Key: 'of-another-hash.zip' }
       },
     ],
     [
-      'change what can be changed',
+      'a change that needs no replacement',
       (resources) => {
         of(resources, 'PlainRelayMapping').Properties['BatchSize'] = 50
         of(resources, 'PlainDeadLetterQueue').Properties['VisibilityTimeout'] = 60
       },
     ],
     [
-      'make something new',
+      'a new resource',
       (resources) => {
         resources['Another'] = { Type: 'AWS::SQS::Queue', Properties: {} }
       },
     ],
   ])('%s', (_, change) => {
-    expect(upgradeHarm(few, changed(change))).toEqual([])
+    expect(harmfulChanges(few, changed(change))).toEqual([])
   })
 })
 
@@ -203,7 +202,7 @@ function of(resources: Resources, prefix: string): Resources[string] {
   return found
 }
 
-/** The logical id that is the prefix and a hash. */
+/** Finds the logical ID that consists of this prefix and a hash. */
 function idOf(resources: Resources, prefix: string): string {
   return Object.keys(resources).find((id) => new RegExp(`^${prefix}[0-9A-F]{8}$`).test(id)) ?? prefix
 }

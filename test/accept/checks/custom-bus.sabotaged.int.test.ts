@@ -10,7 +10,7 @@ import { addCustomBusResources } from '../../../lib/accept/stack-custom-bus.js'
 import { simulatedAuthoriser } from '../../../local/cloud/iam/simulator/simulated-authoriser.js'
 import { AwsError, type Interceptor, jsonResponse, LocalCloud } from '../../../local/cloud/index.js'
 
-// This cloud answers the open questions the other way, and the checks have to notice.
+// This cloud does the opposite of what we assume about AWS, and the checks have to notice.
 const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string])[] = [
   ['custom-bus-policy', 'fail', 'rejected'],
   ['custom-bus-guard', 'not run', 'has no policy'],
@@ -46,8 +46,8 @@ const oddTemplates: Interceptor = ({ input }, next) => {
 
 const failedOnce = new Set<string>()
 
-/** The answer for every entry of a call, if the call is not to reach the bus. */
-function oddAnswer([first, ...rest]: readonly PutEventsRequestEntry[]): object | undefined {
+/** Returns a made-up result for every entry, or undefined to let the call reach the bus. */
+function fakeResult([first, ...rest]: readonly PutEventsRequestEntry[]): object | undefined {
   const { Source, Detail = '' } = first ?? {}
   if (Detail.length > 500_000) throw new AwsError('InvalidInputException', 'Too large.')
   if (Source === 'acceptance.Unheard' && rest.length > 0) return { ErrorCode: 'TOO_MUCH' }
@@ -61,7 +61,7 @@ function oddAnswer([first, ...rest]: readonly PutEventsRequestEntry[]): object |
 const forgetfulBus: Interceptor = async ({ operation, input }, next) => {
   if (operation !== 'PutEvents') return next()
   const entries = input['Entries'] as PutEventsRequestEntry[]
-  const answer = oddAnswer(entries)
+  const answer = fakeResult(entries)
   if (answer !== undefined) return jsonResponse({ Entries: entries.map(() => answer) })
   const Entries = entries.map((entry) => ({
     ...entry,
@@ -95,7 +95,7 @@ beforeAll(async () => {
 
 afterAll(() => cloud?.stop())
 
-it.each(OUTCOMES)('%s ends as "%s" with "%s"', (id, verdict, actual) => {
+it.each(OUTCOMES)('in a sabotaged cloud, the check %s reports "%s" and "%s"', (id, verdict, actual) => {
   expect(results.find((result) => result.id === id)).toMatchObject({
     verdict,
     actual: expect.stringContaining(actual),

@@ -118,7 +118,7 @@ beforeAll(async () => {
   }
 })
 
-it.each(OUTCOMES)('%s ends as "%s" with "%s"', (id, verdict, actual) => {
+it.each(OUTCOMES)('in a sabotaged cloud, the check %s reports "%s" and "%s"', (id, verdict, actual) => {
   expect(results.find((result) => result.id === id)).toMatchObject({
     verdict,
     actual: expect.stringContaining(actual),

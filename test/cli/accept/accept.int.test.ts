@@ -1,4 +1,4 @@
-// The path for an AWS account, with a profile that points to a local cloud, and tiny stacks.
+// These tests run the code for a real AWS account, with tiny stacks and a profile that points to a local cloud.
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -50,7 +50,7 @@ beforeAll(async () => {
   vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', file)
   vi.stubEnv('AWS_ENDPOINT_URL', cloud.endpoint)
 
-  // Somebody else's run in the same account.
+  // Another run in the same account, which must stay untouched.
   const other = 'outbox-accept-0123456789'
   await s3.send(new CreateBucketCommand({ Bucket: other }))
   await cloudFormation.send(new CreateStackCommand({ StackName: `${other}-tiny`, TemplateBody: ONE_QUEUE }))
@@ -256,7 +256,7 @@ it('names a resource that cannot be deleted, and deletes the rest', async () => 
   await cloudFormation.send(new DeleteStackCommand({ StackName: `${name}-tiny` }))
 })
 
-it('says so if the credentials have expired at the start', async () => {
+it('reports credentials that have expired before the run starts', async () => {
   cloud.faults.inject({ service: 'sts', kind: 'error', code: 'ExpiredToken', status: 403 })
   await expect(run([tiny()])).rejects.toThrow('Your credentials have expired')
 })
@@ -281,7 +281,7 @@ it('writes the report and prints the commands if the credentials expire during t
   await s3.send(new DeleteBucketCommand({ Bucket: name }))
 })
 
-it("leaves a bucket alone whose name turns out to be somebody else's", async () => {
+it('does not delete a bucket of the same name that the run did not create', async () => {
   cloud.faults.inject({ service: 's3', kind: 'error', code: 'BucketAlreadyExists', status: 409 })
   expect(await run([tiny(fillsBucket)])).toMatchObject({
     code: 1,

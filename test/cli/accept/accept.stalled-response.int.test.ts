@@ -40,7 +40,7 @@ it('the clean-up deletes its bucket although a response stalls', async () => {
   expect(requests.at(-1)).toBe('DELETE')
 })
 
-it("a check's call is tried again when its response stalls", async () => {
+it('a check retries a call whose response stalls', async () => {
   const { target } = await stallingAccount()
   const run = new CheckRun({ ...target, signal: new AbortController().signal })
   onTestFinished(() => run.close())

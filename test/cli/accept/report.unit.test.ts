@@ -68,7 +68,7 @@ it('refuses to run if npm kept a flag for itself', async () => {
   expect(error).toHaveBeenCalledWith(expect.stringContaining('npm run accept -- --local'))
 })
 
-it('writes what a service said as plain text, in both reports', async () => {
+it("escapes a service's message in both reports", async () => {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-report-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   const said = '\u001b[2J\u009b\u202e ![x](y) &lt;'

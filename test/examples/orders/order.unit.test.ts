@@ -35,10 +35,13 @@ describe('an order', () => {
   it.each([
     ['paid', payOrder(placed, 'p-1'), 'PAID', 'OrderPaid'],
     ['cancelled', cancelOrder(placed, 'changed my mind'), 'CANCELLED', 'OrderCancelled'],
-  ])('that is %s gets the next version, and so does its event', (_, { order, event }, status, eventType) => {
-    expect(order).toMatchObject({ status, version: 2 })
-    expect(event).toMatchObject({ eventType, aggregateVersion: 2 })
-  })
+  ])(
+    'gets the next version when it is %s, and so does its event',
+    (_, { order, event }, status, eventType) => {
+      expect(order).toMatchObject({ status, version: 2 })
+      expect(event).toMatchObject({ eventType, aggregateVersion: 2 })
+    },
+  )
 
   it.each<[string, () => unknown]>([
     ['paid twice', () => payOrder(paid, 'p-2')],

@@ -48,7 +48,7 @@ async function call(
     requestContext: { http: { method }, authorizer: { iam: { userId } } },
     body: typeof body === 'string' ? body : JSON.stringify(body),
   } as unknown as LambdaFunctionURLEvent)
-  if (typeof result === 'string') throw new Error('The API answers objects')
+  if (typeof result === 'string') throw new Error('Expected the API to return an object')
   return { status: result.statusCode ?? 0, body: JSON.parse(result.body ?? '') }
 }
 
@@ -57,7 +57,7 @@ const written = () => dynamodb.commandCalls(TransactWriteCommand)[0]?.args[0].in
 const error = (code: string, message: unknown = expect.any(String)): object => ({ error: { code, message } })
 
 describe('POST /orders', () => {
-  it('commits the order and its event in one transaction and answers with both', async () => {
+  it('commits the order and its event in one transaction and returns both', async () => {
     const { status, body } = await call('POST', '/orders', { ...NEW_ORDER, orderId: ORDER_ID })
     expect(status).toBe(201)
     expect(body).toEqual({
@@ -85,13 +85,13 @@ describe('POST /orders', () => {
     ])
   })
 
-  it('gives an order an id where the caller gave none', async () => {
+  it('generates an order ID if the request has none', async () => {
     const { body } = await call('POST', '/orders', NEW_ORDER)
     expect(body).toMatchObject({ order: { orderId: expect.stringMatching(/^[0-9a-f-]{36}$/) } })
   })
 })
 
-describe('with an Idempotency-Key', () => {
+describe('POST /orders with an Idempotency-Key', () => {
   const alice = { key: 'k-1', userId: 'alice' }
   beforeEach(() => {
     dynamodb.on(GetCommand).callsFake(({ Key }) => ({
@@ -99,13 +99,13 @@ describe('with an Idempotency-Key', () => {
     }))
   })
 
-  it('a repeat gets the same response, and no second order', async () => {
+  it('gives a repeated request the same response, and creates no second order', async () => {
     const first = await call('POST', '/orders', NEW_ORDER, alice)
     expect(await call('POST', '/orders', NEW_ORDER, alice)).toEqual({ status: 201, body: first.body })
     expect(dynamodb.commandCalls(TransactWriteCommand)).toHaveLength(1)
   })
 
-  it('another request with that key gets a 422', async () => {
+  it('returns 422 for a different request with the same key', async () => {
     await call('POST', '/orders', NEW_ORDER, alice)
     expect(await call('POST', '/orders', { ...NEW_ORDER, currency: 'USD' }, alice)).toEqual({
       status: 422,
@@ -113,18 +113,18 @@ describe('with an Idempotency-Key', () => {
     })
   })
 
-  it('another caller with that key gets an order of their own', async () => {
+  it('creates a separate order for another caller with the same key', async () => {
     for (const userId of ['alice', 'bob']) await call('POST', '/orders', NEW_ORDER, { ...alice, userId })
     expect(dynamodb.commandCalls(TransactWriteCommand)).toHaveLength(2)
   })
 })
 
-describe('a change', () => {
+describe('changing an order', () => {
   it.each([
     ['pay', { paymentId: 'p-1' }, 'PAID', 'OrderPaid'],
     ['cancel', { reason: 'changed my mind' }, 'CANCELLED', 'OrderCancelled'],
   ])(
-    'POST /orders/{id}/%s is saved on top of the version that was read',
+    'POST /orders/{id}/%s saves the change only if the version is still the one that was read',
     async (action, input, state, type) => {
       const { status, body } = await call('POST', `/orders/o-1/${action}`, input)
       expect(status).toBe(200)
@@ -157,7 +157,7 @@ describe('a change', () => {
     expect(dynamodb.commandCalls(TransactWriteCommand)).toHaveLength(3)
   })
 
-  it('is answered with 409 when the order does not allow it, and nothing is written', async () => {
+  it("returns 409 and writes nothing if the order's status forbids the change", async () => {
     dynamodb.on(GetCommand).resolves({ Item: { ...PLACED, status: 'PAID', version: 2 } })
     expect(await call('POST', '/orders/o-1/cancel', { reason: 'too late' })).toEqual({
       status: 409,
@@ -168,12 +168,12 @@ describe('a change', () => {
 })
 
 describe('GET /orders/{id}', () => {
-  it('answers with the order, without the keys of the table', async () => {
+  it("returns the order without the table's keys", async () => {
     const { pk, sk, ...order } = PLACED
     expect(await call('GET', '/orders/o-1')).toEqual({ status: 200, body: { order } })
   })
 
-  it('answers 404 when there is none', async () => {
+  it('returns 404 for an unknown order', async () => {
     dynamodb.on(GetCommand).resolves({})
     expect(await call('GET', '/orders/o-9')).toEqual({
       status: 404,
@@ -182,7 +182,7 @@ describe('GET /orders/{id}', () => {
   })
 })
 
-describe('a mistake of the caller', () => {
+describe('an invalid request', () => {
   it.each<[string, unknown, string, string | RegExp]>([
     ['/orders', 'no JSON', 'INVALID_JSON', 'The body must be a JSON object'],
     ['/orders', undefined, 'INVALID_JSON', 'The body must be a JSON object'],
@@ -201,7 +201,7 @@ describe('a mistake of the caller', () => {
     ['/orders', { ...NEW_ORDER, colour: 'red' }, 'INVALID_REQUEST', /colour/],
     ['/orders/o-1/pay', {}, 'INVALID_REQUEST', /^paymentId: /],
     ['/orders/o-1/cancel', { reason: '' }, 'INVALID_REQUEST', /^reason: /],
-  ])('POST %s %j is answered with 400', async (path, body, code, message) => {
+  ])('POST %s %j returns 400', async (path, body, code, message) => {
     expect(await call('POST', path, body)).toEqual({
       status: 400,
       body: error(code, typeof message === 'string' ? message : expect.stringMatching(message)),
@@ -216,7 +216,7 @@ describe('a mistake of the caller', () => {
     ['DELETE', '/orders/o-1'],
     ['GET', '/'],
     ['GET', '/orders/o-1/pay/now'],
-  ])('%s %s is answered with 404', async (method, path) => {
+  ])('%s %s returns 404', async (method, path) => {
     expect(await call(method, path, {})).toEqual({
       status: 404,
       body: error('NOT_FOUND', `There is no ${method} ${path}`),
@@ -224,7 +224,7 @@ describe('a mistake of the caller', () => {
   })
 })
 
-it('what we did wrong is logged and not told', async () => {
+it('logs an internal error, and keeps its details out of the 500 response', async () => {
   const logged = vi.spyOn(console, 'error').mockImplementation(() => {})
   const failure = new ConditionalCheckFailedException({ message: 'secret detail', $metadata: {} })
   dynamodb.on(GetCommand).rejects(failure)

@@ -9,7 +9,7 @@ const assembly = app.synth()
 const template = Template.fromStack(stack)
 
 describe('the example stack', () => {
-  it('is made for any account and Region', () => {
+  it('can be deployed to any account and Region', () => {
     expect(assembly.getStackArtifact(stack.artifactId).environment.name).toBe(
       'aws://unknown-account/unknown-region',
     )
@@ -19,7 +19,7 @@ describe('the example stack', () => {
     template.hasResourceProperties('AWS::Lambda::Url', { AuthType: 'AWS_IAM' })
   })
 
-  it('every function has its runtime stated and a log that ends', () => {
+  it('gives every function an explicit runtime, and every log a retention', () => {
     const functions = Object.values(template.findResources('AWS::Lambda::Function'))
     expect(functions).toHaveLength(10)
     for (const { Properties } of functions)
@@ -31,7 +31,7 @@ describe('the example stack', () => {
       expect(Properties.RetentionInDays).toBeGreaterThan(0)
   })
 
-  it('shipping gets the events that it knows, audit every event of orders', () => {
+  it('sends shipping two event types, and audit every order event', () => {
     const patterns = Object.values(template.findResources('AWS::Events::Rule')).map(
       ({ Properties }) => Properties.EventPattern,
     )
@@ -43,7 +43,7 @@ describe('the example stack', () => {
     )
   })
 
-  it('the inbox of shipping is in its own table, where it commits with the shipments', () => {
+  it("keeps shipping's inbox in the table of the shipments", () => {
     template.hasResourceProperties('AWS::Lambda::Function', {
       Environment: {
         Variables: Match.objectLike({
@@ -66,7 +66,7 @@ describe('the example stack', () => {
     'MailQueueUrl',
     'AuditTableName',
     'AuditQueueUrl',
-  ])('tells %s', (output) => {
+  ])('has the output %s', (output) => {
     template.hasOutput(output, {})
   })
 })

@@ -54,7 +54,7 @@ const transactions = (): unknown[][] =>
     )
 
 describe('shipping', () => {
-  it('ships what is paid, together with the record that it was told', async () => {
+  it("saves a paid order's shipment and its inbox records in one transaction", async () => {
     expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
     expect(transactions()).toEqual([
       [
@@ -66,14 +66,11 @@ describe('shipping', () => {
     ])
   })
 
-  it.each(['SHIPMENT#o-1', 'CANCELLATION#o-1'])(
-    'ships nothing for a second payment, or after a cancellation: %s is there',
-    async (pk) => {
-      dynamodb.on(GetCommand, { TableName: 'shipping', Key: { pk } }, false).resolves({ Item: { pk } })
-      expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
-      expect(transactions().flat()).not.toContain('SHIPMENT#o-1')
-    },
-  )
+  it.each(['SHIPMENT#o-1', 'CANCELLATION#o-1'])('ships nothing if the item %s already exists', async (pk) => {
+    dynamodb.on(GetCommand, { TableName: 'shipping', Key: { pk } }, false).resolves({ Item: { pk } })
+    expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
+    expect(transactions().flat()).not.toContain('SHIPMENT#o-1')
+  })
 
   it('remembers a cancellation that comes before the payment', async () => {
     await deliver(cancelled)

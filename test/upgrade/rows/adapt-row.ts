@@ -4,26 +4,26 @@ import type { RecordedRow, RecordedTable } from '../../../scripts/record-release
 const MINUTE = 60_000
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z/
 
-/** What a later release might write beside what this one knows. */
-export const OF_A_LATER_RELEASE: Readonly<Record<string, AttributeValue>> = {
+/** Attributes that this release does not know. */
+export const LATER_RELEASE_ATTRIBUTES: Readonly<Record<string, AttributeValue>> = {
   obLater: { S: 'of a later release' },
   obLaterMore: { M: { deep: { L: [{ N: '0.1' }, { BOOL: true }] } } },
 }
 
-/** How long a row has been due. An archive takes a few rows only after an hour. Milliseconds. */
+/** How long a row has been due. The archiver waits an hour before it takes a small number of rows. Milliseconds. */
 const DUE_SINCE: Readonly<Partial<Record<RecordedRow['state'], number>>> = {
   scheduled: MINUTE,
   handedOver: MINUTE,
   claimed: MINUTE,
   backingOff: MINUTE,
   redriven: MINUTE,
-  // For a minute whoever made it dead may still be telling.
+  // The sweeper waits a minute, because the worker that marked the row DEAD may still send the notice.
   noticeOwed: 2 * MINUTE,
   archivable: 120 * MINUTE,
 }
 
-/** A row, its notices and its line as they would be if all had happened so much later that the row is due now. */
-export function rowNow(
+/** Shifts the times in a row, its notices and its archive line, so that the row is due now. */
+export function makeDueNow(
   row: RecordedRow,
   { tableName: recordedTable, ttlAttribute }: RecordedTable,
   { now, tableName }: { readonly now: number; readonly tableName: string },
@@ -36,7 +36,7 @@ export function rowNow(
   const item = Object.fromEntries(
     Object.entries(row.item).map(([name, value]): [string, AttributeValue] => {
       if (name === ttlAttribute) return [name, { N: String(Number(value.N) + Math.ceil(delta / 1000)) }]
-      // The bytes of the event are what nobody may change; ids and errors hold no time.
+      // The event's bytes must not change, and IDs and errors contain no time.
       return [name, value.S === undefined || name === 'obDetail' ? value : { S: later(value.S) }]
     }),
   )
@@ -51,11 +51,11 @@ export function rowNow(
   }
 }
 
-/** The same row of another event, written by a later release. */
+/** Returns a copy with another event ID and with unknown attributes. */
 export function rowOfLaterRelease(row: RecordedRow): RecordedRow {
   const eventId = `${row.eventId.slice(0, -4)}ffff`
   const renamed: RecordedRow = JSON.parse(JSON.stringify(row).replaceAll(row.eventId, eventId))
-  return { ...renamed, item: { ...renamed.item, ...OF_A_LATER_RELEASE } }
+  return { ...renamed, item: { ...renamed.item, ...LATER_RELEASE_ATTRIBUTES } }
 }
 
 export function text(item: RecordedRow['item'], name: string): string {

@@ -3,7 +3,7 @@ import { recordRows } from '../../../scripts/record-release/record-rows.js'
 import type { RecordedRows } from '../../../scripts/record-release/recorded-rows.js'
 import { recordedReleases } from '../../support/earlier-releases.js'
 
-/** What a row, its notices and its line consist of, whatever the ids and times in them are. */
+/** Returns the attribute names of the rows, notices and archive lines, without their IDs and times. */
 function layoutOf({ region, source, tables }: RecordedRows): unknown {
   return {
     region,

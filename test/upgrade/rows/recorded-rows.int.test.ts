@@ -14,29 +14,29 @@ import { archivedObjects } from '../../support/archive/objects.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { receiveBodies } from '../../support/cloud/queues.js'
 import { recordedReleases } from '../../support/earlier-releases.js'
-import { OF_A_LATER_RELEASE, rowNow, rowOfLaterRelease, text } from './adapt-row.js'
-import { type UpgradedOutbox, upgradeCloud } from './set-up.js'
+import { LATER_RELEASE_ATTRIBUTES, makeDueNow, rowOfLaterRelease, text } from './adapt-row.js'
+import { setUpOutboxes, type UpgradedOutbox } from './set-up.js'
 
 vi.setConfig({ testTimeout: 120_000 })
 
-/** A row in the table of a running outbox. */
-interface Placed extends RecordedRow {
+/** A recorded row that was put into the table of a running outbox. */
+interface StoredRecording extends RecordedRow {
   readonly outbox: UpgradedOutbox
   readonly key: RecordedRow['item']
   readonly isOfLaterRelease: boolean
 }
 
 const releases = recordedReleases()
-const { cloud, folder, client, queues, s3, outboxOf } = await upgradeCloud()
+const { cloud, folder, client, queues, s3, outboxOf } = await setUpOutboxes()
 const unregister = await registerRunningCloud(folder, cloud)
 
-/** All rows of all releases, each once as it is and once as a later release might have written it. */
-const placed: readonly Placed[] = releases.flatMap(({ tables }) =>
+/** Every recorded row twice: as it was recorded, and with attributes that a later release might add. */
+const placed: readonly StoredRecording[] = releases.flatMap(({ tables }) =>
   tables.flatMap((table) => {
     const outbox = outboxOf(table.keys)
     const keyNames = Object.values(table.keys)
     return table.rows
-      .map((row) => rowNow(row, table, { now: cloud.clock.now(), tableName: outbox.tableName }))
+      .map((row) => makeDueNow(row, table, { now: cloud.clock.now(), tableName: outbox.tableName }))
       .flatMap((row) => [
         { ...row, isOfLaterRelease: false },
         { ...rowOfLaterRelease(row), isOfLaterRelease: true },
@@ -51,18 +51,18 @@ const placed: readonly Placed[] = releases.flatMap(({ tables }) =>
 
 const outboxes = new Set(placed.map(({ outbox }) => outbox))
 
-const inState = (...states: readonly RowState[]): readonly Placed[] =>
+const inState = (...states: readonly RowState[]): readonly StoredRecording[] =>
   placed.filter(({ state }) => states.includes(state))
 
-async function itemOf({ outbox, key }: Placed): Promise<RecordedRow['item'] | undefined> {
+async function itemOf({ outbox, key }: StoredRecording): Promise<RecordedRow['item'] | undefined> {
   const { Item } = await client.send(
     new GetItemCommand({ TableName: outbox.tableName, Key: key, ConsistentRead: true }),
   )
   return Item
 }
 
-/** The details that the buses accepted of an event. */
-function acceptedOf({ eventId }: Placed): readonly string[] {
+/** The event's detail, once for each time that a bus accepted it. */
+function acceptedDetails({ eventId }: StoredRecording): readonly string[] {
   return cloud.events().flatMap(({ detailText }) => (detailText.includes(eventId) ? [detailText] : []))
 }
 
@@ -71,7 +71,7 @@ async function sweep(): Promise<void> {
     expect(await cloud.invoke(sweeper, {})).toMatchObject({ kind: 'success' })
 }
 
-/** A receive gives ten messages at most, and leaves them invisible. */
+/** Receives until the queue is empty, because one call returns at most ten messages. */
 async function allBodies(queueUrl: string): Promise<readonly string[]> {
   const bodies: string[] = []
   for (let part = await receiveBodies({ queues }, queueUrl); part.length > 0; ) {
@@ -81,15 +81,15 @@ async function allBodies(queueUrl: string): Promise<readonly string[]> {
   return bodies
 }
 
-/** Each arrived once, byte for byte, and is marked; what a later release wrote beside is still there. */
-async function expectDelivered(rows: readonly Placed[]): Promise<void> {
+/** Checks that each event arrived once and unchanged, and that its row is PUBLISHED and has kept unknown attributes. */
+async function expectDelivered(rows: readonly StoredRecording[]): Promise<void> {
   expect(rows.length).toBeGreaterThan(0)
   const items = await Promise.all(rows.map(itemOf))
   for (const [index, row] of rows.entries()) {
     const { state, form, item, isOfLaterRelease } = row
-    expect(acceptedOf(row), `${state} ${form}`).toEqual([text(item, 'obDetail')])
+    expect(acceptedDetails(row), `${state} ${form}`).toEqual([text(item, 'obDetail')])
     expect(items[index]).toMatchObject({
-      ...(isOfLaterRelease ? OF_A_LATER_RELEASE : {}),
+      ...(isOfLaterRelease ? LATER_RELEASE_ATTRIBUTES : {}),
       ...row.key,
       obStatus: { S: 'PUBLISHED' },
       obDetail: item['obDetail'],
@@ -98,7 +98,7 @@ async function expectDelivered(rows: readonly Placed[]): Promise<void> {
   }
 }
 
-it('every release has rows of all states and both forms', () => {
+it("every release's recording has a row for every state and form", () => {
   expect(releases.map(({ version }) => version)).toEqual(expect.arrayContaining(['0.1.0', '0.2.0']))
   for (const { tables, region } of releases) {
     expect(region).toBe(cloud.region)
@@ -109,8 +109,8 @@ it('every release has rows of all states and both forms', () => {
   }
 })
 
-describe('rows that an earlier release left, and a later one', () => {
-  it('are relayed or swept, each once', async () => {
+describe('rows from an earlier or a later release', () => {
+  it('are delivered exactly once by the relay or the sweeper', async () => {
     await Promise.all(
       placed.map(({ outbox, item }) =>
         client.send(new PutItemCommand({ TableName: outbox.tableName, Item: item })),
@@ -122,7 +122,7 @@ describe('rows that an earlier release left, and a later one', () => {
     await expectDelivered(inState('fresh', 'scheduled', 'handedOver', 'claimed', 'backingOff', 'redriven'))
   })
 
-  it('have their owed notices sent, once', async () => {
+  it('get their missing dead-letter notice exactly once', async () => {
     for (const outbox of outboxes) {
       const owed = inState('noticeOwed').filter((row) => row.outbox === outbox)
       const bodies = (await allBodies(outbox.deadLetterQueueUrl)).map((body) => JSON.parse(body))
@@ -138,16 +138,16 @@ describe('rows that an earlier release left, and a later one', () => {
           ...row.item,
           obShard: { S: text(row.item, 'obShard').replace('N#', 'D#') },
         })
-        expect(acceptedOf(row)).toEqual([])
+        expect(acceptedDetails(row)).toEqual([])
       }
     }
   })
 
-  it('stay as they are when they are published, and go to the archive or expire when they wait for it', async () => {
+  it('are left alone once published, or are archived or expired if they wait for the archive', async () => {
     for (const row of inState('published')) expect(await itemOf(row)).toEqual(row.item)
     const lines: string[] = []
     for (const row of inState('archivable')) {
-      expect(acceptedOf(row)).toEqual([])
+      expect(acceptedDetails(row)).toEqual([])
       const { obShard: _, ...kept } = row.item
       if (row.outbox.bucket === undefined)
         expect(await itemOf(row)).toEqual({ ...kept, expiresAt: { N: expect.any(String) } })
@@ -166,11 +166,12 @@ describe('rows that an earlier release left, and a later one', () => {
       expect(isInvalidLine(readArchivedEvent(Buffer.from(archivedLine.trimEnd())))).toBe(false)
   })
 
-  it('are redriven, each once, by the notices that their release sent, or by the command', async () => {
-    const isByCommand = ({ form, outbox: { bucket } }: Placed) => form === 'full' && bucket === undefined
+  it("are redriven exactly once, by their release's notices or by the command", async () => {
+    const isByCommand = ({ form, outbox: { bucket } }: StoredRecording) =>
+      form === 'full' && bucket === undefined
     const byCommand = inState('dead').filter(isByCommand)
     const byNotice = inState('dead').filter((row) => !isByCommand(row))
-    // That of an earlier death, too, and those of events that were redriven before: they must do nothing.
+    // This includes outdated notices, and those of events that were already redriven. They must have no effect.
     for (const { outbox, notices } of [...byNotice, ...inState('redriven')])
       for (const MessageBody of notices)
         await queues.send(new SendMessageCommand({ QueueUrl: outbox.redriveQueueUrl, MessageBody }))
@@ -187,7 +188,7 @@ describe('rows that an earlier release left, and a later one', () => {
     for (const row of inState('dead')) expect(await itemOf(row)).toMatchObject(history)
   })
 
-  it('were never met with a complaint', async () => {
+  it('are never counted as unreadable, refused or failed', async () => {
     await unregister()
     for (const name of [METRIC.unreadable, METRIC.redriveRefused, METRIC.redriveFailed, METRIC.rejected])
       expect(await cloud.metrics({ name }), name).toEqual([])

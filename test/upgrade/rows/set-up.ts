@@ -19,11 +19,11 @@ export interface UpgradedOutbox {
   readonly sweeper: string
   readonly deadLetterQueueUrl: string
   readonly redriveQueueUrl: string
-  /** Absent: published rows expire. */
+  /** Without it, published rows expire. */
   readonly bucket?: string
 }
 
-export interface UpgradeCloud {
+export interface OutboxesSetup {
   readonly cloud: LocalCloud
   readonly folder: string
   readonly client: DynamoDBClient
@@ -32,12 +32,12 @@ export interface UpgradeCloud {
   readonly outboxOf: (keys: KeyNames) => UpgradedOutbox
 }
 
-/** Outboxes of the present code, one for each layout of tables; the one without a sort key has an archive. */
-export async function upgradeCloud(): Promise<UpgradeCloud> {
+/** Starts one of today's outboxes for each table layout. The one without a sort key has an archive. */
+export async function setUpOutboxes(): Promise<OutboxesSetup> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-upgrade-'))
   const app = new App({ outdir: folder, context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
-  // The tests sweep.
+  // The tests invoke the sweeper themselves.
   const sweeper = { interval: Duration.hours(1) }
   const sorted = new TransactionalOutbox(stack, 'Sorted', { source: 'shop', sweeper })
   const unsorted = new TransactionalOutbox(stack, 'Unsorted', {
