@@ -22,7 +22,7 @@ import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 const BODY = '{ "detail": { "name": "Zoë 😀" } }\n'
 
 /** `Mail` has a standard queue and a limit of 70 days. `Ledger` has a FIFO queue. Their handlers crash. */
-async function start() {
+async function setUp() {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-keeper-'))
   onTestFinished(() => rm(folder, { recursive: true }))
   await writeFile(join(folder, 'index.mjs'), "export const handler = () => { throw new Error('no') }")
@@ -82,10 +82,10 @@ async function start() {
   return { cloud, sqs, kept, queued }
 }
 
-it("dead letters are unchanged after 60 days, despite a crash of the keeper, and go at the user's limit", async () => {
-  const { cloud, sqs, kept, queued } = await start()
+it('keeps dead letters unchanged for 60 days despite a crash, and deletes them after keepDeadLettersFor', async () => {
+  const { cloud, sqs, kept, queued } = await setUp()
   await sqs.send(new SendMessageCommand({ QueueUrl: cloud.physicalId('Shop/Mail/Queue'), MessageBody: BODY }))
-  // More than the ten that SQS shows of a group.
+  // SQS returns at most ten messages of a group at a time.
   const bodies = Array.from({ length: 23 }, (_, place) => `${BODY}${place}`)
   for (const [place, MessageBody] of bodies.entries())
     await sqs.send(
@@ -127,8 +127,8 @@ it("dead letters are unchanged after 60 days, despite a crash of the keeper, and
   expect([(await kept('Mail')).length, (await kept('Ledger')).length]).toEqual([0, 23])
 })
 
-it('a run misses old letters that another reader hides, and they expire only if no later run succeeds', async () => {
-  const { cloud, sqs, kept, queued } = await start()
+it('misses old letters that another reader hides, and loses them only if no later run succeeds', async () => {
+  const { cloud, sqs, kept, queued } = await setUp()
   const consumers = ['Mail', 'Ledger']
   const queueOf = (consumer: string) => ({ QueueUrl: cloud.physicalId(`Shop/${consumer}/DeadLetterQueue`) })
   const fifo = { MessageGroupId: 'o-1', MessageDeduplicationId: '1' }

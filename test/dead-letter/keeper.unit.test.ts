@@ -18,7 +18,7 @@ interface Entry {
 }
 
 /** A queue and a bucket in memory. `failAt` makes one call fail, before or after it takes effect. */
-function world(letters: readonly Letter[], { fifo = false, failAt = -1, after = false, refuses = '' } = {}) {
+function setUp(letters: readonly Letter[], { fifo = false, failAt = -1, after = false, refuses = '' } = {}) {
   const queue = new Map(letters.map((letter) => [letter.id, letter]))
   const hidden = new Set<string>()
   const bucket = new Map<string, KeptLetter>()
@@ -81,26 +81,26 @@ const many = (count: number, name: string, days: number, group?: string): Letter
   Array.from({ length: count }, (_, place) => ({ id: `${name}${place}`, days, group }))
 const ids = (letters: readonly Letter[]) => letters.map(({ id }) => id)
 
-it('moves the old letters from behind the young ones, and puts those back', async () => {
+it('moves old letters that are behind young ones, and leaves the young ones in the queue', async () => {
   const [young, old] = [many(25, 'young', 6.9), many(3, 'old', 7.1)]
-  const { run, queued, kept, hidden, telemetry } = world([...young, ...old])
+  const { run, queued, kept, hidden, telemetry } = setUp([...young, ...old])
   await run()
   expect([queued(), kept(), hidden.size]).toEqual([ids(young), ids(old), 0])
   expect(telemetry.counts).toEqual({ DeadLettersKept: 3 })
 })
 
-it('moves young letters too, once it has read past too many', async () => {
-  const { run, queued, kept } = world(many(MAX_LEFT_IN_QUEUE + 20, 'young', 1))
+it('also moves young letters once it has skipped too many', async () => {
+  const { run, queued, kept } = setUp(many(MAX_LEFT_IN_QUEUE + 20, 'young', 1))
   await run()
   expect([queued().length, kept().length]).toEqual([MAX_LEFT_IN_QUEUE, 20])
 })
 
-describe('a message group', () => {
+describe('Keeper, with message groups', () => {
   const mixed = [...many(1, 'first', 9, 'a'), ...many(1, 'young', 1, 'a'), ...many(1, 'last', 9, 'a')]
 
-  it('of a FIFO queue moves in order, up to its first young letter', async () => {
+  it('moves a FIFO group in order, up to its first young letter', async () => {
     const other = many(25, 'other', 9, 'b')
-    const { run, queued, kept } = world([...mixed, ...other], { fifo: true })
+    const { run, queued, kept } = setUp([...mixed, ...other], { fifo: true })
     await run()
     expect([queued(), kept()]).toEqual([
       ['young0', 'last0'],
@@ -108,8 +108,8 @@ describe('a message group', () => {
     ])
   })
 
-  it('of a standard queue does not hold back an old letter, which would expire', async () => {
-    const { run, queued } = world(mixed)
+  it('ignores groups in a standard queue, so that an old letter does not expire behind a young one', async () => {
+    const { run, queued } = setUp(mixed)
     await run()
     expect(queued()).toEqual(['young0'])
   })
@@ -117,11 +117,11 @@ describe('a message group', () => {
 
 it.each([false, true])('loses nothing when any one call fails (took effect: %s)', async (after) => {
   const letters = [...many(12, 'old', 8), ...many(2, 'young', 1)]
-  const whole = world(letters)
+  const whole = setUp(letters)
   await whole.run()
   expect(whole.calls()).toBeGreaterThan(15)
   for (let failAt = 0; failAt < whole.calls(); failAt++) {
-    const { run, queued, kept, hidden } = world(letters, { failAt, after })
+    const { run, queued, kept, hidden } = setUp(letters, { failAt, after })
     await expect(run()).rejects.toThrow('interrupted')
     expect(new Set([...queued(), ...kept()]).size).toBe(letters.length)
     hidden.clear()
@@ -130,14 +130,14 @@ it.each([false, true])('loses nothing when any one call fails (took effect: %s)'
   }
 })
 
-it('fails if SQS keeps a letter that has moved, and still reports the bucket', async () => {
-  const { run, telemetry } = world(many(2, 'old', 8), { refuses: 'old1' })
+it('fails if SQS does not delete a moved letter, but still emits its metric', async () => {
+  const { run, telemetry } = setUp(many(2, 'old', 8), { refuses: 'old1' })
   await expect(run()).rejects.toThrow('SQS did not delete a dead letter that is now in the bucket: Refused')
   expect(telemetry.counts).toEqual({ DeadLettersKept: 2 })
 })
 
 it('fails if time runs out before the end of the queue', async () => {
-  const { run, kept } = world(many(30, 'old', 8))
+  const { run, kept } = setUp(many(30, 'old', 8))
   await expect(run(() => (kept().length < 10 ? 300_000 : 60_000))).rejects.toThrow('ran out of time')
   expect(kept()).toHaveLength(10)
 })

@@ -14,7 +14,7 @@ const recorded: { key: string; content: string } = JSON.parse(
   readFileSync(new URL('kept-letter.format-1.json', import.meta.url), 'utf8'),
 )
 
-it('reads a recorded object whole', () => {
+it('reads every field of a recorded format 1 object', () => {
   const { format, ...fields } = JSON.parse(recorded.content)
   expect(format).toBe(1)
   expect(parseKeptText(recorded.content)).toEqual(fields)
@@ -44,13 +44,13 @@ it('keeps any body, and attributes of every type', () => {
 })
 
 it.each([{ format: 2 }, { body: undefined }, { attributes: { reason: 'text' } }])(
-  'does not guess at %o',
+  'refuses to parse an object with %o',
   (change) => {
     expect(parseKeptText(JSON.stringify({ ...JSON.parse(recorded.content), ...change }))).toBeUndefined()
   },
 )
 
-it("deletes expired letters across pages, leaves other people's objects, and fails if S3 keeps one", async () => {
+it('DeadLetterBucket deletes expired letters across pages, keeps other objects, and fails if S3 reports an error', async () => {
   const key = (day: number) => keptKey({ messageId: 'm', sentAt: `2026-03-0${day}T00:00:00.000Z` })
   const pages = [[key(1), 'dead-letters/notes.txt'], [key(2), key(4)], [key(5)]]
   const deleted: string[] = []

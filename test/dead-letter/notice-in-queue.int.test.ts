@@ -5,8 +5,8 @@ import { notice } from '../../lib/dead-letter/notice.js'
 import { DeadLetterQueue } from '../../lib/dead-letter/send-notices.js'
 import { makeDeath } from '../support/delivery/dead-letters.js'
 
-// The emulator refuses the characters and the sizes that SQS refuses, and, unlike SQS, those beyond U+FFFF: they
-// are in the unit test of the notice.
+// The emulator rejects the same characters and sizes as SQS. It also rejects characters beyond U+FFFF, so those are
+// covered in notice.unit.test.ts.
 let server: FauxqsServer
 let client: SQSClient
 let queueUrl: string
@@ -26,7 +26,7 @@ afterAll(async () => {
   await server.stop()
 })
 
-async function received(item: Readonly<Record<string, unknown>>, errorCode?: string) {
+async function sendAndReceive(item: Readonly<Record<string, unknown>>, errorCode?: string) {
   const death = makeDeath(item, errorCode === undefined ? {} : { errorCode })
   await new DeadLetterQueue({ client, queueUrl }).send(notice(death, { tableName: 'shop-table' }))
   const { Messages } = await client.send(
@@ -43,20 +43,20 @@ async function received(item: Readonly<Record<string, unknown>>, errorCode?: str
 }
 
 it.each([
-  ['usual', 'plain'],
+  ['plain text', 'plain'],
   ['U+FFFE and U+FFFF', 'a\ufffe\uffffb'],
   ['control characters', 'a\u0000\u0001\u0008\u001f\u007f\u009fb'],
   ['lone surrogates', 'a\ud800b\udfffc'],
-])('a notice with %s arrives whole', async (_, data) => {
-  const { body } = await received({ obDetail: JSON.stringify({ data }) })
+])('a notice with %s arrives in the queue unchanged', async (_, data) => {
+  const { body } = await sendAndReceive({ obDetail: JSON.stringify({ data }) })
   expect(body.event['detail']).toEqual({ data })
-  // As text, in a detail that is no JSON.
+  // A detail that is not JSON is carried as text.
   const text = `${data} {`
-  expect((await received({ obDetail: text })).body.event['detail']).toBe(text)
+  expect((await sendAndReceive({ obDetail: text })).body.event['detail']).toBe(text)
 })
 
-it('its attributes arrive, with what SQS refuses replaced, cut, or left out when empty', async () => {
-  const { attributes } = await received({ obType: `T\u0000\ufffe\ud800${'é'.repeat(300)}` }, '')
+it('message attributes that SQS would reject are cleaned, shortened or left out', async () => {
+  const { attributes } = await sendAndReceive({ obType: `T\u0000\ufffe\ud800${'é'.repeat(300)}` }, '')
   expect(attributes).toEqual({
     eventId: 'e1',
     eventType: `T???${'é'.repeat(252)}`,
@@ -68,10 +68,10 @@ it('its attributes arrive, with what SQS refuses replaced, cut, or left out when
 
 it.each([
   ['the largest event that fits', JSON.stringify({ data: 'x'.repeat(390_000) }), true],
-  ['escaped to just below the limit', '\u0001'.repeat(166_000), true],
-  ['escaped to over the limit', '\u0001'.repeat(390_000), false],
-])('%s arrives', async (_, obDetail, whole) => {
-  const { body } = await received({ obDetail, obType: '€'.repeat(300) })
+  ['a detail that escapes to just below the limit', '\u0001'.repeat(166_000), true],
+  ['a detail that escapes to more than the limit', '\u0001'.repeat(390_000), false],
+])('a notice arrives for %s', async (_, obDetail, whole) => {
+  const { body } = await sendAndReceive({ obDetail, obType: '€'.repeat(300) })
   expect('detail' in body.event).toBe(whole)
   expect('detailOmitted' in body.event).toBe(!whole)
 })

@@ -6,14 +6,15 @@ import { makeDeath } from '../support/delivery/dead-letters.js'
 const TABLE = { tableName: 'shop-table' }
 const MIB = 1024 * 1024
 
-// What SQS takes: https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
+// The characters that SQS accepts:
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SendMessage.html
 const ALLOWED = /^[\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]*$/u
 
 const bodyOf = (item: Readonly<Record<string, unknown>>): string => notice(makeDeath(item), TABLE).body
 const detailOfSize = (bytes: number): string => JSON.stringify({ data: 'x'.repeat(bytes - 11) })
 
-describe('the notice of a dead letter', () => {
-  it('tells everything about the event and where its row is', () => {
+describe('a dead-letter notice', () => {
+  it('contains the event, its failure and the key of its row', () => {
     const { body } = notice(makeDeath(), TABLE)
     expect(JSON.parse(body)).toEqual({
       notice: 'outbox-dead-letter',
@@ -35,7 +36,7 @@ describe('the notice of a dead letter', () => {
     })
   })
 
-  it('has what the list of messages in the console shows as attributes', () => {
+  it('has message attributes that identify the event in the SQS console', () => {
     expect(notice(makeDeath(), TABLE).attributes).toEqual({
       eventId: 'e1',
       eventType: 'ThingHappened',
@@ -46,7 +47,7 @@ describe('the notice of a dead letter', () => {
     })
   })
 
-  it('is written for people while it is below 256 KiB', () => {
+  it('is indented while it is below 256 KiB', () => {
     expect(bodyOf({})).toMatch('{\n  "notice": "outbox-dead-letter",\n')
     expect(bodyOf({ obDetail: detailOfSize(256 * 1024 - 2_000) })).toMatch('\n')
     const long = bodyOf({ obDetail: detailOfSize(256 * 1024) })
@@ -54,18 +55,18 @@ describe('the notice of a dead letter', () => {
     expect(JSON.parse(long)).toMatchObject({ event: { detail: { data: expect.stringMatching(/^x+$/) } } })
   })
 
-  it('has the detail as the text that it is when that is no JSON', () => {
+  it('contains the detail as text if it is not JSON', () => {
     expect(JSON.parse(bodyOf({ obDetail: 'this is {no JSON' }))).toMatchObject({
       event: { detail: 'this is {no JSON' },
     })
   })
 
-  it.each([undefined, null, 5])('says what it knows of a row without a usable detail: %j', (obDetail) => {
+  it.each([undefined, null, 5])('still identifies the event if the detail is %j', (obDetail) => {
     expect(JSON.parse(bodyOf({ obDetail, obType: obDetail }))).toMatchObject({ event: { eventId: 'e1' } })
   })
 
-  it('leaves the detail out above 1,000,000 bytes, says so and says where it is', () => {
-    // Every character is escaped to six: as text of 400 KB, a body of 2.4 MB.
+  it('leaves out a detail above 1,000,000 bytes, and says where to find it', () => {
+    // Each character is escaped to six, so this text would make a body of about 2.3 MB.
     const body = bodyOf({ obDetail: '\u0001'.repeat(390_000) })
     const { event } = JSON.parse(body) as { event: Record<string, string> }
     expect(event['detail']).toBeUndefined()
@@ -73,15 +74,15 @@ describe('the notice of a dead letter', () => {
     expect(event).toMatchObject({ eventId: 'e1', source: 'shop', detailType: 'ThingHappened' })
   })
 
-  it('writes a value that is nested too deep to be written out as text, not as a crash', () => {
+  it('contains a deeply nested detail as text instead of crashing', () => {
     const deep = `{"a":${'['.repeat(150_000)}${']'.repeat(150_000)}}`
     expect(JSON.parse(bodyOf({ obDetail: deep }))).toMatchObject({ event: { detail: deep } })
-    // A shallower one would be indented to a hundred times its size.
+    // This one is shallower, but indenting it would make it hundreds of times larger.
     const wide = `{"a":${'['.repeat(900)}${'1,'.repeat(50_000)}1${']'.repeat(900)}}`
     expect(JSON.parse(bodyOf({ obDetail: wide }))).toMatchObject({ event: { detail: wide } })
   })
 
-  it('never is over the 1 MiB of a message, and holds only what SQS takes, whatever the row holds', () => {
+  it('stays below 1 MiB and contains only characters that SQS accepts, for any row', () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary', maxLength: 50 }),
       fc.constantFrom('\u0000', '\u0001', '\ufffe', '\uffff', '\ud800', '\u{10ffff}', '"', '\\', 'é'),
@@ -122,7 +123,7 @@ describe('the notice of a dead letter', () => {
   })
 })
 
-describe('the depth of a JSON text', () => {
+describe('jsonDepth', () => {
   it.each([
     ['1', 0],
     ['{}', 1],
@@ -130,11 +131,11 @@ describe('the depth of a JSON text', () => {
     ['{"a":"[[[{\\"[["}', 1],
     ['["\\\\",[]]', 2],
     ['no JSON "', 0],
-  ])('%s', (text, depth) => {
+  ])('measures %s as %i', (text, depth) => {
     expect(jsonDepth(text)).toBe(depth)
   })
 
-  it('is that of the value', () => {
+  it('matches the depth of any parsed value', () => {
     const depthOf = (value: unknown): number =>
       typeof value === 'object' && value !== null ? 1 + Math.max(0, ...Object.values(value).map(depthOf)) : 0
     fc.assert(fc.property(fc.jsonValue(), (value) => jsonDepth(JSON.stringify(value)) === depthOf(value)))

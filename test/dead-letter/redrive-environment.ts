@@ -1,6 +1,6 @@
 import { ENVIRONMENT } from '../../lib/environment.js'
 
-/** What the construct gives the redrive function. */
+/** The environment variables that the construct sets on the redrive function. */
 export const REDRIVE_VARIABLES: Readonly<Record<string, string>> = {
   [ENVIRONMENT.name]: 'shop-outbox',
   [ENVIRONMENT.tableName]: 'shop-table',

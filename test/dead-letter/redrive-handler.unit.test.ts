@@ -1,50 +1,23 @@
 import { BatchGetItemCommand, DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb'
 import { marshall } from '@aws-sdk/util-dynamodb'
-import type { Context } from 'aws-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
+import { lambdaContext, setUpFunction } from '../lambdas/set-up.js'
 import { deadItem, noticeOf, sqsEvent } from '../support/delivery/dead-letters.js'
 import { found, makeRow, outboxItem } from '../support/delivery/rows.js'
 import { REDRIVE_VARIABLES } from './redrive-environment.js'
 
 const SECRET = 'SECRET-PAYLOAD-4711'
-const OUTPUT: string[] = []
+const { output, lines } = setUpFunction(REDRIVE_VARIABLES)
 const dynamodb = mockClient(DynamoDBClient)
 
 beforeEach(() => {
-  for (const [name, value] of Object.entries(REDRIVE_VARIABLES)) vi.stubEnv(name, value)
   dynamodb.reset()
-  vi.resetModules()
-  vi.useFakeTimers({ toFake: ['Date'] })
-  OUTPUT.length = 0
-  for (const stream of [process.stdout, process.stderr])
-    vi.spyOn(stream, 'write').mockImplementation((chunk) => {
-      OUTPUT.push(String(chunk))
-      return true
-    })
 })
 
-afterEach(() => {
-  vi.restoreAllMocks()
-  vi.useRealTimers()
-  vi.unstubAllEnvs()
-})
-
-const context = {
-  functionName: 'redrive',
-  awsRequestId: 'request-1',
-  invokedFunctionArn: 'arn:aws:lambda:eu-west-1:111122223333:function:redrive',
-  memoryLimitInMB: '512',
-  // Enough to begin, too little to repeat anything.
-  getRemainingTimeInMillis: () => 5_020,
-} as Context
-
-const lines = (): Record<string, unknown>[] =>
-  OUTPUT.join('')
-    .split('\n')
-    .filter((line) => line.startsWith('{'))
-    .map((line) => JSON.parse(line) as Record<string, unknown>)
+// There is time to start, but none for retries, which would really sleep.
+const context = lambdaContext('redrive', 5_020)
 
 const row = makeRow({ aggregateId: 'a', id: 'e1', item: { obDetail: JSON.stringify({ data: SECRET }) } })
 
@@ -57,7 +30,7 @@ async function handle(bodies: readonly string[]) {
   return handler(sqsEvent(bodies), context)
 }
 
-describe('the redrive’s function', () => {
+describe('the redrive function', () => {
   it('reads the row consistently, redrives it, and writes its metrics in the embedded format', async () => {
     dynamodb.on(UpdateItemCommand).resolves({})
     expect(await handle([noticeOf(row)])).toEqual({ batchItemFailures: [] })
@@ -76,7 +49,7 @@ describe('the redrive’s function', () => {
     })
   })
 
-  it('writes no payload, whatever is wrong', async () => {
+  it('never logs the payload, even for invalid messages and failed writes', async () => {
     vi.stubEnv('POWERTOOLS_LOGGER_LOG_EVENT', 'true')
     vi.stubEnv('POWERTOOLS_LOG_LEVEL', 'DEBUG')
     dynamodb.on(UpdateItemCommand).rejects(new Error(`refused: ${SECRET}`))
@@ -84,11 +57,11 @@ describe('the redrive’s function', () => {
     const { batchItemFailures } = await handle(bodies)
     expect(batchItemFailures).toHaveLength(bodies.length)
     expect(lines().filter(({ level }) => level === 'ERROR')).toHaveLength(bodies.length)
-    expect(OUTPUT.join('')).not.toMatch(SECRET)
+    expect(output()).not.toMatch(SECRET)
   })
 
   it.each(['OUTBOX_NAME', 'OUTBOX_TABLE_NAME', 'OUTBOX_TTL_ATTRIBUTE'])(
-    'does not start without %s, and says so',
+    'fails at start-up if %s is missing',
     async (name) => {
       vi.stubEnv(name, undefined)
       await expect(import('../../lambdas/redrive.js')).rejects.toMatchObject({

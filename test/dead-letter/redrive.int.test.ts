@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { notice } from '../../lib/dead-letter/notice.js'
 import { Redrive } from '../../lib/dead-letter/redrive.js'
 import { readRow } from '../../lib/delivery/pending-row.js'
-import { OWNER_INDEX } from '../../lib/store/layout.js'
+import { OWNER, OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { keyAttributes, type RowKey, rowKey } from '../../lib/store/row.js'
 import { DIED_AT, deadItem, makeDeath, sqsEvent } from '../support/delivery/dead-letters.js'
@@ -12,9 +12,9 @@ import { outboxItem } from '../support/delivery/rows.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { FakeClock } from '../support/fake-clock.js'
 
-// AWS behaviour relied on: a PartiQL UPDATE whose WHERE does not hold, or that finds no item, changes nothing.
+// The tests rely on this behaviour of AWS: an update whose condition fails, or that finds no item, changes nothing.
 const engine = useDynamoDbEngine()
-const NONE = { batchItemFailures: [] }
+const NO_FAILURES = { batchItemFailures: [] }
 
 async function deadRow(table: EngineTable, id: string): Promise<RowKey> {
   const key = rowKey({ aggregateType: 'thing', aggregateId: 'a', eventId: id }, table.keys)
@@ -44,7 +44,7 @@ async function noticeFrom(table: EngineTable, key: RowKey, diedAt: string = DIED
   return notice(makeDeath({}, { row, diedAt }), table).body
 }
 
-/** A worker of its own; two of them share nothing but the table. */
+/** Creates a separate worker. Workers share only the table. */
 function worker(table: EngineTable) {
   const telemetry = new RecordingSink()
   const redrive = new Redrive({
@@ -64,12 +64,12 @@ it.each(Object.entries(LAYOUTS))('a notice redrives its row in a table with %s',
   const key = await deadRow(table, 'e1')
   const before = await get(table, key)
   const { handle } = worker(table)
-  expect(await handle([await noticeFrom(table, key)])).toEqual(NONE)
+  expect(await handle([await noticeFrom(table, key)])).toEqual(NO_FAILURES)
   const { obAttempts: _a, obFailedAt: _f, obError: _e, ...kept } = before ?? {}
   expect(await get(table, key)).toEqual({
     ...kept,
     obStatus: 'PENDING',
-    obShard: `R${String(before?.['obShard']).slice(1)}`,
+    obShard: `${OWNER.retry}${String(before?.['obShard']).slice(1)}`,
     obDue: expect.stringMatching(/^2026-03-01T12:00:0/),
     obRedrivenAt: expect.stringMatching(/^2026-03-01T12:00:0/),
     obRedrivenBy: 'AROAEXAMPLE:alice via sqs:redrive-queue',
@@ -79,13 +79,13 @@ it.each(Object.entries(LAYOUTS))('a notice redrives its row in a table with %s',
       TableName: table.tableName,
       IndexName: OWNER_INDEX,
       KeyConditionExpression: 'obShard = :shard',
-      ExpressionAttributeValues: { ':shard': `R${String(before?.['obShard']).slice(1)}` },
+      ExpressionAttributeValues: { ':shard': `${OWNER.retry}${String(before?.['obShard']).slice(1)}` },
     }),
   )
   expect(owed.Items).toHaveLength(1)
 })
 
-it('the same notice at ten workers at once is one redelivery', async () => {
+it('redrives a row once if ten workers get the same notice concurrently', async () => {
   const table = await engine.table()
   const key = await deadRow(table, 'e1')
   const body = await noticeFrom(table, key)
@@ -93,12 +93,12 @@ it('the same notice at ten workers at once is one redelivery', async () => {
   const answers = await Promise.all(workers.map(({ handle }) => handle([body, body])))
   const redriven = workers.map(({ telemetry }) => telemetry.counts['EventsRedriven'] ?? 0)
   expect(redriven.reduce((sum, count) => sum + count)).toBe(1)
-  // Those that met on the item may be asked to come again; they find it redriven then.
+  // Workers that conflicted on the item may report a failure. Their retry finds the row already redriven.
   const again = answers.flatMap(({ batchItemFailures }) => batchItemFailures).map(() => body)
-  expect(await worker(table).handle(again)).toEqual(NONE)
+  expect(await worker(table).handle(again)).toEqual(NO_FAILURES)
 })
 
-it('a redrive whose answer is lost is one redelivery, and reported as done', async () => {
+it('redrives a row once and reports success if the response to the write is lost', async () => {
   const table = await engine.table()
   const key = await deadRow(table, 'e1')
   const { handle, telemetry } = worker(table)
@@ -111,22 +111,24 @@ it('a redrive whose answer is lost is one redelivery, and reported as done', asy
       },
     { step: 'initialize' },
   )
-  expect(await handle([body])).toEqual(NONE)
+  expect(await handle([body])).toEqual(NO_FAILURES)
   expect(telemetry.counts).toEqual({ EventsRedriven: 1 })
   expect(await get(table, key)).toMatchObject({ obStatus: 'PENDING', obDeaths: 1 })
 })
 
-it('the notice of an earlier death does not undo a later one', async () => {
+it('ignores an old notice if the row has become a dead letter again since', async () => {
   const table = await engine.table()
   const key = await deadRow(table, 'e1')
   const before = await get(table, key)
   const { handle, telemetry } = worker(table)
-  expect(await handle([await noticeFrom(table, key, '2026-03-01T11:00:00.000Z#0badcafe')])).toEqual(NONE)
+  expect(await handle([await noticeFrom(table, key, '2026-03-01T11:00:00.000Z#0badcafe')])).toEqual(
+    NO_FAILURES,
+  )
   expect(await get(table, key)).toEqual(before)
   expect(telemetry.counts).toEqual({ RedrivesSettled: 1 })
 })
 
-it('a row that is gone is not made again, and its notice is kept', async () => {
+it('does not recreate a deleted row, and keeps its notice', async () => {
   const table = await engine.table()
   const key = await deadRow(table, 'e1')
   const body = await noticeFrom(table, key)

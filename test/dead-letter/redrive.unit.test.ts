@@ -1,18 +1,19 @@
 import { describe, expect, it } from 'vitest'
 import { Redrive } from '../../lib/dead-letter/redrive.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
+import { OWNER } from '../../lib/store/layout.js'
 import { DIED_AT, deadItem, noticeOf, sqsEvent, sqsRecord } from '../support/delivery/dead-letters.js'
 import { MemoryStore } from '../support/delivery/memory-store.js'
 import { RecordingSink } from '../support/delivery/recording-sink.js'
 import { makeRow, outboxItem } from '../support/delivery/rows.js'
 import { FakeClock } from '../support/fake-clock.js'
 
-const NONE = { batchItemFailures: [] }
+const NO_FAILURES = { batchItemFailures: [] }
 const failures = (...ids: string[]) => ({
   batchItemFailures: ids.map((itemIdentifier) => ({ itemIdentifier })),
 })
 
-function world(ids: readonly string[], owner: 'N' | 'D' = 'D') {
+function setUp(ids: readonly string[], owner?: Parameters<typeof deadItem>[1]) {
   const clock = new FakeClock()
   const store = new MemoryStore()
   const telemetry = new RecordingSink()
@@ -40,18 +41,18 @@ const only = (rows: readonly PendingRow[]): PendingRow => {
   return row
 }
 
-describe('a redrive', () => {
-  it.each(['N', 'D'] as const)(
-    'gives a dead row in %s back to the sweeper, due now, with its history',
+describe('Redrive', () => {
+  it.each(['notice', 'operator'] as const)(
+    'returns a dead row with the owner %s to the sweeper, due now, and records who did it',
     async (owner) => {
-      const { clock, rows, handle, item, telemetry } = world(['e1'], owner)
+      const { clock, rows, handle, item, telemetry } = setUp(['e1'], OWNER[owner])
       const row = only(rows)
-      expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NONE)
+      expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NO_FAILURES)
       const now = new Date(clock.now()).toISOString()
       expect(item(row)).toEqual({
         ...outboxItem('a', 'e1'),
         obStatus: 'PENDING',
-        obShard: `R${row.shard.slice(1)}`,
+        obShard: `${OWNER.retry}${row.shard.slice(1)}`,
         obDue: expect.stringMatching(new RegExp(`^${now}#[0-9a-f]{8}$`)),
         obDiedAt: DIED_AT,
         obDeaths: 1,
@@ -65,21 +66,21 @@ describe('a redrive', () => {
     },
   )
 
-  it('is one redelivery, however often its message comes', async () => {
-    const { rows, handle, item, telemetry } = world(['e1'])
+  it('redrives a row once, however often its message arrives', async () => {
+    const { rows, handle, item, telemetry } = setUp(['e1'])
     const body = noticeOf(only(rows))
-    expect(await handle(sqsEvent([body, body, body]))).toEqual(NONE)
+    expect(await handle(sqsEvent([body, body, body]))).toEqual(NO_FAILURES)
     const first = { ...item(only(rows)) }
-    expect(await handle(sqsEvent([body]))).toEqual(NONE)
+    expect(await handle(sqsEvent([body]))).toEqual(NO_FAILURES)
     expect(item(only(rows))).toEqual(first)
     expect(telemetry.counts).toEqual({ EventsRedriven: 1, RedrivesSettled: 3 })
   })
 
-  it('that is carried out by another worker between the read and the write is not repeated', async () => {
-    const { rows, store, handle, item, telemetry } = world(['e1'])
+  it('does not repeat a redrive that another worker makes between the read and the write', async () => {
+    const { rows, store, handle, item, telemetry } = setUp(['e1'])
     const row = only(rows)
     store.onLookUp = () => {
-      // After the answer has been put together.
+      // The microtask runs after the read has built its response.
       queueMicrotask(() =>
         Object.assign(item(row), {
           obStatus: 'PENDING',
@@ -89,7 +90,7 @@ describe('a redrive', () => {
       )
       return []
     }
-    expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NONE)
+    expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NO_FAILURES)
     expect(item(row)).toMatchObject({ obStatus: 'PENDING', obDue: 'of another worker' })
     expect(telemetry.counts).toEqual({ RedrivesSettled: 1 })
   })
@@ -97,8 +98,8 @@ describe('a redrive', () => {
   it.each([
     ['before it is read', (remove: () => void): void => remove()],
     ['between the read and the write', (remove: () => void): void => queueMicrotask(remove)],
-  ])('of a row that is deleted %s is refused, because the notice is the last copy', async (_, when) => {
-    const { rows, store, handle, telemetry } = world(['e1'])
+  ])('refuses the message if the row is deleted %s, because the notice is the last copy', async (_, when) => {
+    const { rows, store, handle, telemetry } = setUp(['e1'])
     store.onLookUp = () => {
       when(() => store.items.clear())
       return []
@@ -112,42 +113,45 @@ describe('a redrive', () => {
 
   it.each([
     ['is published', { obStatus: 'PUBLISHED', obShard: undefined }, 'published'],
-    ['is redriven already', { obStatus: 'PENDING', obShard: 'R#eu-west-1#00' }, 'redriven'],
-    ['died again since', { obDiedAt: '2026-03-01T13:00:00.000Z#1badcafe' }, 'diedAgain'],
-  ])('of a row that %s is acknowledged, counted, and changes nothing', async (_, change, outcome) => {
-    const { rows, store, handle, item, telemetry } = world(['e1'])
-    const row = only(rows)
-    store.put(row.key, { ...item(row), ...change })
-    const before = { ...item(row) }
-    expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NONE)
-    expect(item(row)).toEqual(before)
-    expect(store.applied).toEqual([])
-    expect(telemetry.counts).toEqual({ RedrivesSettled: 1 })
-    expect(telemetry.lines).toEqual([expect.objectContaining({ level: 'info', outcome })])
-  })
+    ['was already redriven', { obStatus: 'PENDING', obShard: 'R#eu-west-1#00' }, 'redriven'],
+    ['has become a dead letter again', { obDiedAt: '2026-03-01T13:00:00.000Z#1badcafe' }, 'diedAgain'],
+  ])(
+    'acknowledges and counts the message, but changes nothing, if the row %s',
+    async (_, change, outcome) => {
+      const { rows, store, handle, item, telemetry } = setUp(['e1'])
+      const row = only(rows)
+      store.put(row.key, { ...item(row), ...change })
+      const before = { ...item(row) }
+      expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NO_FAILURES)
+      expect(item(row)).toEqual(before)
+      expect(store.applied).toEqual([])
+      expect(telemetry.counts).toEqual({ RedrivesSettled: 1 })
+      expect(telemetry.lines).toEqual([expect.objectContaining({ level: 'info', outcome })])
+    },
+  )
 
-  it('has nothing to do for what the mapping says of records that it gave up', async () => {
-    const { handle, telemetry } = world([])
-    expect(await handle(sqsEvent([JSON.stringify({ DDBStreamBatchInfo: {} })]))).toEqual(NONE)
+  it("acknowledges Lambda's report of dropped stream records", async () => {
+    const { handle, telemetry } = setUp([])
+    expect(await handle(sqsEvent([JSON.stringify({ DDBStreamBatchInfo: {} })]))).toEqual(NO_FAILURES)
     expect(telemetry.counts).toEqual({ RedrivesSettled: 1 })
     expect(telemetry.lines).toEqual([expect.objectContaining({ level: 'info', outcome: 'notDead' })])
   })
 
-  it('brings a row back from a shard that no sweep looks at', async () => {
-    const { rows, store, handle, item } = world(['e1'])
+  it('moves a row from an unknown shard back to its real one', async () => {
+    const { rows, store, handle, item } = setUp(['e1'])
     const row = only(rows)
     store.put(row.key, { ...item(row), obShard: 'D#eu-west-1#99' })
-    expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NONE)
-    expect(item(row)).toMatchObject({ obStatus: 'PENDING', obShard: `R${row.shard.slice(1)}` })
+    expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(NO_FAILURES)
+    expect(item(row)).toMatchObject({ obStatus: 'PENDING', obShard: `${OWNER.retry}${row.shard.slice(1)}` })
   })
 
   it.each([
     ['has no shard', { obShard: undefined }],
-    ['has a shard that is none', { obShard: 'D' }],
-    ['has a status that is none', { obStatus: 'dead' }],
-    ['is pending, but of no owner that delivers it', { obStatus: 'PENDING' }],
-  ])('of a row that was edited and %s is refused, and says so', async (_, change) => {
-    const { rows, store, handle, item, telemetry } = world(['e1'])
+    ['has an invalid shard', { obShard: 'D' }],
+    ['has an invalid status', { obStatus: 'dead' }],
+    ["is pending but has a dead letter's owner", { obStatus: 'PENDING' }],
+  ])('refuses the message and logs why if an edited row %s', async (_, change) => {
+    const { rows, store, handle, item, telemetry } = setUp(['e1'])
     const row = only(rows)
     store.put(row.key, { ...item(row), ...change })
     expect(await handle(sqsEvent([noticeOf(row)]))).toEqual(failures('message-1'))
@@ -158,11 +162,11 @@ describe('a redrive', () => {
   })
 
   it.each([
-    ['a row that does not say when', DIED_AT, { obDiedAt: undefined }],
-    ['a row whose time is none', DIED_AT, { obDiedAt: 'yesterday' }],
-    ['a death that is later than that of the row', '2026-03-01T13:00:00.000Z#0badcafe', {}],
-  ])('for %s is refused: nobody died then', async (_, diedAt, change) => {
-    const { rows, store, handle, item, telemetry } = world(['e1'])
+    ['the row has no `obDiedAt`', DIED_AT, { obDiedAt: undefined }],
+    ['the row has an invalid `obDiedAt`', DIED_AT, { obDiedAt: 'yesterday' }],
+    ["its `diedAt` is later than the row's", '2026-03-01T13:00:00.000Z#0badcafe', {}],
+  ])('refuses the message if %s', async (_, diedAt, change) => {
+    const { rows, store, handle, item, telemetry } = setUp(['e1'])
     const row = only(rows)
     store.put(row.key, { ...item(row), ...change })
     expect(await handle(sqsEvent([noticeOf(row, diedAt)]))).toEqual(failures('message-1'))
@@ -171,9 +175,9 @@ describe('a redrive', () => {
   })
 })
 
-describe('messages of one batch', () => {
-  it('each have their own answer', async () => {
-    const { rows, store, handle, item, telemetry } = world(['e1', 'e2', 'e3'])
+describe('Redrive, with a batch', () => {
+  it('reports success or failure for each message separately', async () => {
+    const { rows, store, handle, item, telemetry } = setUp(['e1', 'e2', 'e3'])
     const [first, second, third] = rows.map((row) => noticeOf(row))
     store.fail(({ key }) => key.sort === 'e2')
     const foreign = noticeOf(only(rows), DIED_AT, 'other-table')
@@ -190,8 +194,8 @@ describe('messages of one batch', () => {
     )
   })
 
-  it('come again when the table cannot be read; the others are redriven', async () => {
-    const { rows, store, handle, item, telemetry } = world(['e1', 'e2', 'e3'])
+  it('fails the messages whose rows cannot be read, and redrives the others', async () => {
+    const { rows, store, handle, item, telemetry } = setUp(['e1', 'e2', 'e3'])
     store.onLookUp = ([key]) => {
       if (key?.sort === 'e1') throw Object.assign(new Error('down'), { name: 'InternalServerError' })
       return key?.sort === 'e2' ? [key] : []
@@ -204,20 +208,20 @@ describe('messages of one batch', () => {
     )
   })
 
-  it('wait for the next time when this one ends', async () => {
-    const { clock, rows, store, handle } = world(Array.from({ length: 8 }, (_, index) => `e${index}`))
+  it('fails the remaining messages when time runs out', async () => {
+    const { clock, rows, store, handle } = setUp(Array.from({ length: 8 }, (_, index) => `e${index}`))
     store.onLookUp = () => {
       clock.advance(10_000)
       return []
     }
     const { batchItemFailures } = await handle(sqsEvent(rows.map((row) => noticeOf(row))), 20_000)
-    // Lambda would kill it otherwise, and all of them would come again.
+    // Otherwise Lambda would kill the function, and SQS would redeliver the whole batch.
     expect(batchItemFailures.length).toBeGreaterThan(0)
     expect(store.lookedUp.length).toBeLessThan(rows.length)
   })
 
-  it('that fail take no more than their own time', async () => {
-    const { clock, rows, store, handle } = world(['e1', 'e2'])
+  it('retries failed writes for only a few seconds, even if the invocation has more time', async () => {
+    const { clock, rows, store, handle } = setUp(['e1', 'e2'])
     store.fail(() => true)
     const start = clock.now()
     await handle(sqsEvent(rows.map((row) => noticeOf(row))), 600_000)
@@ -225,12 +229,15 @@ describe('messages of one batch', () => {
   })
 })
 
-describe('who redrove is written down:', () => {
-  const by = async (more: Parameters<typeof sqsRecord>[1], requestedBy?: string): Promise<unknown> => {
-    const { rows, handle, item } = world(['e1'])
+describe('obRedrivenBy', () => {
+  const redrivenBy = async (
+    more: Parameters<typeof sqsRecord>[1],
+    requestedBy?: string,
+  ): Promise<unknown> => {
+    const { rows, handle, item } = setUp(['e1'])
     const content = JSON.parse(noticeOf(only(rows))) as object
     expect(await handle({ Records: [sqsRecord(JSON.stringify({ ...content, requestedBy }), more)] })).toEqual(
-      NONE,
+      NO_FAILURES,
     )
     return item(only(rows))['obRedrivenBy']
   }
@@ -238,27 +245,27 @@ describe('who redrove is written down:', () => {
     messageAttributes: { requestedBy: { stringValue, dataType: 'String' } },
   })
 
-  it('whom the body names', async () => {
-    expect(await by(attribute('bob'), 'alice')).toBe('alice')
+  it('is the requestedBy from the body, if there is one', async () => {
+    expect(await redrivenBy(attribute('bob'), 'alice')).toBe('alice')
   })
 
-  it('whom the attribute names', async () => {
-    expect(await by(attribute('bob'))).toBe('bob')
+  it('falls back to the message attribute', async () => {
+    expect(await redrivenBy(attribute('bob'))).toBe('bob')
   })
 
-  it('else the sender and the queue', async () => {
-    expect(await by({})).toBe('AROAEXAMPLE:alice via sqs:redrive-queue')
-    expect(await by(attribute('\u0007'))).toBe('AROAEXAMPLE:alice via sqs:redrive-queue')
+  it('falls back to the sender and the queue', async () => {
+    expect(await redrivenBy({})).toBe('AROAEXAMPLE:alice via sqs:redrive-queue')
+    expect(await redrivenBy(attribute('\u0007'))).toBe('AROAEXAMPLE:alice via sqs:redrive-queue')
   })
 
-  it('else the queue', async () => {
+  it('is only the queue if the sender is unknown', async () => {
     const { SenderId: _, ...attributes } = sqsRecord('').attributes
-    expect(await by({ attributes: attributes as ReturnType<typeof sqsRecord>['attributes'] })).toBe(
+    expect(await redrivenBy({ attributes: attributes as ReturnType<typeof sqsRecord>['attributes'] })).toBe(
       'sqs:redrive-queue',
     )
   })
 
-  it('on one line, and not for ever', async () => {
-    expect(await by({}, `a\nb\u0000${'👋'.repeat(1_000)}`)).toBe(`a b ${'👋'.repeat(252)}`)
+  it('is one line of at most 256 characters', async () => {
+    expect(await redrivenBy({}, `a\nb\u0000${'👋'.repeat(1_000)}`)).toBe(`a b ${'👋'.repeat(252)}`)
   })
 })

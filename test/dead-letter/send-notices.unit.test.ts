@@ -2,15 +2,14 @@ import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { DeadLetterQueue, sendNotices } from '../../lib/dead-letter/send-notices.js'
-import { makeDeath } from '../support/delivery/dead-letters.js'
+import { OWNER } from '../../lib/store/layout.js'
+import { DIED_AT, makeDeath } from '../support/delivery/dead-letters.js'
 import { MemoryStore } from '../support/delivery/memory-store.js'
 import { RecordingSink } from '../support/delivery/recording-sink.js'
 import { makeRow, outboxItem } from '../support/delivery/rows.js'
 import { FakeClock } from '../support/fake-clock.js'
 
-const DIED_AT = '2026-03-01T12:00:00.000Z#0badcafe'
-
-function world(ids: readonly string[]) {
+function setUp(ids: readonly string[]) {
   const clock = new FakeClock()
   const store = new MemoryStore()
   const telemetry = new RecordingSink()
@@ -18,7 +17,7 @@ function world(ids: readonly string[]) {
   const sqs = mockClient(client)
   const deaths = ids.map((id) => {
     const row = makeRow({ aggregateId: 'a', id })
-    const item = { ...outboxItem('a', id), obStatus: 'DEAD', obShard: `N${row.shard.slice(1)}` }
+    const item = { ...outboxItem('a', id), obStatus: 'DEAD', obShard: `${OWNER.notice}${row.shard.slice(1)}` }
     store.put(row.key, { ...item, obDiedAt: DIED_AT })
     return makeDeath({}, { row, diedAt: DIED_AT })
   })
@@ -38,32 +37,32 @@ function world(ids: readonly string[]) {
 
 const unavailable = Object.assign(new Error('down'), { name: 'ServiceUnavailable' })
 
-describe('notices', () => {
-  it('are sent, then the rows say so', async () => {
-    const { sqs, store, send, owners } = world(['1', '2'])
+describe('sendNotices', () => {
+  it('sends the notices first, and then gives the rows to the operator', async () => {
+    const { sqs, store, send, owners } = setUp(['1', '2'])
     sqs.on(SendMessageCommand).callsFake(() => {
-      expect(owners()).toEqual(['N', 'N'])
+      expect(owners()).toEqual([OWNER.notice, OWNER.notice])
       return {}
     })
     await send()
-    expect(owners()).toEqual(['D', 'D'])
+    expect(owners()).toEqual([OWNER.operator, OWNER.operator])
     expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input.QueueUrl).toBe('https://queue')
     expect(store.applied.map(({ transition }) => transition)).toEqual(['noticeSent', 'noticeSent'])
   })
 
-  it('stay owed while the queue is down; the others go', async () => {
-    const { sqs, telemetry, send, owners } = world(['1', '2', '3'])
+  it('leaves a failed notice for the sweeper, and sends the others', async () => {
+    const { sqs, telemetry, send, owners } = setUp(['1', '2', '3'])
     sqs.on(SendMessageCommand).resolvesOnce({}).rejectsOnce(unavailable).resolves({})
     expect(await send()).toBe(2)
-    expect(owners()).toEqual(['D', 'N', 'D'])
+    expect(owners()).toEqual([OWNER.operator, OWNER.notice, OWNER.operator])
     expect(telemetry.counts).toEqual({ NoticesOwed: 1 })
     expect(telemetry.lines).toEqual([
       expect.objectContaining({ level: 'error', eventId: '2', errorCode: 'ServiceUnavailable' }),
     ])
   })
 
-  it('stay owed when the time is over: a queue that hangs must not hold up the stream', async () => {
-    const { clock, sqs, telemetry, send, owners } = world(
+  it('stops at the deadline, so that a hanging queue cannot block the stream', async () => {
+    const { clock, sqs, telemetry, send, owners } = setUp(
       Array.from({ length: 20 }, (_, index) => `${index}`),
     )
     sqs.on(SendMessageCommand).callsFake(() => {
@@ -72,25 +71,25 @@ describe('notices', () => {
     })
     await send(10_000)
     expect(sqs.commandCalls(SendMessageCommand).length).toBeLessThanOrEqual(5)
-    expect(new Set(owners())).toEqual(new Set(['N']))
+    expect(new Set(owners())).toEqual(new Set([OWNER.notice]))
     expect(telemetry.counts).toEqual({ NoticesOwed: 20 })
   })
 
-  it('of an earlier death do not settle a later one', async () => {
-    const { sqs, store, send, owners } = world(['1'])
+  it('does not mark the notice as sent if the row has become a dead letter again', async () => {
+    const { sqs, store, send, owners } = setUp(['1'])
     sqs.on(SendMessageCommand).callsFake(() => {
       for (const item of store.items.values()) item['obDiedAt'] = '2026-03-01T13:00:00.000Z#1badcafe'
       return {}
     })
     await send()
-    expect(owners()).toEqual(['N'])
+    expect(owners()).toEqual([OWNER.notice])
   })
 
-  it('that were sent but not written down are sent again by the sweeper: the row stays owed', async () => {
-    const { sqs, store, send, owners } = world(['1'])
+  it('leaves the notice for the sweeper if the row cannot be updated', async () => {
+    const { sqs, store, send, owners } = setUp(['1'])
     sqs.on(SendMessageCommand).resolves({})
     store.fail(() => true)
     await send(1_000)
-    expect(owners()).toEqual(['N'])
+    expect(owners()).toEqual([OWNER.notice])
   })
 })

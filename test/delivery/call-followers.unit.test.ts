@@ -14,11 +14,11 @@ import {
   THROTTLED,
 } from '../support/delivery/scripted-destination.js'
 
-describe('the later events of an aggregate', () => {
+describe('sendCall, when order is kept', () => {
   it.each([
     ['is refused', REFUSED],
-    ['fails inside the destination', INTERNAL],
-  ])('go along with one that %s; other aggregates do not', async (_, failure) => {
+    ['has an internal error', INTERNAL],
+  ])('queues later events behind one that %s, and still sends other aggregates', async (_, failure) => {
     const { kinds, destination } = await deliver(makeRows(`${'a'.repeat(12)}${'b'.repeat(12)}`), {
       answer: each((event) => (idOf(event) === 'a2' ? failure : ACCEPTED)),
     })
@@ -32,7 +32,7 @@ describe('the later events of an aggregate', () => {
     expect(destination.calls.flat().map(idOf)).not.toContain('a11')
   })
 
-  it('go along with the first one in strict order: nothing passes it', async () => {
+  it('lets no event overtake a failed one in strict order', async () => {
     const { kinds, destination } = await deliver(
       makeRows('aaabb'),
       { answer: each((event) => (idOf(event) === 'a1' ? REFUSED : ACCEPTED)) },
@@ -48,7 +48,7 @@ describe('the later events of an aggregate', () => {
     expect(destination.accepted.map(idOf)).toEqual(['b1', 'b2'])
   })
 
-  it('do not wait for one that is rejected', async () => {
+  it('does not make later events wait for a rejected one', async () => {
     const { kinds } = await deliver(
       makeRows('aaa'),
       { answer: each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED)) },
@@ -57,8 +57,8 @@ describe('the later events of an aggregate', () => {
     expect(kinds).toEqual({ a1: 'rejected', a2: 'published', a3: 'published' })
   })
 
-  it('are held behind one that is held, even if another one of the call left', async () => {
-    // Held rows come again, and find in the look-up what has left before them; the other way round they would be passed.
+  it('holds later events if one earlier event is held and another goes to the sweeper', async () => {
+    // If the later events went to the sweeper, the retry of the held event would overtake them.
     const { kinds } = await deliver(makeRows(`${'a'.repeat(12)}b`), {
       answer: each((event) => {
         if (idOf(event) === 'a1') return THROTTLED
@@ -83,23 +83,26 @@ function refusesA1(failure: typeof INTERNAL | typeof THROTTLED): Script['answer'
   })
 }
 
-describe('an entry that fails for a moment in the call in which an earlier one of its aggregate is refused', () => {
+describe('sendCall, when one event is refused and another of its aggregate fails temporarily', () => {
   it.each([
     ['an internal failure', INTERNAL],
-    ['a throttle', THROTTLED],
-  ])('waits with it after %s, because a retry would overtake it', async (_, failure) => {
-    const { kinds, destination } = await deliver(makeRows('aab'), { answer: refusesA1(failure) })
-    expect(kinds).toEqual({ a1: 'attempt-failed', a2: 'queued-behind', b1: 'published' })
-    expect(destination.accepted.map(idOf)).toEqual(['b1'])
-  })
+    ['throttling', THROTTLED],
+  ])(
+    'queues the later event after %s, because a retry would overtake the refused one',
+    async (_, failure) => {
+      const { kinds, destination } = await deliver(makeRows('aab'), { answer: refusesA1(failure) })
+      expect(kinds).toEqual({ a1: 'attempt-failed', a2: 'queued-behind', b1: 'published' })
+      expect(destination.accepted.map(idOf)).toEqual(['b1'])
+    },
+  )
 
-  it('is sent again if the caller keeps no order', async () => {
+  it('retries the later event if order is not kept', async () => {
     const answer = refusesA1(INTERNAL)
     const { kinds } = await deliver(makeRows('aab'), { answer }, { followers: 'overtake' })
     expect(kinds).toEqual({ a1: 'attempt-failed', a2: 'published', b1: 'published' })
   })
 
-  it('is sent again when it is the earlier one', async () => {
+  it('retries the event that failed temporarily if it comes first', async () => {
     const { kinds } = await deliver(makeRows('aab'), {
       answer: each((event, tries) => {
         if (idOf(event) === 'a2') return REFUSED
@@ -110,9 +113,9 @@ describe('an entry that fails for a moment in the call in which an earlier one o
   })
 })
 
-describe('where followers are sent', () => {
+describe('sendCall, when later events may overtake', () => {
   it.each([REFUSED, INTERNAL, { kind: 'denied', error: DENIED } as const])(
-    'an event that fails ($kind) stops nobody',
+    'sends the later events after a failure of kind $kind',
     async (failure) => {
       const { kinds } = await deliver(
         makeRows(`${'a'.repeat(12)}b`),
@@ -125,7 +128,7 @@ describe('where followers are sent', () => {
     },
   )
 
-  it('a call that is refused as a whole for one entry delays the others for its halving only', async () => {
+  it('sends the later events after splitting a call that one event makes fail', async () => {
     const { kinds, destination } = await deliver(
       makeRows('aaaa'),
       {
@@ -138,7 +141,7 @@ describe('where followers are sent', () => {
     expect(destination.accepted.map(idOf).toSorted()).toEqual(['a2', 'a3', 'a4'])
   })
 
-  it('what is held still holds those behind it: an outage is no failure of its own', async () => {
+  it('still holds the events behind a held one', async () => {
     const { kinds } = await deliver(
       makeRows(`${'a'.repeat(12)}b`),
       { answer: each((event) => (idOf(event) === 'a1' ? THROTTLED : ACCEPTED)) },

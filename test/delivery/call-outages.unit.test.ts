@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
 import { outages, play } from '../support/delivery/outages.js'
 import { makeRows } from '../support/delivery/rows.js'
@@ -14,25 +14,29 @@ const deliveries = fc.record({
   sendFor: fc.integer({ min: 0, max: 120_000 }),
 })
 
-it('blames no healthy event, whenever outages of two or more requests start, end or relapse', async () => {
-  await fc.assert(
-    fc.asyncProperty(deliveries, outages(14), async ({ aggregates, lasts, ...options }, responses) => {
-      const { kinds } = await deliver(makeRows(aggregates), { ...play(responses), lasts }, options)
+describe('sendCall, with random outages of two or more requests', () => {
+  it('never blames a healthy event', async () => {
+    await fc.assert(
+      fc.asyncProperty(deliveries, outages(14), async ({ aggregates, lasts, ...options }, responses) => {
+        const { kinds } = await deliver(makeRows(aggregates), { ...play(responses), lasts }, options)
 
-      expect(Object.entries(kinds).filter(([, kind]) => kind !== 'published' && kind !== 'held')).toEqual([])
-    }),
-    { numRuns: 5_000 },
-  )
-})
+        expect(Object.entries(kinds).filter(([, kind]) => kind !== 'published' && kind !== 'held')).toEqual(
+          [],
+        )
+      }),
+      { numRuns: 5_000 },
+    )
+  })
 
-it('publishes every event if the outages are over in time', async () => {
-  await fc.assert(
-    fc.asyncProperty(deliveries, outages(14), async ({ aggregates, strictOrder, followers }, responses) => {
-      const options = { strictOrder, followers, retryFor: 600_000, sendFor: 600_000 }
-      const { kinds } = await deliver(makeRows(aggregates), play(responses), options)
+  it('publishes every event if the outages end in time', async () => {
+    await fc.assert(
+      fc.asyncProperty(deliveries, outages(14), async ({ aggregates, strictOrder, followers }, responses) => {
+        const options = { strictOrder, followers, retryFor: 600_000, sendFor: 600_000 }
+        const { kinds } = await deliver(makeRows(aggregates), play(responses), options)
 
-      expect(new Set(Object.values(kinds))).toEqual(new Set(['published']))
-    }),
-    { numRuns: 1_000 },
-  )
+        expect(new Set(Object.values(kinds))).toEqual(new Set(['published']))
+      }),
+      { numRuns: 1_000 },
+    )
+  })
 })

@@ -15,12 +15,12 @@ describe.each([
   ['an internal error', INTERNAL, 'postponed'],
   ['a throttled aggregate', BUSY, 'postponed'],
   ['an unknown error', UNKNOWN, 'attempt-failed'],
-])('an entry with %s', (_, failure, kind) => {
+])('sendCall, when an entry fails with %s', (_, failure, kind) => {
   const failsA1 = (times = Number.POSITIVE_INFINITY) =>
     each((event, tries) => (idOf(event) === 'a1' && tries < times ? failure : ACCEPTED))
   const strictOrder = true
 
-  it.each([1, 4, 6])('keeps its place in the order after %i failures', async (times) => {
+  it.each([1, 4, 6])('keeps the order through %i failures', async (times) => {
     const { destination, retried } = await deliver(
       makeRows('aab'),
       { answer: failsA1(times) },
@@ -30,7 +30,7 @@ describe.each([
     expect([retried, destination.healthChecks]).toEqual([times, 0])
   })
 
-  it('keeps its place late in an invocation, when an outage would no longer be retried', async () => {
+  it('keeps the order late in an invocation, when an outage would no longer be retried', async () => {
     const { destination } = await deliver(
       makeRows('aab'),
       { answer: failsA1(4) },
@@ -39,33 +39,33 @@ describe.each([
     expect(destination.accepted.map(idOf)).toEqual(['b1', 'a1', 'a2'])
   })
 
-  it('keeps its place if the one response that failed was slow', async () => {
+  it('keeps the order if the only failed response was slow', async () => {
     const script = { answer: failsA1(1), lasts: 4_000 }
     const { destination } = await deliver(makeRows('aab'), script, { strictOrder })
     expect(destination.accepted.map(idOf)).toEqual(['b1', 'a1', 'a2'])
   })
 
-  it('goes to the sweeper after a few seconds, so that it does not block the shard', async () => {
+  it('leaves the event to the sweeper after a few seconds, so that it does not block the shard', async () => {
     const { kinds, outage, clock } = await deliver(makeRows('aabb'), { answer: failsA1() }, { strictOrder })
     expect(kinds).toEqual({ a1: kind, a2: 'queued-behind', b1: 'published', b2: 'published' })
     expect(outage).toBeUndefined()
     expect(clock.sleeps).toEqual([75, 150, 300, 600, 1_200, 2_400])
   })
 
-  it('delays the sweeper only briefly, unless it must outlast a rate limit', async () => {
+  it('retries only briefly in the sweeper, unless it must outlast a rate limit', async () => {
     const { kinds, clock } = await deliver(makeRows('ab'), { answer: failsA1() }, { followers: 'overtake' })
     expect(kinds).toEqual({ a1: kind, b1: 'published' })
     expect(clock.sleeps).toEqual(failure === BUSY ? [75, 150, 300, 600] : [75, 150])
   })
 
-  it('is held, without an outage, if the invocation ends before its retries do', async () => {
+  it('holds the event without reporting an outage if the invocation ends during the retries', async () => {
     const options = { strictOrder, sendFor: CALL_TIMEOUT + 1_000 }
     const { kinds, outage, clock } = await deliver(makeRows('aabb'), { answer: failsA1() }, options)
     expect(kinds).toEqual({ a1: 'held', a2: 'held', b1: 'published', b2: 'published' })
     expect([outage, clock.sleeps]).toEqual([undefined, [75, 150, 300]])
   })
 
-  it('is held, and retried for the whole budget, while the health check fails too', async () => {
+  it('retries for the whole budget and holds the event while the health check fails too', async () => {
     const script = { answer: each(() => failure), healthCheck: () => failure.error }
     const { kinds, outage, clock } = await deliver(makeRows('ab'), script)
     expect([kinds, outage]).toEqual([{ a1: 'held', b1: 'held' }, failure.error])
@@ -73,7 +73,7 @@ describe.each([
   })
 })
 
-it('retries an entry that is missing from the response', async () => {
+it('sendCall retries an entry that is missing from the response', async () => {
   const { kinds, requests } = await deliver(makeRows('ab'), { answer: () => answered([ACCEPTED]) })
   expect([kinds, requests]).toEqual([{ a1: 'published', b1: 'published' }, ['a1 b1', 'b1']])
 })

@@ -13,8 +13,8 @@ import {
 } from '../support/delivery/scripted-destination.js'
 import { FakeClock, START } from '../support/fake-clock.js'
 
-describe('a call that is refused as a whole', () => {
-  it('is halved until the one at fault is alone; all others pass', async () => {
+describe('sendCall, when the whole call is refused', () => {
+  it('halves the call until the bad event is alone, and publishes the others', async () => {
     const { kinds, outage, destination } = await deliver(makeRows('abcdefghij'), {
       answer: (events) =>
         events.some((event) => idOf(event) === 'd1') ? CALL_REFUSED : answered(events.map(() => ACCEPTED)),
@@ -34,19 +34,19 @@ describe('a call that is refused as a whole', () => {
     ])
   })
 
-  it('is held when the health check is refused, too', async () => {
+  it('holds all events if the health check fails too', async () => {
     const { kinds, outage, destination, clock } = await deliver(makeRows('abc'), {
       answer: () => CALL_REFUSED,
       healthCheck: () => DENIED,
     })
     expect([kinds, outage]).toEqual([{ a1: 'held', b1: 'held', c1: 'held' }, DENIED])
-    // Tried for as long as there is time, so that the invocation paces the mapping's retries.
+    // It retries for as long as there is time, which slows down Lambda's own retries of the batch.
     expect(destination.calls.length).toBeGreaterThan(1)
     expect(destination.healthChecks).toBe(destination.calls.length)
     expect(clock.now() - START).toBeGreaterThan(10_000)
   })
 
-  it('is sent again once the health check passes', async () => {
+  it('sends the call again when the outage ends', async () => {
     let isOut = true
     const { kinds, outage, destination } = await deliver(makeRows('aab'), {
       answer: (events) => (isOut ? CALL_REFUSED : answered(events.map(() => ACCEPTED))),
@@ -60,14 +60,14 @@ describe('a call that is refused as a whole', () => {
     expect(destination.calls).toHaveLength(2)
   })
 
-  it('of one entry is judged by the health check', async () => {
+  it('blames a single event only if the health check passes', async () => {
     const passed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED })
     expect([passed.kinds, passed.destination.healthChecks]).toEqual([{ a1: 'attempt-failed' }, 2])
     const failed = await deliver(makeRows('a'), { answer: () => CALL_REFUSED, healthCheck: () => DENIED })
     expect([failed.kinds, failed.outage]).toEqual([{ a1: 'held' }, DENIED])
   })
 
-  it('is held where the health check begins to fail half-way', async () => {
+  it('holds all events if the health check starts to fail during the splitting', async () => {
     let healthChecks = 0
     const { kinds, outage } = await deliver(makeRows('abcd'), {
       answer: (events) =>
@@ -77,12 +77,12 @@ describe('a call that is refused as a whole', () => {
         return healthChecks > 2 ? DENIED : undefined
       },
     })
-    // abcd, ab; cd is refused and so is the health check.
+    // The calls are abcd, ab and cd. The health check after cd fails.
     expect(kinds).toEqual({ a1: 'held', b1: 'held', c1: 'held', d1: 'held' })
     expect(outage).toEqual(DENIED)
   })
 
-  it('sends no later event of an aggregate past the one at fault', async () => {
+  it('lets no later event of the aggregate overtake the bad one', async () => {
     const { kinds, destination } = await deliver(makeRows('aaab'), {
       answer: (events) =>
         events.some((event) => idOf(event) === 'a1') ? CALL_REFUSED : answered(events.map(() => ACCEPTED)),
@@ -92,7 +92,7 @@ describe('a call that is refused as a whole', () => {
     expect(kinds['a2']).toBe('queued-behind')
   })
 
-  it('holds those that went along, too, when the health check turns it into an outage', async () => {
+  it('also holds the later events of an aggregate if the failure turns out to be an outage', async () => {
     let healthChecks = 0
     const { kinds } = await deliver(makeRows('aa'), {
       answer: () => CALL_REFUSED,
@@ -104,7 +104,7 @@ describe('a call that is refused as a whole', () => {
     expect(kinds).toEqual({ a1: 'held', a2: 'held' })
   })
 
-  it('sends no half and no health check that could end too late', async () => {
+  it('starts no call or health check that could end after the deadline', async () => {
     const { kinds, outage, destination } = await deliver(
       makeRows('abcdefgh'),
       { answer: () => CALL_REFUSED, lasts: 2_000 },
@@ -134,8 +134,8 @@ describe('a call that is refused as a whole', () => {
   })
 })
 
-describe('a call that times out, when there is no time to send all its parts', () => {
-  it('backs off only the part that failed between two health checks', async () => {
+describe('sendCall, when a call times out and there is no time to send all its parts', () => {
+  it('postpones only the part that failed between two health checks', async () => {
     const { kinds, requests } = await deliver(
       makeRows('abcd'),
       { answer: () => UNAVAILABLE, lasts: CALL_TIMEOUT },
@@ -146,7 +146,7 @@ describe('a call that times out, when there is no time to send all its parts', (
   })
 })
 
-describe('a call that is refused for its size', () => {
+describe('sendCall, when the call is too large', () => {
   const big = { obDetail: JSON.stringify({ metadata: { eventId: 'x' }, data: 'x'.repeat(100_000) }) }
   const limitedTo = (limit: number) => {
     const sizes: number[] = []
@@ -160,7 +160,7 @@ describe('a call that is refused for its size', () => {
     }
   }
 
-  it('is halved, and the smaller size is remembered', async () => {
+  it('halves the call, and later calls stay below the size that failed', async () => {
     const script = limitedTo(262_144)
     const clock = new FakeClock()
     const destination = new ScriptedDestination(clock, script)
@@ -184,7 +184,7 @@ describe('a call that is refused for its size', () => {
     expect([first.outage, second.outage]).toEqual([undefined, undefined])
   })
 
-  it('is the record of the one that is too large alone, if the health check passes', async () => {
+  it('counts an attempt for an event that is too large by itself, if the health check passes', async () => {
     const { kinds, destination } = await deliver(makeRows('a', big), limitedTo(50_000))
     expect([kinds, destination.healthChecks]).toEqual([{ a1: 'attempt-failed' }, 2])
   })

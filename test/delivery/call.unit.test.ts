@@ -17,22 +17,22 @@ const ENTRY_DENIED = { kind: 'denied', error: DENIED } as const
 describe.each([
   ['refused', REFUSED, 'attempt-failed'],
   ['denied', ENTRY_DENIED, 'denied'],
-])('an entry that is %s', (_, failure, kind) => {
+])('sendCall, when an entry is %s', (_, failure, kind) => {
   const onlyA = each((event) => (idOf(event) === 'a1' ? failure : ACCEPTED))
 
-  it('is at fault if the same response accepts another one', async () => {
+  it('blames the event if the same response accepts another one', async () => {
     const { outcomes, requests } = await deliver(makeRows('ab'), { answer: onlyA })
     expect([...outcomes.values()]).toEqual([{ kind, error: failure.error }, { kind: 'published' }])
     expect(requests).toEqual(['a1 b1'])
   })
 
-  it('is at fault if it fails between two health checks that pass', async () => {
+  it('blames the event if it fails between two health checks that pass', async () => {
     const { kinds, outage, requests } = await deliver(makeRows('ab'), { answer: each(() => failure) })
     expect([kinds, outage]).toEqual([{ a1: kind, b1: kind }, undefined])
     expect(requests).toEqual(['a1 b1', 'healthCheck', 'a1 b1', 'healthCheck'])
   })
 
-  it('is at fault once a throttled neighbour gets through', async () => {
+  it('blames the event once a throttled event in the same call is accepted', async () => {
     const { kinds, requests } = await deliver(makeRows('ab'), {
       answer: each((event, tries) => (idOf(event) === 'a1' ? failure : tries === 0 ? THROTTLED : ACCEPTED)),
     })
@@ -40,18 +40,18 @@ describe.each([
     expect(requests).toEqual(['a1 b1', 'a1 b1'])
   })
 
-  it('is published if an outage ended just before the health check', async () => {
+  it('publishes the event if an outage ended just before the health check', async () => {
     const { kinds, retried, requests } = await deliver(makeRows('a'), untilHealthCheck(onlyA))
     expect([kinds, retried]).toEqual([{ a1: 'published' }, 1])
     expect(requests).toEqual(['a1', 'healthCheck', 'a1'])
   })
 
-  it('is held if the health check fails', async () => {
+  it('holds the event if the health check fails', async () => {
     const { kinds, outage } = await deliver(makeRows('a'), { answer: onlyA, healthCheck: () => DENIED })
     expect([kinds, outage]).toEqual([{ a1: 'held' }, DENIED])
   })
 
-  it('is held if an outage begins again after the first health check', async () => {
+  it('holds the event if an outage starts again after the first health check', async () => {
     const healthChecks = [undefined, DENIED]
     const script = { answer: onlyA, healthCheck: () => healthChecks.shift() }
     const { kinds, outage } = await deliver(makeRows('a'), script, { retryFor: 0 })
@@ -62,31 +62,34 @@ describe.each([
     [1, ['a1']],
     [2, ['a1', 'healthCheck']],
     [3, ['a1', 'healthCheck', 'a1']],
-  ])('is held, without an outage, if there is time for only %i requests', async (count, expected) => {
-    const { kinds, outage, requests } = await deliver(
-      makeRows('a'),
-      { answer: onlyA, lasts: CALL_TIMEOUT },
-      { sendFor: count * CALL_TIMEOUT },
-    )
-    expect([kinds, outage, requests]).toEqual([{ a1: 'held' }, undefined, expected])
-  })
+  ])(
+    'holds the event without reporting an outage if there is time for only %i requests',
+    async (count, expected) => {
+      const { kinds, outage, requests } = await deliver(
+        makeRows('a'),
+        { answer: onlyA, lasts: CALL_TIMEOUT },
+        { sendFor: count * CALL_TIMEOUT },
+      )
+      expect([kinds, outage, requests]).toEqual([{ a1: 'held' }, undefined, expected])
+    },
+  )
 })
 
-describe('a lone event whose call gets no response', () => {
+describe('sendCall, when a call with one event times out', () => {
   const silent = { answer: () => UNAVAILABLE, lasts: CALL_TIMEOUT }
 
-  it('goes to the sweeper after it fails between two health checks that pass', async () => {
+  it('postpones the event after it fails between two health checks that pass', async () => {
     const { kinds, requests } = await deliver(makeRows('a'), silent, { retryFor: 0 })
     expect([kinds, requests]).toEqual([{ a1: 'postponed' }, ['a1', 'healthCheck', 'a1', 'healthCheck']])
   })
 
-  it('keeps its place in the order if the outage ended just before the health check', async () => {
+  it('keeps the order if the outage ended just before the health check', async () => {
     const script = { ...silent, ...untilHealthCheck(silent.answer) }
     const { destination } = await deliver(makeRows('aa'), script, { strictOrder: true })
     expect(destination.accepted.map(idOf)).toEqual(['a1', 'a2'])
   })
 
-  it('leaves the shard even with the shortest timeout that a relay can have', async () => {
+  it('postpones the event even with the shortest timeout that a relay can have', async () => {
     const clock = new FakeClock()
     const answer = () => {
       clock.advance(CALL_TIMEOUT)
@@ -96,13 +99,13 @@ describe('a lone event whose call gets no response', () => {
     expect(kinds).toEqual({ a1: 'postponed' })
   })
 
-  it('is reported as an outage if there is no time for a health check', async () => {
+  it('reports an outage if there is no time for a health check', async () => {
     const { kinds, outage } = await deliver(makeRows('a'), silent, { sendFor: CALL_TIMEOUT })
     expect([kinds, outage?.code]).toEqual([{ a1: 'held' }, 'InternalException'])
   })
 })
 
-it('never counts throttling of the whole call against an event, even if a health check would get through', async () => {
+it('sendCall never blames an event for a throttled call, even if a health check would pass', async () => {
   const { kinds, outage } = await deliver(makeRows('a'), {
     answer: () => ({ kind: 'throttled', error: THROTTLED.error }),
   })

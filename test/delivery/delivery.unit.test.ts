@@ -15,22 +15,22 @@ import { START } from '../support/fake-clock.js'
 
 const accept = each(() => ACCEPTED)
 
-describe('published', () => {
-  it('is what the destination accepted', async () => {
+describe('Delivery, when the destination is healthy', () => {
+  it('publishes the events in one call, without a health check', async () => {
     const { kinds, retried, outage, destination } = await deliver(makeRows('aab'), { answer: accept })
     expect(kinds).toEqual({ a1: 'published', a2: 'published', b1: 'published' })
     expect([retried, outage, destination.healthChecks]).toEqual([0, undefined, 0])
     expect(destination.calls.map((call) => call.map(idOf))).toEqual([['a1', 'a2', 'b1']])
   })
 
-  it('needs no call when there is nothing to send', async () => {
+  it('makes no call when there is nothing to send', async () => {
     const { kinds, destination } = await deliver([], { answer: accept })
     expect([kinds, destination.calls]).toEqual([{}, []])
   })
 })
 
-describe('rejected', () => {
-  it('is what the destination calls malformed; its aggregate goes on', async () => {
+describe('Delivery, with an event that can never be delivered', () => {
+  it('rejects an event that the destination calls malformed, and sends the rest of its aggregate', async () => {
     const { kinds, destination } = await deliver(makeRows('a'.repeat(12)), {
       answer: each((event) => (idOf(event) === 'a2' ? MALFORMED : ACCEPTED)),
     })
@@ -38,14 +38,14 @@ describe('rejected', () => {
     expect(destination.healthChecks).toBe(0)
   })
 
-  it('is what can never be sent: it is not sent', async () => {
+  it('rejects an invalid row without sending it', async () => {
     const bad = makeRow({ id: 'bad', item: { obDetail: 'no JSON' } })
     const { outcomes, destination } = await deliver([bad, ...makeRows('a')], { answer: accept })
     expect(outcomes.get(bad)).toMatchObject({ kind: 'rejected', error: { code: 'InvalidRow' } })
     expect(destination.calls.map((call) => call.map(idOf))).toEqual([['a1']])
   })
 
-  it('holds during an outage, too: the event itself says so', async () => {
+  it('rejects an invalid row even during an outage', async () => {
     const bad = makeRow({ id: 'bad', item: { obDetail: '[]' } })
     const { kinds } = await deliver([bad, ...makeRows('a')], {
       answer: () => UNAVAILABLE,
@@ -55,11 +55,11 @@ describe('rejected', () => {
   })
 })
 
-describe('held by an outage', () => {
+describe('Delivery, during an outage', () => {
   it.each([
-    ['the whole call is unavailable', () => UNAVAILABLE, DENIED.code],
+    ['the whole call fails', () => UNAVAILABLE, DENIED.code],
     ['every entry is throttled', each(() => THROTTLED), 'ThrottlingException'],
-  ])('when %s until the budget ends', async (_, answer, code) => {
+  ])('retries until the budget ends and then holds the events if %s', async (_, answer, code) => {
     const { kinds, outage, destination, clock } = await deliver(makeRows('ab'), {
       answer,
       healthCheck: () => DENIED,
@@ -72,7 +72,7 @@ describe('held by an outage', () => {
     expect(clock.sleeps.every((delay) => delay <= 5_000)).toBe(true)
   })
 
-  it('is over when the destination recovers within the budget', async () => {
+  it('publishes the events if the destination recovers within the budget', async () => {
     let calls = 0
     const { kinds, outage, retried } = await deliver(makeRows('ab'), {
       answer: (events) => {
@@ -83,7 +83,7 @@ describe('held by an outage', () => {
     expect([kinds, outage, retried]).toEqual([{ a1: 'published', b1: 'published' }, undefined, 6])
   })
 
-  it('covers one throttled entry beside accepted ones; what was accepted stays so', async () => {
+  it('retries and holds only the throttled entry of a partly accepted call', async () => {
     const { kinds, outage, destination } = await deliver(makeRows('ab'), {
       answer: each((event) => (idOf(event) === 'a1' ? THROTTLED : ACCEPTED)),
     })
@@ -91,7 +91,7 @@ describe('held by an outage', () => {
     expect(destination.calls.slice(1).every((call) => call.map(idOf).join() === 'a1')).toBe(true)
   })
 
-  it('stops the other lanes and what is left of its own', async () => {
+  it('holds all remaining events and starts no more lanes', async () => {
     // Twenty lanes of two calls, twelve of which run at once.
     const rows = makeRows('abcdefghijklmnopqrst'.repeat(20))
     const { kinds, outage, destination } = await deliver(rows, {
@@ -105,7 +105,7 @@ describe('held by an outage', () => {
     expect(tried.size).toBeLessThanOrEqual(120)
   })
 
-  it('takes no attempt of a refused neighbour: nothing passed, and the destination was down', async () => {
+  it('counts no attempt for a refused event if the rest of its call was throttled', async () => {
     const { kinds } = await deliver(makeRows('ab'), {
       answer: each((event) => (idOf(event) === 'a1' ? REFUSED : THROTTLED)),
     })
@@ -113,8 +113,8 @@ describe('held by an outage', () => {
   })
 })
 
-describe('out of time', () => {
-  it('nothing is sent when a call could end too late', async () => {
+describe('Delivery, when time runs out', () => {
+  it('sends nothing if a call could end after the deadline', async () => {
     const { kinds, outage, destination } = await deliver(
       makeRows('ab'),
       { answer: accept },
@@ -123,7 +123,7 @@ describe('out of time', () => {
     expect([kinds, outage, destination.calls]).toEqual([{ a1: 'held', b1: 'held' }, undefined, []])
   })
 
-  it('what is left of a lane is held and what was sent stays so', async () => {
+  it('holds the rest of a lane, and reports the sent events as published', async () => {
     const { kinds, outage, destination } = await deliver(
       makeRows('a'.repeat(25)),
       { answer: accept, lasts: 4_000 },
@@ -134,13 +134,13 @@ describe('out of time', () => {
     expect([outage, destination.calls.length]).toEqual([undefined, 2])
   })
 
-  it('no try begins that could end too late', async () => {
+  it('starts no retry that could end after the deadline', async () => {
     const { destination, clock } = await deliver(
       makeRows('a'),
       { answer: () => UNAVAILABLE, lasts: 1_000 },
       { sendFor: 7_000 },
     )
-    // Tries at 0, 1.1, and none after 2 s.
+    // The tries start at 0 s and 1.1 s. None may start after 2 s.
     expect(destination.calls).toHaveLength(2)
     expect(clock.sleeps).toEqual([75])
   })

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { settlements } from '../../lib/delivery/next-step.js'
 import type { Outcome } from '../../lib/delivery/outcome.js'
 import type { PendingRow } from '../../lib/delivery/pending-row.js'
+import { OWNER } from '../../lib/store/layout.js'
 import type { RowChange } from '../../lib/store/outbox-store.js'
 import { fenceTime } from '../../lib/store/row.js'
 import type { TransitionValues } from '../../lib/store/transitions.js'
@@ -10,10 +11,10 @@ import { makeRow, makeRows } from '../support/delivery/rows.js'
 import { START } from '../support/fake-clock.js'
 
 const ERROR = { code: 'InvalidArgument', message: 'Not this one' }
-const RECORD: Outcome = { kind: 'attempt-failed', error: ERROR }
+const ATTEMPT_FAILED: Outcome = { kind: 'attempt-failed', error: ERROR }
 const DENIED: Outcome = { kind: 'denied', error: { code: 'AccessDeniedException', message: 'No' } }
-const ALONG: Outcome = { kind: 'queued-behind' }
-const ISOLATED: Outcome = { kind: 'postponed', error: ERROR }
+const QUEUED_BEHIND: Outcome = { kind: 'queued-behind' }
+const POSTPONED: Outcome = { kind: 'postponed', error: ERROR }
 const REJECTED: Outcome = { kind: 'rejected', error: ERROR }
 
 const SECOND = 1_000
@@ -33,11 +34,11 @@ function changeOf(row: PendingRow, outcome: Outcome, random = 0.5): RowChange | 
 
 function dueTimes(
   rows: readonly PendingRow[],
-  outcome: Outcome = ALONG,
+  outcome: Outcome = QUEUED_BEHIND,
   dueAfter?: (row: PendingRow) => string | undefined,
 ): number[] {
   let calls = 0
-  // A jitter that differs at each call: one call per aggregate is what keeps the order.
+  // The jitter differs at each call. The order holds only if each aggregate draws it once.
   const random = (): number => (calls++ % 2 === 0 ? 0.9 : 0)
   return settlements(
     rows,
@@ -47,15 +48,15 @@ function dueTimes(
   ).map(({ change }) => fenceTime(String(valuesOf(change).newDue)))
 }
 
-describe('the step that an outcome demands', () => {
+describe('the change for an outcome', () => {
   const row = makeRow({ aggregateId: 'a', id: 'a1' })
   const shard = row.shard.slice(1)
 
-  it('held: none', () => {
+  it('leaves a held row unchanged', () => {
     expect(changeOf(row, { kind: 'held', error: ERROR })).toBeUndefined()
   })
 
-  it('published: marked with its time, to expire in seconds since the epoch', () => {
+  it('marks a published row with the time, and a TTL in epoch seconds', () => {
     expect(changeOf(row, { kind: 'published' })).toEqual({
       key: row.key,
       transition: 'publish',
@@ -63,14 +64,14 @@ describe('the step that an outcome demands', () => {
     })
   })
 
-  it('rejected: dead under the fence, with its notice owed', () => {
+  it('makes a rejected row dead under its fence, with a notice still to send', () => {
     const change = changeOf(row, REJECTED)
     expect(change).toEqual({
       key: row.key,
       transition: 'die',
       values: {
         seenDue: row.due,
-        newShard: `N${shard}`,
+        newShard: `${OWNER.notice}${shard}`,
         newDue: expect.stringMatching(/^2026-03-01T12:00:00\.000Z#[0-9a-f]{8}$/),
         diedAt: valuesOf(change).newDue,
         deaths: 1,
@@ -81,13 +82,13 @@ describe('the step that an outcome demands', () => {
     })
   })
 
-  it('record: handed over under the fence, with the failure on its account', () => {
-    expect(changeOf(row, RECORD)).toEqual({
+  it('hands a row over after a failed attempt, and records the failure', () => {
+    expect(changeOf(row, ATTEMPT_FAILED)).toEqual({
       key: row.key,
       transition: 'handOverFailed',
       values: {
         seenDue: row.due,
-        newShard: `R${shard}`,
+        newShard: `${OWNER.retry}${shard}`,
         newDue: expect.stringMatching(/^2026-03-01T12:00:45\.000Z#[0-9a-f]{8}$/),
         attempts: 1,
         failedAt: '2026-03-01T12:00:00.000Z',
@@ -96,32 +97,35 @@ describe('the step that an outcome demands', () => {
     })
   })
 
-  it.each([ISOLATED, ALONG, DENIED])('$kind: handed over under the fence, without an attempt', (outcome) => {
-    expect(changeOf(row, outcome)).toEqual({
-      key: row.key,
-      transition: 'handOver',
-      values: {
-        seenDue: row.due,
-        newShard: `R${shard}`,
-        newDue: expect.stringMatching(/^2026-03-01T12:00:45/),
-      },
-    })
-  })
+  it.each([POSTPONED, QUEUED_BEHIND, DENIED])(
+    'hands a $kind row over without counting an attempt',
+    (outcome) => {
+      expect(changeOf(row, outcome)).toEqual({
+        key: row.key,
+        transition: 'handOver',
+        values: {
+          seenDue: row.due,
+          newShard: `${OWNER.retry}${shard}`,
+          newDue: expect.stringMatching(/^2026-03-01T12:00:45/),
+        },
+      })
+    },
+  )
 
-  it('counts on, and keeps the time of the first failure', () => {
+  it('adds to the earlier counts, and keeps the time of the first failure', () => {
     const item = { obAttempts: 3, obDeaths: 2, obFailedAt: '2026-02-28T00:00:00.000Z' }
     const before = makeRow({ aggregateId: 'a', id: 'a1', item })
     const kept = { attempts: 4, failedAt: '2026-02-28T00:00:00.000Z' }
-    expect(changeOf(before, RECORD)?.values).toMatchObject(kept)
+    expect(changeOf(before, ATTEMPT_FAILED)?.values).toMatchObject(kept)
     expect(changeOf(before, REJECTED)?.values).toMatchObject({ ...kept, deaths: 3 })
   })
 
-  it('writes a fence that nobody has had', () => {
-    const fences = Array.from({ length: 100 }, () => valuesOf(changeOf(row, ALONG)).newDue)
+  it('writes a unique fence each time', () => {
+    const fences = Array.from({ length: 100 }, () => valuesOf(changeOf(row, QUEUED_BEHIND)).newDue)
     expect(new Set(fences).size).toBe(100)
   })
 
-  it('keeps the error short and without payload control characters', () => {
+  it('shortens the error and removes its control characters', () => {
     const error = { code: 'Odd', message: `line\n\u0000break ${'é'.repeat(600)}` }
     const text = String(valuesOf(changeOf(row, { kind: 'attempt-failed', error })).error)
     expect(text).toMatch(/^Odd: line break é+$/)
@@ -129,7 +133,7 @@ describe('the step that an outcome demands', () => {
   })
 })
 
-describe('an event that is given up', () => {
+describe('giving up', () => {
   const HOUR = 60 * MINUTE
   const settle = (outcome: Outcome, obFailedAt: string | undefined, obAttempts = 5): RowChange | undefined =>
     settlements([makeRow({ id: 'a1', item: { obAttempts, obFailedAt } })], () => outcome, {
@@ -142,36 +146,39 @@ describe('an event that is given up', () => {
 
   const dayAgo = new Date(START - 24 * HOUR).toISOString()
 
-  it('failed by itself, and did so a day ago for the first time', () => {
-    expect(settle(RECORD, dayAgo)).toMatchObject({
+  it('makes an event a dead letter if it still fails a day after its first failure', () => {
+    expect(settle(ATTEMPT_FAILED, dayAgo)).toMatchObject({
       transition: 'die',
       values: { attempts: 6, failedAt: dayAgo, deaths: 1, error: 'InvalidArgument: Not this one' },
     })
   })
 
   it.each([undefined, new Date(START - 24 * HOUR + 1).toISOString(), new Date(START + HOUR).toISOString()])(
-    'did not fail for the first time at %s',
+    'keeps retrying if the time of the first failure is %s',
     (obFailedAt) => {
-      expect(settle(RECORD, obFailedAt)?.transition).toBe('handOverFailed')
+      expect(settle(ATTEMPT_FAILED, obFailedAt)?.transition).toBe('handOverFailed')
     },
   )
 
-  it('has failed five times, because an outage may have taken up the day', () => {
-    expect(settle(RECORD, dayAgo, 3)?.transition).toBe('handOverFailed')
-    expect(settle(RECORD, dayAgo, 4)?.transition).toBe('die')
+  it('needs five failed attempts, because an outage may have taken up the day', () => {
+    expect(settle(ATTEMPT_FAILED, dayAgo, 3)?.transition).toBe('handOverFailed')
+    expect(settle(ATTEMPT_FAILED, dayAgo, 4)?.transition).toBe('die')
   })
 
-  it.each([ISOLATED, ALONG, DENIED])('does not end as $kind, however long it has failed', (outcome) => {
-    expect(settle(outcome, dayAgo)?.transition).toBe('handOver')
-  })
+  it.each([POSTPONED, QUEUED_BEHIND, DENIED])(
+    'never happens after the outcome $kind, however old the first failure is',
+    (outcome) => {
+      expect(settle(outcome, dayAgo)?.transition).toBe('handOver')
+    },
+  )
 
-  it('is none where nobody gives up', () => {
+  it('never happens without giveUpAfter', () => {
     const row = makeRow({ id: 'a1', item: { obFailedAt: '2020-01-01T00:00:00.000Z' } })
-    expect(changeOf(row, RECORD)?.transition).toBe('handOverFailed')
+    expect(changeOf(row, ATTEMPT_FAILED)?.transition).toBe('handOverFailed')
   })
 })
 
-describe('a wait by age', () => {
+describe('the backoff with waitsByAge', () => {
   const wait = (outcome: Outcome, ageMinutes: number, obAttempts = 0): number => {
     const obTime = new Date(START - ageMinutes * MINUTE).toISOString()
     const row = makeRow({ id: 'a1', item: { obTime, obAttempts } })
@@ -193,20 +200,20 @@ describe('a wait by age', () => {
     [5, 4],
     [100, 15],
     [-5, 1],
-  ])('of an event of %i minutes that nothing counts is up to %i minutes', (age, minutes) => {
+  ])('makes a %i-minute-old event without attempts wait up to %i minutes', (age, minutes) => {
     expect(wait(DENIED, age)).toBe(minutes)
-    expect(wait(ISOLATED, age)).toBe(minutes)
+    expect(wait(POSTPONED, age)).toBe(minutes)
   })
 
-  it('counts where something is counted', () => {
-    expect(wait(RECORD, 100, 1)).toBe(2)
+  it('ignores the age if the event has counted attempts', () => {
+    expect(wait(ATTEMPT_FAILED, 100, 1)).toBe(2)
   })
 })
 
-describe('the back-off', () => {
+describe('the backoff', () => {
   const waits = (attempts: number, random: number): number => {
     const row = makeRow({ id: 'a1', item: { obAttempts: attempts } })
-    return fenceTime(String(valuesOf(changeOf(row, RECORD, random)).newDue)) - START
+    return fenceTime(String(valuesOf(changeOf(row, ATTEMPT_FAILED, random)).newDue)) - START
   }
 
   it.each([
@@ -218,7 +225,7 @@ describe('the back-off', () => {
     [5, 15],
     [60, 15],
     [2_000, 15],
-  ])('after %i failures lies between half and all of %i minutes', (attempts, minutes) => {
+  ])('after %i failures is between half and all of %i minutes', (attempts, minutes) => {
     expect(waits(attempts, 0)).toBe((minutes * MINUTE) / 2)
     const longest = waits(attempts, 1 - Number.EPSILON)
     expect(longest).toBeLessThanOrEqual(minutes * MINUTE)
@@ -226,22 +233,24 @@ describe('the back-off', () => {
   })
 })
 
-describe('the events of an aggregate that leave together', () => {
-  it('fall due in their order, a millisecond apart, with one jitter', () => {
+describe('events of one aggregate that are handed over together', () => {
+  it('become due in order, a millisecond apart', () => {
     const first = START + 57 * SECOND
     const second = START + 30 * SECOND
     expect(dueTimes(makeRows('abaab'))).toEqual([first, second, first + 1, first + 2, second + 1])
   })
 
-  it('fall due in their order whatever has failed before, and whichever failed', () => {
+  it('become due in order for any mix of outcomes and earlier attempts', () => {
     fc.assert(
       fc.property(
         fc.array(
           fc.record({
             aggregateId: fc.constantFrom('a', 'b', 'c'),
             attempts: fc.nat(20),
-            outcome: fc.constantFrom<Outcome>(RECORD, ISOLATED, ALONG, REJECTED, { kind: 'published' }),
-            /** Where an earlier event of the aggregate stands. Milliseconds from now. */
+            outcome: fc.constantFrom<Outcome>(ATTEMPT_FAILED, POSTPONED, QUEUED_BEHIND, REJECTED, {
+              kind: 'published',
+            }),
+            /** When an earlier event of the aggregate is due, in milliseconds from now. */
             before: fc.option(fc.integer({ min: -MINUTE, max: 20 * MINUTE }), { nil: undefined }),
           }),
           { maxLength: 30 },
@@ -257,7 +266,7 @@ describe('the events of an aggregate that leave together', () => {
               return offset === undefined ? [] : [[row, START + offset] as const]
             }),
           )
-          const outcomes = new Map(rows.map((row, index) => [row, parts[index]?.outcome ?? ALONG]))
+          const outcomes = new Map(rows.map((row, index) => [row, parts[index]?.outcome ?? QUEUED_BEHIND]))
           const fence = (row: PendingRow): string | undefined => {
             const time = before.get(row)
             return time === undefined ? undefined : `${new Date(time).toISOString()}#00000000`
@@ -265,7 +274,7 @@ describe('the events of an aggregate that leave together', () => {
           const last = new Map<string, number>()
           const settled = settlements(
             rows,
-            (row) => outcomes.get(row) ?? ALONG,
+            (row) => outcomes.get(row) ?? QUEUED_BEHIND,
             { now: START, random: () => random, retentionSeconds: 1, backoff: BACKOFF },
             fence,
           )
@@ -281,16 +290,16 @@ describe('the events of an aggregate that leave together', () => {
     )
   })
 
-  it('fall due behind an earlier one that has left before', () => {
+  it('become due after an earlier event that was already handed over', () => {
     const [a1, a2, b1] = makeRows('aab')
     if (a1 === undefined || a2 === undefined || b1 === undefined) throw new TypeError('three rows')
     const after = '2026-03-01T12:10:00.000Z#0badcafe'
-    const times = dueTimes([a1, a2, b1], ALONG, (row) => (row === b1 ? undefined : after))
+    const times = dueTimes([a1, a2, b1], QUEUED_BEHIND, (row) => (row === b1 ? undefined : after))
     const ten = START + 10 * MINUTE
     expect(times).toEqual([ten + 1, ten + 2, START + 57 * SECOND])
   })
 
-  it('fall due after their back-off where the earlier fence was edited into something that is no time', () => {
-    expect(dueTimes(makeRows('a'), ALONG, () => 'soon')).toEqual([START + 57 * SECOND])
+  it('use the normal backoff if the earlier event has an invalid fence', () => {
+    expect(dueTimes(makeRows('a'), QUEUED_BEHIND, () => 'soon')).toEqual([START + 57 * SECOND])
   })
 })

@@ -33,7 +33,7 @@ const entryResults = fc.constantFrom<EntryResult>(
   MALFORMED,
 )
 
-/** One answer: of the whole call, or of its entries (as many as there are, or fewer). */
+/** One response, either for the whole call or for its entries. Some entries may be missing. */
 const answers = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom<SendResult>(UNAVAILABLE, CALL_REFUSED, TOO_LARGE) },
   { weight: 4, arbitrary: fc.array(entryResults, { minLength: 0, maxLength: 10 }) },
@@ -55,10 +55,10 @@ interface Script {
   readonly healthChecks: readonly (SendError | undefined)[]
 }
 
-/** Answers as listed; once the list is used up, everything passes. */
+/** Plays the listed responses. After the last one, every request succeeds. */
 function scripted({ answers: list, healthChecks }: Script) {
   let calls = 0
-  let asked = 0
+  let checks = 0
   return {
     answer: (events: readonly OutgoingEvent[]): SendResult => {
       const next = list[calls]
@@ -67,8 +67,8 @@ function scripted({ answers: list, healthChecks }: Script) {
       return 'kind' in next ? next : answered(next.slice(0, events.length))
     },
     healthCheck: (): SendError | undefined => {
-      asked += 1
-      return healthChecks[asked - 1]
+      checks += 1
+      return healthChecks[checks - 1]
     },
   }
 }
@@ -85,8 +85,8 @@ function rowsOf(aggregates: readonly string[], faults: readonly number[]) {
   )
 }
 
-describe('whatever the destination answers', () => {
-  it('each row has one outcome, and is published exactly if it was accepted', async () => {
+describe('Delivery, with random responses', () => {
+  it('gives each row one outcome, and reports it as published exactly if it was accepted', async () => {
     await fc.assert(
       fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
         const rows = rowsOf(aggregates, faults)
@@ -96,18 +96,18 @@ describe('whatever the destination answers', () => {
         const accepted = new Set(run.destination.accepted.map(idOf))
         const published = rows.filter((row) => run.outcomes.get(row)?.kind === 'published')
         expect(new Set(published.map(({ identity }) => identity.eventId))).toEqual(accepted)
-        // What was accepted is not sent again.
+        // No accepted event was sent twice.
         expect(run.destination.accepted).toHaveLength(accepted.size)
       }),
       { numRuns: 500 },
     )
   })
 
-  it('no call and no health check is under way after the time to send', async () => {
+  it('finishes every call and health check before the deadline', async () => {
     await fc.assert(
       fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
-        // One lane: the clock of the test adds up what lanes do at the same time. Calls that are too large would make
-        // several of it.
+        // This needs a single lane, because the fake clock adds up the time of concurrent calls. A `too-large` response
+        // would create more lanes.
         const rows = rowsOf(aggregates, faults).slice(0, 10)
         const answers = script.answers.filter((answer) => !('kind' in answer && answer.kind === 'too-large'))
         const run = await deliver(
@@ -121,19 +121,19 @@ describe('whatever the destination answers', () => {
     )
   })
 
-  it('nothing leaves or is blamed while nothing passes, and an outage is said', async () => {
+  it('holds every row and reports an outage while nothing is accepted', async () => {
     await fc.assert(
       fc.asyncProperty(runs, async ({ aggregates, strictOrder, answers: list }) => {
         const rows = makeRows(aggregates)
         const failing = list.map((answer) =>
           'kind' in answer ? answer : answer.map((entry) => (entry === REFUSED ? REFUSED : INTERNAL)),
         )
-        const forEver = scripted({ answers: failing, healthChecks: [] }).answer
+        const nextAnswer = scripted({ answers: failing, healthChecks: [] }).answer
         const run = await deliver(
           rows,
           {
             answer: (events) => {
-              const answer = forEver(events)
+              const answer = nextAnswer(events)
               const passes =
                 answer.kind === 'answered' && answer.entries.some(({ kind }) => kind === 'accepted')
               return passes ? UNAVAILABLE : answer
@@ -149,7 +149,7 @@ describe('whatever the destination answers', () => {
     )
   })
 
-  it('an aggregate is first accepted in its order, unless a call failed in part', async () => {
+  it('keeps the order of each aggregate if calls only fail as a whole', async () => {
     await fc.assert(
       fc.asyncProperty(
         runs,
@@ -168,7 +168,7 @@ describe('whatever the destination answers', () => {
     )
   })
 
-  it('in strict order an aggregate is accepted in its order even then, past rejected ones only', async () => {
+  it('keeps strict order even if calls fail in part, and skips only rejected events', async () => {
     await fc.assert(
       fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, ...script }) => {
         const rows = rowsOf(aggregates, faults)

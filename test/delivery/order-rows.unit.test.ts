@@ -9,6 +9,9 @@ it.each([
   ['a2 a1', 'a1 a2'],
   ['a3 a a1 a2', 'a1 a a2 a3'],
   ['b2 a2 b a1 b1 a', 'b1 a1 b a2 b2 a'],
-])('rows with a version are sorted among their own places: %s', (given, sorted) => {
-  expect(orderRows(given.split(' ').map(row))).toEqual(sorted.split(' ').map(row))
-})
+])(
+  'orderRows sorts the versioned rows of each aggregate, and leaves other rows in place: %s',
+  (given, sorted) => {
+    expect(orderRows(given.split(' ').map(row))).toEqual(sorted.split(' ').map(row))
+  },
+)

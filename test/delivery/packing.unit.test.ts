@@ -9,7 +9,7 @@ import { ACCEPTED, each } from '../support/delivery/scripted-destination.js'
 
 const MAX_BYTES = 1_000
 
-/** Rows in the order of a batch: which aggregate, and how many bytes. */
+/** Batches of rows, each with its aggregate and its size in bytes. */
 const batches = fc.array(
   fc.record({
     aggregateId: fc.constantFrom(...'abcdefghijklmno'),
@@ -87,7 +87,7 @@ describe.each([{ strictOrder: false }, { strictOrder: true }])('packing with %j'
 })
 
 describe('packing', () => {
-  it('lets nobody share with an aggregate that needs several calls', () => {
+  it('gives an aggregate that needs several calls a separate lane', () => {
     fc.assert(
       fc.property(batches, (batch) => {
         const { lanes } = pack(batch, false)
@@ -121,7 +121,7 @@ describe('packing', () => {
     { aggregates: 'abcdefghij', what: 'ten aggregates' },
     { aggregates: 'aaaaaaaaaa', what: 'one aggregate' },
     { aggregates: 'aaabbbcccc', what: 'three aggregates' },
-  ])('keeps ten events of 99 KB of $what below 1,000,000 bytes a call', async ({ aggregates }) => {
+  ])('keeps each call below 1,000,000 bytes for ten 99 KB events of $what', async ({ aggregates }) => {
     const detail = (of: number): string => {
       const empty = JSON.stringify({ metadata: { eventId: `e${of}` }, data: '' })
       return JSON.stringify({ metadata: { eventId: `e${of}` }, data: 'x'.repeat(99 * 1024 - empty.length) })
@@ -146,7 +146,7 @@ describe('packing', () => {
         obDetail: JSON.stringify({ metadata: { eventId: 'x' }, data: `é${'x'.repeat(bytes - empty)}` }),
       }
     }
-    // 14 for the time, 4 for the source, 13 for the type.
+    // An entry also counts 14 bytes for the time, 4 for the source and 13 for the type.
     const around = 500_000 - 31
     const together = async (second: number): Promise<number> => {
       const rows = [
@@ -159,7 +159,7 @@ describe('packing', () => {
     expect(await together(around)).toBe(2)
   })
 
-  it('sends the events of an aggregate in the order given, whatever is between them', async () => {
+  it('keeps the order of an aggregate when other aggregates come in between', async () => {
     const rows = makeRows('abcabcabcaaaaaaaaaaaaa')
     const { destination } = await deliver(rows, { answer: each(() => ACCEPTED) })
     const ofA = destination.accepted.map(idOf).filter((id) => id.startsWith('a'))

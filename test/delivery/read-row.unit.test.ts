@@ -4,8 +4,8 @@ import { makeRow, outboxItem } from '../support/delivery/rows.js'
 
 const KEY = { partition: 'OUTBOX#thing#a#b', sort: 'e1' }
 
-describe('a row', () => {
-  it('is read into what is sent, byte for byte, and what is known of its failures', () => {
+describe('readRow', () => {
+  it('returns the event byte for byte, with the history of its failures', () => {
     const trace = 'Root=1-67f2a4b1-0123456789abcdef01234567'
     const item: Record<string, unknown> = {
       ...outboxItem('a#b', 'e1'),
@@ -40,43 +40,43 @@ describe('a row', () => {
   })
 
   it.each([
-    ['foreign', { partition: 'ORDER#1', sort: 'x' }],
-    ['without an aggregate', { partition: 'OUTBOX#', sort: 'x' }],
-    ['without an aggregate type', { partition: 'OUTBOX##1', sort: 'x' }],
-    ['without an event id, in a table without a sort key', { partition: 'OUTBOX#thing#1' }],
-  ])('under a key that is %s is none', (_, key) => {
+    ['belongs to a business item', { partition: 'ORDER#1', sort: 'x' }],
+    ['has no aggregate', { partition: 'OUTBOX#', sort: 'x' }],
+    ['has no aggregate type', { partition: 'OUTBOX##1', sort: 'x' }],
+    ['has no event ID, in a table without a sort key', { partition: 'OUTBOX#thing#1' }],
+  ])('returns undefined if the key %s', (_, key) => {
     expect(readRow(outboxItem('a', 'e1'), key)).toBeUndefined()
   })
 
-  it.each(['obShard', 'obDue'])('without %s is none: nobody owns it', (name) => {
+  it.each(['obShard', 'obDue'])('returns undefined without a valid %s', (name) => {
     for (const value of [undefined, '', 5, null, ['P']])
       expect(readRow({ ...outboxItem('a', 'e1'), [name]: value }, KEY)).toBeUndefined()
   })
 
-  it.each([undefined, 'x'.repeat(501), 'Root=1', 5])(
-    'with the trace header %j is sent without one',
-    (obTrace) => {
-      expect(makeRow({ id: 'e1', item: { obTrace } }).event).toMatchObject({ traceHeader: undefined })
-    },
-  )
+  it.each([undefined, 'x'.repeat(501), 'Root=1', 5])('drops the invalid trace header %j', (obTrace) => {
+    expect(makeRow({ id: 'e1', item: { obTrace } }).event).toMatchObject({ traceHeader: undefined })
+  })
 
-  it('keeps the number of claims without an outcome', () => {
+  it('reads the number of claims', () => {
     expect(
       readRow({ ...outboxItem('a', 'a1'), obClaims: 3 }, { partition: 'OUTBOX#thing#a', sort: 'a1' })?.claims,
     ).toBe(3)
   })
 
-  it.each(['yesterday', '2026-02-30', 5, null])('knows no first failure at %j', (obFailedAt) => {
-    const key = { partition: 'OUTBOX#thing#a', sort: 'a1' }
-    expect(readRow({ ...outboxItem('a', 'a1'), obFailedAt }, key)?.failedAt).toBeUndefined()
-  })
+  it.each(['yesterday', '2026-02-30', 5, null])(
+    'ignores %j as the time of the first failure',
+    (obFailedAt) => {
+      const key = { partition: 'OUTBOX#thing#a', sort: 'a1' }
+      expect(readRow({ ...outboxItem('a', 'a1'), obFailedAt }, key)?.failedAt).toBeUndefined()
+    },
+  )
 
-  it.each([-1, 1.5, Number.NaN, '3', null])('counts %j failures as none', (obAttempts) => {
+  it.each([-1, 1.5, Number.NaN, '3', null])('reads %j attempts as 0', (obAttempts) => {
     expect(makeRow({ id: 'e1', item: { obAttempts } }).attempts).toBe(0)
   })
 })
 
-describe('a row that was edited into something that cannot be sent', () => {
+describe('readRow, with an edited row', () => {
   const secret = 'SECRET-4711'
   it.each([
     ['obSource', undefined],
@@ -101,7 +101,7 @@ describe('a row that was edited into something that cannot be sent', () => {
     ['obDetail', '5'],
     ['obDetail', null],
     ['obDetail', `{"${secret}":"${'x'.repeat(1_000_000)}"}`],
-  ])('keeps the fault, named, without payload: %s', (name, value) => {
+  ])('names the invalid attribute without quoting the payload: %s (case %#)', (name, value) => {
     const row = makeRow({ id: 'e1', item: { [name]: value } })
     expect(row.event).toBeUndefined()
     expect(row.validationError?.code).toBe('InvalidRow')
@@ -110,7 +110,7 @@ describe('a row that was edited into something that cannot be sent', () => {
     expect(row.raw[name]).toBe(value)
   })
 
-  it('is sent up to the limits', () => {
+  it('accepts a source and a type of the maximum length', () => {
     const item = { obSource: 's'.repeat(256), obType: 't'.repeat(128), obTime: '2026-03-01T00:00:00Z' }
     expect(makeRow({ id: 'e1', item }).validationError).toBeUndefined()
   })

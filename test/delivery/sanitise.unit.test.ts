@@ -4,16 +4,16 @@ import { sanitise } from '../../lib/errors.js'
 
 const FORBIDDEN = /[\p{Cc}\p{Cs}\ufffe\uffff\u2028\u2029]/u
 
-describe('an error as a row keeps it', () => {
-  it('is as it was when it is short and plain', () => {
+describe('sanitise', () => {
+  it('leaves a short, plain text unchanged', () => {
     expect(sanitise('InvalidArgument: Größe 😀')).toBe('InvalidArgument: Größe 😀')
   })
 
-  it('is one line without control characters, lone surrogates and non-characters', () => {
+  it('replaces line breaks, control characters, lone surrogates and noncharacters with spaces', () => {
     expect(sanitise('a\r\nb\tc\u0000d\ud800e\ufffef\uffffg\u2028h\u0085i\n')).toBe('a b c d e f g h i')
   })
 
-  it('is at most 512 bytes of valid UTF-8', () => {
+  it('returns at most 512 bytes of valid UTF-8', () => {
     fc.assert(
       fc.property(
         fc.oneof(
@@ -31,7 +31,7 @@ describe('an error as a row keeps it', () => {
     )
   })
 
-  it.each(['a', 'é', '€', '😀'])('is cut between characters: %s', (character) => {
+  it.each(['a', 'é', '€', '😀'])('never cuts the character %s in half', (character) => {
     for (const before of ['', 'x', 'xx', 'xxx']) {
       const kept = sanitise(before + character.repeat(600))
       expect(kept).toBe(before + character.repeat([...kept].length - before.length))

@@ -11,49 +11,49 @@ import {
 
 const MINUTE = 60_000
 
-/** What the client was asked, in order. */
-const asked = ({ client }: EventBridgeSetup): string[] =>
+/** The names of the client's calls, in order. */
+const callNames = ({ client }: EventBridgeSetup): string[] =>
   client.calls().map(({ args: [command] }) => command.constructor.name.replace(/Command$/, ''))
 
-function withAcceptingBus(): EventBridgeSetup {
-  const fixture = setUpEventBridge()
-  fixture.client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
-  return fixture
+function setUpAcceptingBus(): EventBridgeSetup {
+  const setup = setUpEventBridge()
+  setup.client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
+  return setup
 }
 
-// PutEvents to a bus that does not exist answers success and drops the events.
+// PutEvents to a bus that does not exist reports success and drops the events.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html
-describe('before it sends, the destination looks whether the bus exists', () => {
-  it('the first time', async () => {
-    const fixture = withAcceptingBus()
-    await fixture.destination.send([EVENT])
-    expect(asked(fixture)).toEqual(['DescribeEventBus', 'PutEvents'])
-    expect(fixture.client.commandCalls(DescribeEventBusCommand)[0]?.args[0].input).toEqual({ Name: BUS })
+describe('EventBridgeDestination, when it checks that the bus exists', () => {
+  it('checks before the first call', async () => {
+    const setup = setUpAcceptingBus()
+    await setup.destination.send([EVENT])
+    expect(callNames(setup)).toEqual(['DescribeEventBus', 'PutEvents'])
+    expect(setup.client.commandCalls(DescribeEventBusCommand)[0]?.args[0].input).toEqual({ Name: BUS })
   })
 
-  it('and again only when the last look would be older than a minute at the end of the call', async () => {
-    const fixture = withAcceptingBus()
-    await fixture.destination.send([EVENT])
-    fixture.clock.advance(MINUTE - CALL_TIMEOUT)
-    await fixture.destination.send([EVENT])
-    expect(asked(fixture)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents'])
-    fixture.clock.advance(1)
-    await fixture.destination.send([EVENT])
-    expect(asked(fixture).slice(3)).toEqual(['DescribeEventBus', 'PutEvents'])
+  it('checks again only if the last check would be over a minute old at the end of the call', async () => {
+    const setup = setUpAcceptingBus()
+    await setup.destination.send([EVENT])
+    setup.clock.advance(MINUTE - CALL_TIMEOUT)
+    await setup.destination.send([EVENT])
+    expect(callNames(setup)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents'])
+    setup.clock.advance(1)
+    await setup.destination.send([EVENT])
+    expect(callNames(setup).slice(3)).toEqual(['DescribeEventBus', 'PutEvents'])
   })
 
-  it('counting from when it asked, not from when the answer came', async () => {
-    const fixture = withAcceptingBus()
-    fixture.client.on(DescribeEventBusCommand).callsFake(() => {
-      fixture.clock.advance(4_000)
+  it('measures the age of a check from its request, not from its response', async () => {
+    const setup = setUpAcceptingBus()
+    setup.client.on(DescribeEventBusCommand).callsFake(() => {
+      setup.clock.advance(4_000)
       return {}
     })
-    await fixture.destination.send([EVENT])
-    fixture.clock.advance(MINUTE - CALL_TIMEOUT - 4_000)
-    await fixture.destination.send([EVENT])
-    fixture.clock.advance(1)
-    await fixture.destination.send([EVENT])
-    expect(asked(fixture)).toEqual([
+    await setup.destination.send([EVENT])
+    setup.clock.advance(MINUTE - CALL_TIMEOUT - 4_000)
+    await setup.destination.send([EVENT])
+    setup.clock.advance(1)
+    await setup.destination.send([EVENT])
+    expect(callNames(setup)).toEqual([
       'DescribeEventBus',
       'PutEvents',
       'PutEvents',
@@ -62,28 +62,28 @@ describe('before it sends, the destination looks whether the bus exists', () => 
     ])
   })
 
-  it('once for calls that start together', async () => {
-    const fixture = withAcceptingBus()
+  it('shares one check between concurrent calls', async () => {
+    const setup = setUpAcceptingBus()
     let answer = (): void => undefined
-    fixture.client.on(DescribeEventBusCommand).callsFake(
+    setup.client.on(DescribeEventBusCommand).callsFake(
       () =>
         new Promise((resolve) => {
           answer = () => resolve({})
         }),
     )
-    const calls = [1, 2, 3].map(() => fixture.destination.send([EVENT]))
+    const calls = [1, 2, 3].map(() => setup.destination.send([EVENT]))
     await Promise.resolve()
-    expect(asked(fixture)).toEqual(['DescribeEventBus'])
+    expect(callNames(setup)).toEqual(['DescribeEventBus'])
     answer()
     await Promise.all(calls)
-    expect(asked(fixture)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents', 'PutEvents'])
+    expect(callNames(setup)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents', 'PutEvents'])
   })
 
-  it('for the health check as well', async () => {
-    const fixture = withAcceptingBus()
-    await fixture.destination.healthCheck()
-    await fixture.destination.send([EVENT])
-    expect(asked(fixture)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents'])
+  it('shares the check with a health check', async () => {
+    const setup = setUpAcceptingBus()
+    await setup.destination.healthCheck()
+    await setup.destination.send([EVENT])
+    expect(callNames(setup)).toEqual(['DescribeEventBus', 'PutEvents', 'PutEvents'])
   })
 
   it.each([
@@ -91,43 +91,53 @@ describe('before it sends, the destination looks whether the bus exists', () => 
     ['AccessDeniedException', 400],
     ['ThrottlingException', 400],
     ['InternalException', 500],
-  ])('and sends nothing when the look ends with %s', async (name, status) => {
-    const fixture = withAcceptingBus()
-    fixture.client.on(DescribeEventBusCommand).rejects(awsError(name, status))
-    expect(await fixture.destination.send([EVENT])).toMatchObject({
+  ])('sends nothing if the check fails with %s', async (name, status) => {
+    const setup = setUpAcceptingBus()
+    setup.client.on(DescribeEventBusCommand).rejects(awsError(name, status))
+    expect(await setup.destination.send([EVENT])).toMatchObject({
       kind: 'unavailable',
       error: { code: name },
     })
-    expect(await fixture.destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
-    expect(asked(fixture)).toEqual(['DescribeEventBus', 'DescribeEventBus'])
+    expect(await setup.destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
+    expect(callNames(setup)).toEqual(['DescribeEventBus', 'DescribeEventBus'])
   })
 
-  it('and sends again as soon as the bus is there', async () => {
-    const fixture = withAcceptingBus()
-    fixture.client
+  it('sends again as soon as the bus exists', async () => {
+    const setup = setUpAcceptingBus()
+    setup.client
       .on(DescribeEventBusCommand)
       .rejectsOnce(awsError('ResourceNotFoundException', 400))
       .resolves({})
-    await fixture.destination.send([EVENT])
-    expect(await fixture.destination.send([EVENT])).toMatchObject({ kind: 'answered' })
+    await setup.destination.send([EVENT])
+    expect(await setup.destination.send([EVENT])).toMatchObject({ kind: 'answered' })
   })
 
-  it('within the time of the call: both have one limit', async () => {
-    const fixture = withAcceptingBus()
-    await fixture.destination.send([EVENT])
-    const limits = fixture.client
+  it('uses one time limit for the check and the call', async () => {
+    const setup = setUpAcceptingBus()
+    await setup.destination.send([EVENT])
+    const limits = setup.client
       .calls()
       .map(({ args }: { args: readonly unknown[] }) => (args[1] as { abortSignal?: unknown }).abortSignal)
     expect(limits).toEqual([expect.any(AbortSignal), limits[0]])
     expect(limits[1]).toBe(limits[0])
   })
 
-  it('so that a bus deleted a minute ago loses nothing', async () => {
-    const fixture = withAcceptingBus()
-    await fixture.destination.send([EVENT])
-    fixture.client.on(DescribeEventBusCommand).rejects(awsError('ResourceNotFoundException', 400))
-    fixture.clock.advance(MINUTE)
-    expect(await fixture.destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
-    expect(fixture.client.commandCalls(PutEventsCommand)).toHaveLength(1)
+  it('sends nothing to a bus that was deleted a minute ago', async () => {
+    const setup = setUpAcceptingBus()
+    await setup.destination.send([EVENT])
+    setup.client.on(DescribeEventBusCommand).rejects(awsError('ResourceNotFoundException', 400))
+    setup.clock.advance(MINUTE)
+    expect(await setup.destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
+    expect(setup.client.commandCalls(PutEventsCommand)).toHaveLength(1)
+  })
+
+  it('checks again if the clock was set back since the last check', async () => {
+    const { destination, client, clock } = setUpAcceptingBus()
+    await destination.send([EVENT])
+    clock.advance(-60 * MINUTE)
+    // The bus is deleted, and half an hour passes. By the clock, the last check is still in the future.
+    client.on(DescribeEventBusCommand).rejects(awsError('ResourceNotFoundException', 400))
+    clock.advance(30 * MINUTE)
+    expect(await destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
   })
 })

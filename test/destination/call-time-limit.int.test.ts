@@ -18,7 +18,7 @@ afterEach(async () => {
   await new Promise((resolve) => server.close(resolve))
 })
 
-/** An EventBridge that sees the bus and answers PutEvents as the test says. */
+/** Starts a fake EventBridge server with these handlers, and returns a destination for it. */
 async function listen(
   putEvents: (response: ServerResponse) => void,
   describeEventBus = (response: ServerResponse): void => void response.end('{}'),
@@ -48,19 +48,19 @@ async function listen(
   })
 }
 
-// Each test waits for the limit itself: it is the socket's silence that must end.
-describe('a call ends at its limit', () => {
-  it('when the answer never comes', async () => {
+// These tests wait in real time, because the limit must abort a real socket.
+describe('EventBridgeDestination, with a server that hangs', () => {
+  it('gives up at the time limit if there is no response', async () => {
     const destination = await listen(() => undefined)
     expect(await destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
   })
 
-  it('when the answer stops in the middle', async () => {
+  it('gives up at the time limit if the response stops halfway', async () => {
     const destination = await listen((response) => void response.write('{"Entries":[{"EventId"'))
     expect(await destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
   })
 
-  it('when looking for the bus never ends', async () => {
+  it('gives up at the time limit if the check for the bus hangs', async () => {
     const destination = await listen(
       () => undefined,
       () => undefined,
@@ -70,12 +70,12 @@ describe('a call ends at its limit', () => {
   })
 })
 
-it('an answer of success that is cut is lost: nothing says what was taken', async () => {
+it('treats a truncated success response as lost, because it does not show what was accepted', async () => {
   const destination = await listen((response) => void response.end('{"Entries":[{"EventId"'))
   expect(await destination.send([EVENT])).toMatchObject({ kind: 'unavailable' })
 })
 
-it('a refusal for size is recognised even if its body breaks off', async () => {
+it('recognises status 413 even if the body is cut off', async () => {
   const destination = await listen(
     (response) => void response.writeHead(413).write('Too', () => response.destroy()),
     undefined,

@@ -14,8 +14,8 @@ const DOCUMENTED = {
   NotAuthorizedForDetailTypeException: 'denied',
 } as const
 
-describe('an entry of a PutEvents answer', () => {
-  it.each(Object.entries(DOCUMENTED))('with the code %s is %s', (ErrorCode, kind) => {
+describe('classifyEntry', () => {
+  it.each(Object.entries(DOCUMENTED))('classifies the code %s as %s', (ErrorCode, kind) => {
     expect(classifyEntry({ ErrorCode, ErrorMessage: 'because' })).toEqual({
       kind,
       error: { code: ErrorCode, message: 'because' },
@@ -23,7 +23,7 @@ describe('an entry of a PutEvents answer', () => {
   })
 
   it.each(['InternalException', 'LimitExceeded', 'SomethingOfNextYear'])(
-    'with the unknown code %s is refused: nothing proves that it was taken',
+    'classifies the unknown code %s as refused',
     (ErrorCode) => {
       expect(classifyEntry({ ErrorCode })).toEqual({
         kind: 'refused',
@@ -34,13 +34,21 @@ describe('an entry of a PutEvents answer', () => {
   )
 
   it.each([{ EventId: '1' }, { EventId: '1', ErrorCode: undefined }, { EventId: '1', ErrorCode: '' }])(
-    'without a code is accepted: %j',
+    'classifies an entry without an error code as accepted: %j',
     (entry) => {
       expect(classifyEntry(entry)).toEqual({ kind: 'accepted' })
     },
   )
 
-  it('that is missing proves nothing and is sent again', () => {
+  it('classifies a missing entry as an internal error, so that it is retried', () => {
     expect(classifyEntry(undefined)).toMatchObject({ kind: 'internal', error: { code: 'NoAnswer' } })
+  })
+
+  it('removes a quoted payload from the message', () => {
+    const result = classifyEntry({
+      ErrorCode: 'ValidationException',
+      ErrorMessage: "1 validation error detected: Value 'SECRET' at 'entries.1.member.detail' failed",
+    })
+    expect(JSON.stringify(result)).not.toContain('SECRET')
   })
 })

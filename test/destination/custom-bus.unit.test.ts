@@ -16,8 +16,8 @@ const EVENT = {
 }
 const PUBLISHED = { EventId: 'x', SuccessCode: 'PUBLISHED' }
 
-/** The real client, down to the bytes of the request and the response. */
-function busThatResponds(response: object, statusCode = 200) {
+/** Uses the real client with a fake HTTP handler, so that requests and responses are really serialised. */
+function setUp(response: object, statusCode = 200) {
   const requests: { Entries: { SystemMetadata?: Record<string, string> }[] }[] = []
   const client = new EventBridgeV2Client({
     region: 'eu-west-1',
@@ -43,7 +43,7 @@ function busThatResponds(response: object, statusCode = 200) {
 }
 
 it('sends the event ID as the deduplication ID and the aggregate as the group', async () => {
-  const { bus, requests } = busThatResponds({ Entries: [PUBLISHED, PUBLISHED] })
+  const { bus, requests } = setUp({ Entries: [PUBLISHED, PUBLISHED] })
 
   await bus.send([EVENT, { ...EVENT, id: 'e2', aggregate: 'Order#Müller & Co' }])
 
@@ -81,7 +81,7 @@ it('gives every text an ID that SQS accepts, and different texts different IDs',
 })
 
 it('counts a deduplicated event as delivered', async () => {
-  const { bus, count } = busThatResponds({ Entries: [{ SuccessCode: 'DEDUPLICATED' }, PUBLISHED] })
+  const { bus, count } = setUp({ Entries: [{ SuccessCode: 'DEDUPLICATED' }, PUBLISHED] })
 
   expect(await bus.send([EVENT, EVENT])).toMatchObject({
     entries: [{ kind: 'accepted' }, { kind: 'accepted' }],
@@ -99,11 +99,11 @@ it.each([
   [{ ErrorCode: 'VALIDATION_ERROR', ErrorMessage: "Value 'rate exceeded' at 'detail' is wrong" }, 'refused'],
   [{}, 'internal'],
 ])('reads the entry %j as %s', async (entry, kind) => {
-  expect(await busThatResponds({ Entries: [entry] }).bus.send([EVENT])).toMatchObject({ entries: [{ kind }] })
+  expect(await setUp({ Entries: [entry] }).bus.send([EVENT])).toMatchObject({ entries: [{ kind }] })
 })
 
 it('trusts no entry of a response that is too short', async () => {
-  const result = await busThatResponds({ Entries: [PUBLISHED] }).bus.send([EVENT, EVENT])
+  const result = await setUp({ Entries: [PUBLISHED] }).bus.send([EVENT, EVENT])
 
   expect(result).toMatchObject({ entries: [{ kind: 'internal' }, { kind: 'internal' }] })
 })
@@ -115,14 +115,14 @@ it.each([
   ['ThrottlingException', 429, 'throttled'],
   ['InternalException', 500, 'unavailable'],
 ])('fails the call and the health check with %s', async (code, status, kind) => {
-  const { bus } = busThatResponds({ __type: code, message: 'No' }, status)
+  const { bus } = setUp({ __type: code, message: 'No' }, status)
 
   expect(await bus.send([EVENT])).toMatchObject({ kind, error: { code } })
   expect(await bus.healthCheck()).toMatchObject({ code })
 })
 
-it('never sends an event that could block a subscriber, but sends its neighbours', async () => {
-  const { bus, requests } = busThatResponds({ Entries: [PUBLISHED] })
+it('rejects an event that is large enough to block a subscriber, and sends the others', async () => {
+  const { bus, requests } = setUp({ Entries: [PUBLISHED] })
   const large = { ...EVENT, id: 'large', detail: JSON.stringify({ text: 'x'.repeat(250_000) }) }
   const rejected = { kind: 'malformed', error: { code: 'EventTooLarge' } }
 
@@ -132,7 +132,7 @@ it('never sends an event that could block a subscriber, but sends its neighbours
 })
 
 it('sends a heartbeat that cannot be deduplicated', async () => {
-  const { bus, requests } = busThatResponds({ Entries: [PUBLISHED] })
+  const { bus, requests } = setUp({ Entries: [PUBLISHED] })
 
   expect(await bus.healthCheck()).toBeUndefined()
   expect(requests[0]?.Entries).toEqual([

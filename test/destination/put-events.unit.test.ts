@@ -2,8 +2,8 @@ import { DescribeEventBusCommand, PutEventsCommand } from '@aws-sdk/client-event
 import { describe, expect, it } from 'vitest'
 import { awsError, BUS, EVENT, setUpEventBridge } from '../support/delivery/event-bridge.js'
 
-describe('a call to EventBridge', () => {
-  it('carries each event exactly as it was written', async () => {
+describe('EventBridgeDestination.send', () => {
+  it('sends each event exactly as it was written', async () => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }, { EventId: '2' }] })
     const plain = {
@@ -43,7 +43,7 @@ describe('a call to EventBridge', () => {
     ])
   })
 
-  it('is read entry by entry, in order', async () => {
+  it('classifies the response entry by entry, in order', async () => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({
       FailedEntryCount: 2,
@@ -62,7 +62,7 @@ describe('a call to EventBridge', () => {
     [[{ EventId: '1' }], ['accepted', 'internal']],
     [[], ['internal', 'internal']],
     [undefined, ['internal', 'internal']],
-  ])('whose answer lacks entries proves nothing about those: %j', async (Entries, kinds) => {
+  ])('treats missing entries as internal errors: %j', async (Entries, kinds) => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({ FailedEntryCount: 0, Entries })
     expect(await destination.send([EVENT, EVENT])).toMatchObject({
@@ -71,7 +71,7 @@ describe('a call to EventBridge', () => {
     })
   })
 
-  it('that fails as a whole is an answer, too: nothing is thrown', async () => {
+  it('returns the failure of a whole call instead of throwing it', async () => {
     const { destination, client } = setUpEventBridge()
     client
       .on(PutEventsCommand)
@@ -83,10 +83,10 @@ describe('a call to EventBridge', () => {
     expect(await destination.send([EVENT])).toMatchObject({ kind: 'too-large' })
   })
 
-  it('states the limits of EventBridge', () => {
+  it('uses the limits and the entry size that EventBridge documents', () => {
     const { destination } = setUpEventBridge()
     expect([destination.maxEntries, destination.maxBytes]).toEqual([10, 1_000_000])
-    // 14 bytes for the time; bus name and trace header do not count.
+    // The time counts as 14 bytes. The bus name and the trace header do not count.
     const letters = {
       ...EVENT,
       source: 'ab',
@@ -98,8 +98,8 @@ describe('a call to EventBridge', () => {
   })
 })
 
-describe('the health check', () => {
-  it('sends the heartbeat event and is content when it is accepted', async () => {
+describe('EventBridgeDestination.healthCheck', () => {
+  it('sends the heartbeat event, and passes if it is accepted', async () => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
     expect(await destination.healthCheck()).toBeUndefined()
@@ -122,13 +122,13 @@ describe('the health check', () => {
     [{ Entries: [{ ErrorCode: 'ThrottlingException' }] }, 'ThrottlingException'],
     [{ Entries: [] }, 'NoAnswer'],
     [{}, 'NoAnswer'],
-  ])('says what is wrong when the answer is %j', async (answer, code) => {
+  ])('returns an error if the response is %j', async (answer, code) => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).resolves(answer)
     expect(await destination.healthCheck()).toMatchObject({ code })
   })
 
-  it('says what is wrong when the call fails', async () => {
+  it('returns the error if the call fails', async () => {
     const { destination, client } = setUpEventBridge()
     client.on(PutEventsCommand).rejects(awsError('AccessDeniedException', 403))
     expect(await destination.healthCheck()).toEqual({ code: 'AccessDeniedException', message: 'Because' })

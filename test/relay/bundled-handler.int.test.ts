@@ -21,7 +21,7 @@ beforeAll(async () => {
 
 afterAll(() => rm(directory, { recursive: true }))
 
-/** Loads the bundle in a process that has the given variables only. */
+/** Loads the bundle in a process that has only these environment variables. */
 function load(
   variables: Readonly<Record<string, string>>,
 ): Promise<{ code: number; stdout: string; stderr: string }> {
@@ -33,12 +33,12 @@ function load(
   })
 }
 
-describe('the bundle of the relay', () => {
+describe('the bundled relay function', () => {
   it('exports the handler', async () => {
     expect(await load(RELAY_VARIABLES)).toMatchObject({ code: 0, stdout: 'function\n' })
   })
 
-  it('ends with one clear error where a variable is missing', async () => {
+  it('exits with one clear error if a variable is missing', async () => {
     const { OUTBOX_EVENT_BUS_ARN: _, ...others } = RELAY_VARIABLES
     const { code, stdout, stderr } = await load(others)
     expect([code, stdout]).toEqual([1, ''])

@@ -1,22 +1,22 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { from, NONE, setUpRelay } from '../support/delivery/relay.js'
+import { NO_FAILURES, retryFrom, setUpRelay } from '../support/delivery/relay.js'
 import { idOf } from '../support/delivery/rows.js'
 import { ACCEPTED, each, MALFORMED } from '../support/delivery/scripted-destination.js'
 
-describe('a rejected event', () => {
-  it('dies with its whole history, then its notice goes out; the others pass', async () => {
-    const world = setUpRelay()
-    const records = world.write(['a1', 'a2', 'b1'])
-    world.answer = each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED))
-    world.sqs.on(SendMessageCommand).callsFake(() => {
-      // The row is the dead letter: it is dead before anybody is told.
-      expect(world.state('a1')).toBe('DEAD/N')
+describe('Relay, with a rejected event', () => {
+  it('marks the row dead with its history, then sends the notice, and publishes the other events', async () => {
+    const setup = setUpRelay()
+    const records = setup.write(['a1', 'a2', 'b1'])
+    setup.answer = each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED))
+    setup.sqs.on(SendMessageCommand).callsFake(() => {
+      // The row is the dead letter, so it must be written before the notice is sent.
+      expect(setup.state('a1')).toBe('DEAD/notice')
       return {}
     })
-    expect(await world.handle(records)).toEqual(NONE)
-    expect(['a1', 'a2', 'b1'].map(world.state)).toEqual(['DEAD/D', 'PUBLISHED/-', 'PUBLISHED/-'])
-    const row = world.row('a1')
+    expect(await setup.handle(records)).toEqual(NO_FAILURES)
+    expect(['a1', 'a2', 'b1'].map(setup.state)).toEqual(['DEAD/operator', 'PUBLISHED', 'PUBLISHED'])
+    const row = setup.row('a1')
     expect(row).toMatchObject({
       obDeaths: 1,
       obAttempts: 1,
@@ -27,7 +27,7 @@ describe('a rejected event', () => {
     expect(row['expiresAt']).toBeUndefined()
     expect(row['obDue']).toBe(row['obDiedAt'])
 
-    const [call] = world.sqs.commandCalls(SendMessageCommand)
+    const [call] = setup.sqs.commandCalls(SendMessageCommand)
     const body: unknown = JSON.parse(String(call?.args[0].input.MessageBody))
     expect(body).toMatchObject({
       diedAt: row['obDiedAt'],
@@ -37,51 +37,51 @@ describe('a rejected event', () => {
       row: { table: 'shop-table', partitionKey: 'OUTBOX#thing#a', sortKey: 'a1' },
       event: { eventId: 'a1', detail: { metadata: { eventId: 'a1' } } },
     })
-    expect(world.sink.counts).toEqual({ EventsPublished: 2, EventsRejected: 1 })
-    expect(world.sink.lines).toEqual([
+    expect(setup.sink.counts).toEqual({ EventsPublished: 2, EventsRejected: 1 })
+    expect(setup.sink.lines).toEqual([
       expect.objectContaining({ level: 'error', eventId: 'a1', errorCode: 'MalformedDetail' }),
     ])
   })
 
-  it('waits in N while the queue is down: that never holds the stream', async () => {
-    const world = setUpRelay()
-    const records = world.write(['a1', 'b1'], {})
-    world.answer = each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED))
-    world.sqs.on(SendMessageCommand).rejects(Object.assign(new Error('down'), { name: 'ServiceUnavailable' }))
-    expect(await world.handle(records)).toEqual(NONE)
-    expect(['a1', 'b1'].map(world.state)).toEqual(['DEAD/N', 'PUBLISHED/-'])
-    expect(world.sink.counts).toEqual({ EventsPublished: 1, EventsRejected: 1, NoticesOwed: 1 })
+  it('leaves the notice to the sweeper if the queue is down, and does not block the stream', async () => {
+    const setup = setUpRelay()
+    const records = setup.write(['a1', 'b1'], {})
+    setup.answer = each((event) => (idOf(event) === 'a1' ? MALFORMED : ACCEPTED))
+    setup.sqs.on(SendMessageCommand).rejects(Object.assign(new Error('down'), { name: 'ServiceUnavailable' }))
+    expect(await setup.handle(records)).toEqual(NO_FAILURES)
+    expect(['a1', 'b1'].map(setup.state)).toEqual(['DEAD/notice', 'PUBLISHED'])
+    expect(setup.sink.counts).toEqual({ EventsPublished: 1, EventsRejected: 1, NoticesOwed: 1 })
   })
 
-  it('gets no notice as long as its death is not written', async () => {
-    const world = setUpRelay()
-    const records = world.write(['a1'])
-    world.answer = each(() => MALFORMED)
-    world.store.fail(({ transition }) => transition === 'die')
-    expect(await world.handle(records)).toEqual(from(records[0]))
-    expect(world.sqs.commandCalls(SendMessageCommand)).toEqual([])
-    expect([world.state('a1'), world.sink.counts]).toEqual(['PENDING/P', {}])
+  it('sends no notice if the row could not be marked dead', async () => {
+    const setup = setUpRelay()
+    const records = setup.write(['a1'])
+    setup.answer = each(() => MALFORMED)
+    setup.store.fail(({ transition }) => transition === 'die')
+    expect(await setup.handle(records)).toEqual(retryFrom(records[0]))
+    expect(setup.sqs.commandCalls(SendMessageCommand)).toEqual([])
+    expect([setup.state('a1'), setup.sink.counts]).toEqual(['PENDING/relay', {}])
   })
 
-  it('gets no notice from a relay that lost the row to somebody else', async () => {
-    const world = setUpRelay()
-    const records = world.write(['a1'])
-    world.answer = each(() => {
-      world.row('a1')['obDue'] = '2026-03-01T12:30:00.000Z#claimed'
+  it('sends no notice if another worker has taken the row', async () => {
+    const setup = setUpRelay()
+    const records = setup.write(['a1'])
+    setup.answer = each(() => {
+      setup.row('a1')['obDue'] = '2026-03-01T12:30:00.000Z#claimed'
       return MALFORMED
     })
-    expect(await world.handle(records)).toEqual(NONE)
-    expect(world.state('a1')).toBe('PENDING/P')
-    expect(world.sqs.commandCalls(SendMessageCommand)).toEqual([])
+    expect(await setup.handle(records)).toEqual(NO_FAILURES)
+    expect(setup.state('a1')).toBe('PENDING/relay')
+    expect(setup.sqs.commandCalls(SendMessageCommand)).toEqual([])
   })
 
-  it('is not sent again when its record comes again', async () => {
-    const world = setUpRelay()
-    const records = world.write(['a1'], { obDetail: 'no JSON' })
-    await world.handle(records)
-    expect(await world.handle(records)).toEqual(NONE)
-    expect(world.row('a1')['obDeaths']).toBe(1)
-    expect(world.sqs.commandCalls(SendMessageCommand)).toHaveLength(1)
-    expect(world.destination.calls).toEqual([])
+  it('sends no second notice when the record is retried', async () => {
+    const setup = setUpRelay()
+    const records = setup.write(['a1'], { obDetail: 'no JSON' })
+    await setup.handle(records)
+    expect(await setup.handle(records)).toEqual(NO_FAILURES)
+    expect(setup.row('a1')['obDeaths']).toBe(1)
+    expect(setup.sqs.commandCalls(SendMessageCommand)).toHaveLength(1)
+    expect(setup.destination.calls).toEqual([])
   })
 })

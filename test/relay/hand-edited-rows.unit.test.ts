@@ -1,70 +1,62 @@
 import { describe, expect, it } from 'vitest'
-import { keyText } from '../../lib/store/row.js'
-import { keyOf, NONE, setUpRelay } from '../support/delivery/relay.js'
+import { OWNER } from '../../lib/store/layout.js'
+import { NO_FAILURES, setUpRelay } from '../support/delivery/relay.js'
 import { outboxItem } from '../support/delivery/rows.js'
 import { ACCEPTED, each, REFUSED } from '../support/delivery/scripted-destination.js'
 
-const noticed = (world: ReturnType<typeof setUpRelay>): boolean =>
-  Object.keys(world.sink.counts).length > 0 || world.sink.lines.length > 0
-
-describe('a row that is neither PUBLISHED nor DEAD after its batch is at least noticed', () => {
+describe('Relay, with a row that was edited so that it cannot be delivered', () => {
   it.each([
-    ['no status at all', { obStatus: undefined }],
-    ['a status that there is not', { obStatus: 'pending' }],
+    ['no status', { obStatus: undefined }],
+    ['an unknown status', { obStatus: 'pending' }],
     ['an unknown owner', { obShard: 'X#eu-west-1#01' }],
     ['no shard', { obShard: undefined }],
-    ['a shard that another Region does not have', { obShard: 'R#us-east-1#32' }],
-    ['an owner that another Region does not have', { obShard: 'X#us-east-1#01' }],
-    ['another Region, and a status that there is not', { obShard: 'R#us-east-1#05', obStatus: 'pending' }],
-    ['another Region, which may be meant', { obShard: 'R#us-east-1#05' }],
-  ])('%s', async (_, edit) => {
-    const world = setUpRelay()
-    const records = world.write(['a1'])
-    const row = world.store.items.get(keyText(keyOf('a1'))) ?? {}
+    ['an unknown shard in another Region', { obShard: 'R#us-east-1#32' }],
+    ['an unknown owner in another Region', { obShard: 'X#us-east-1#01' }],
+    ['an unknown status in another Region', { obShard: 'R#us-east-1#05', obStatus: 'pending' }],
+    ['a valid shard in another Region', { obShard: 'R#us-east-1#05' }],
+  ])('reports a row with %s in a metric or log line', async (_, edit) => {
+    const setup = setUpRelay()
+    const records = setup.write(['a1'])
+    const row = setup.row('a1')
     Object.assign(row, edit)
-    expect(await world.handle(records)).toEqual(NONE)
-    expect(world.sent()).toEqual([])
-    expect(noticed(world)).toBe(true)
+    expect(await setup.handle(records)).toEqual(NO_FAILURES)
+    expect(setup.sent()).toEqual([])
+    expect([...Object.keys(setup.sink.counts), ...setup.sink.lines]).not.toEqual([])
   })
 })
 
-describe('a row with the sweeper whose fence somebody edited', () => {
-  it.each([['the last time that a Date can hold', '+275760-09-13T00:00:00.000Z#x']])(
-    '%s: the batch is settled',
-    async (_, due) => {
-      const world = setUpRelay({ script: { answer: each(() => ACCEPTED) } })
-      const records = world.write(['a1', 'a2', 'b1'])
-      const row = world.store.items.get(keyText(keyOf('a1'))) ?? {}
-      Object.assign(row, { obShard: String(row['obShard']).replace('P', 'R'), obDue: due })
-      expect(await world.handle(records)).toEqual(NONE)
-      expect(world.state('b1')).toBe('PUBLISHED/-')
-      expect(world.state('a2')).toBe('PENDING/R')
-    },
-  )
+it("Relay finishes the batch if an earlier event's fence was edited to the latest possible date", async () => {
+  const setup = setUpRelay()
+  const records = setup.write(['a1', 'a2', 'b1'])
+  const row = setup.row('a1')
+  const obShard = String(row['obShard']).replace(OWNER.relay, OWNER.retry)
+  Object.assign(row, { obShard, obDue: '+275760-09-13T00:00:00.000Z#x' })
+  expect(await setup.handle(records)).toEqual(NO_FAILURES)
+  expect(setup.state('b1')).toBe('PUBLISHED')
+  expect(setup.state('a2')).toBe('PENDING/retry')
 })
 
-describe('a fresh row whose shard somebody edited into none of this Region, and that cannot be sent now', () => {
+describe('Relay, with a failing event whose shard was edited', () => {
   it.each(['P', 'P#', 'P#eu-west-1', 'Pending', 'P#us-east-1#99'])(
-    '%s: is handed over to where the sweeper looks',
+    'hands the row over to its real shard if the shard is %s',
     async (obShard) => {
-      const world = setUpRelay()
-      const records = world.write(['a1', 'b1'])
-      const shard = String(world.row('a1')['obShard']).slice(1)
-      Object.assign(world.store.items.get(keyText(keyOf('a1'))) ?? {}, { obShard })
-      world.answer = each(({ detail }) => (detail.includes('a1') ? REFUSED : ACCEPTED))
-      expect(await world.handle(records)).toEqual(NONE)
-      expect(world.row('a1')['obShard']).toBe(`R${shard}`)
+      const setup = setUpRelay()
+      const records = setup.write(['a1', 'b1'])
+      const shard = String(setup.row('a1')['obShard']).slice(1)
+      Object.assign(setup.row('a1'), { obShard })
+      setup.answer = each(({ detail }) => (detail.includes('a1') ? REFUSED : ACCEPTED))
+      expect(await setup.handle(records)).toEqual(NO_FAILURES)
+      expect(setup.row('a1')['obShard']).toBe(`${OWNER.retry}${shard}`)
     },
   )
 
-  it('is the same for a record that names another Region, as none of the mapping does', async () => {
-    const world = setUpRelay()
+  it('leaves the row alone if both the row and its record name another Region', async () => {
+    const setup = setUpRelay()
     const shard = String(outboxItem('a', 'a1')['obShard'])
-    const [record] = world.write(['a1'], { obShard: shard.replace('eu-west-1', 'us-east-1') })
-    world.answer = each(() => REFUSED)
-    expect(await world.handle(record === undefined ? [] : [record])).toEqual(NONE)
-    // It is the other Region's.
-    expect(world.row('a1')['obShard']).toBe(shard.replace('eu-west-1', 'us-east-1'))
-    expect(world.sent()).toEqual([])
+    const [record] = setup.write(['a1'], { obShard: shard.replace('eu-west-1', 'us-east-1') })
+    setup.answer = each(() => REFUSED)
+    expect(await setup.handle(record === undefined ? [] : [record])).toEqual(NO_FAILURES)
+    expect(setup.row('a1')['obShard']).toBe(shard.replace('eu-west-1', 'us-east-1'))
+    expect(setup.sent()).toEqual([])
   })
 })

@@ -1,49 +1,27 @@
 import { BatchExecuteStatementCommand, BatchGetItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DescribeEventBusCommand, EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
-import type { Context } from 'aws-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
+import { lambdaContext, setUpFunction } from '../lambdas/set-up.js'
 import { found, outboxItem, streamRecord } from '../support/delivery/rows.js'
 import { RELAY_VARIABLES } from '../support/delivery/variables.js'
 
 const SECRET = 'SECRET-PAYLOAD-4711'
 const CONTEXT_VALUE = 'TENANT-CONTEXT-4712'
-const OUTPUT: string[] = []
+const { output, lines } = setUpFunction(RELAY_VARIABLES)
 
 const eventBridge = mockClient(EventBridgeClient)
 const dynamodb = mockClient(DynamoDBClient)
 const sqs = mockClient(SQSClient)
 
 beforeEach(() => {
-  for (const [name, value] of Object.entries(RELAY_VARIABLES)) vi.stubEnv(name, value)
   for (const client of [eventBridge, dynamodb, sqs]) client.reset()
-  vi.resetModules()
-  vi.useFakeTimers({ toFake: ['Date'] })
-  OUTPUT.length = 0
-  for (const stream of [process.stdout, process.stderr])
-    vi.spyOn(stream, 'write').mockImplementation((chunk) => {
-      OUTPUT.push(String(chunk))
-      return true
-    })
 })
 
-afterEach(() => {
-  vi.restoreAllMocks()
-  vi.useRealTimers()
-  vi.unstubAllEnvs()
-})
-
-const context = (remaining = 13_000): Context =>
-  ({
-    functionName: 'relay',
-    awsRequestId: 'request-1',
-    invokedFunctionArn: 'arn:aws:lambda:eu-west-1:111122223333:function:relay',
-    memoryLimitInMB: '512',
-    // Enough for one call and for settling: nothing is repeated, so nothing waits.
-    getRemainingTimeInMillis: () => remaining,
-  }) as Context
+// By default there is time for one call and its writes, but none for retries, which would really sleep.
+const context = (remaining = 13_000) => lambdaContext('relay', remaining)
 
 const item = (id: string, more: Readonly<Record<string, unknown>> = {}): Record<string, unknown> => ({
   pk: 'OUTBOX#thing#a',
@@ -56,8 +34,9 @@ const item = (id: string, more: Readonly<Record<string, unknown>> = {}): Record<
 
 async function handle(items: readonly Record<string, unknown>[]) {
   dynamodb.on(BatchGetItemCommand).resolves(
+    // The store's projection leaves out attributes that are not the outbox's.
     found(
-      'shop-table', // What it asks for: our attributes only.
+      'shop-table',
       items.map(({ secret: _, ...row }) => row),
     ),
   )
@@ -65,14 +44,7 @@ async function handle(items: readonly Record<string, unknown>[]) {
   return handler({ Records: items.map((image, index) => streamRecord(image, String(index + 1))) }, context())
 }
 
-/** The lines that the function writes, parsed. */
-const lines = (): Record<string, unknown>[] =>
-  OUTPUT.join('')
-    .split('\n')
-    .filter((line) => line.startsWith('{'))
-    .map((line) => JSON.parse(line) as Record<string, unknown>)
-
-describe('the relay’s function', () => {
+describe('the relay function', () => {
   it('publishes a batch, marks it, and writes its metrics in the embedded format', async () => {
     eventBridge.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
     dynamodb.on(BatchExecuteStatementCommand).resolves({ Responses: [{}] })
@@ -91,7 +63,7 @@ describe('the relay’s function', () => {
     })
   })
 
-  it('tells by type, under a second dimension, what it is asked to, and nothing twice', async () => {
+  it('writes metrics by event type only for the listed types, and counts no event twice', async () => {
     vi.stubEnv('OUTBOX_METRICS_BY_EVENT_TYPE', '["ThingHappened","NeverSeen"]')
     eventBridge.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }, { EventId: '2' }] })
     dynamodb.on(BatchExecuteStatementCommand).resolves({ Responses: [{}, {}] })
@@ -108,16 +80,16 @@ describe('the relay’s function', () => {
         EventsPublished: 1,
       },
     ])
-    expect(OUTPUT.join('')).not.toContain('No application metrics')
+    expect(output()).not.toContain('No application metrics')
   })
 
-  it('has nothing to say of metrics when nothing was measured', async () => {
+  it('prints nothing for an empty batch', async () => {
     await handle([])
-    expect(OUTPUT).toEqual([])
+    expect(output()).toBe('')
   })
 
-  it('writes neither payload nor context values, whatever happens to an event', async () => {
-    // Somebody may switch on what Powertools offers for debugging.
+  it('never writes payload or context values to logs or rows', async () => {
+    // Users can turn on these debugging options of Powertools.
     vi.stubEnv('POWERTOOLS_LOGGER_LOG_EVENT', 'true')
     vi.stubEnv('POWERTOOLS_LOG_LEVEL', 'DEBUG')
     const bad = { name: 'ValidationException', $metadata: { httpStatusCode: 400 } }
@@ -155,9 +127,8 @@ describe('the relay’s function', () => {
         'The rows of a batch could not be looked up',
       ]),
     )
-    expect(OUTPUT.join('')).not.toMatch(SECRET)
-    expect(OUTPUT.join('')).not.toMatch(CONTEXT_VALUE)
-    // Nor into the row.
+    expect(output()).not.toMatch(SECRET)
+    expect(output()).not.toMatch(CONTEXT_VALUE)
     const written = JSON.stringify(
       dynamodb.commandCalls(BatchExecuteStatementCommand).map(({ args }) => args[0].input),
     )
@@ -166,7 +137,7 @@ describe('the relay’s function', () => {
   })
 
   it.each(Object.keys(RELAY_VARIABLES).filter((name) => name.startsWith('OUTBOX_') && !/_KEY$/.test(name)))(
-    'does not start without %s, and says so',
+    'fails at start-up with a clear error if %s is missing',
     async (name) => {
       vi.stubEnv(name, undefined)
       await expect(import('../../lambdas/relay.js')).rejects.toMatchObject({
@@ -183,7 +154,7 @@ describe('the relay’s function', () => {
   it.each([
     ['OUTBOX_RETENTION_SECONDS', 'a week', 'a positive integer'],
     ['OUTBOX_STRICT_ORDER', 'yes', "'true' or 'false'"],
-  ])('does not start with a malformed %s', async (name, value, rule) => {
+  ])('fails at start-up if %s is malformed', async (name, value, rule) => {
     vi.stubEnv(name, value)
     await expect(import('../../lambdas/relay.js')).rejects.toThrow(`${name} to be ${rule}, got '${value}'`)
   })

@@ -3,11 +3,11 @@ import { DeleteCommand, GetCommand, PutCommand, QueryCommand } from '@aws-sdk/li
 import type { DynamoDBBatchResponse } from 'aws-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import { OWNER_INDEX } from '../../lib/store/layout.js'
+import { OWNER, OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { RecordingSink } from '../support/delivery/recording-sink.js'
-import { keyOf, NONE, relayBetween } from '../support/delivery/relay.js'
-import { idOf, outboxItem, streamRecord } from '../support/delivery/rows.js'
+import { NO_FAILURES, relayBetween } from '../support/delivery/relay.js'
+import { idOf, keyOf, outboxItem, streamRecord } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   each,
@@ -20,13 +20,14 @@ import {
 import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { FakeClock } from '../support/fake-clock.js'
 
-// Relies on AWS's behaviour that a PartiQL UPDATE whose WHERE does not hold answers ConditionalCheckFailed, creates
-// nothing, and that a row without its `obShard` is not in the index. The engine is a real one; the stream is not.
+// The table is a real DynamoDB engine, but the tests build the stream records. They rely on this behaviour of AWS: a
+// PartiQL UPDATE whose WHERE fails returns ConditionalCheckFailed and creates nothing, and a row without `obShard` is
+// not in the index.
 const engine = useDynamoDbEngine()
 
-interface EngineWorld {
+interface EngineSetup {
   readonly table: EngineTable
-  /** With `forged` in the images of the records. */
+  /** Handles the rows' records. `forged` overrides attributes in their images. */
   readonly handle: (
     ids: readonly string[],
     forged?: Readonly<Record<string, unknown>>,
@@ -36,11 +37,11 @@ interface EngineWorld {
   readonly sent: () => string[]
   readonly details: () => string[]
   readonly notices: () => number
-  /** Runs when the next request, which is the look-up, has been answered. */
+  /** Runs `work` after the next response from the table, which is the relay's read. */
   readonly afterLookUp: (work: () => Promise<unknown>) => void
 }
 
-async function engineWorld(ids: readonly string[], answer: Script['answer']): Promise<EngineWorld> {
+async function setUp(ids: readonly string[], answer: Script['answer']): Promise<EngineSetup> {
   const table = await engine.table()
   const items = new Map(ids.map((id) => [id, itemOf(id)]))
   for (const Item of items.values())
@@ -104,9 +105,9 @@ function itemOf(id: string): Record<string, string> {
   return { pk: partition, sk: sort, ...outboxItem(id.slice(0, 1), id) }
 }
 
-it('every outcome of a batch is written to its row', async () => {
+it('writes every outcome of a batch to its row', async () => {
   const ids = ['a1', 'b1', 'c1', 'd1', 'e1']
-  const { handle, get, indexed, sent, notices } = await engineWorld(
+  const { handle, get, indexed, sent, notices } = await setUp(
     ids,
     each((event) => {
       if (idOf(event) === 'b1') return MALFORMED
@@ -114,7 +115,7 @@ it('every outcome of a batch is written to its row', async () => {
       return idOf(event) === 'd1' ? INTERNAL : ACCEPTED
     }),
   )
-  expect(await handle(ids)).toEqual(NONE)
+  expect(await handle(ids)).toEqual(NO_FAILURES)
   expect(sent()).toEqual(['a1', 'e1'])
   expect(await get('a1')).toEqual({
     ...withoutShard(itemOf('a1')),
@@ -133,80 +134,80 @@ it('every outcome of a batch is written to its row', async () => {
     obAttempts: 1,
     obError: 'InvalidArgument: Not this one',
   })
-  const isolated = await get('d1')
-  expect(isolated).toMatchObject({ obStatus: 'PENDING' })
-  expect(isolated?.['obAttempts']).toBeUndefined()
+  const postponed = await get('d1')
+  expect(postponed).toMatchObject({ obStatus: 'PENDING' })
+  expect(postponed?.['obAttempts']).toBeUndefined()
   expect(notices()).toBe(1)
-  expect(await indexed('P', 'a1')).toEqual([])
-  expect(await indexed('D', 'b1')).toEqual(['b1'])
+  expect(await indexed(OWNER.relay, 'a1')).toEqual([])
+  expect(await indexed(OWNER.operator, 'b1')).toEqual(['b1'])
   // Other aggregates may share the shard.
-  expect(await indexed('R', 'c1')).toContain('c1')
-  expect(await indexed('R', 'd1')).toContain('d1')
+  expect(await indexed(OWNER.retry, 'c1')).toContain('c1')
+  expect(await indexed(OWNER.retry, 'd1')).toContain('d1')
 })
 
-it('what is sent is what the row says, whatever the record says, and takes no read beside the look-up', async () => {
-  const { table, handle, details, get } = await engineWorld(
+it('sends what the row contains, not the record, and needs only one read', async () => {
+  const { table, handle, details, get } = await setUp(
     ['a1', 'b1'],
     each(() => ACCEPTED),
   )
   const forged = { obDetail: '{"metadata":{"eventId":"a1"},"data":"forged"}', obType: 'Forged', obDeaths: 3 }
-  expect(await handle(['a1', 'b1'], forged)).toEqual(NONE)
+  expect(await handle(['a1', 'b1'], forged)).toEqual(NO_FAILURES)
   expect(details()).toEqual(['a1', 'b1'].map((id) => itemOf(id)['obDetail']))
   expect(table.sent).toEqual(['BatchGetItem', 'BatchExecuteStatement'])
   expect(await get('a1')).toMatchObject({ obStatus: 'PUBLISHED', obType: itemOf('a1')['obType'] })
 })
 
-it('a rewound batch is looked up and left alone', async () => {
-  const { table, handle, sent } = await engineWorld(
+it('only reads a batch that was already published', async () => {
+  const { table, handle, sent } = await setUp(
     ['a1', 'a2'],
     each(() => ACCEPTED),
   )
   await handle(['a1', 'a2'])
   table.sent.length = 0
-  expect(await handle(['a1', 'a2'])).toEqual(NONE)
+  expect(await handle(['a1', 'a2'])).toEqual(NO_FAILURES)
   expect([sent(), table.sent]).toEqual([['a1', 'a2'], ['BatchGetItem']])
 })
 
-it('a hundred events of one aggregate and of a hundred aggregates are marked in calls of 25', async () => {
+it('marks a hundred events in four calls of 25', async () => {
   const ids = Array.from({ length: 100 }, (_, index) => `a${String(index).padStart(3, '0')}`)
-  const { table, handle, sent, get } = await engineWorld(
+  const { table, handle, sent, get } = await setUp(
     ids,
     each(() => ACCEPTED),
   )
-  expect(await handle(ids)).toEqual(NONE)
+  expect(await handle(ids)).toEqual(NO_FAILURES)
   expect(sent()).toEqual(ids)
   expect(table.sent).toEqual(['BatchGetItem', ...Array.from({ length: 4 }, () => 'BatchExecuteStatement')])
   expect(await get('a099')).toMatchObject({ obStatus: 'PUBLISHED' })
 })
 
-it('a mark whose answer was lost is repeated, finds itself done, and nothing comes again', async () => {
-  const world = await engineWorld(['a1'], (events) => {
-    // The look-up is over; the next request is the mark.
-    world.table.loseNextAnswer()
+it('does not resend an event if the response to its mark is lost', async () => {
+  const setup = await setUp(['a1'], (events) => {
+    // The rows have been read, so the next request is the mark.
+    setup.table.loseNextAnswer()
     return { kind: 'answered', entries: events.map(() => ACCEPTED) }
   })
-  expect(await world.handle(['a1'])).toEqual(NONE)
-  expect(await world.get('a1')).toMatchObject({ obStatus: 'PUBLISHED' })
-  expect(world.sent()).toEqual(['a1'])
+  expect(await setup.handle(['a1'])).toEqual(NO_FAILURES)
+  expect(await setup.get('a1')).toMatchObject({ obStatus: 'PUBLISHED' })
+  expect(setup.sent()).toEqual(['a1'])
 })
 
-it('a row that is taken by another worker while its event is sent keeps his fence, unless the event was accepted', async () => {
+it("keeps another worker's claim on a failed event, but still marks an accepted one as published", async () => {
   const obDue = '2026-03-01T12:30:00.000Z#another'
-  const { table, handle, get, afterLookUp } = await engineWorld(
+  const { table, handle, get, afterLookUp } = await setUp(
     ['a1', 'b1'],
     each((event) => (idOf(event) === 'a1' ? REFUSED : ACCEPTED)),
   )
-  const taken = ['a1', 'b1'].map((id) => ({ ...itemOf(id), obShard: `R${shardOf(id)}`, obDue }))
+  const taken = ['a1', 'b1'].map((id) => ({ ...itemOf(id), obShard: `${OWNER.retry}${shardOf(id)}`, obDue }))
   afterLookUp(async () => {
     for (const Item of taken) await table.client.send(new PutCommand({ TableName: table.tableName, Item }))
   })
-  expect(await handle(['a1', 'b1'])).toEqual(NONE)
+  expect(await handle(['a1', 'b1'])).toEqual(NO_FAILURES)
   expect(await get('a1')).toEqual(taken[0])
   expect(await get('b1')).toMatchObject({ obStatus: 'PUBLISHED' })
 })
 
-it('a row that is deleted while its event is sent is not made again', async () => {
-  const { table, handle, get, sent, notices, afterLookUp } = await engineWorld(
+it('does not recreate a row that is deleted while its event is sent', async () => {
+  const { table, handle, get, sent, notices, afterLookUp } = await setUp(
     ['a1', 'b1', 'c1'],
     each((event) => {
       if (idOf(event) === 'b1') return MALFORMED
@@ -217,13 +218,13 @@ it('a row that is deleted while its event is sent is not made again', async () =
     for (const { pk, sk } of ['a1', 'b1', 'c1'].map(itemOf))
       await table.client.send(new DeleteCommand({ TableName: table.tableName, Key: { pk, sk } }))
   })
-  expect(await handle(['a1', 'b1', 'c1'])).toEqual(NONE)
+  expect(await handle(['a1', 'b1', 'c1'])).toEqual(NO_FAILURES)
   expect([sent(), notices()]).toEqual([['a1'], 0])
   expect([await get('a1'), await get('b1'), await get('c1')]).toEqual([undefined, undefined, undefined])
 })
 
-it('a look-up that fails once is repeated, and nothing is sent before it has answered', async () => {
-  const { handle, sent, afterLookUp } = await engineWorld(
+it('retries a failed read, and sends nothing until it succeeds', async () => {
+  const { handle, sent, afterLookUp } = await setUp(
     ['a1', 'b1'],
     each(() => ACCEPTED),
   )
@@ -232,11 +233,11 @@ it('a look-up that fails once is repeated, and nothing is sent before it has ans
     sentBefore.push(sent())
     throw Object.assign(new Error('no'), { name: 'InternalServerError' })
   })
-  expect(await handle(['a1', 'b1'])).toEqual(NONE)
+  expect(await handle(['a1', 'b1'])).toEqual(NO_FAILURES)
   expect([sentBefore, sent()]).toEqual([[[]], ['a1', 'b1']])
 })
 
-/** The shard of a row without its owner. */
+/** A row's `obShard` without the owner's letter. */
 function shardOf(id: string): string {
   return String(itemOf(id)['obShard']).slice(1)
 }

@@ -9,7 +9,7 @@ const DONE: ChangeResult = { kind: 'done' }
 const LOST: ChangeResult = { kind: 'condition-failed' }
 const FAILED: ChangeResult = { kind: 'failed', errorCode: 'ThrottlingError' }
 
-/** Answers one list of results after the other; the last one again and again. */
+/** Returns the script's results, and records the keys of each call. */
 class ScriptedStore extends OutboxStore {
   readonly applied: string[][] = []
   readonly #script: (changes: readonly RowChange[], call: number) => ChangeResult[]
@@ -46,25 +46,25 @@ async function apply(store: ScriptedStore, names: string, time: number) {
   return { kinds: results.map(({ kind }) => kind), sleeps: clock.sleeps }
 }
 
-describe('steps', () => {
-  it('are written once when all are done', async () => {
+describe('applyChanges', () => {
+  it('writes once if every change succeeds', async () => {
     const store = new ScriptedStore((changes) => changes.map(() => DONE))
     expect(await apply(store, 'abc', 10_000)).toEqual({ kinds: ['done', 'done', 'done'], sleeps: [] })
     expect(store.applied).toEqual([['a', 'b', 'c']])
   })
 
-  it('that failed are repeated, and only those, with jitter', async () => {
+  it('retries only the failed changes, with backoff', async () => {
     const store = new ScriptedStore((changes, call) =>
       changes.map(({ key }) => (key.partition === 'b' && call < 4 ? FAILED : DONE)),
     )
     const { kinds, sleeps } = await apply(store, 'abc', 10_000)
     expect(kinds).toEqual(['done', 'done', 'done'])
     expect(store.applied).toEqual([['a', 'b', 'c'], ['b'], ['b'], ['b']])
-    // Half of 50, 100, 200 ms is fixed, half is random: here 0.5 of it.
+    // The backoffs are 50, 100 and 200 ms. Half of each is jitter, and `random` returns 0.5.
     expect(sleeps).toEqual([37.5, 75, 150])
   })
 
-  it('whose condition failed have another owner: final', async () => {
+  it('does not retry a change whose condition failed', async () => {
     const store = new ScriptedStore((changes, call) =>
       changes.map(({ key }) => (key.partition === 'a' ? LOST : call === 1 ? FAILED : LOST)),
     )
@@ -72,7 +72,7 @@ describe('steps', () => {
     expect(store.applied).toEqual([['a', 'b'], ['b']])
   })
 
-  it('are given up at the deadline, each with its own result', async () => {
+  it('stops retrying at the deadline, and returns a result for each change', async () => {
     const store = new ScriptedStore((changes) =>
       changes.map(({ key }) => (key.partition === 'a' ? FAILED : DONE)),
     )
@@ -83,7 +83,7 @@ describe('steps', () => {
     expect(store.applied.length).toBeGreaterThan(6)
   })
 
-  it('are tried once even without time', async () => {
+  it('fails the changes without waiting if no time is left', async () => {
     const store = new ScriptedStore((changes) => changes.map(() => FAILED))
     expect(await apply(store, 'a', 0)).toEqual({ kinds: ['failed'], sleeps: [] })
   })

@@ -7,8 +7,9 @@ import { OutboxStore, type RowChange } from '../../lib/store/outbox-store.js'
 import { keyText } from '../../lib/store/row.js'
 import { found } from '../support/delivery/rows.js'
 
-const dynamodb = mockClient(DynamoDBDocumentClient)
-const store = new OutboxStore(DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'eu-west-1' })), {
+const client = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'eu-west-1' }))
+const dynamodb = mockClient(client)
+const store = new OutboxStore(client, {
   tableName: 'orders',
   keys: { partitionKey: 'pk', sortKey: 'sk' },
   ttlAttribute: 'expiresAt',
@@ -29,8 +30,8 @@ const changes = (count: number): RowChange[] =>
     values: { diedAt: 'd', newShard: 'D#eu-west-1#11' },
   }))
 
-describe('the answers to a batch of steps', () => {
-  it('are read row by row, and only an answer without an error is proof', async () => {
+describe('OutboxStore.apply', () => {
+  it('reads the response row by row, and counts only an entry without an error as done', async () => {
     dynamodb.on(BatchExecuteStatementCommand).resolves({
       Responses: [
         { TableName: 'orders' },
@@ -48,7 +49,7 @@ describe('the answers to a batch of steps', () => {
     ])
   })
 
-  it('come from calls of at most 25 rows; a call that fails as a whole fails its own rows only', async () => {
+  it('writes at most 25 rows per call, and a failed call fails only its rows', async () => {
     const throttled = Object.assign(new Error('slow down'), { name: 'ThrottlingException' })
     dynamodb.on(BatchExecuteStatementCommand).callsFake(({ Statements }) => {
       if (Statements[0].Parameters.some(({ S }: { S?: string }) => S === 'e25')) throw throttled
@@ -66,13 +67,13 @@ describe('the answers to a batch of steps', () => {
     expect(results[25]).toEqual({ kind: 'failed', errorCode: 'ThrottlingException' })
   })
 
-  it('to no steps need no call', async () => {
+  it('makes no call if there are no changes', async () => {
     expect(await store.apply([])).toEqual([])
     expect(dynamodb.calls()).toHaveLength(0)
   })
 })
 
-describe('a look-up', () => {
+describe('OutboxStore.lookUp', () => {
   it('reads consistently, in calls of at most 100 keys, and only what it needs', async () => {
     dynamodb.on(BatchGetItemCommand).resolves(found('orders', []))
     await store.lookUp(Array.from({ length: 201 }, (_, index) => key(index)))
@@ -93,7 +94,7 @@ describe('a look-up', () => {
     }
   })
 
-  it('names a key once, for DynamoDB refuses a call that names one twice', async () => {
+  it('removes duplicate keys, which DynamoDB would reject', async () => {
     dynamodb
       .on(BatchGetItemCommand)
       .resolves(found('orders', [{ pk: 'OUTBOX#Thing#1', sk: 'e1', obStatus: 'PENDING' }]))
@@ -104,7 +105,7 @@ describe('a look-up', () => {
     expect([...states.keys()]).toEqual([keyText(key(1))])
   })
 
-  it('tells keys that DynamoDB left unprocessed from rows that are gone', async () => {
+  it('distinguishes unprocessed keys from deleted rows', async () => {
     dynamodb.on(BatchGetItemCommand).resolves({
       ...found('orders', [
         { pk: 'OUTBOX#Thing#1', sk: 'e1', obStatus: 'DEAD', obShard: 'D#eu-west-1#11', obDue: 'd' },
@@ -118,7 +119,7 @@ describe('a look-up', () => {
     expect(unread).toEqual(new Set([keyText(key(2))]))
   })
 
-  it('passes the error of a call on', async () => {
+  it('throws if the call fails', async () => {
     dynamodb
       .on(BatchGetItemCommand)
       .rejects(Object.assign(new Error('no'), { name: 'AccessDeniedException' }))

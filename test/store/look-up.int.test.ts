@@ -1,4 +1,4 @@
-import { DeleteCommand, PutCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { DeleteCommand, NumberValue, PutCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
 import { OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
@@ -12,12 +12,12 @@ function key(table: EngineTable, eventId: string): RowKey {
 }
 
 async function putRow(table: EngineTable, eventId: string): Promise<RowKey> {
-  const rowsKey = key(table, eventId)
+  const itemKey = key(table, eventId)
   await table.client.send(
     new PutCommand({
       TableName: table.tableName,
       Item: {
-        ...keyAttributes(rowsKey, table.keys),
+        ...keyAttributes(itemKey, table.keys),
         obStatus: 'PENDING',
         obShard: 'P#eu-west-1#11',
         obDue: `due-${eventId}`,
@@ -25,11 +25,11 @@ async function putRow(table: EngineTable, eventId: string): Promise<RowKey> {
       },
     }),
   )
-  return rowsKey
+  return itemKey
 }
 
 describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
-  it('a look-up shows where each row stands, and rows that are gone are absent', async () => {
+  it('lookUp returns the state of each row, and leaves out deleted rows', async () => {
     const table = await engine.table(layout)
     const store = new OutboxStore(table.client, table)
     const there = await putRow(table, 'e1')
@@ -52,11 +52,11 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
     )
   })
 
-  it('a row is in the index of owed work until it is published', async () => {
+  it('a row stays in the owner index until it is published', async () => {
     const table = await engine.table(layout)
     const store = new OutboxStore(table.client, table)
-    const rowsKey = await putRow(table, 'e1')
-    const owed = async (): Promise<unknown> =>
+    const itemKey = await putRow(table, 'e1')
+    const indexed = async (): Promise<unknown> =>
       (
         await table.client.send(
           new QueryCommand({
@@ -67,29 +67,29 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
           }),
         )
       ).Items
-    // Both engines update their indexes at once; AWS takes moments.
-    expect(await owed()).toEqual([
-      { ...keyAttributes(rowsKey, table.keys), obShard: 'P#eu-west-1#11', obDue: 'due-e1' },
+    // Both local engines update their indexes immediately. On AWS there is a short delay.
+    expect(await indexed()).toEqual([
+      { ...keyAttributes(itemKey, table.keys), obShard: 'P#eu-west-1#11', obDue: 'due-e1' },
     ])
-    await store.apply([{ key: rowsKey, transition: 'publish', values: { publishedAt: 'now', expiresAt: 1 } }])
-    expect(await owed()).toEqual([])
+    await store.apply([{ key: itemKey, transition: 'publish', values: { publishedAt: 'now', expiresAt: 1 } }])
+    expect(await indexed()).toEqual([])
   })
 })
 
-it('a look-up of more keys than a call takes finds all of them', async () => {
+it('lookUp finds all rows if the keys need several calls', async () => {
   const table = await engine.table()
   const store = new OutboxStore(table.client, table)
   const keys: RowKey[] = []
   for (let index = 0; index < 205; index += 1) keys.push(await putRow(table, `e${index}`))
   table.sent.length = 0
-  // AWS behaviour relied on: a call that names a key twice is refused, so the doubled one must not be named twice.
+  // DynamoDB rejects a call with a duplicate key, so the store must remove this one.
   const { states } = await store.lookUp([...keys, ...keys.slice(0, 1)])
   expect(table.sent).toEqual(Array(3).fill('BatchGetItem'))
   expect([...states.keys()].sort()).toEqual(keys.map(keyText).sort())
   expect(states.get(keyText(key(table, 'e204')))?.due).toBe('due-e204')
 })
 
-it('a table that does not exist is an error, not a table without rows', async () => {
+it('a missing table causes an error instead of an empty result', async () => {
   const table = await engine.table()
   const store = new OutboxStore(table.client, { ...table, tableName: 'missing' })
   await expect(store.lookUp([key(table, 'e')])).rejects.toMatchObject({ name: 'ResourceNotFoundException' })
@@ -97,4 +97,40 @@ it('a table that does not exist is an error, not a table without rows', async ()
     { key: key(table, 'e'), transition: 'noticeSent', values: { diedAt: 'd', newShard: 's' } },
   ])
   expect(results).toEqual([{ kind: 'failed', errorCode: expect.stringMatching(/^ResourceNotFound/) }])
+})
+
+describe('OutboxStore.read', () => {
+  it("returns only the outbox's attributes", async () => {
+    const table = await engine.table()
+    const store = new OutboxStore(table.client, table)
+    const itemKey = key(table, 'e1')
+    const ours = {
+      ...keyAttributes(itemKey, table.keys),
+      obStatus: 'PENDING',
+      obShard: 'R#eu-west-1#11',
+      obDue: 'due',
+      obAttempts: 3,
+      obDetail: '{}',
+    }
+    const Item = { ...ours, foreign: new Set([1]), list: [null, { a: 1 }] }
+    await table.client.send(new PutCommand({ TableName: table.tableName, Item }))
+    const { rows, unread } = await store.read([itemKey, key(table, 'gone')])
+    expect([...rows]).toEqual([[keyText(itemKey), ours]])
+    expect(unread.size).toBe(0)
+  })
+
+  it('reads an edited row whose numbers are too large for JavaScript to represent exactly', async () => {
+    const table = await engine.table()
+    const store = new OutboxStore(table.client, table)
+    const itemKey = key(table, 'e1')
+    const Item = {
+      ...keyAttributes(itemKey, table.keys),
+      obStatus: NumberValue.from('1e100'),
+      obAttempts: NumberValue.from('12345678901234567890'),
+    }
+    await table.client.send(new PutCommand({ TableName: table.tableName, Item }))
+    const { rows } = await store.read([itemKey])
+    expect(rows.get(keyText(itemKey))).toMatchObject({ obStatus: 1e100, obAttempts: 1.2345678901234567e19 })
+    expect((await store.lookUp([itemKey])).states.get(keyText(itemKey))).toMatchObject({ status: 1e100 })
+  })
 })

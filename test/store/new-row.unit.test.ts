@@ -4,7 +4,7 @@ import { detailText } from '../../lib/event/detail.js'
 import { newRow, type RowOrigin } from '../../lib/store/row.js'
 import { anythingGoes } from '../support/events.js'
 
-const only = { eventIndex: 0, eventCount: 1 }
+const onlyEvent = { eventIndex: 0, eventCount: 1 }
 const origin: RowOrigin = {
   keys: { partitionKey: 'pk', sortKey: 'sk' },
   source: 'orders',
@@ -16,13 +16,13 @@ const origin: RowOrigin = {
 const event = anythingGoes.create({ aggregateId: '1', data: { a: 1 } })
 
 describe('a new row', () => {
-  it('has these attributes and no others', () => {
-    expect(newRow(event, only, origin)).toEqual({
+  it('has exactly the expected attributes', () => {
+    expect(newRow(event, onlyEvent, origin)).toEqual({
       pk: 'OUTBOX#Thing#1',
       sk: event.eventId,
       obSource: 'orders',
       obType: 'AnythingGoes',
-      obDetail: detailText(event, only, 'c'),
+      obDetail: detailText(event, onlyEvent, 'c'),
       obTime: event.occurredAt,
       obStatus: 'PENDING',
       obShard: 'P#eu-west-1#11',
@@ -30,25 +30,25 @@ describe('a new row', () => {
     })
   })
 
-  it('carries the trace header and the sequence where there are such', () => {
+  it('has the trace header and the sequence if they are given', () => {
     const versioned = anythingGoes.create({ aggregateId: '1', aggregateVersion: 7, data: {} })
     const row = newRow(versioned, { eventIndex: 3, eventCount: 4 }, { ...origin, traceHeader: 'Root=…' })
     expect(row).toMatchObject({ obSeq: '0000000000000007.03', obTrace: 'Root=…' })
   })
 
-  it('belongs to the sweeper from its due time where the event is delayed', () => {
+  it('is scheduled for the sweeper if the event is delayed', () => {
     const delayed = anythingGoes.create({ aggregateId: '1', availableAt: new Date(60_000), data: {} })
-    expect(newRow(delayed, only, origin)).toMatchObject({
+    expect(newRow(delayed, onlyEvent, origin)).toMatchObject({
       obShard: 'S#eu-west-1#11',
       obDue: expect.stringMatching(/^1970-01-01T00:01:00\.000Z#[0-9a-f]{8}$/),
     })
   })
 
-  it('has a fence that no other row has', () => {
-    expect(newRow(event, only, origin)['obDue']).not.toBe(newRow(event, only, origin)['obDue'])
+  it('has a unique fence', () => {
+    expect(newRow(event, onlyEvent, origin)['obDue']).not.toBe(newRow(event, onlyEvent, origin)['obDue'])
   })
 
-  it('sorts by version and index as numbers do', () => {
+  it('has a sequence that sorts as text by version, and then by index', () => {
     const place = fc.tuple(fc.maxSafeNat(), fc.integer({ min: 0, max: 99 }))
     const sequence = ([aggregateVersion, eventIndex]: [number, number]): string =>
       newRow(

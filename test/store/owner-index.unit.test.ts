@@ -4,7 +4,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { OwnerIndex } from '../../lib/store/owner-index.js'
 
-// Pages as AWS may cut them and the local engines do not: a Scan may end a page early, even with nothing in it.
+// On AWS, a Scan can return a short or empty page. The local engines never do, so these tests use a mock.
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Scan.html#Scan.Pagination
 const client = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'eu-west-1' }))
 const dynamodb = mockClient(client)
@@ -13,7 +13,7 @@ const index = new OwnerIndex(client, {
   keys: { partitionKey: 'pk', sortKey: 'sk' },
   ttlAttribute: 'expiresAt',
 })
-const hasTime = (): boolean => false
+const neverTimeUp = (): boolean => false
 const row = (sk: string): Record<string, string> => ({
   pk: 'OUTBOX#Thing#a',
   sk,
@@ -23,8 +23,8 @@ const row = (sk: string): Record<string, string> => ({
 
 beforeEach(() => dynamodb.reset())
 
-/** Each page's rows; every page but the last says that there is more. */
-function pages(...contents: readonly (readonly string[])[]): void {
+/** Mocks a Scan that returns these pages. */
+function mockPages(...contents: readonly (readonly string[])[]): void {
   contents.forEach((rows, place) => {
     const isLast = place === contents.length - 1
     dynamodb
@@ -35,30 +35,30 @@ function pages(...contents: readonly (readonly string[])[]): void {
 
 const ids = (entries: Awaited<ReturnType<OwnerIndex['all']>>): unknown => entries?.map(({ key }) => key.sort)
 
-describe('all rows of the index', () => {
-  it('come from several pages, of which some hold nothing', async () => {
-    pages(['a'], [], ['b', 'c'])
-    expect(ids(await index.all(3, hasTime))).toEqual(['a', 'b', 'c'])
+describe('OwnerIndex.all', () => {
+  it('collects rows from several pages, including empty ones', async () => {
+    mockPages(['a'], [], ['b', 'c'])
+    expect(ids(await index.all(3, neverTimeUp))).toEqual(['a', 'b', 'c'])
     expect(dynamodb.commandCalls(ScanCommand).map(({ args }) => args[0].input.Limit)).toEqual([4, 3, 3])
   })
 
-  it('are unknown when they are spread over many pages', async () => {
-    pages(['a'], [], [], [], ['b'])
-    expect(await index.all(3, hasTime)).toBeUndefined()
+  it('gives up after four pages', async () => {
+    mockPages(['a'], [], [], [], ['b'])
+    expect(await index.all(3, neverTimeUp)).toBeUndefined()
     expect(dynamodb.commandCalls(ScanCommand)).toHaveLength(4)
   })
 
-  it('are unknown when there are more than asked for, also where the last page says that it is the last', async () => {
-    pages(['a', 'b', 'c', 'd'])
-    expect(await index.all(3, hasTime)).toBeUndefined()
+  it('returns undefined if the last page has more rows than the limit', async () => {
+    mockPages(['a', 'b', 'c', 'd'])
+    expect(await index.all(3, neverTimeUp)).toBeUndefined()
   })
 
-  it('are unknown when the time is up before the last page', async () => {
-    pages(['a'], ['b'])
-    let looks = 0
+  it('returns undefined if time runs out before the last page', async () => {
+    mockPages(['a'], ['b'])
+    let checks = 0
     const isTimeUp = (): boolean => {
-      looks += 1
-      return looks > 1
+      checks += 1
+      return checks > 1
     }
     expect(await index.all(3, isTimeUp)).toBeUndefined()
   })

@@ -9,7 +9,7 @@ import { tableInput } from '../support/table-input.js'
 
 // These run through the local cloud, which corrects the bundled engine's PartiQL. They hold on DynamoDB Local too.
 
-async function tableWith(partitionKey: string, sortKey: string, ttlAttribute: string) {
+async function setUp(partitionKey: string, sortKey: string, ttlAttribute: string) {
   const cloud = await startCloud({ Table: TABLE })
   const dynamodb = new DynamoDBClient(cloud.clientConfig)
   const layout = { tableName: `partiql.${randomUUID()}`, keys: { partitionKey, sortKey }, ttlAttribute }
@@ -24,8 +24,8 @@ async function tableWith(partitionKey: string, sortKey: string, ttlAttribute: st
   return { client, layout, TableName, items }
 }
 
-it('takes repeated clauses and refuses a list after REMOVE, in every kind of call', async () => {
-  const { client, TableName, items } = await tableWith('pk', 'sk', 'ttl')
+it('DynamoDB accepts repeated clauses and rejects a list after REMOVE, in every kind of PartiQL call', async () => {
+  const { client, TableName, items } = await setUp('pk', 'sk', 'ttl')
   const key = { pk: 'p', sk: 's' }
   const before = { ...key, a: 1, b: 2 }
   const cases: readonly (readonly [clauses: string, parameters: number[], after?: object])[] = [
@@ -67,7 +67,7 @@ it.each([
   ['key.partition', 'key[0]', 'ttl'],
   ['pk', 'sk', 'expires.at'],
 ])('marks and deletes rows with the attribute names %s, %s and %s', async (partitionKey, sortKey, ttl) => {
-  const { client, layout, TableName, items } = await tableWith(partitionKey, sortKey, ttl)
+  const { client, layout, TableName, items } = await setUp(partitionKey, sortKey, ttl)
   const store = new OutboxStore(client, layout)
   const key = { partition: 'OUTBOX#Thing#1', sort: 'e1' }
   const row = { [partitionKey]: key.partition, [sortKey]: key.sort, obDue: 'due' }

@@ -13,24 +13,24 @@ const ITEMS: readonly Record<string, unknown>[] = [
 const circle: unknown[] = []
 circle.push(circle)
 
-describe('the size of an item from a caller’s values', () => {
-  it.each(ITEMS)('%j: is that of what the client sends', (item) => {
+describe('plainBytes', () => {
+  it.each(ITEMS)('matches the size of the marshalled item: %j', (item) => {
     expect(plainBytes(item)).toBe(itemBytes(marshall(item)))
   })
 
   it.each([
     ['undefined', undefined],
     ['a fraction', 0.5],
-    ['not a number', Number.NaN],
-    ['a number that is not exact', 2 ** 53],
+    ['NaN', Number.NaN],
+    ['an unsafe integer', 2 ** 53],
     ['a bigint', 1n],
     ['a binary', new Uint8Array(2)],
     ['a set', new Set(['a'])],
     ['a date', new Date(0)],
     ['a class instance', new (class Money {})()],
     ['a function', () => 1],
-    ['a list that holds itself', circle],
-  ])('%s: is left to the client’s own rules, wherever it stands', (_, value) => {
+    ['a circular list', circle],
+  ])('returns undefined for %s at any depth, so that the client decides how to marshal it', (_, value) => {
     expect([plainBytes({ value }), plainBytes({ a: [value] }), plainBytes({ a: { b: value } })]).toEqual([
       undefined,
       undefined,

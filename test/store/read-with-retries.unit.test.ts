@@ -6,7 +6,7 @@ import { FakeClock } from '../support/fake-clock.js'
 
 const KEYS: readonly RowKey[] = ['a', 'b', 'c'].map((sort) => ({ partition: 'OUTBOX#thing#1', sort }))
 
-function world() {
+function setUp() {
   const store = new MemoryStore()
   for (const key of KEYS) store.put(key, { obStatus: 'PENDING', obShard: 'P#eu-west-1#01', obDue: 'x' })
   const clock = new FakeClock()
@@ -21,9 +21,9 @@ function world() {
   return { store, clock, run }
 }
 
-describe('a look-up', () => {
-  it('asks again for what was left unprocessed, and for that only', async () => {
-    const { store, run } = world()
+describe('readWithRetries', () => {
+  it('retries only the unprocessed keys', async () => {
+    const { store, run } = setUp()
     store.onLookUp = (keys) => (keys.length === 3 ? keys.slice(1) : [])
     const { stored, unread, errorCode } = await run()
     expect([stored.size, unread.size, errorCode]).toEqual([3, 0, undefined])
@@ -33,8 +33,8 @@ describe('a look-up', () => {
     ])
   })
 
-  it('goes on after an error', async () => {
-    const { store, run } = world()
+  it('retries after an error', async () => {
+    const { store, run } = setUp()
     let failures = 2
     store.onLookUp = () => {
       failures -= 1
@@ -45,8 +45,8 @@ describe('a look-up', () => {
     expect([stored.size, unread.size]).toEqual([3, 0])
   })
 
-  it('lasts as long as it may when the table refuses everything, and keeps what it learnt', async () => {
-    const { store, clock, run } = world()
+  it('retries until the deadline while the table fails, and keeps the rows that it has read', async () => {
+    const { store, clock, run } = setUp()
     const start = clock.now()
     store.onLookUp = (keys) => {
       if (keys.length === 3) return keys.slice(1)

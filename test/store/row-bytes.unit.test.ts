@@ -15,8 +15,8 @@ const WRITE_UNIT = 1024
 type Row = Readonly<Record<string, string | number>>
 
 /**
- * "The size of an attribute is the length of its name (UTF-8) plus that of its value"; of a number, about one byte
- * per two significant digits plus one.
+ * An attribute's size is the UTF-8 length of its name plus the size of its value. A number takes about one byte per
+ * two digits, plus one.
  * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/CapacityUnitCalculations.html
  */
 function attributeBytes(name: string, value: string | number): number {
@@ -35,7 +35,7 @@ const orderPlaced = defineEvent('OrderPlaced', {
   schema: z.object({ text: z.string() }),
 })
 
-function bornRow(traceHeader?: string): Row {
+function newOrderRow(traceHeader?: string): Row {
   const event = orderPlaced.create({
     aggregateId: '0192f0c4-7c1e-7a3b-9d7e-0f5a4b2c1d3e',
     aggregateVersion: 12,
@@ -58,10 +58,10 @@ function bornRow(traceHeader?: string): Row {
   )
 }
 
-/** The row after the transition `publish`, by the transition's own data. */
-function published(born: Row): Row {
+/** Applies the transition `publish` to the row. */
+function published(fresh: Row): Row {
   const values = { publishedAt: '2026-11-30T12:00:01.000Z', expiresAt: 1_796_040_001 }
-  const row: Record<string, string | number> = { ...born }
+  const row: Record<string, string | number> = { ...fresh }
   for (const [attribute, operand] of Object.entries(TRANSITIONS.publish.set)) {
     const name = attribute === 'ttl' ? DEFAULT_TTL_ATTRIBUTE : ATTRIBUTE[attribute as keyof typeof ATTRIBUTE]
     row[name] = 'literal' in operand ? operand.literal : values[operand.parameter as keyof typeof values]
@@ -71,34 +71,23 @@ function published(born: Row): Row {
   return row
 }
 
-describe('a row with 200 bytes of data, a correlation id and a traceparent', () => {
-  it('is one write unit when it is born and when it is PUBLISHED', () => {
-    const born = bornRow()
-    const marked = published(born)
-    const bytesIn = (row: Row, name: string): string => {
-      const value = row[name]
-      return (value === undefined ? '' : String(attributeBytes(name, value))).padStart(10)
-    }
-    const lines = [...new Set([...Object.keys(born), ...Object.keys(marked)])].map(
-      (name) => `${name.padEnd(16)}${bytesIn(born, name)}${bytesIn(marked, name)}`,
-    )
-    const total = `${'total'.padEnd(16)}${String(rowBytes(born)).padStart(10)}${String(rowBytes(marked)).padStart(10)}`
-    console.log(
-      [`${'attribute'.padEnd(16)}${'born'.padStart(10)}${'PUBLISHED'.padStart(10)}`, ...lines, total].join(
-        '\n',
-      ),
-    )
-    expect(rowBytes(born)).toBeLessThanOrEqual(WRITE_UNIT)
+describe('a row with 200 bytes of data, a correlation ID and a traceparent', () => {
+  it('fits one write unit, both new and published', () => {
+    const fresh = newOrderRow()
+    const marked = published(fresh)
+    // docs/data-model.md quotes these sizes.
+    expect([rowBytes(fresh), rowBytes(marked)]).toEqual([884, 912])
+    expect(rowBytes(fresh)).toBeLessThanOrEqual(WRITE_UNIT)
     expect(rowBytes(marked)).toBeLessThanOrEqual(WRITE_UNIT)
-    // The write path counts as this test does.
-    expect(itemBytes(marshall(born))).toBe(rowBytes(born))
+    // The writer's size calculation agrees with this test's.
+    expect(itemBytes(marshall(fresh))).toBe(rowBytes(fresh))
     expect(itemBytes(marshall(marked))).toBe(rowBytes(marked))
   })
 
-  it('is still one with the trace header of a Lambda function', () => {
+  it('still fits one write unit with the trace header of a Lambda function', () => {
     const header =
       'Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1;Lineage=1:c7fd4d97:0'
-    expect(rowBytes(bornRow(header))).toBeLessThanOrEqual(WRITE_UNIT)
-    expect(rowBytes(published(bornRow(header)))).toBeLessThanOrEqual(WRITE_UNIT)
+    expect(rowBytes(newOrderRow(header))).toBeLessThanOrEqual(WRITE_UNIT)
+    expect(rowBytes(published(newOrderRow(header)))).toBeLessThanOrEqual(WRITE_UNIT)
   })
 })

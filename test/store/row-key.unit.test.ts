@@ -7,20 +7,20 @@ const withoutSortKey = { partitionKey: 'id' }
 const identity = { aggregateType: 'Order', aggregateId: 'a#b', eventId: 'e-1' }
 
 describe('the key of a row', () => {
-  it('is the aggregate and the event, so that an aggregate has one partition key', () => {
+  it('has the aggregate as its partition key and the event ID as its sort key', () => {
     expect(keyAttributes(rowKey(identity, withSortKey), withSortKey)).toEqual({
       id: 'OUTBOX#Order#a#b',
       range: 'e-1',
     })
   })
 
-  it('holds the event in the partition key where there is no sort key', () => {
+  it('has the event ID in the partition key if the table has no sort key', () => {
     expect(keyAttributes(rowKey(identity, withoutSortKey), withoutSortKey)).toEqual({
       id: 'OUTBOX#Order#a#b#e-1',
     })
   })
 
-  it.each([withSortKey, withoutSortKey])('tells what it was made of (%j)', (keys) => {
+  it.each([withSortKey, withoutSortKey])('is unique and can be parsed back into its parts (%j)', (keys) => {
     const part = fc.string({ minLength: 1, unit: 'binary' })
     const withoutHash = part.filter((text) => !text.includes('#'))
     const identities = fc.record({ aggregateType: withoutHash, aggregateId: part, eventId: fc.uuid() })
@@ -39,7 +39,7 @@ describe('the key of a row', () => {
     { partition: 'OUTBOX##1', sort: 'e' },
     { partition: 'OUTBOX#Order', sort: 'e' },
     { partition: 'OUTBOX#Order#1' },
-  ])('tells when it is not that of an outbox row: %j', (key) => {
+  ])('has no identity if it is not an outbox key: %j', (key) => {
     expect(rowIdentity(key)).toBeUndefined()
   })
 })

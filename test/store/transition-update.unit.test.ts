@@ -24,8 +24,8 @@ const redrive: RowChange = {
   values: { diedAt: 'd', newShard: 'R#x#01', newDue: 'due', redrivenAt: 'then', redrivenBy: 'me' },
 }
 
-describe('a redrive', () => {
-  it('is an UpdateItem, which is all that operators are granted', async () => {
+describe('the transition redrive', () => {
+  it('is written with UpdateItem, the only write that operators are granted', async () => {
     const dynamodb = mockClient(client)
     dynamodb.on(UpdateItemCommand).resolves({})
     expect(await new OutboxStore(client, table).apply([redrive])).toEqual([{ kind: 'done' }])
@@ -58,7 +58,7 @@ describe('a redrive', () => {
     })
   })
 
-  it('stands among others: each result is where its step was', async () => {
+  it('keeps its position in the results when it is mixed with batched changes', async () => {
     const dynamodb = mockClient(client)
     dynamodb
       .on(UpdateItemCommand)
@@ -68,12 +68,12 @@ describe('a redrive', () => {
     dynamodb
       .on(BatchExecuteStatementCommand)
       .resolves({ Responses: [{}, { Error: { Code: 'ConditionalCheckFailed' } }] })
-    const told: RowChange = { ...redrive, transition: 'noticeSent' }
+    const noticeSent: RowChange = { ...redrive, transition: 'noticeSent' }
     const other = (sort: string, change: RowChange = redrive): RowChange => ({
       ...change,
       key: { ...change.key, sort },
     })
-    const changes = [other('1'), other('2', told), other('3'), other('4', told), other('5')]
+    const changes = [other('1'), other('2', noticeSent), other('3'), other('4', noticeSent), other('5')]
     expect(await new OutboxStore(client, table).apply(changes)).toEqual([
       { kind: 'condition-failed' },
       { kind: 'done' },
@@ -83,7 +83,7 @@ describe('a redrive', () => {
     ])
   })
 
-  it('is none of the steps that are made in batches', () => {
+  it('is the only transition that is not a PartiQL statement', () => {
     const names = Object.keys(TRANSITIONS) as TransitionName[]
     expect(names.filter((name) => !isStatement(TRANSITIONS[name]))).toEqual(['redrive'])
   })
@@ -97,8 +97,11 @@ it('a statement removes several attributes with one REMOVE for each', () => {
   )
 })
 
-describe('every step', () => {
-  it.each(Object.entries(TRANSITIONS))('%s asks for the status, so that it creates no row', (_, { when }) => {
-    expect(when.map(({ attribute }) => attribute)).toContain('status')
-  })
+describe('every transition', () => {
+  it.each(Object.entries(TRANSITIONS))(
+    '%s checks the status, so that it cannot create a row',
+    (_, { when }) => {
+      expect(when.map(({ attribute }) => attribute)).toContain('status')
+    },
+  )
 })

@@ -1,12 +1,12 @@
-import { DeleteCommand, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
 import { OutboxStore, type RowChange } from '../../lib/store/outbox-store.js'
 import { keyAttributes, newFence, type RowKey, rowKey } from '../../lib/store/row.js'
 import type { TransitionName, ValuesOf } from '../../lib/store/transitions.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
-// AWS behaviour relied on: a PartiQL UPDATE whose WHERE does not hold, or that finds no item, answers
-// ConditionalCheckFailed for that statement alone and changes nothing, and never creates an item.
+// The tests rely on this behaviour of AWS: if a PartiQL UPDATE's WHERE fails or finds no item, only that statement
+// returns ConditionalCheckFailed. It changes nothing, and never creates an item.
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/ql-reference.update.html
 const engine = useDynamoDbEngine()
 
@@ -36,7 +36,7 @@ const dead = {
 const archivable = { ...pending, obStatus: 'PUBLISHED', obPublishedAt: 'then', obShard: 'A#eu-west-1#11' }
 const published = { ...pending, obStatus: 'PUBLISHED', obPublishedAt: 'then', obShard: undefined }
 
-// One of each type: what the user's code or a person put there must survive every step.
+// One attribute of each type. Attributes that users add must survive every transition.
 const foreign = {
   text: 'x',
   empty: '',
@@ -81,7 +81,7 @@ const change = <Name extends TransitionName>(key: RowKey, transition: Name): Row
 const claimed = { ...pending, obShard: 'R#eu-west-1#11', obClaims: 1 }
 const failed = { obAttempts: 2, obFailedAt: failure.failedAt, obError: failure.error }
 
-/** What each step makes of a row for which its condition holds. */
+/** Each transition with a row that meets its condition, and the row that results. */
 const steps: readonly (readonly [TransitionName, string, Row, Row])[] = [
   ['publish', 'PENDING', pending, publishedFrom(pending)],
   [
@@ -90,15 +90,15 @@ const steps: readonly (readonly [TransitionName, string, Row, Row])[] = [
     { ...pending, obDue: LEASE },
     publishedFrom({ ...pending, obDue: LEASE }),
   ],
-  ['publish', 'DEAD: delivered beats dead', dead, publishedFrom(dead)],
-  ['publishForArchive', 'PENDING', pending, keptFrom(pending)],
+  ['publish', 'DEAD', dead, publishedFrom(dead)],
+  ['publishForArchive', 'PENDING', pending, awaitingArchiveFrom(pending)],
   [
     'publishForArchive',
     'PENDING and held by another worker',
     { ...pending, obDue: FIRST_DEATH },
-    keptFrom(pending),
+    awaitingArchiveFrom(pending),
   ],
-  ['publishForArchive', 'DEAD: delivered beats dead', dead, keptFrom(dead)],
+  ['publishForArchive', 'DEAD', dead, awaitingArchiveFrom(dead)],
   ['handOver', 'PENDING', pending, { ...pending, obShard: 'R#eu-west-1#11', obDue: LEASE }],
   ['handOverFailed', 'PENDING', pending, { ...pending, obShard: 'R#eu-west-1#11', obDue: LEASE, ...failed }],
   [
@@ -157,14 +157,14 @@ const steps: readonly (readonly [TransitionName, string, Row, Row])[] = [
   ],
 ]
 
-/** Rows that fail one clause of a step's condition each. */
-const losses: readonly (readonly [TransitionName, string, Row])[] = [
+/** Each transition with rows that fail one clause of its condition. */
+const failedConditions: readonly (readonly [TransitionName, string, Row])[] = [
   ['publish', 'PUBLISHED already', published],
   ['publishForArchive', 'PUBLISHED already', published],
   ['publishForArchive', 'PUBLISHED already, for the archive', { ...published, obShard: 'A#eu-west-1#11' }],
   ['archive', 'PENDING', pending],
   ['archive', 'DEAD', { ...dead, obDue: SEEN }],
-  ['archive', 'another one than was archived', { ...archivable, obDue: LEASE }],
+  ['archive', 'changed since it was archived', { ...archivable, obDue: LEASE }],
   ['handOver', 'PUBLISHED', published],
   ['handOver', 'DEAD', { ...dead, obDue: SEEN }],
   ['handOver', 'held by another worker', { ...pending, obDue: LEASE }],
@@ -192,7 +192,7 @@ const losses: readonly (readonly [TransitionName, string, Row])[] = [
   ['expire', 'DEAD', { ...dead, obShard: 'A#eu-west-1#11' }],
 ]
 
-/** The TTL attribute goes by its role; each table has its own name for it. */
+/** `TTL` is a placeholder, because each table has a different name for that attribute. */
 function publishedFrom(row: Row): Row {
   return {
     ...row,
@@ -203,8 +203,8 @@ function publishedFrom(row: Row): Row {
   }
 }
 
-/** Nothing expires it, and it stays in the index. */
-function keptFrom(row: Row): Row {
+/** A row that waits for the archive has no TTL, and stays in the index. */
+function awaitingArchiveFrom(row: Row): Row {
   return {
     ...row,
     obStatus: 'PUBLISHED',
@@ -240,7 +240,7 @@ async function get(table: EngineTable, key: RowKey): Promise<Row | undefined> {
 }
 
 describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
-  it('each step is made when its condition holds, and touches nothing else', async () => {
+  it('each transition is written if its condition holds, and keeps other attributes', async () => {
     const table = await engine.table(layout)
     const keys = steps.map((__, index) => rowKey(identity(`step-${index}`), table.keys))
     for (const [index, key] of keys.entries()) await put(table, key, { ...steps[index]?.[2], ...foreign })
@@ -256,7 +256,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
       )
   })
 
-  it('what was archived is deleted', async () => {
+  it('the transition archive deletes the row', async () => {
     const table = await engine.table(layout)
     const key = rowKey(identity('archived'), table.keys)
     await put(table, key, { ...archivable, ...foreign })
@@ -267,23 +267,26 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
     expect(await get(table, key)).toBeUndefined()
   })
 
-  it('no step is made where one clause of its condition fails, and the row stays as it is', async () => {
+  it('no transition changes a row that fails one clause of its condition', async () => {
     const table = await engine.table(layout)
-    const keys = losses.map((__, index) => rowKey(identity(`loss-${index}`), table.keys))
-    for (const [index, key] of keys.entries()) await put(table, key, { ...losses[index]?.[2], ...foreign })
+    const keys = failedConditions.map((__, index) => rowKey(identity(`loss-${index}`), table.keys))
+    for (const [index, key] of keys.entries())
+      await put(table, key, { ...failedConditions[index]?.[2], ...foreign })
 
     const store = new OutboxStore(table.client, table)
     const results = await store.apply(
-      losses.map(([transition], index) => change(keys[index] ?? { partition: '' }, transition)),
+      failedConditions.map(([transition], index) => change(keys[index] ?? { partition: '' }, transition)),
     )
     for (const [index, key] of keys.entries()) {
-      const what = losses[index]?.slice(0, 2).join(' of a row that is ')
+      const what = failedConditions[index]?.slice(0, 2).join(' of a row that is ')
       expect(results[index], what).toEqual({ kind: 'condition-failed' })
-      expect(await get(table, key), what).toEqual(item(table, key, { ...losses[index]?.[2], ...foreign }))
+      expect(await get(table, key), what).toEqual(
+        item(table, key, { ...failedConditions[index]?.[2], ...foreign }),
+      )
     }
   })
 
-  it('no step creates a row', async () => {
+  it('no transition creates a row', async () => {
     const table = await engine.table(layout)
     const store = new OutboxStore(table.client, table)
     const results = await store.apply(
@@ -291,7 +294,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
         change(rowKey(identity(transition), table.keys), transition),
       ),
     )
-    // To delete what is not there is done, or comes too late: engines differ, and either is the end of it.
+    // The engines differ on whether deleting a missing item succeeds. Both results are final.
     expect(results).toEqual(
       Object.keys(values).map((transition) => ({
         kind:
@@ -305,11 +308,11 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
   })
 })
 
-it('a batch of more than a call takes is read row by row', async () => {
+it('a batch that needs several calls returns a result for each row', async () => {
   const table = await engine.table()
   const store = new OutboxStore(table.client, table)
   const keys = Array.from({ length: 60 }, (_, index) => rowKey(identity(`e${index}`), table.keys))
-  // Every third row is gone, every third is held by somebody else.
+  // A third of the rows are missing, and another worker has claimed a third.
   for (const [index, key] of keys.entries())
     if (index % 3 > 0) await put(table, key, index % 3 === 1 ? pending : { ...pending, obDue: LEASE })
 
@@ -323,8 +326,8 @@ it('a batch of more than a call takes is read row by row', async () => {
   )
 })
 
-describe('two workers that hold a row one after the other', () => {
-  it('the first can no longer touch it, whatever it wants, except to say that the event was delivered', async () => {
+describe('two workers that compete for a row', () => {
+  it('the one that lost the row can only mark it as published', async () => {
     const table = await engine.table()
     const store = new OutboxStore(table.client, table)
     const key = rowKey(identity('e'), table.keys)
@@ -351,7 +354,7 @@ describe('two workers that hold a row one after the other', () => {
     expect(await get(table, key)).toMatchObject({ obStatus: 'PUBLISHED' })
   })
 
-  it('of two that take the same row at once, one wins', async () => {
+  it('exactly one wins if they write concurrently', async () => {
     const table = await engine.table()
     const store = new OutboxStore(table.client, table)
     const key = rowKey(identity('e'), table.keys)
@@ -364,24 +367,10 @@ describe('two workers that hold a row one after the other', () => {
         ]),
       ),
     )
-    // Those that met on the item may be told TransactionConflict or the like; none of them may be told that it won.
+    // The losers may get TransactionConflict instead of a failed condition, but never a success.
     const won = results.flat().filter(({ kind }) => kind === 'done')
     expect(won).toHaveLength(1)
     const winner = fences[results.findIndex(([result]) => result?.kind === 'done')]
     expect(await get(table, key)).toMatchObject({ obDue: winner })
   })
-})
-
-it('a row that was deleted is not brought back by a late mark', async () => {
-  const table = await engine.table()
-  const store = new OutboxStore(table.client, table)
-  const key = rowKey(identity('e'), table.keys)
-  await put(table, key, pending)
-  await table.client.send(
-    new DeleteCommand({ TableName: table.tableName, Key: keyAttributes(key, table.keys) }),
-  )
-  expect(await store.apply([{ key, transition: 'publish', values: values.publish }])).toEqual([
-    { kind: 'condition-failed' },
-  ])
-  expect(await get(table, key)).toBeUndefined()
 })

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { OWNER } from '../../lib/store/layout.js'
 import { shardKey, shardOf } from '../../lib/store/row.js'
-import { idOf } from '../support/delivery/rows.js'
+import { idOf, keyOf } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
   answered,
@@ -9,285 +10,280 @@ import {
   REFUSED,
   UNAVAILABLE,
 } from '../support/delivery/scripted-destination.js'
-import { keyOf, MINUTE, SWEEP_TIMEOUT, setUpSweeper } from '../support/delivery/sweeper.js'
+import { MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
 
-const context = { getRemainingTimeInMillis: () => SWEEP_TIMEOUT }
-const shardOfA = shardKey('R', 'eu-west-1', shardOf('thing', 'a'))
+const shardOfA = shardKey(OWNER.retry, 'eu-west-1', shardOf('thing', 'a'))
 
-describe('a claim', () => {
-  it('holds the row for two minutes, under a fence of its own, before anything is sent', async () => {
-    const world = setUpSweeper()
-    world.write('P', ['a1'], -80 * MINUTE)
-    world.write('S', ['a2'], -MINUTE)
-    const before = ['a1', 'a2'].map((id) => world.row(id)['obDue'])
-    const seen: Record<string, unknown>[] = []
-    world.beforeSend = async (events) => {
-      seen.push(...events.map((event) => ({ ...world.row(idOf(event)) })))
+describe('claiming rows', () => {
+  it('leases each row for two minutes under a new fence before sending it', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.relay, ['a1'], -80 * MINUTE)
+    setup.write(OWNER.schedule, ['a2'], -MINUTE)
+    const before = ['a1', 'a2'].map((id) => setup.row(id)['obDue'])
+    const rowsAtSend: Record<string, unknown>[] = []
+    setup.beforeSend = async (events) => {
+      rowsAtSend.push(...events.map((event) => ({ ...setup.row(idOf(event)) })))
     }
-    await world.sweep()
-    expect(seen.map(({ sk }) => sk)).toEqual(['a2', 'a1'])
-    for (const row of seen) {
+    await setup.sweep()
+    expect(rowsAtSend.map(({ sk }) => sk)).toEqual(['a2', 'a1'])
+    for (const row of rowsAtSend) {
       expect(row).toMatchObject({ obStatus: 'PENDING', obShard: shardOfA, obClaims: 1 })
       expect(String(row['obDue'])).toMatch(/^2026-03-01T12:02:00\.\d{3}Z#[0-9a-f]{8}$/)
       expect(before).not.toContain(row['obDue'])
     }
   })
 
-  it('is not made on what the index shows though it is gone, published, held or moved', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1', 'a2', 'a3', 'a4'], -MINUTE)
+  it('skips stale index entries of rows that were deleted, published, claimed or moved', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1', 'a2', 'a3', 'a4'], -MINUTE)
     const entry = (id: string) => ({
       key: keyOf(id),
       shard: shardOfA,
-      due: String(world.row(id)['obDue']),
+      due: String(setup.row(id)['obDue']),
     })
-    world.index.stale = ['a1', 'a2', 'a3', 'a4'].map(entry)
-    world.store.items.delete('OUTBOX#thing#a\u0000a1')
-    Object.assign(world.row('a2'), { obStatus: 'PUBLISHED', obShard: undefined })
-    Object.assign(world.row('a3'), { obDue: '2026-03-01T12:01:00.000Z#another' })
-    Object.assign(world.row('a4'), { obShard: shardOfA.replace('R', 'P') })
-    await world.sweep()
-    expect(world.sent()).toEqual([])
-    expect(world.store.applied).toEqual([])
-    expect(world.sink.counts).toEqual({})
+    setup.index.stale = ['a1', 'a2', 'a3', 'a4'].map(entry)
+    setup.store.items.delete('OUTBOX#thing#a\u0000a1')
+    Object.assign(setup.row('a2'), { obStatus: 'PUBLISHED', obShard: undefined })
+    Object.assign(setup.row('a3'), { obDue: '2026-03-01T12:01:00.000Z#another' })
+    Object.assign(setup.row('a4'), { obShard: shardOfA.replace(OWNER.retry, OWNER.relay) })
+    await setup.sweep()
+    expect(setup.sent()).toEqual([])
+    expect(setup.store.applied).toEqual([])
+    expect(setup.sink.counts).toEqual({})
   })
 
-  it('is made once on what the index shows twice', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE)
-    const due = String(world.row('a1')['obDue'])
-    world.index.stale = [{ key: keyOf('a1'), shard: shardOfA, due }]
-    await world.sweep()
-    expect(world.sent()).toEqual(['a1'])
-    expect(world.store.applied.map(({ transition }) => transition)).toEqual(['claim', 'publish'])
+  it('claims a row once if the index shows it twice', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE)
+    const due = String(setup.row('a1')['obDue'])
+    setup.index.stale = [{ key: keyOf('a1'), shard: shardOfA, due }]
+    await setup.sweep()
+    expect(setup.sent()).toEqual(['a1'])
+    expect(setup.store.applied.map(({ transition }) => transition)).toEqual(['claim', 'publish'])
   })
 
-  it('that another worker makes first is his', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1', 'a2'], -MINUTE)
-    world.store.fail(({ transition, key }) => {
+  it('skips a row that another worker claims first', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1', 'a2'], -MINUTE)
+    setup.store.fail(({ transition, key }) => {
       if (transition === 'claim' && key.sort === 'a1')
-        Object.assign(world.row('a1'), { obDue: '2026-03-01T12:02:00.000Z#another' })
+        Object.assign(setup.row('a1'), { obDue: '2026-03-01T12:02:00.000Z#another' })
       return false
     })
-    await world.sweep()
-    expect(world.sent()).toEqual(['a2'])
-    expect(world.row('a1')).toMatchObject({ obStatus: 'PENDING', obDue: '2026-03-01T12:02:00.000Z#another' })
+    await setup.sweep()
+    expect(setup.sent()).toEqual(['a2'])
+    expect(setup.row('a1')).toMatchObject({ obStatus: 'PENDING', obDue: '2026-03-01T12:02:00.000Z#another' })
   })
 
-  it('is not made on a row that was published meanwhile', async () => {
-    const world = setUpSweeper()
-    world.write('P', ['a1'], -80 * MINUTE)
-    world.store.fail(({ transition }) => {
+  it('skips a row that is published just before the claim', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.relay, ['a1'], -80 * MINUTE)
+    setup.store.fail(({ transition }) => {
       if (transition === 'claim')
-        Object.assign(world.row('a1'), { obStatus: 'PUBLISHED', obShard: undefined })
+        Object.assign(setup.row('a1'), { obStatus: 'PUBLISHED', obShard: undefined })
       return false
     })
-    await world.sweep()
-    expect([world.sent(), world.state('a1')]).toEqual([[], 'PUBLISHED/-'])
+    await setup.sweep()
+    expect([setup.sent(), setup.state('a1')]).toEqual([[], 'PUBLISHED'])
   })
-})
 
-describe('two sweeps at once', () => {
-  it('send each event once', async () => {
-    const world = setUpSweeper()
+  it('sends each event once when two sweeps run concurrently', async () => {
+    const setup = setUpSweeper()
     const ids = [...'abcdefgh'].flatMap((name) => [`${name}1`, `${name}2`])
-    world.write('R', ids, -MINUTE)
-    const other = world.another()
-    await Promise.all([world.sweep(), other.sweep(context)])
-    expect(world.sent().sort()).toEqual(ids)
-    expect(new Set(world.states(...ids))).toEqual(new Set(['PUBLISHED/-']))
+    setup.write(OWNER.retry, ids, -MINUTE)
+    await Promise.all([setup.sweep(), setup.sweepInNewProcess()])
+    expect(setup.sent().sort()).toEqual(ids)
+    expect(new Set(setup.states(...ids))).toEqual(new Set(['PUBLISHED']))
   })
 })
 
-describe('a sweeper that is stalled past its lease', () => {
-  it('can no longer fail, release or bury a row that another one holds', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1', 'b1', 'c1'], -MINUTE)
+describe('a sweeper that stalls until its lease expires', () => {
+  it('cannot write a failure or a dead letter to a row that another sweeper has claimed', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1', 'b1', 'c1'], -MINUTE)
     let stalled = false
-    world.answer = each((event) => {
+    setup.answer = each((event) => {
       if (idOf(event) === 'a1') return REFUSED
       return idOf(event) === 'b1' ? MALFORMED : ACCEPTED
     })
     const held: unknown[] = []
-    world.beforeSend = async () => {
+    setup.beforeSend = async () => {
       if (stalled) return
       stalled = true
-      world.clock.advance(3 * MINUTE)
-      // Another one takes all rows while this one stands still.
+      setup.clock.advance(3 * MINUTE)
+      // Another sweeper claims all rows in the meantime.
       for (const id of ['a1', 'b1', 'c1'])
-        Object.assign(world.row(id), { obDue: '2026-03-01T12:05:00.000Z#another', obClaims: 2 })
-      held.push(...['a1', 'b1'].map((id) => ({ ...world.row(id) })))
+        Object.assign(setup.row(id), { obDue: '2026-03-01T12:05:00.000Z#another', obClaims: 2 })
+      held.push(...['a1', 'b1'].map((id) => ({ ...setup.row(id) })))
     }
-    await world.sweep()
+    await setup.sweep()
     expect(stalled).toBe(true)
-    expect(['a1', 'b1'].map(world.row)).toEqual(held)
-    expect(world.sqs.calls()).toHaveLength(0)
+    expect(['a1', 'b1'].map(setup.row)).toEqual(held)
+    expect(setup.sqs.calls()).toHaveLength(0)
   })
 
-  it('sends nothing after the lease; the one who has the rows now delivers them', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1', 'a2'], -MINUTE)
-    const other = world.another()
+  it('sends nothing, and another sweeper delivers the rows', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1', 'a2'], -MINUTE)
     let stalled = false
-    // Claimed, and then nothing for three minutes: before the call is begun.
-    world.store.fail(({ transition }) => {
+    // Stall for three minutes between the claim and the call.
+    setup.store.fail(({ transition }) => {
       if (transition === 'claim' && !stalled) {
         stalled = true
-        world.clock.advance(3 * MINUTE)
+        setup.clock.advance(3 * MINUTE)
       }
       return false
     })
-    // Long enough that only the lease is over.
-    await world.sweep(10 * MINUTE)
-    expect(world.calls()).toEqual([])
-    await other.sweep(context)
-    expect(world.sent()).toEqual(['a1', 'a2'])
+    // The sweep has enough time left, so only the lease has expired.
+    await setup.sweep(10 * MINUTE)
+    expect(setup.calls()).toEqual([])
+    await setup.sweepInNewProcess()
+    expect(setup.sent()).toEqual(['a1', 'a2'])
   })
 
-  it('may still say that an event was delivered', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE)
-    world.beforeSend = async () => {
-      Object.assign(world.row('a1'), { obDue: '2026-03-01T12:05:00.000Z#another' })
+  it('can still mark an accepted event as published', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE)
+    setup.beforeSend = async () => {
+      Object.assign(setup.row('a1'), { obDue: '2026-03-01T12:05:00.000Z#another' })
     }
-    await world.sweep()
-    expect(world.state('a1')).toBe('PUBLISHED/-')
+    await setup.sweep()
+    expect(setup.state('a1')).toBe('PUBLISHED')
   })
 })
 
-describe('a row that is edited by hand', () => {
-  it('into something that can never be sent is a dead letter at once, and people are told', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE, { obDetail: 'no JSON' })
-    await world.sweep()
-    expect([world.calls(), world.state('a1')]).toEqual([[], 'DEAD/D'])
-    expect(world.sqs.calls()).toHaveLength(1)
-    expect(world.sink.counts).toEqual({ EventsRejected: 1 })
+describe('a sweep, with rows that were edited by hand', () => {
+  it('makes an invalid event a dead letter immediately, and sends its notice', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE, { obDetail: 'no JSON' })
+    await setup.sweep()
+    expect([setup.calls(), setup.state('a1')]).toEqual([[], 'DEAD/operator'])
+    expect(setup.sqs.calls()).toHaveLength(1)
+    expect(setup.sink.counts).toEqual({ EventsRejected: 1 })
   })
 
-  it('so that it is due but nobody can act on it is counted, and stops nobody', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE, { obStatus: 'WAITING' })
-    world.write('R', ['a2'], -MINUTE)
-    await world.sweep()
-    expect([world.sent(), world.state('a1')]).toEqual([['a2'], 'WAITING/R'])
-    expect(world.sink.counts).toEqual({ EventsPublished: 1, RecordsUnreadable: 1 })
+  it('counts a due row with an unknown status, and still delivers the others', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE, { obStatus: 'WAITING' })
+    setup.write(OWNER.retry, ['a2'], -MINUTE)
+    await setup.sweep()
+    expect([setup.sent(), setup.state('a1')]).toEqual([['a2'], 'WAITING/retry'])
+    expect(setup.sink.counts).toEqual({ EventsPublished: 1, RecordsUnreadable: 1 })
   })
 
-  it('and vanishes meanwhile is not made again', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE)
-    world.beforeSend = async () => {
-      world.store.items.clear()
+  it('does not recreate a row that is deleted while its event is sent', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE)
+    setup.beforeSend = async () => {
+      setup.store.items.clear()
     }
-    await world.sweep()
-    expect([world.sent(), world.store.items.size]).toEqual([['a1'], 0])
+    await setup.sweep()
+    expect([setup.sent(), setup.store.items.size]).toEqual([['a1'], 0])
   })
 
-  it('whose fence is no time or lies at the end of time does not break the sweep', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], 0, { obDue: '+275760-09-13T00:00:00.000Z#x' })
-    world.write('R', ['a2'], 0, { obDue: '1' })
-    world.write('R', ['a3'], 0, { obDue: 'soon' })
-    await world.sweep()
-    expect(world.states('a1', 'a2', 'a3')).toEqual(['PUBLISHED/-', 'PUBLISHED/-', 'PENDING/R'])
+  it('keeps working if a fence is invalid or far in the future', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], 0, { obDue: '+275760-09-13T00:00:00.000Z#x' })
+    setup.write(OWNER.retry, ['a2'], 0, { obDue: '1' })
+    setup.write(OWNER.retry, ['a3'], 0, { obDue: 'soon' })
+    await setup.sweep()
+    expect(setup.states('a1', 'a2', 'a3')).toEqual(['PUBLISHED', 'PUBLISHED', 'PENDING/retry'])
   })
 })
 
-describe('an outage', () => {
-  it('at the beginning: nothing is claimed', async () => {
-    const world = setUpSweeper({}, { healthCheck: () => ({ code: 'InternalException', message: 'Down' }) })
-    world.write('R', ['a1'], -MINUTE)
-    await world.sweep()
-    expect([world.store.applied, world.calls()]).toEqual([[], []])
-    expect(world.sink.counts).toEqual({ Outages: 1 })
-    expect(world.sink.levels).toMatchObject({ EventsPending: 1 })
+describe('a sweep, during an outage', () => {
+  it('claims nothing if the first health check fails', async () => {
+    const setup = setUpSweeper({}, { healthCheck: () => ({ code: 'InternalException', message: 'Down' }) })
+    setup.write(OWNER.retry, ['a1'], -MINUTE)
+    await setup.sweep()
+    expect([setup.store.applied, setup.calls()]).toEqual([[], []])
+    expect(setup.sink.counts).toEqual({ Outages: 1 })
+    expect(setup.sink.levels).toMatchObject({ EventsPending: 1 })
   })
 
-  it('is none where only the heartbeat is not admitted: the events tell', async () => {
+  it('still delivers events if only the health check is denied', async () => {
     const healthCheck = () => ({ code: 'NotAuthorizedForSourceException', message: 'No' })
-    const world = setUpSweeper({}, { healthCheck })
-    world.write('S', ['a1'], -MINUTE)
-    await world.sweep()
-    expect(world.state('a1')).toBe('PUBLISHED/-')
-    expect(world.sink.counts).toMatchObject({ EventsPublished: 1, Outages: 1 })
+    const setup = setUpSweeper({}, { healthCheck })
+    setup.write(OWNER.schedule, ['a1'], -MINUTE)
+    await setup.sweep()
+    expect(setup.state('a1')).toBe('PUBLISHED')
+    expect(setup.sink.counts).toMatchObject({ EventsPublished: 1, Outages: 1 })
   })
 
-  it('in which nothing is admitted charges nobody an attempt, and ends the sweep soon', async () => {
+  it('counts no attempt and stops early if every call is denied', async () => {
     const denied = { code: 'AccessDeniedException', message: 'No' }
-    const world = setUpSweeper(
+    const setup = setUpSweeper(
       {},
       { healthCheck: () => denied, answer: () => ({ kind: 'denied', error: denied }) },
     )
     const ids = [...'abcdefghijklmnopqrstuvwxyz'].map((name) => `${name}1`)
-    world.write('R', ids, -MINUTE)
-    await world.sweep()
-    expect(new Set(ids.map(world.state))).toEqual(new Set(['PENDING/R']))
-    expect(ids.every((id) => world.row(id)['obAttempts'] === undefined)).toBe(true)
-    expect(world.calls().length).toBeLessThan(ids.length)
+    setup.write(OWNER.retry, ids, -MINUTE)
+    await setup.sweep()
+    expect(new Set(ids.map(setup.state))).toEqual(new Set(['PENDING/retry']))
+    expect(ids.every((id) => setup.row(id)['obAttempts'] === undefined)).toBe(true)
+    expect(setup.calls().length).toBeLessThan(ids.length)
   })
 
-  it('in the middle: what was claimed is released at once, in order, without a trace, and no attempt is charged', async () => {
-    const world = setUpSweeper({}, { answer: () => UNAVAILABLE })
+  it('releases claimed rows immediately and in order, without counting an attempt or a claim', async () => {
+    const setup = setUpSweeper({}, { answer: () => UNAVAILABLE })
     const ids = Array.from({ length: 12 }, (_, index) => `a${index + 10}`)
-    world.write('R', ids, -MINUTE)
+    setup.write(OWNER.retry, ids, -MINUTE)
     let healthChecks = 0
-    world.healthCheck = () => {
+    setup.healthCheck = () => {
       healthChecks += 1
       return healthChecks === 1 ? undefined : { code: 'InternalException', message: 'Down' }
     }
-    await world.sweep()
-    expect(world.sent()).toEqual([])
-    const dues = ids.map((id) => String(world.row(id)['obDue']))
-    // The first page of ten is tried; the next sweep finds all in order again.
+    await setup.sweep()
+    expect(setup.sent()).toEqual([])
+    const dues = ids.map((id) => String(setup.row(id)['obDue']))
+    // Only the first page of ten rows was claimed and released.
     expect(dues.slice(0, 10)).toEqual([...dues.slice(0, 10)].sort())
     for (const id of ids) {
-      expect(world.state(id)).toBe('PENDING/R')
-      expect(world.dueIn(id)).toBeLessThanOrEqual(world.clock.now())
-      expect(world.row(id)).not.toHaveProperty('obClaims')
-      expect(world.row(id)).not.toHaveProperty('obAttempts')
+      expect(setup.state(id)).toBe('PENDING/retry')
+      expect(setup.dueIn(id)).toBeLessThanOrEqual(setup.clock.now())
+      expect(setup.row(id)).not.toHaveProperty('obClaims')
+      expect(setup.row(id)).not.toHaveProperty('obAttempts')
     }
-    world.healthCheck = () => undefined
-    world.answer = (events) => answered(events.map(() => ACCEPTED))
-    await world.sweep()
-    expect(world.sent()).toEqual(ids)
+    setup.healthCheck = () => undefined
+    setup.answer = (events) => answered(events.map(() => ACCEPTED))
+    await setup.sweep()
+    expect(setup.sent()).toEqual(ids)
   })
 
-  it('three times in a row ends the delivery; the next sweep goes on', async () => {
-    const world = setUpSweeper({}, { answer: () => UNAVAILABLE })
+  it('stops delivering after three outages in a row', async () => {
+    const setup = setUpSweeper({}, { answer: () => UNAVAILABLE })
     const names = [...'abcdefghijklmnopqrstuvwxyz']
-    world.write(
-      'R',
+    setup.write(
+      OWNER.retry,
       names.map((name) => `${name}1`),
       -MINUTE,
     )
     let healthChecks = 0
-    world.healthCheck = () => {
+    setup.healthCheck = () => {
       healthChecks += 1
       return healthChecks === 1 ? undefined : { code: 'InternalException', message: 'Down' }
     }
-    await world.sweep()
-    const claimed = world.store.applied.filter(({ transition }) => transition === 'claim').length
+    await setup.sweep()
+    const claimed = setup.store.applied.filter(({ transition }) => transition === 'claim').length
     expect(claimed).toBeGreaterThanOrEqual(3)
-    // Four shards are worked on at once.
-    expect(world.sink.counts['Outages']).toBeLessThanOrEqual(3 + 3)
+    // Four shards are processed concurrently, so three more may be in progress.
+    expect(setup.sink.counts['Outages']).toBeLessThanOrEqual(3 + 3)
     expect(claimed).toBeLessThan(names.length)
-    expect(world.sink.counts['SweepsIncomplete']).toBe(1)
-    expect(new Set(world.states(...names.map((name) => `${name}1`)))).toEqual(new Set(['PENDING/R']))
+    expect(setup.sink.counts['SweepsIncomplete']).toBe(1)
+    expect(new Set(setup.states(...names.map((name) => `${name}1`)))).toEqual(new Set(['PENDING/retry']))
   })
 
-  it('that is over in between ends nothing', async () => {
-    const world = setUpSweeper()
+  it('delivers everything if only every second call fails', async () => {
+    const setup = setUpSweeper()
     const names = [...'abcdefghijklmnopqrstuvwxyz']
     const ids = names.map((name) => `${name}1`)
-    world.write('R', ids, -MINUTE)
+    setup.write(OWNER.retry, ids, -MINUTE)
     let calls = 0
-    world.answer = (events) => {
+    setup.answer = (events) => {
       calls += 1
       return calls % 2 === 0 ? UNAVAILABLE : answered(events.map(() => ACCEPTED))
     }
-    await world.sweep()
-    expect(world.sent().sort()).toEqual(ids)
+    await setup.sweep()
+    expect(setup.sent().sort()).toEqual(ids)
   })
 })

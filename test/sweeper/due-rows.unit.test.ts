@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import { OWNER } from '../../lib/store/layout.js'
 import { shardKey, shardOf } from '../../lib/store/row.js'
 import { HOUR, idsOf, MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
 
 /** A row in each shard. */
-const EVERYWHERE = onePerShard()
+const ONE_PER_SHARD = onePerShard()
 
 function onePerShard(): string[] {
   const ids = new Map<string, string>()
@@ -14,163 +15,169 @@ function onePerShard(): string[] {
   return [...ids.values()]
 }
 
-it('the rows of these tests lie in every shard', () => {
-  expect(EVERYWHERE).toHaveLength(32)
-})
-
-describe('a sweep takes', () => {
-  it('what is due of the rows that are its own, and nothing else', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -1)
-    world.write('R', ['b1'], 0)
-    world.write('R', ['c1'], MINUTE)
-    world.write('S', ['d1'], -MINUTE)
-    world.write('S', ['e1'], HOUR)
-    await world.sweep()
-    expect(world.sent().sort()).toEqual(['a1', 'b1', 'd1'])
-    expect(world.states('a1', 'b1', 'c1', 'd1', 'e1')).toEqual([
-      'PUBLISHED/-',
-      'PUBLISHED/-',
-      'PENDING/R',
-      'PUBLISHED/-',
-      'PENDING/S',
+describe('deliverDue', () => {
+  it('delivers retried and scheduled rows that are due, and no others', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -1)
+    setup.write(OWNER.retry, ['b1'], 0)
+    setup.write(OWNER.retry, ['c1'], MINUTE)
+    setup.write(OWNER.schedule, ['d1'], -MINUTE)
+    setup.write(OWNER.schedule, ['e1'], HOUR)
+    await setup.sweep()
+    expect(setup.sent().sort()).toEqual(['a1', 'b1', 'd1'])
+    expect(setup.states('a1', 'b1', 'c1', 'd1', 'e1')).toEqual([
+      'PUBLISHED',
+      'PUBLISHED',
+      'PENDING/retry',
+      'PUBLISHED',
+      'PENDING/schedule',
     ])
-    expect(world.sink.counts).toEqual({ EventsPublished: 3 })
+    expect(setup.sink.counts).toEqual({ EventsPublished: 3 })
   })
 
-  it('what the relay should long have delivered', async () => {
-    const world = setUpSweeper()
-    world.write('P', ['a1'], -75 * MINUTE)
-    world.write('P', ['b1'], -75 * MINUTE + 100)
-    await world.sweep()
+  it('delivers a row of the relay only after the grace period', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.relay, ['a1'], -75 * MINUTE)
+    setup.write(OWNER.relay, ['b1'], -75 * MINUTE + 100)
+    await setup.sweep()
     // The health check has taken 10 ms.
-    expect(world.sent()).toEqual(['a1'])
-    expect(world.states('a1', 'b1')).toEqual(['PUBLISHED/-', 'PENDING/P'])
+    expect(setup.sent()).toEqual(['a1'])
+    expect(setup.states('a1', 'b1')).toEqual(['PUBLISHED', 'PENDING/relay'])
   })
 
-  it('no row of people, of the archive, or of another Region', async () => {
-    const world = setUpSweeper()
-    world.write('D', ['a1'], -HOUR, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
-    world.write('R', ['b1'], -HOUR, { obShard: 'R#us-east-1#01' })
-    await world.sweep()
-    expect(world.sent()).toEqual([])
-    expect(world.states('a1', 'b1')).toEqual(['DEAD/D', 'PENDING/R'])
+  it('ignores dead letters and rows of other Regions', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.operator, ['a1'], -HOUR, {
+      obStatus: 'DEAD',
+      obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe',
+    })
+    setup.write(OWNER.retry, ['b1'], -HOUR, { obShard: 'R#us-east-1#01' })
+    await setup.sweep()
+    expect(setup.sent()).toEqual([])
+    expect(setup.states('a1', 'b1')).toEqual(['DEAD/operator', 'PENDING/retry'])
   })
 
-  it('rows of all shards', async () => {
-    const world = setUpSweeper()
-    world.write('R', EVERYWHERE, -MINUTE)
-    await world.sweep()
-    expect(world.sent().sort()).toEqual([...EVERYWHERE].sort())
+  it('delivers rows from all shards', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ONE_PER_SHARD, -MINUTE)
+    await setup.sweep()
+    expect(ONE_PER_SHARD).toHaveLength(32)
+    expect(setup.sent().sort()).toEqual([...ONE_PER_SHARD].sort())
   })
 
-  it('nothing where there is nothing, at the cost of one look at the index', async () => {
-    const world = setUpSweeper()
-    let looks = 0
-    world.index.onAll = () => {
-      looks += 1
+  it('costs one scan and no query if the index is empty', async () => {
+    const setup = setUpSweeper()
+    let scans = 0
+    setup.index.onAll = () => {
+      scans += 1
     }
-    await world.sweep()
-    expect([looks, world.index.asked]).toEqual([1, []])
+    await setup.sweep()
+    expect([scans, setup.index.asked]).toEqual([1, []])
   })
 
-  it('what lies in few shards by looking there only', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE)
-    world.write('D', ['b1'], -HOUR, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
-    await world.sweep()
-    expect(world.index.asked.map(({ shard }) => shard)).toEqual([
-      shardKey('R', 'eu-west-1', shardOf('thing', 'a')),
+  it('queries only the shards that have pending rows', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE)
+    setup.write(OWNER.operator, ['b1'], -HOUR, {
+      obStatus: 'DEAD',
+      obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe',
+    })
+    await setup.sweep()
+    expect(setup.index.asked.map(({ shard }) => shard)).toEqual([
+      shardKey(OWNER.retry, 'eu-west-1', shardOf('thing', 'a')),
     ])
   })
 
-  it('nothing where there is nothing of much, at the cost of a few queries a shard', async () => {
-    const world = setUpSweeper()
-    world.index.maxAtOnce = -1
-    await world.sweep()
-    expect(world.index.asked.filter(({ before }) => before !== undefined)).toEqual([])
-    // One each for the oldest of the relay's and of the sweeper's rows, and one for the archive.
-    expect(world.index.asked).toHaveLength(2 * 32 + 1)
+  it('skips the queries for due rows if a shard-by-shard count found none', async () => {
+    const setup = setUpSweeper()
+    setup.index.maxAtOnce = -1
+    await setup.sweep()
+    expect(setup.index.asked.filter(({ before }) => before !== undefined)).toEqual([])
+    // Two per shard find the oldest `relay` and `retry` rows. One more looks for rows that wait for the archive.
+    expect(setup.index.asked).toHaveLength(2 * 32 + 1)
   })
 
-  it('what is due though the levels could not be read', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE)
-    world.index.onAll = () => {
-      throw new Error('no levels')
+  it('delivers due rows even if the index cannot be scanned', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE)
+    setup.index.onAll = () => {
+      throw new Error('scan failed')
     }
-    await world.sweep()
-    expect(world.sent()).toEqual(['a1'])
+    await setup.sweep()
+    expect(setup.sent()).toEqual(['a1'])
   })
 })
 
-describe('the pages of a shard', () => {
-  it('begin with ten rows and double up to a hundred; nothing is asked for twice', async () => {
-    const world = setUpSweeper()
+describe('deliverDue, when it pages through a shard', () => {
+  it('starts with ten rows and doubles the page up to a hundred', async () => {
+    const setup = setUpSweeper()
     const ids = idsOf('a', 400)
-    world.write('R', ids, -HOUR)
-    await world.sweep()
-    expect(world.sent()).toEqual(ids)
-    const shard = shardKey('R', 'eu-west-1', shardOf('thing', 'a'))
-    const limits = world.index.asked
+    setup.write(OWNER.retry, ids, -HOUR)
+    await setup.sweep()
+    expect(setup.sent()).toEqual(ids)
+    const shard = shardKey(OWNER.retry, 'eu-west-1', shardOf('thing', 'a'))
+    const limits = setup.index.asked
       .filter((request) => request.before !== undefined && request.shard === shard)
       .map(({ limit }) => limit)
     expect(limits).toEqual([10, 20, 40, 80, 100, 100, 100])
   })
 
-  it('alternate between owners: who has many rows does not keep the others waiting', async () => {
-    const world = setUpSweeper({ random: () => 0 })
-    world.write('R', idsOf('a', 35), -HOUR)
-    world.write('S', ['a9001'], -HOUR)
-    world.write('P', ['a9002'], -2 * HOUR)
-    await world.sweep()
-    expect(world.sent().indexOf('a9001')).toBe(10)
-    expect(world.sent().indexOf('a9002')).toBe(11)
-    expect(world.sent()).toHaveLength(37)
+  it('alternates between owners, so that one with many rows does not block the others', async () => {
+    const setup = setUpSweeper({ random: () => 0 })
+    setup.write(OWNER.retry, idsOf('a', 35), -HOUR)
+    setup.write(OWNER.schedule, ['a9001'], -HOUR)
+    setup.write(OWNER.relay, ['a9002'], -2 * HOUR)
+    await setup.sweep()
+    expect(setup.sent().indexOf('a9001')).toBe(10)
+    expect(setup.sent().indexOf('a9002')).toBe(11)
+    expect(setup.sent()).toHaveLength(37)
   })
 
   it.each([
     [0, 'a0001'],
     [0.4, 'a9001'],
     [0.9, 'a9002'],
-  ])('begin with any owner (%d), for a sweep may come no further than one page', async (chance, first) => {
-    const world = setUpSweeper({ random: () => chance })
-    world.write('R', idsOf('a', 35), -HOUR)
-    world.write('S', ['a9001'], -HOUR)
-    world.write('P', ['a9002'], -2 * HOUR)
-    await world.sweep()
-    expect(world.sent()[0]).toBe(first)
-  })
+  ])(
+    'starts with a random owner, because a sweep may only get through one page (random: %d)',
+    async (random, first) => {
+      const setup = setUpSweeper({ random: () => random })
+      setup.write(OWNER.retry, idsOf('a', 35), -HOUR)
+      setup.write(OWNER.schedule, ['a9001'], -HOUR)
+      setup.write(OWNER.relay, ['a9002'], -2 * HOUR)
+      await setup.sweep()
+      expect(setup.sent()[0]).toBe(first)
+    },
+  )
 
-  it('begin in any shard', async () => {
+  it('starts with a random shard', async () => {
     const firsts: string[] = []
-    let chance = 0
-    const world = setUpSweeper({ random: () => chance })
+    let random = 0
+    const setup = setUpSweeper({ random: () => random })
     for (let minute = 0; minute < 32; minute += 1) {
-      chance = minute / 32
-      world.write('R', EVERYWHERE, -MINUTE)
-      world.index.asked.length = 0
-      await world.sweep()
-      firsts.push(world.index.asked.find(({ before }) => before !== undefined)?.shard ?? '')
-      world.clock.advance(MINUTE)
+      random = minute / 32
+      setup.write(OWNER.retry, ONE_PER_SHARD, -MINUTE)
+      setup.index.asked.length = 0
+      await setup.sweep()
+      firsts.push(setup.index.asked.find(({ before }) => before !== undefined)?.shard ?? '')
+      setup.clock.advance(MINUTE)
     }
     expect(new Set(firsts).size).toBe(32)
   })
 })
 
-describe('the events of an aggregate', () => {
-  it('are sent by their sequence where all have one, else by the time in their ids', async () => {
-    const world = setUpSweeper()
+describe('deliverDue, with several events of one aggregate', () => {
+  it('sends them in sequence order if all have a sequence, and otherwise by event ID', async () => {
+    const setup = setUpSweeper()
     for (const [id, obSeq] of [
       ['a1', '2'],
       ['a2', '1'],
       ['b2', undefined],
       ['b1', '1'],
     ] as const)
-      world.write('R', [id], -MINUTE, { obSeq })
-    await world.sweep()
-    const of = (name: string): string[] => world.sent().filter((id) => id.startsWith(name))
-    expect([of('a'), of('b')]).toEqual([
+      setup.write(OWNER.retry, [id], -MINUTE, { obSeq })
+    await setup.sweep()
+    const sentOf = (name: string): string[] => setup.sent().filter((id) => id.startsWith(name))
+    expect([sentOf('a'), sentOf('b')]).toEqual([
       ['a2', 'a1'],
       ['b1', 'b2'],
     ])

@@ -1,91 +1,92 @@
 import { describe, expect, it } from 'vitest'
+import { OWNER } from '../../lib/store/layout.js'
 import { METRIC } from '../../lib/telemetry/names.js'
 import { MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
 
-/** A world with a row that only the short grace lets the sweeper take. */
-function stoppedWorld() {
-  const world = setUpSweeper()
-  world.mapping = () => ({ isStopped: true, changedAt: 1 })
-  world.write('P', ['a1'], -3 * MINUTE)
-  return world
+/** Sets up a stopped mapping, and a row that the sweeper may take only after the short grace period. */
+function setUpStoppedMapping() {
+  const setup = setUpSweeper()
+  setup.mapping = () => ({ isStopped: true, changedAt: 1 })
+  setup.write(OWNER.relay, ['a1'], -3 * MINUTE)
+  return setup
 }
 
-describe('while the mapping is absent or disabled', () => {
+describe('Grace, while the mapping is disabled or absent', () => {
   it.each([
     ['disabled', { isStopped: true, changedAt: 1 }],
     ['absent', { isStopped: true }],
   ])(
-    '%s: the grace falls once two sweeps more than the relay’s time-out apart have seen it',
+    'gets shorter once two sweeps, over a relay timeout apart, have found the mapping %s',
     async (_, state) => {
-      const world = stoppedWorld()
-      world.mapping = () => state
-      await world.sweep()
-      expect(world.sent()).toEqual([])
-      // A relay that was invoked just before the first sighting may run for a minute.
-      world.clock.advance(59 * SECOND)
-      await world.sweep()
-      expect(world.sent()).toEqual([])
-      world.clock.advance(2 * SECOND)
-      await world.sweep()
-      expect(world.sent()).toEqual(['a1'])
-      expect(world.sink.counts[METRIC.rescued]).toBe(1)
+      const setup = setUpStoppedMapping()
+      setup.mapping = () => state
+      await setup.sweep()
+      expect(setup.sent()).toEqual([])
+      // A relay that was invoked just before the first check may run for another minute.
+      setup.clock.advance(59 * SECOND)
+      await setup.sweep()
+      expect(setup.sent()).toEqual([])
+      setup.clock.advance(2 * SECOND)
+      await setup.sweep()
+      expect(setup.sent()).toEqual(['a1'])
+      expect(setup.sink.counts[METRIC.rescued]).toBe(1)
     },
   )
 
-  it('rows of the last two minutes are still left alone', async () => {
-    const world = stoppedWorld()
-    await world.sweep()
-    world.clock.advance(2 * MINUTE)
-    world.write('P', ['b1'], -MINUTE)
-    await world.sweep()
-    expect(world.sent()).toEqual(['a1'])
+  it('still leaves rows alone that are less than two minutes old', async () => {
+    const setup = setUpStoppedMapping()
+    await setup.sweep()
+    setup.clock.advance(2 * MINUTE)
+    setup.write(OWNER.relay, ['b1'], -MINUTE)
+    await setup.sweep()
+    expect(setup.sent()).toEqual(['a1'])
   })
 
-  it('another environment has to see it twice by itself: that only delays', async () => {
-    const world = stoppedWorld()
-    await world.sweep()
-    world.clock.advance(2 * MINUTE)
-    await world.another().sweep({ getRemainingTimeInMillis: () => 55_000 })
-    expect(world.sent()).toEqual([])
+  it('needs two new checks after a cold start', async () => {
+    const setup = setUpStoppedMapping()
+    await setup.sweep()
+    setup.clock.advance(2 * MINUTE)
+    await setup.sweepInNewProcess()
+    expect(setup.sent()).toEqual([])
   })
 })
 
-describe('the time between two sightings counts only if the mapping was stopped all the while', () => {
-  it('not when it was seen running in between', async () => {
-    const world = stoppedWorld()
-    await world.sweep()
-    world.mapping = () => ({ isStopped: false })
-    world.clock.advance(MINUTE)
-    await world.sweep()
-    world.mapping = () => ({ isStopped: true, changedAt: 1 })
-    world.clock.advance(MINUTE)
-    await world.sweep()
-    expect(world.sent()).toEqual([])
+describe('Grace, when the mapping may have run between two checks', () => {
+  it('starts over if a sweep found the mapping enabled', async () => {
+    const setup = setUpStoppedMapping()
+    await setup.sweep()
+    setup.mapping = () => ({ isStopped: false })
+    setup.clock.advance(MINUTE)
+    await setup.sweep()
+    setup.mapping = () => ({ isStopped: true, changedAt: 1 })
+    setup.clock.advance(MINUTE)
+    await setup.sweep()
+    expect(setup.sent()).toEqual([])
   })
 
-  it('not when it has changed in between: it was enabled, though nobody saw it', async () => {
-    const world = stoppedWorld()
-    await world.sweep()
-    world.mapping = () => ({ isStopped: true, changedAt: 2 })
-    world.clock.advance(2 * MINUTE)
-    await world.sweep()
-    expect(world.sent()).toEqual([])
-    world.clock.advance(61 * SECOND)
-    await world.sweep()
-    expect(world.sent()).toEqual(['a1'])
+  it('starts over if the mapping was modified, even if no sweep found it enabled', async () => {
+    const setup = setUpStoppedMapping()
+    await setup.sweep()
+    setup.mapping = () => ({ isStopped: true, changedAt: 2 })
+    setup.clock.advance(2 * MINUTE)
+    await setup.sweep()
+    expect(setup.sent()).toEqual([])
+    setup.clock.advance(61 * SECOND)
+    await setup.sweep()
+    expect(setup.sent()).toEqual(['a1'])
   })
 
-  it('not when it could not be looked at in between; that is said, and counts as running', async () => {
-    const world = stoppedWorld()
-    await world.sweep()
-    world.mapping = () => {
+  it('starts over and logs a warning if the mapping could not be read', async () => {
+    const setup = setUpStoppedMapping()
+    await setup.sweep()
+    setup.mapping = () => {
       throw Object.assign(new Error('no'), { name: 'AccessDeniedException' })
     }
-    world.clock.advance(2 * MINUTE)
-    await world.sweep()
-    world.mapping = () => ({ isStopped: true, changedAt: 1 })
-    await world.sweep()
-    expect(world.sent()).toEqual([])
-    expect(world.sink.lines).toMatchObject([{ level: 'warn', errorCode: 'AccessDeniedException' }])
+    setup.clock.advance(2 * MINUTE)
+    await setup.sweep()
+    setup.mapping = () => ({ isStopped: true, changedAt: 1 })
+    await setup.sweep()
+    expect(setup.sent()).toEqual([])
+    expect(setup.sink.lines).toMatchObject([{ level: 'warn', errorCode: 'AccessDeniedException' }])
   })
 })

@@ -3,16 +3,16 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { GetEventSourceMappingCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import type { Context } from 'aws-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
+import { lambdaContext, setUpFunction } from '../lambdas/set-up.js'
 import { found, outboxItem } from '../support/delivery/rows.js'
 import { SWEEPER_VARIABLES } from '../support/delivery/variables.js'
 
 const SECRET = 'SECRET-PAYLOAD-4711'
 const CONTEXT_VALUE = 'TENANT-CONTEXT-4712'
-const OUTPUT: string[] = []
+const { output, lines } = setUpFunction(SWEEPER_VARIABLES)
 
 const eventBridge = mockClient(EventBridgeClient)
 const dynamodb = mockClient(DynamoDBDocumentClient)
@@ -20,33 +20,12 @@ const sqs = mockClient(SQSClient)
 const lambda = mockClient(LambdaClient)
 
 beforeEach(() => {
-  for (const [name, value] of Object.entries(SWEEPER_VARIABLES)) vi.stubEnv(name, value)
   for (const client of [eventBridge, dynamodb, sqs, lambda]) client.reset()
   lambda.on(GetEventSourceMappingCommand).resolves({ State: 'Enabled' })
-  vi.resetModules()
-  vi.useFakeTimers({ toFake: ['Date'] })
-  OUTPUT.length = 0
-  for (const stream of [process.stdout, process.stderr])
-    vi.spyOn(stream, 'write').mockImplementation((chunk) => {
-      OUTPUT.push(String(chunk))
-      return true
-    })
 })
 
-afterEach(() => {
-  vi.restoreAllMocks()
-  vi.useRealTimers()
-  vi.unstubAllEnvs()
-})
-
-const context = {
-  functionName: 'sweeper',
-  awsRequestId: 'request-1',
-  invokedFunctionArn: 'arn:aws:lambda:eu-west-1:111122223333:function:sweeper',
-  memoryLimitInMB: '512',
-  // Enough for one call: nothing is repeated, so nothing waits.
-  getRemainingTimeInMillis: () => 34_000,
-} as Context
+// There is time for one call, but none for retries, which would really sleep.
+const context = lambdaContext('sweeper', 34_000)
 
 const item = (id: string, more: Readonly<Record<string, unknown>> = {}): Record<string, unknown> => ({
   pk: 'OUTBOX#thing#a',
@@ -58,7 +37,7 @@ const item = (id: string, more: Readonly<Record<string, unknown>> = {}): Record<
   ...more,
 })
 
-/** The rows that are due in shard 13, the rows of other owners by their shard. */
+/** Runs the handler against a table with these items. */
 async function sweep(items: readonly Record<string, unknown>[]): Promise<void> {
   dynamodb.on(QueryCommand).callsFake(({ Select, ExpressionAttributeValues }) => {
     const Items = items.filter(({ obShard }) => obShard === ExpressionAttributeValues[':shard'])
@@ -70,14 +49,7 @@ async function sweep(items: readonly Record<string, unknown>[]): Promise<void> {
   await handler({}, context)
 }
 
-/** The lines that the function writes, parsed. */
-const lines = (): Record<string, unknown>[] =>
-  OUTPUT.join('')
-    .split('\n')
-    .filter((line) => line.startsWith('{'))
-    .map((line) => JSON.parse(line) as Record<string, unknown>)
-
-describe('the sweeper’s function', () => {
+describe('the sweeper function', () => {
   it('delivers what is due, marks it, and writes its metrics in the embedded format', async () => {
     eventBridge.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
     dynamodb.on(BatchExecuteStatementCommand).resolves({ Responses: [{}] })
@@ -95,14 +67,14 @@ describe('the sweeper’s function', () => {
       _aws: { CloudWatchMetrics: [{ Namespace: METRICS_NAMESPACE, Dimensions: [['service']] }] },
       service: 'shop-outbox',
     }
-    // The levels before anything is tried: what is tried may end the process.
+    // The backlog metrics are flushed first, because a delivery could crash the process.
     expect(metrics).toMatchObject([
       { ...common, EventsPending: 1, DeadLetters: 0, NoticesWaiting: 0 },
       { ...common, EventsPublished: 1 },
     ])
   })
 
-  it('writes neither payload nor context values, whatever happens to an event', async () => {
+  it('never writes payload or context values to logs or rows', async () => {
     vi.stubEnv('POWERTOOLS_LOGGER_LOG_EVENT', 'true')
     vi.stubEnv('POWERTOOLS_LOG_LEVEL', 'DEBUG')
     const quoting = `Value '[${SECRET} ${CONTEXT_VALUE}]' at 'entries' failed`
@@ -152,8 +124,8 @@ describe('the sweeper’s function', () => {
         undefined,
       ]),
     )
-    expect(OUTPUT.join('')).not.toMatch(SECRET)
-    expect(OUTPUT.join('')).not.toMatch(CONTEXT_VALUE)
+    expect(output()).not.toMatch(SECRET)
+    expect(output()).not.toMatch(CONTEXT_VALUE)
     const written = JSON.stringify(
       dynamodb.commandCalls(BatchExecuteStatementCommand).map(({ args }) => args[0].input),
     )
@@ -165,7 +137,7 @@ describe('the sweeper’s function', () => {
     Object.keys(SWEEPER_VARIABLES).filter(
       (name) => name.startsWith('OUTBOX_') && !/_KEY$|_RATE$|_BACKOFF_/.test(name),
     ),
-  )('does not start without %s, and says so', async (name) => {
+  )('fails at start-up with a clear error if %s is missing', async (name) => {
     vi.stubEnv(name, undefined)
     await expect(import('../../lambdas/sweeper.js')).rejects.toMatchObject({
       code: 'INVALID_CONFIGURATION',
@@ -183,7 +155,7 @@ describe('the sweeper’s function', () => {
     ['OUTBOX_MAX_PUBLISH_RATE', '0.5'],
     ['OUTBOX_BACKOFF_BASE_SECONDS', 'soon'],
     ['OUTBOX_RELAY_TIMEOUT_SECONDS', '1e3'],
-  ])('does not start with a malformed %s', async (name, value) => {
+  ])('fails at start-up if %s is malformed', async (name, value) => {
     vi.stubEnv(name, value)
     await expect(import('../../lambdas/sweeper.js')).rejects.toThrow(
       `${name} to be a positive integer, got '${value}'`,

@@ -4,13 +4,13 @@ interface Line {
   readonly eventId: string
 }
 
-/** Objects in memory, with failures on demand. */
+/** An archive in memory that fails on demand. */
 export class MemoryArchive implements Archive {
   /** Each as `<hour>: <ids>`. */
   readonly objects: string[] = []
-  /** Runs before an object is kept; may throw. */
+  /** Runs before an object is stored; may throw. */
   beforeWrite: () => void = () => undefined
-  /** Runs once it is kept; may throw: then its answer is lost. */
+  /** Runs after an object is stored. If it throws, the response is lost. */
   afterWrite: () => void = () => undefined
 
   readonly write = async (hour: string, lines: Buffer): Promise<void> => {
@@ -24,7 +24,7 @@ export class MemoryArchive implements Archive {
     this.afterWrite()
   }
 
-  /** How often each event is kept. */
+  /** How many copies of each event are stored. */
   get copies(): ReadonlyMap<string, number> {
     const copies = new Map<string, number>()
     for (const id of this.objects.flatMap((object) => (object.split(': ')[1] ?? '').split(' ')))

@@ -3,39 +3,39 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { LambdaRelayMapping } from '../../lib/sweeper/grace.js'
 
-function mapping() {
+function setUpMapping() {
   const client = new LambdaClient({ region: 'eu-west-1' })
   return { lambda: mockClient(client), mapping: new LambdaRelayMapping({ client, mappingId: 'the-uuid' }) }
 }
 
-describe('the mapping', () => {
+describe('LambdaRelayMapping', () => {
   // Every state of https://docs.aws.amazon.com/lambda/latest/api/API_GetEventSourceMapping.html
   it.each(['Creating', 'Enabling', 'Enabled', 'Disabling', 'Updating', 'Deleting'])(
-    'that is %s counts as enabled: an invocation may run, or begin',
+    'treats the state %s as enabled, because an invocation may be running or may start',
     async (State) => {
-      const { lambda, mapping: relay } = mapping()
+      const { lambda, mapping } = setUpMapping()
       lambda.on(GetEventSourceMappingCommand, { UUID: 'the-uuid' }).resolves({ State })
-      expect(await relay.state()).toMatchObject({ isStopped: false })
+      expect(await mapping.state()).toMatchObject({ isStopped: false })
     },
   )
 
-  it('that is Disabled is stopped, since it last changed', async () => {
-    const { lambda, mapping: relay } = mapping()
+  it('reports a disabled mapping as stopped, with the time of its last change', async () => {
+    const { lambda, mapping } = setUpMapping()
     lambda.on(GetEventSourceMappingCommand).resolves({ State: 'Disabled', LastModified: new Date(5) })
-    expect(await relay.state()).toEqual({ isStopped: true, changedAt: 5 })
+    expect(await mapping.state()).toEqual({ isStopped: true, changedAt: 5 })
   })
 
-  it('that is gone is stopped', async () => {
-    const { lambda, mapping: relay } = mapping()
+  it('reports a missing mapping as stopped', async () => {
+    const { lambda, mapping } = setUpMapping()
     lambda
       .on(GetEventSourceMappingCommand)
       .rejects(new ResourceNotFoundException({ message: 'gone', $metadata: {} }))
-    expect(await relay.state()).toEqual({ isStopped: true })
+    expect(await mapping.state()).toEqual({ isStopped: true })
   })
 
-  it('that cannot be looked at is an error', async () => {
-    const { lambda, mapping: relay } = mapping()
+  it('throws if the mapping cannot be read', async () => {
+    const { lambda, mapping } = setUpMapping()
     lambda.on(GetEventSourceMappingCommand).rejects(Object.assign(new Error('no'), { name: 'AccessDenied' }))
-    await expect(relay.state()).rejects.toThrow('no')
+    await expect(mapping.state()).rejects.toThrow('no')
   })
 })

@@ -1,61 +1,65 @@
 import { describe, expect, it } from 'vitest'
+import { OWNER } from '../../lib/store/layout.js'
 import { idOf } from '../support/delivery/rows.js'
 import { MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
 
-describe('a row whose claims lapsed three times', () => {
-  it('goes last and alone, and is never dead for it', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1', 'a2'], -MINUTE, { obClaims: 3 })
-    world.write('R', ['a3', 'b1', 'b2'], -MINUTE)
-    await world.sweep()
-    expect(world.calls().slice(-2)).toEqual(['a1', 'a2'])
-    expect(new Set(world.states('a1', 'a2', 'a3', 'b1', 'b2'))).toEqual(new Set(['PUBLISHED/-']))
-    expect(world.sink.counts).toMatchObject({ EventsSuspected: 2, EventsPublished: 5 })
+describe('deliverSuspects, for rows whose claims expired three times', () => {
+  it('sends each of them alone, after all other rows', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1', 'a2'], -MINUTE, { obClaims: 3 })
+    setup.write(OWNER.retry, ['a3', 'b1', 'b2'], -MINUTE)
+    await setup.sweep()
+    expect(setup.calls().slice(-2)).toEqual(['a1', 'a2'])
+    expect(new Set(setup.states('a1', 'a2', 'a3', 'b1', 'b2'))).toEqual(new Set(['PUBLISHED']))
+    expect(setup.sink.counts).toMatchObject({ EventsSuspected: 2, EventsPublished: 5 })
   })
 
-  it('comes after the notices', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE, { obClaims: 3 })
-    world.write('N', ['b1'], -5 * MINUTE, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
-    world.beforeSend = async () => {
-      expect(world.state('b1')).toBe('DEAD/D')
+  it('runs after the dead-letter notices', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE, { obClaims: 3 })
+    setup.write(OWNER.notice, ['b1'], -5 * MINUTE, {
+      obStatus: 'DEAD',
+      obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe',
+    })
+    setup.beforeSend = async () => {
+      expect(setup.state('b1')).toBe('DEAD/operator')
     }
-    await world.sweep()
-    expect(world.sent()).toEqual(['a1'])
+    await setup.sweep()
+    expect(setup.sent()).toEqual(['a1'])
   })
 
-  it('that kills the process harms nobody else for longer than its claims take to be counted', async () => {
-    const world = setUpSweeper()
+  it('delivers the other rows if one row keeps crashing the process, and counts no attempt for it', async () => {
+    const setup = setUpSweeper()
     const ids = ['a1', 'a2', 'a3', 'b1', 'c1']
-    world.write('R', ids, -MINUTE)
-    // A process that is killed writes nothing any more, and remembers nothing.
-    world.beforeSend = async (events) => {
+    setup.write(OWNER.retry, ids, -MINUTE)
+    // A killed process writes nothing more, and loses its memory.
+    setup.beforeSend = async (events) => {
       if (!events.some((event) => idOf(event) === 'a2')) return
-      world.store.fail(() => true)
+      setup.store.fail(() => true)
       throw new Error('killed')
     }
     for (let sweep = 0; sweep < 8; sweep += 1) {
-      await world.another().sweep({ getRemainingTimeInMillis: () => 55_000 })
-      world.store.fail(() => false)
-      world.clock.advance(3 * MINUTE)
+      await setup.sweepInNewProcess()
+      setup.store.fail(() => false)
+      setup.clock.advance(3 * MINUTE)
     }
-    expect(world.states(...ids)).toEqual([
-      'PUBLISHED/-',
-      'PENDING/R',
-      'PUBLISHED/-',
-      'PUBLISHED/-',
-      'PUBLISHED/-',
+    expect(setup.states(...ids)).toEqual([
+      'PUBLISHED',
+      'PENDING/retry',
+      'PUBLISHED',
+      'PUBLISHED',
+      'PUBLISHED',
     ])
-    expect(Number(world.row('a2')['obClaims'])).toBeGreaterThan(3)
-    expect(world.row('a2')).not.toHaveProperty('obAttempts')
+    expect(Number(setup.row('a2')['obClaims'])).toBeGreaterThan(3)
+    expect(setup.row('a2')).not.toHaveProperty('obAttempts')
   })
 
-  it('with more claims comes behind those with fewer: the one that kills has one more each time', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -MINUTE, { obClaims: 9 })
-    world.write('R', ['a2'], -MINUTE, { obClaims: 3 })
-    world.write('R', ['b1'], -MINUTE, { obClaims: 4 })
-    await world.sweep()
-    expect(world.calls()).toEqual(['a2', 'b1', 'a1'])
+  it('sends rows with fewer claims first, because the row that crashes gains a claim each time', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -MINUTE, { obClaims: 9 })
+    setup.write(OWNER.retry, ['a2'], -MINUTE, { obClaims: 3 })
+    setup.write(OWNER.retry, ['b1'], -MINUTE, { obClaims: 4 })
+    await setup.sweep()
+    expect(setup.calls()).toEqual(['a2', 'b1', 'a1'])
   })
 })

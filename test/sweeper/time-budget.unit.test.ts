@@ -1,61 +1,65 @@
 import { describe, expect, it } from 'vitest'
+import { OWNER } from '../../lib/store/layout.js'
 import { sweepTimes } from '../../lib/sweeper/sweeper.js'
 import { HOUR, idsOf, MINUTE, SECOND, SWEEP_TIMEOUT, setUpSweeper } from '../support/delivery/sweeper.js'
 import { START } from '../support/fake-clock.js'
 
-describe('a sweep that has too much to do', () => {
+describe('Sweeper, with more work than time', () => {
   it('stops claiming in time, marks what it sent, and leaves the rest unclaimed', async () => {
-    const world = setUpSweeper({}, { lasts: SECOND })
+    const setup = setUpSweeper({}, { lasts: SECOND })
     const ids = idsOf('a', 2_000)
-    world.write('R', ids, -HOUR)
+    setup.write(OWNER.retry, ids, -HOUR)
     const claimedAt: number[] = []
-    world.store.fail(({ transition }) => {
-      if (transition === 'claim') claimedAt.push(world.clock.now())
+    setup.store.fail(({ transition }) => {
+      if (transition === 'claim') claimedAt.push(setup.clock.now())
       return false
     })
-    await world.sweep()
-    expect(world.clock.now() - START).toBeLessThan(SWEEP_TIMEOUT - 5 * SECOND)
+    await setup.sweep()
+    expect(setup.clock.now() - START).toBeLessThan(SWEEP_TIMEOUT - 5 * SECOND)
     expect(Math.max(...claimedAt) - START).toBeLessThanOrEqual(28 * SECOND)
-    const sent = world.sent()
+    const sent = setup.sent()
     expect(sent.length).toBeGreaterThan(100)
     expect(sent.length).toBeLessThan(ids.length)
-    expect(new Set(sent.map(world.state))).toEqual(new Set(['PUBLISHED/-']))
+    expect(new Set(sent.map(setup.state))).toEqual(new Set(['PUBLISHED']))
     const left = ids.filter((id) => !sent.includes(id))
-    expect(left.filter((id) => world.row(id)['obClaims'] !== undefined)).toEqual([])
-    expect(world.sink.counts).toMatchObject({ SweepsIncomplete: 1 })
+    expect(left.filter((id) => setup.row(id)['obClaims'] !== undefined)).toEqual([])
+    expect(setup.sink.counts).toMatchObject({ SweepsIncomplete: 1 })
   })
 
-  it('still sends the notices that are owed', async () => {
-    const world = setUpSweeper({}, { lasts: 4 * SECOND })
-    world.write('R', idsOf('a', 500), -HOUR)
-    world.write('N', ['b1'], -HOUR, { obStatus: 'DEAD', obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe' })
-    await world.sweep()
-    expect(world.sent().length).toBeLessThan(500)
-    expect(world.state('b1')).toBe('DEAD/D')
+  it('still sends missing dead-letter notices', async () => {
+    const setup = setUpSweeper({}, { lasts: 4 * SECOND })
+    setup.write(OWNER.retry, idsOf('a', 500), -HOUR)
+    setup.write(OWNER.notice, ['b1'], -HOUR, {
+      obStatus: 'DEAD',
+      obDiedAt: '2026-03-01T11:00:00.000Z#0badcafe',
+    })
+    await setup.sweep()
+    expect(setup.sent().length).toBeLessThan(500)
+    expect(setup.state('b1')).toBe('DEAD/operator')
   })
 
-  it('is gone on with by the next one', async () => {
-    const world = setUpSweeper({}, { lasts: SECOND })
+  it('delivers the rest in later sweeps', async () => {
+    const setup = setUpSweeper({}, { lasts: SECOND })
     const ids = idsOf('a', 600)
-    world.write('R', ids, -HOUR)
+    setup.write(OWNER.retry, ids, -HOUR)
     for (let minute = 0; minute < 10; minute += 1) {
-      await world.sweep()
-      world.clock.advance(MINUTE)
+      await setup.sweep()
+      setup.clock.advance(MINUTE)
     }
-    expect(world.sent().sort()).toEqual(ids)
+    expect(setup.sent().sort()).toEqual(ids)
   })
 
-  it('with no time at all claims nothing', async () => {
-    const world = setUpSweeper()
-    world.write('R', ['a1'], -HOUR)
-    await world.sweep(20 * SECOND)
-    expect([world.sent(), world.row('a1')['obClaims']]).toEqual([[], undefined])
+  it('claims nothing if there is no time to send', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.retry, ['a1'], -HOUR)
+    await setup.sweep(20 * SECOND)
+    expect([setup.sent(), setup.row('a1')['obClaims']]).toEqual([[], undefined])
   })
 })
 
-describe('the slices', () => {
+describe('sweepTimes', () => {
   it.each([40, 55, 59, 300].flatMap((seconds) => [false, true].map((archive) => ({ seconds, archive }))))(
-    'of $seconds s (archive: $archive) follow each other, with room for a call between claiming and settling',
+    'puts the deadlines of $seconds s in order, with time for a call after the last claim (archive: $archive)',
     ({ seconds, archive }) => {
       const remaining = seconds * SECOND
       const times = sweepTimes(0, remaining, archive)

@@ -2,11 +2,12 @@ import type { SQSEvent, SQSRecord } from 'aws-lambda'
 import type { Death } from '../../../lib/dead-letter/notice.js'
 import { notice } from '../../../lib/dead-letter/notice.js'
 import type { PendingRow } from '../../../lib/delivery/pending-row.js'
+import { OWNER } from '../../../lib/store/layout.js'
 import { makeRow } from './rows.js'
 
 export const DIED_AT = '2026-03-01T12:00:00.000Z#0badcafe'
 
-/** A message as Lambda gets it from the redrive queue. */
+/** A message as Lambda receives it from the redrive queue. */
 export function sqsRecord(body: string, more: Partial<SQSRecord> = {}): SQSRecord {
   return {
     messageId: 'message-1',
@@ -32,15 +33,15 @@ export function sqsEvent(bodies: readonly string[]): SQSEvent {
   return { Records: bodies.map((body, index) => sqsRecord(body, { messageId: `message-${index + 1}` })) }
 }
 
-/** The notice of a row's death, as the console moves it: byte for byte. */
+/** The body of a row's dead-letter notice. The SQS console moves it to the redrive queue unchanged. */
 export function noticeOf(row: PendingRow, diedAt: string = DIED_AT, tableName = 'shop-table'): string {
   return notice(makeDeath({}, { row, diedAt }), { tableName }).body
 }
 
-/** A row that died, as it is in the table. */
+/** Turns a pending item into a dead one. */
 export function deadItem(
   item: Readonly<Record<string, string>>,
-  owner: 'N' | 'D' = 'D',
+  owner: typeof OWNER.notice | typeof OWNER.operator = OWNER.operator,
 ): Record<string, unknown> {
   return {
     ...item,
@@ -55,11 +56,11 @@ export function deadItem(
   }
 }
 
-/** A dead event; `item` are the attributes of its row that differ from a usual one. */
+/** The details of a dead letter. `item` overrides attributes of its row. */
 export function makeDeath(item: Readonly<Record<string, unknown>> = {}, death: Partial<Death> = {}): Death {
   return {
     row: makeRow({ aggregateId: 'a', id: 'e1', item }),
-    diedAt: '2026-03-01T12:00:00.000Z#0badcafe',
+    diedAt: DIED_AT,
     deaths: 1,
     attempts: 3,
     failedAt: '2026-03-01T11:00:00.000Z',

@@ -10,9 +10,9 @@ export const CALL_TIMEOUT = 5_000
 export interface Run extends DeliveryResult {
   readonly destination: ScriptedDestination
   readonly clock: FakeClock
-  /** Each request in turn: the IDs of a call's events, or `health check`. */
+  /** The requests in order: the event IDs of a call, or `healthCheck`. */
   readonly requests: readonly string[]
-  /** Each row's outcome by its event's id. */
+  /** The kind of each outcome, by event ID. */
   readonly kinds: Readonly<Record<string, string>>
 }
 
@@ -26,7 +26,7 @@ export interface RunOptions {
   readonly sendFor?: number
 }
 
-/** Delivers the rows to a destination that answers as the script says. */
+/** Delivers the rows to a destination that follows the script. */
 export async function deliver(
   rows: readonly PendingRow[],
   script: Script,

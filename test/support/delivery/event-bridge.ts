@@ -23,7 +23,7 @@ export interface EventBridgeSetup {
   readonly clock: FakeClock
 }
 
-/** A destination whose client answers as the test says; nothing is sent. */
+/** A destination with a mocked EventBridge client. */
 export function setUpEventBridge(): EventBridgeSetup {
   const clock = new FakeClock()
   const real = new EventBridgeClient({ region: 'eu-west-1' })
@@ -38,7 +38,7 @@ export function setUpEventBridge(): EventBridgeSetup {
   return { destination, client, clock }
 }
 
-export function awsError(name: string, httpStatusCode: number, message = 'Because'): Error {
+export function awsError(name: string, httpStatusCode?: number, message = 'Because'): Error {
   const error = new Error(message)
   error.name = name
   return Object.assign(error, { $metadata: { httpStatusCode } })

@@ -11,19 +11,19 @@ import {
 import { keyText } from '../../../lib/store/row.js'
 import type { MemoryStore } from './memory-store.js'
 
-/** The index over rows in memory: at once, unless a test makes it lag. */
+/** An index over a `MemoryStore`. It lags only if a test sets `stale`. */
 export class MemoryIndex extends OwnerIndex {
-  /** Every page that was asked for, in order. */
+  /** Every page request, in order. */
   readonly asked: PageRequest[] = []
-  /** Rows as the index still shows them; those of the store are shown, too. */
+  /** Outdated entries that the index returns in addition to the store's rows. */
   stale: IndexEntry[] = []
   /** Called for each page; may throw. */
   onPage: (request: PageRequest) => void = () => undefined
-  /** More rows than this are not told at once. */
+  /** With more rows than this, `all` treats the index as too large to scan. */
   maxAtOnce = Number.POSITIVE_INFINITY
-  /** Called when all is asked for at once; may throw. */
+  /** Called for each scan; may throw. */
   onAll: () => void = () => undefined
-  /** Pages of a count hold so many rows. */
+  /** How many rows one page of a count covers. */
   countPage = 1_000
   readonly #store: MemoryStore
 
@@ -40,7 +40,7 @@ export class MemoryIndex extends OwnerIndex {
     this.asked.push(request)
     this.onPage(request)
     const { shard, before, after, limit } = request
-    // As in DynamoDB a page ends at a row, so that rows which come and go move nothing.
+    // As in DynamoDB, the cursor is a row's position. So adding or removing other rows does not shift the next page.
     const all = this.#entries((entry) => entry.shard === shard).filter(
       (entry) =>
         (before === undefined || entry.due < before) &&

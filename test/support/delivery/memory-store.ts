@@ -20,13 +20,13 @@ type Item = Record<string, unknown>
 
 const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
 
-/** The state machine on rows in memory, with failures on demand. */
+/** Applies the real `TRANSITIONS` to rows in memory, and fails on demand. */
 export class MemoryStore extends OutboxStore {
   readonly items: Map<string, Item> = new Map()
-  /** Steps that were tried, in order. */
+  /** Every change that was tried, in order. */
   readonly applied: RowChange[] = []
   readonly lookedUp: (readonly RowKey[])[] = []
-  /** Called at each look-up; may throw, or name keys that stay unread. */
+  /** Called for each read. It may throw, or return the keys to leave unprocessed. */
   onLookUp: (keys: readonly RowKey[]) => readonly RowKey[] = () => []
   #fails: (change: RowChange) => boolean = () => false
 
@@ -46,7 +46,7 @@ export class MemoryStore extends OutboxStore {
     return this.items.get(keyText(key))
   }
 
-  /** Which steps fail from now on, without being written. */
+  /** From now on, the matching changes fail and are not written. */
   fail(fails: (change: RowChange) => boolean): void {
     this.#fails = fails
   }

@@ -32,7 +32,7 @@ const failures = fc.oneof(
 )
 
 /**
- * What a bus answers to each request, health checks included, if none of the events is bad. Each outage lasts from two to
+ * The responses of a bus to each request, including health checks, when no event is bad. Each outage lasts from two to
  * `longest` requests, and a few requests succeed in between. The first outage may begin in the middle of a response.
  */
 export function outages(longest: number): fc.Arbitrary<readonly Response[]> {

@@ -5,9 +5,9 @@ export type RecordedLine = LogFields & { readonly level: string; readonly messag
 /** Adds up metrics and keeps log lines. */
 export class RecordingSink implements TelemetrySink {
   readonly counts: Record<string, number> = {}
-  /** In the unit of each. */
+  /** Each in its metric's unit. */
   readonly durations: Record<string, number[]> = {}
-  /** The last value of each. */
+  /** The last value of each gauge. */
   readonly levels: Record<string, number> = {}
   readonly lines: RecordedLine[] = []
 

@@ -9,7 +9,7 @@ import type { TelemetrySink } from '../../../lib/telemetry/sink.js'
 import { FakeClock } from '../fake-clock.js'
 import { MemoryStore } from './memory-store.js'
 import { RecordingSink } from './recording-sink.js'
-import { idOf, outboxItem, streamRecord } from './rows.js'
+import { idOf, keyOf, outboxItem, stateOf, streamRecord } from './rows.js'
 import { ACCEPTED, each, type Script, ScriptedDestination } from './scripted-destination.js'
 
 export interface RelaySetupOptions {
@@ -24,23 +24,23 @@ export interface RelaySetup {
   readonly sink: RecordingSink
   readonly sqs: AwsClientStub<SQSClient>
   readonly destination: ScriptedDestination
-  /** What the destination may answer from now on. */
+  /** How the destination responds. A test can replace it at any time. */
   answer: Script['answer']
   healthCheck: NonNullable<Script['healthCheck']>
-  /** Writes rows, named `<aggregate><number>`, and returns their records in this order. */
+  /** Writes rows named `<aggregate><number>`, and returns their stream records in the same order. */
   readonly write: (ids: readonly string[], item?: Readonly<Record<string, unknown>>) => DynamoDBRecord[]
   readonly handle: (records: readonly DynamoDBRecord[], remaining?: number) => Promise<DynamoDBBatchResponse>
-  /** A relay in a fresh execution environment. */
+  /** Replaces the relay with a new one, as after a cold start. */
   readonly restart: () => void
   readonly sent: () => string[]
   readonly row: (id: string) => Record<string, unknown>
-  /** `<status>/<owner>` of a row. */
+  /** A row's status and owner, such as `PENDING/retry`. */
   readonly state: (id: string) => string
 }
 
 const CALL_TIMEOUT = 5_000
 
-/** A relay between rows in memory and a destination that answers as the script says. */
+/** A relay with an in-memory table and a scripted destination. */
 export function setUpRelay(options: RelaySetupOptions = {}): RelaySetup {
   const clock = new FakeClock()
   const store = new MemoryStore()
@@ -50,14 +50,14 @@ export function setUpRelay(options: RelaySetupOptions = {}): RelaySetup {
   sqs.on(SendMessageCommand).resolves({})
   const destination = new ScriptedDestination(clock, {
     ...options.script,
-    answer: (events, tries) => world.answer(events, tries),
-    healthCheck: () => world.healthCheck(),
+    answer: (events, tries) => setup.answer(events, tries),
+    healthCheck: () => setup.healthCheck(),
   })
   const newRelay = (): Relay => relayBetween(store, destination, clock, client, options, sink)
   let relay = newRelay()
   let written = 0
 
-  const world: RelaySetup = {
+  const setup: RelaySetup = {
     clock,
     store,
     sink,
@@ -70,7 +70,7 @@ export function setUpRelay(options: RelaySetupOptions = {}): RelaySetup {
         const key = keyOf(id)
         const row = { pk: key.partition, sk: key.sort, ...outboxItem(id.slice(0, 1), id), ...item }
         store.put(key, row)
-        // As text, "9" comes after "10".
+        // Sequence numbers start at 7, so that their order as text ("10" before "9") soon differs from the real one.
         written += 1
         return streamRecord(row, String(written + 6))
       }),
@@ -81,12 +81,9 @@ export function setUpRelay(options: RelaySetupOptions = {}): RelaySetup {
     },
     sent: () => destination.accepted.map(idOf),
     row: (id) => store.get(keyOf(id)) ?? {},
-    state: (id) => {
-      const { obStatus, obShard } = world.row(id)
-      return `${obStatus}/${obShard === undefined ? '-' : String(obShard).slice(0, 1)}`
-    },
+    state: (id) => stateOf(setup.row(id)),
   }
-  return world
+  return setup
 }
 
 export function relayBetween(
@@ -114,12 +111,9 @@ export function relayBetween(
   })
 }
 
-export function keyOf(id: string): { partition: string; sort: string } {
-  return { partition: `OUTBOX#thing#${id.slice(0, 1)}`, sort: id }
-}
+export const NO_FAILURES: DynamoDBBatchResponse = { batchItemFailures: [] }
 
-export const NONE: DynamoDBBatchResponse = { batchItemFailures: [] }
-
-export function from(record: DynamoDBRecord | undefined): DynamoDBBatchResponse {
+/** The response that makes Lambda retry the batch from this record. */
+export function retryFrom(record: DynamoDBRecord | undefined): DynamoDBBatchResponse {
   return { batchItemFailures: [{ itemIdentifier: record?.dynamodb?.SequenceNumber ?? 'no such record' }] }
 }

@@ -48,16 +48,16 @@ export const TOO_LARGE: SendResult = {
 export const DENIED: SendError = { code: 'AccessDeniedException', message: 'No' }
 
 export interface Script {
-  /** The answer to a call; `tries` counts, for each event, how often it was sent before this call. */
+  /** The response to a call. `tries` returns how often an event was sent before this call. */
   readonly answer: (events: readonly OutgoingEvent[], tries: (event: OutgoingEvent) => number) => SendResult
-  /** The answer to the heartbeat. */
+  /** The result of a health check: an error, or undefined if it passes. */
   readonly healthCheck?: () => SendError | undefined
   readonly maxBytes?: number
   /** How long each call lasts. Milliseconds. */
   readonly lasts?: number
 }
 
-/** Answers as the script says, and writes down what was asked of it and when. */
+/** Follows the script, and records each request and its time. */
 export class ScriptedDestination implements EventDestination {
   readonly maxEntries = 10
   readonly maxBytes: number
@@ -107,12 +107,12 @@ export function answered(entries: readonly EntryResult[]): SendResult {
   return { kind: 'answered', entries }
 }
 
-/** Answers each entry by itself. */
+/** Builds a response entry by entry. */
 export function each(entry: (event: OutgoingEvent, tries: number) => EntryResult): Script['answer'] {
   return (events, tries) => answered(events.map((event) => entry(event, tries(event))))
 }
 
-/** Answers with `before` until the first health check, which passes. From then on, it answers with `after`. */
+/** Responds with `before` until the first health check, which passes. From then on, it responds with `after`. */
 export function untilHealthCheck(
   before: Script['answer'],
   after: Script['answer'] = each(() => ACCEPTED),
@@ -124,5 +124,15 @@ export function untilHealthCheck(
       hasChecked = true
       return undefined
     },
+  }
+}
+
+/** Every call with one of these events fails after the call timeout of 5 s. All other calls succeed. */
+export function timesOutFor(ids: readonly string[], clock: FakeClock): Script['answer'] {
+  return (events) => {
+    if (!events.some(({ id }) => ids.includes(id))) return answered(events.map(() => ACCEPTED))
+    // Every call also takes 10 ms by itself.
+    clock.advance(5_000 - 10)
+    return UNAVAILABLE
   }
 }

@@ -4,14 +4,13 @@ import { DeadLetterQueue } from '../../../lib/dead-letter/send-notices.js'
 import { Delivery } from '../../../lib/delivery/delivery.js'
 import type { EventDestination, OutgoingEvent } from '../../../lib/destination/event-destination.js'
 import type { Owner } from '../../../lib/store/layout.js'
-import type { RowKey } from '../../../lib/store/row.js'
 import type { MappingState } from '../../../lib/sweeper/grace.js'
 import { Sweeper, type SweeperOptions } from '../../../lib/sweeper/sweeper.js'
 import { FakeClock, START } from '../fake-clock.js'
 import { MemoryIndex } from './memory-index.js'
 import { MemoryStore } from './memory-store.js'
 import { RecordingSink } from './recording-sink.js'
-import { idOf, outboxItem } from './rows.js'
+import { idOf, keyOf, outboxItem, stateOf } from './rows.js'
 import { ACCEPTED, each, type Script, ScriptedDestination } from './scripted-destination.js'
 
 export const SECOND = 1_000
@@ -30,18 +29,20 @@ export interface SweeperSetup {
   mapping: () => MappingState
   /** Runs before each call to the destination. */
   beforeSend: (events: readonly OutgoingEvent[]) => Promise<void>
-  /** Writes rows named `<aggregate><number>`, due so many milliseconds from now. */
+  /** Writes rows named `<aggregate><number>` that are due in `due` milliseconds. */
   readonly write: (owner: Owner, ids: readonly string[], due: number, item?: Item) => void
   readonly sweep: (remaining?: number) => Promise<void>
-  /** A sweeper of the same outbox in an execution environment of its own. */
-  readonly another: () => Sweeper
+  /** Runs a sweep that remembers nothing of earlier ones, as after a cold start. */
+  readonly sweepInNewProcess: () => Promise<void>
+  /** Creates a second sweeper for the same outbox. */
+  readonly newSweeper: () => Sweeper
   readonly sent: () => string[]
   readonly calls: () => string[]
   readonly row: (id: string) => Record<string, unknown>
-  /** `<status>/<owner>` of a row. */
+  /** A row's status and owner, such as `PENDING/retry`. */
   readonly state: (id: string) => string
   readonly states: (...ids: string[]) => string[]
-  /** When a row falls due, in milliseconds from the start. */
+  /** When a row is due, in milliseconds after `START`. */
   readonly dueIn: (id: string) => number
 }
 
@@ -50,7 +51,7 @@ type Item = Readonly<Record<string, unknown>>
 const CALL_TIMEOUT = 5_000
 export const SWEEP_TIMEOUT = 55_000
 
-/** A sweeper between rows in memory and a destination that answers as the script says. */
+/** A sweeper with an in-memory table and a scripted destination. */
 export function setUpSweeper(
   settings: Partial<SweeperOptions> = {},
   script: Partial<Script> = {},
@@ -64,8 +65,8 @@ export function setUpSweeper(
   sqs.on(SendMessageCommand).resolves({})
   const destination = new ScriptedDestination(clock, {
     ...script,
-    answer: (events, tries) => world.answer(events, tries),
-    healthCheck: () => world.healthCheck(),
+    answer: (events, tries) => setup.answer(events, tries),
+    healthCheck: () => setup.healthCheck(),
   })
   const watched: EventDestination = {
     maxEntries: destination.maxEntries,
@@ -73,12 +74,12 @@ export function setUpSweeper(
     bytesOf: destination.bytesOf,
     healthCheck: destination.healthCheck,
     send: async (events) => {
-      await world.beforeSend(events)
+      await setup.beforeSend(events)
       return destination.send(events)
     },
   }
   const random = (): number => 0.5
-  const another = (): Sweeper =>
+  const newSweeper = (): Sweeper =>
     new Sweeper({
       store,
       index,
@@ -92,7 +93,7 @@ export function setUpSweeper(
       }),
       destination: watched,
       deadLetterQueue: new DeadLetterQueue({ client, queueUrl: 'https://dead-letters' }),
-      mapping: { state: async () => world.mapping() },
+      mapping: { state: async () => setup.mapping() },
       telemetry: sink,
       clock,
       random,
@@ -106,9 +107,9 @@ export function setUpSweeper(
       backoff: { base: MINUTE, cap: 15 * MINUTE },
       ...settings,
     })
-  const sweeper = another()
+  const sweeper = newSweeper()
 
-  const world: SweeperSetup = {
+  const setup: SweeperSetup = {
     clock,
     store,
     index,
@@ -121,37 +122,31 @@ export function setUpSweeper(
     beforeSend: async () => undefined,
     write: (owner, ids, due, item = {}) => {
       for (const [position, id] of ids.entries()) {
-        const born = outboxItem(id.slice(0, 1), id)
+        const pending = outboxItem(id.slice(0, 1), id)
         store.put(keyOf(id), {
           pk: keyOf(id).partition,
           sk: id,
-          ...born,
-          obShard: `${owner}${String(born['obShard']).slice(1)}`,
+          ...pending,
+          obShard: `${owner}${String(pending['obShard']).slice(1)}`,
           obDue: `${new Date(clock.now() + due + position).toISOString()}#${id}`,
           ...item,
         })
       }
     },
     sweep: (remaining = SWEEP_TIMEOUT) => sweeper.sweep({ getRemainingTimeInMillis: () => remaining }),
-    another,
+    sweepInNewProcess: () => newSweeper().sweep({ getRemainingTimeInMillis: () => SWEEP_TIMEOUT }),
+    newSweeper,
     sent: () => destination.accepted.map(idOf),
     calls: () => destination.calls.map((events) => events.map(idOf).join(' ')),
     row: (id) => store.get(keyOf(id)) ?? {},
-    state: (id) => {
-      const { obStatus, obShard } = world.row(id)
-      return `${obStatus}/${obShard === undefined ? '-' : String(obShard).slice(0, 1)}`
-    },
-    states: (...ids) => ids.map(world.state),
-    dueIn: (id) => Date.parse(String(world.row(id)['obDue']).slice(0, 24)) - START,
+    state: (id) => stateOf(setup.row(id)),
+    states: (...ids) => ids.map(setup.state),
+    dueIn: (id) => Date.parse(String(setup.row(id)['obDue']).slice(0, 24)) - START,
   }
-  return world
+  return setup
 }
 
-export function keyOf(id: string): RowKey & { readonly sort: string } {
-  return { partition: `OUTBOX#thing#${id.slice(0, 1)}`, sort: id }
-}
-
-/** `a1`, `a2`, … */
+/** Returns `a0001`, `a0002`, and so on. */
 export function idsOf(aggregate: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${aggregate}${String(index + 1).padStart(4, '0')}`)
 }

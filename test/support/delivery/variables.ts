@@ -1,6 +1,6 @@
 import { ENVIRONMENT } from '../../../lib/environment.js'
 
-/** What the construct gives the relay's function. */
+/** The environment variables that the construct sets on the relay. */
 export const RELAY_VARIABLES: Readonly<Record<string, string>> = {
   [ENVIRONMENT.name]: 'shop-outbox',
   [ENVIRONMENT.tableName]: 'shop-table',
@@ -16,7 +16,7 @@ export const RELAY_VARIABLES: Readonly<Record<string, string>> = {
   AWS_SECRET_ACCESS_KEY: 'test',
 }
 
-/** What the construct gives the sweeper's function. */
+/** The environment variables that the construct sets on the sweeper. */
 export const SWEEPER_VARIABLES: Readonly<Record<string, string>> = {
   ...RELAY_VARIABLES,
   [ENVIRONMENT.backoffBaseSeconds]: '60',
