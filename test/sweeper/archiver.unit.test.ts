@@ -1,16 +1,56 @@
 import { describe, expect, it } from 'vitest'
+import type { Archive } from '../../lib/archive/archived-event.js'
 import { OWNER } from '../../lib/store/layout.js'
 import { keyText } from '../../lib/store/row.js'
 import { ArchiveRound } from '../../lib/sweeper/archiver.js'
 import { METRIC } from '../../lib/telemetry/names.js'
 import { outboxItem } from '../support/delivery/rows.js'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperSetup, setUpSweeper } from '../support/delivery/sweeper.js'
+import {
+  HOUR,
+  idsOf,
+  MINUTE,
+  SECOND,
+  type SweeperSetup,
+  setUpSweeper,
+} from '../support/delivery/set-up-sweeper.js'
 import { START } from '../support/fake-clock.js'
-import { MemoryArchive } from './memory-archive.js'
 
 const published = { obStatus: 'PUBLISHED', obPublishedAt: '2026-11-30T12:00:01.000Z' }
 /** The hour in which the events from `write` occurred. */
 const EVENT_HOUR = String(outboxItem('a', 'a1')['obTime']).slice(0, 13)
+
+interface Line {
+  readonly eventId: string
+}
+
+/** An archive in memory that fails on demand. */
+class MemoryArchive implements Archive {
+  /** Each as `<hour>: <ids>`. */
+  readonly objects: string[] = []
+  /** Runs before an object is stored; may throw. */
+  beforeWrite: () => void = () => undefined
+  /** Runs after an object is stored. If it throws, the response is lost. */
+  afterWrite: () => void = () => undefined
+
+  readonly write = async (hour: string, lines: Buffer): Promise<void> => {
+    this.beforeWrite()
+    const ids = lines
+      .toString()
+      .trimEnd()
+      .split('\n')
+      .map((line) => (JSON.parse(line) as Line).eventId)
+    this.objects.push(`${hour}: ${ids.join(' ')}`)
+    this.afterWrite()
+  }
+
+  /** How many copies of each event are stored. */
+  get copies(): ReadonlyMap<string, number> {
+    const copies = new Map<string, number>()
+    for (const id of this.objects.flatMap((object) => (object.split(': ')[1] ?? '').split(' ')))
+      copies.set(id, (copies.get(id) ?? 0) + 1)
+    return copies
+  }
+}
 
 function setUp(): SweeperSetup & { readonly archive: MemoryArchive } {
   const archive = new MemoryArchive()

@@ -2,7 +2,7 @@ import { V7Generator } from 'uuidv7'
 import { describe, expect, it } from 'vitest'
 import { OWNER } from '../../lib/store/layout.js'
 import { shardOf } from '../../lib/store/row.js'
-import { HOUR, idsOf, MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, SECOND, setUpSweeper } from '../support/delivery/set-up-sweeper.js'
 import { START } from '../support/fake-clock.js'
 
 /** An event ID that was created `offset` milliseconds after `START`. */

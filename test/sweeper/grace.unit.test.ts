@@ -1,7 +1,10 @@
+import { GetEventSourceMappingCommand, LambdaClient, ResourceNotFoundException } from '@aws-sdk/client-lambda'
+import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { OWNER } from '../../lib/store/layout.js'
+import { LambdaRelayMapping } from '../../lib/sweeper/grace.js'
 import { METRIC } from '../../lib/telemetry/names.js'
-import { MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
+import { MINUTE, SECOND, setUpSweeper } from '../support/delivery/set-up-sweeper.js'
 
 /** Sets up a stopped mapping, and a row that the sweeper may take only after the short grace period. */
 function setUpStoppedMapping() {
@@ -88,5 +91,42 @@ describe('Grace, when the mapping may have run between two checks', () => {
     await setup.sweep()
     expect(setup.sent()).toEqual([])
     expect(setup.sink.lines).toMatchObject([{ level: 'warn', errorCode: 'AccessDeniedException' }])
+  })
+})
+
+function setUpMapping() {
+  const client = new LambdaClient({ region: 'eu-west-1' })
+  return { lambda: mockClient(client), mapping: new LambdaRelayMapping({ client, mappingId: 'the-uuid' }) }
+}
+
+describe('LambdaRelayMapping', () => {
+  // Every state of https://docs.aws.amazon.com/lambda/latest/api/API_GetEventSourceMapping.html
+  it.each(['Creating', 'Enabling', 'Enabled', 'Disabling', 'Updating', 'Deleting'])(
+    'treats the state %s as enabled, because an invocation may be running or may start',
+    async (State) => {
+      const { lambda, mapping } = setUpMapping()
+      lambda.on(GetEventSourceMappingCommand, { UUID: 'the-uuid' }).resolves({ State })
+      expect(await mapping.state()).toMatchObject({ isStopped: false })
+    },
+  )
+
+  it('reports a disabled mapping as stopped, with the time of its last change', async () => {
+    const { lambda, mapping } = setUpMapping()
+    lambda.on(GetEventSourceMappingCommand).resolves({ State: 'Disabled', LastModified: new Date(5) })
+    expect(await mapping.state()).toEqual({ isStopped: true, changedAt: 5 })
+  })
+
+  it('reports a missing mapping as stopped', async () => {
+    const { lambda, mapping } = setUpMapping()
+    lambda
+      .on(GetEventSourceMappingCommand)
+      .rejects(new ResourceNotFoundException({ message: 'gone', $metadata: {} }))
+    expect(await mapping.state()).toEqual({ isStopped: true })
+  })
+
+  it('throws if the mapping cannot be read', async () => {
+    const { lambda, mapping } = setUpMapping()
+    lambda.on(GetEventSourceMappingCommand).rejects(Object.assign(new Error('no'), { name: 'AccessDenied' }))
+    await expect(mapping.state()).rejects.toThrow('no')
   })
 })

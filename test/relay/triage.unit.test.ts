@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import type { Owner } from '../../lib/store/layout.js'
 import { OWNER } from '../../lib/store/layout.js'
 import { fenceTime } from '../../lib/store/row.js'
-import type { RelaySetup } from '../support/delivery/relay.js'
-import { NO_FAILURES, retryFrom, setUpRelay } from '../support/delivery/relay.js'
 import { idOf, keyOf } from '../support/delivery/rows.js'
 import { ACCEPTED, each, REFUSED } from '../support/delivery/scripted-destination.js'
+import type { RelaySetup } from './set-up.js'
+import { NO_FAILURES, retryFrom, setUpRelay } from './set-up.js'
 
 /** Changes a row after its stream record was written. */
 function editRow(setup: RelaySetup, id: string, item: Readonly<Record<string, unknown>>): void {

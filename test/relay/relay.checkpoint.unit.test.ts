@@ -2,7 +2,6 @@ import type { DynamoDBRecord } from 'aws-lambda'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RETRY_BUDGET, relayTimes, SETTLE_RESERVE } from '../../lib/relay/relay.js'
-import { NO_FAILURES, retryFrom, setUpRelay } from '../support/delivery/relay.js'
 import { idOf, keyOf } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
@@ -15,6 +14,7 @@ import {
   UNAVAILABLE,
 } from '../support/delivery/scripted-destination.js'
 import { START } from '../support/fake-clock.js'
+import { NO_FAILURES, retryFrom, setUpRelay } from './set-up.js'
 
 describe('Relay, when it reports the record to retry from', () => {
   it('picks the first failed record of the batch, not the smallest sequence number as text', async () => {

@@ -6,9 +6,9 @@ import { DynamoDBDocumentClient, QueryCommand, ScanCommand } from '@aws-sdk/lib-
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
-import { lambdaContext, setUpFunction } from '../lambdas/set-up.js'
 import { found, outboxItem } from '../support/delivery/rows.js'
 import { SWEEPER_VARIABLES } from '../support/delivery/variables.js'
+import { lambdaContext, setUpFunction } from './set-up.js'
 
 const SECRET = 'SECRET-PAYLOAD-4711'
 const CONTEXT_VALUE = 'TENANT-CONTEXT-4712'

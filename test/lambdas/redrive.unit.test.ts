@@ -2,11 +2,23 @@ import { BatchGetItemCommand, DynamoDBClient, UpdateItemCommand } from '@aws-sdk
 import { marshall } from '@aws-sdk/util-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { ENVIRONMENT } from '../../lib/environment.js'
 import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
-import { lambdaContext, setUpFunction } from '../lambdas/set-up.js'
 import { deadItem, noticeOf, sqsEvent } from '../support/delivery/dead-letters.js'
 import { found, makeRow, outboxItem } from '../support/delivery/rows.js'
-import { REDRIVE_VARIABLES } from './redrive-environment.js'
+import { lambdaContext, setUpFunction } from './set-up.js'
+
+/** The environment variables that the construct sets on the redrive function. */
+const REDRIVE_VARIABLES: Readonly<Record<string, string>> = {
+  [ENVIRONMENT.name]: 'shop-outbox',
+  [ENVIRONMENT.tableName]: 'shop-table',
+  [ENVIRONMENT.partitionKey]: 'pk',
+  [ENVIRONMENT.sortKey]: 'sk',
+  [ENVIRONMENT.ttlAttribute]: 'expiresAt',
+  AWS_REGION: 'eu-west-1',
+  AWS_ACCESS_KEY_ID: 'test',
+  AWS_SECRET_ACCESS_KEY: 'test',
+}
 
 const SECRET = 'SECRET-PAYLOAD-4711'
 const { output, lines } = setUpFunction(REDRIVE_VARIABLES)

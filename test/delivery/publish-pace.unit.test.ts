@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { PublishPace } from '../../lib/delivery/publish-pace.js'
 import { OWNER } from '../../lib/store/layout.js'
-import { HOUR, idsOf, MINUTE, setUpSweeper } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, setUpSweeper } from '../support/delivery/set-up-sweeper.js'
 import { FakeClock, START } from '../support/fake-clock.js'
 
 describe('maxPublishRate', () => {

@@ -6,7 +6,7 @@ import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../lib/store/owner-index.js'
 import { idOf, keyOf } from '../support/delivery/rows.js'
 import { ACCEPTED, each, INTERNAL, MALFORMED, REFUSED } from '../support/delivery/scripted-destination.js'
-import { HOUR, idsOf, MINUTE, type SweeperSetup, setUpSweeper } from '../support/delivery/sweeper.js'
+import { HOUR, idsOf, MINUTE, type SweeperSetup, setUpSweeper } from '../support/delivery/set-up-sweeper.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 // The table is a real DynamoDB engine, but its index does not lag as it does on AWS. The tests rely on this behaviour

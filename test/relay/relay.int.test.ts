@@ -6,7 +6,6 @@ import { expect, it } from 'vitest'
 import { OWNER, OWNER_INDEX } from '../../lib/store/layout.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { RecordingSink } from '../support/delivery/recording-sink.js'
-import { NO_FAILURES, relayBetween } from '../support/delivery/relay.js'
 import { idOf, keyOf, outboxItem, streamRecord } from '../support/delivery/rows.js'
 import {
   ACCEPTED,
@@ -19,6 +18,7 @@ import {
 } from '../support/delivery/scripted-destination.js'
 import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { FakeClock } from '../support/fake-clock.js'
+import { NO_FAILURES, relayBetween } from './set-up.js'
 
 // The table is a real DynamoDB engine, but the tests build the stream records. They rely on this behaviour of AWS: a
 // PartiQL UPDATE whose WHERE fails returns ConditionalCheckFailed and creates nothing, and a row without `obShard` is

@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { OWNER } from '../../lib/store/layout.js'
-import { HOUR, idsOf, MINUTE, SECOND, type SweeperSetup, setUpSweeper } from '../support/delivery/sweeper.js'
+import {
+  HOUR,
+  idsOf,
+  MINUTE,
+  SECOND,
+  type SweeperSetup,
+  setUpSweeper,
+} from '../support/delivery/set-up-sweeper.js'
 import { START } from '../support/fake-clock.js'
 
 const published = { obStatus: 'PUBLISHED', obPublishedAt: 'then' }

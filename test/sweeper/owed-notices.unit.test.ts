@@ -1,7 +1,7 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
 import { OWNER } from '../../lib/store/layout.js'
-import { HOUR, MINUTE, SECOND, setUpSweeper } from '../support/delivery/sweeper.js'
+import { HOUR, MINUTE, SECOND, setUpSweeper } from '../support/delivery/set-up-sweeper.js'
 
 const dead = {
   obStatus: 'DEAD',
