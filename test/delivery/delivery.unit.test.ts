@@ -92,7 +92,7 @@ describe('Delivery, during an outage', () => {
   })
 
   it('holds all remaining events and starts no more lanes', async () => {
-    // Twenty lanes of two calls, twelve of which run at once.
+    // Twenty lanes of two calls, twelve of which run concurrently.
     const rows = makeRows('abcdefghijklmnopqrst'.repeat(20))
     const { kinds, outage, destination } = await deliver(rows, {
       answer: () => UNAVAILABLE,

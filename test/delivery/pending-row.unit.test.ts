@@ -53,7 +53,7 @@ describe('readRow', () => {
       expect(readRow({ ...outboxItem('a', 'e1'), [name]: value }, KEY)).toBeUndefined()
   })
 
-  it.each([undefined, 'x'.repeat(501), 'Root=1', 5])('drops the invalid trace header %j', (obTrace) => {
+  it.each([undefined, 'x'.repeat(501), 'Root=1', 5])('drops an invalid trace header (case %#)', (obTrace) => {
     expect(makeRow({ id: 'e1', item: { obTrace } }).event).toMatchObject({ traceHeader: undefined })
   })
 
@@ -71,7 +71,7 @@ describe('readRow', () => {
     },
   )
 
-  it.each([-1, 1.5, Number.NaN, '3', null])('reads %j attempts as 0', (obAttempts) => {
+  it.each([-1, 1.5, Number.NaN, '3', null])('reads %o attempts as 0', (obAttempts) => {
     expect(makeRow({ id: 'e1', item: { obAttempts } }).attempts).toBe(0)
   })
 })

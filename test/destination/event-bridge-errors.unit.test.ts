@@ -152,7 +152,7 @@ describe('classifyEntry', () => {
   )
 
   it.each([{ EventId: '1' }, { EventId: '1', ErrorCode: undefined }, { EventId: '1', ErrorCode: '' }])(
-    'classifies an entry without an error code as accepted: %j',
+    'classifies an entry without an error code as accepted: %o',
     (entry) => {
       expect(classifyEntry(entry)).toEqual({ kind: 'accepted' })
     },
