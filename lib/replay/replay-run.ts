@@ -3,8 +3,9 @@ import type { SendError } from '../destination/event-destination.js'
 import { sanitise } from '../errors.js'
 import type { Clock } from '../util/clock.js'
 import { matchesFilters, type ReplayFilters } from './filters.js'
+import { ProgressTracker, STREAK_LIMIT } from './progress-tracker.js'
 import { replayCall, type SendOutcome } from './replay-call.js'
-import { type FailedEvent, NO_PROGRESS, type ReplayProgress, type RowCounts } from './replay-plan.js'
+import type { FailedEvent, ReplayProgress, RowCounts } from './replay-plan.js'
 import type { ReplayedEvent, ReplaySource, SourceItem } from './source.js'
 import type { ReplayTarget } from './targets.js'
 
@@ -48,154 +49,157 @@ export type ReplayEnd =
   /** Stopped early without skipping the cause. It can be resumed. */
   | { readonly kind: 'stopped'; readonly progress: ReplayProgress; readonly reason: string }
 
-interface Waiting {
-  readonly event: ReplayedEvent
-  readonly position: string
+type EventItem = Extract<SourceItem, { kind: 'event' }>
+
+/** The events that are collected for the next call. */
+interface Batch {
+  readonly items: EventItem[]
+  bytes: number
 }
 
-/** Sends a source's events one call at a time, and saves its progress. */
+/**
+ * Sends a source's events one call at a time, and saves its progress.
+ * The methods that handle items, calls and outcomes return false when the run must end.
+ */
 export class ReplayRun {
   readonly #options: ReplayRunOptions
-  #progress: ReplayProgress
-  #checkpointAt: number
-  #sinceCheckpoint = 0
-  #call: Waiting[] = []
-  #bytes = 0
-  /** The position after the call that is being filled. */
-  #readUntil: string | undefined
-  #reason: string | undefined
-  readonly #streak: FailingStreak = new FailingStreak()
-  /** The position after the failing streak. It becomes the saved position once the streak is skipped. */
-  #behindStreak: Pick<ReplayProgress, 'position' | 'reached'> = {}
-  /** Accepted events that come after the position. */
-  readonly #taken: Set<string>
-  /** The accepted events that the source has yielded since the position last moved. */
-  #met: string[] = []
-  #isCounted: boolean
+  readonly #progress: ProgressTracker
+  #batch: Batch = { items: [], bytes: 0 }
+  /** The position of the last item that was read. The progress moves there once the batch is sent. */
+  #lastRead: string | undefined
+  #lastCheckpoint: { readonly at: number; eventsSince: number }
+  /** The events counted at planning time, until the run has checked that none of them is missing. */
+  #uncheckedPlan: RowCounts | undefined
+  /** Why the run stopped early. An interrupted run has no reason. */
+  #stopReason: string | undefined
 
   constructor(options: ReplayRunOptions) {
+    const { progress, counted, clock, onFailed } = options
     this.#options = options
-    this.#progress = options.progress ?? NO_PROGRESS
-    this.#checkpointAt = options.clock.now()
-    this.#taken = new Set(options.progress?.taken)
-    const { position } = this.#progress
-    this.#isCounted =
-      options.counted === undefined || (position !== undefined && position > options.counted.last)
+    this.#progress = new ProgressTracker(progress, onFailed)
+    this.#lastCheckpoint = { at: clock.now(), eventsSince: 0 }
+    this.#uncheckedPlan = counted
+    // An earlier run that got past the planned events has already checked them.
+    if (progress?.position !== undefined && this.#isPastPlan(progress.position))
+      this.#uncheckedPlan = undefined
   }
 
   /** Also saves its progress at the end. @throws errors from the source or `checkpoint`; earlier checkpoints stay valid */
   async run(): Promise<ReplayEnd> {
-    const { source, isInterrupted } = this.#options
-    let end: ReplayEnd['kind'] = 'done'
+    let isDone: boolean
     try {
-      for await (const item of source.read(this.#progress.position)) {
-        if (!isInterrupted() && (await this.#take(item))) continue
-        end = this.#reason === undefined ? 'interrupted' : 'stopped'
-        break
-      }
-      if (end === 'done' && !((await this.#flush()) && this.#hasAllCounted()))
-        end = this.#reason === undefined ? 'interrupted' : 'stopped'
-      if (this.#reason === undefined) this.#passStreak()
+      isDone = await this.#sendAll()
+      if (this.#stopReason === undefined) this.#progress.skipFailures()
     } catch (error) {
       // Save the progress so far. If that fails too, the first error is the one to report.
       await this.#checkpoint().catch(() => undefined)
       throw error
     }
     await this.#checkpoint()
-    if (end === 'stopped') return { kind: end, progress: this.#progress, reason: this.#reason ?? '' }
-    return { kind: end, progress: this.#progress }
+    const progress = this.#progress.current
+    if (this.#stopReason !== undefined) return { kind: 'stopped', progress, reason: this.#stopReason }
+    return { kind: isDone ? 'done' : 'interrupted', progress }
   }
 
-  /** Processes one item from the source. Returns false if the run must end here. */
-  async #take(item: SourceItem): Promise<boolean> {
-    const { filters, skipMalformed, onMalformed, counted } = this.#options
-    if (!this.#isCounted && counted !== undefined && item.position > counted.last) {
-      if (!(await this.#flush()) || !this.#hasAllCounted()) return false
+  async #sendAll(): Promise<boolean> {
+    const { source, isInterrupted } = this.#options
+    for await (const item of source.read(this.#progress.current.position)) {
+      if (isInterrupted() || !(await this.#handleItem(item))) return false
     }
-    if (item.kind === 'malformed') {
-      if (!skipMalformed) {
-        if (!(await this.#flush())) return false
-        this.#stop(
-          `${item.place} is not a valid event: ${item.reason}. Nothing after it was sent. Use --skip-malformed to skip it`,
-        )
-        return false
-      }
-      onMalformed(item)
-      this.#count('malformed')
-    } else if (item.kind === 'duplicate') this.#count('duplicates')
-    else if (item.kind === 'unpublished') this.#count('unpublished')
-    else if (item.kind === 'event' && this.#taken.has(item.event.eventId)) this.#met.push(item.event.eventId)
-    else if (item.kind === 'event' && matchesFilters(item.event, filters) && !(await this.#add(item)))
-      return false
-    this.#readUntil = item.position
-    if (this.#call.length === 0) this.#advance({ position: item.position })
+    return (await this.#sendBatch()) && this.#checkPlan()
+  }
+
+  async #handleItem(item: SourceItem): Promise<boolean> {
+    if (this.#isPastPlan(item.position) && !((await this.#sendBatch()) && this.#checkPlan())) return false
+    if (item.kind === 'event' && !(await this.#handleEvent(item))) return false
+    if (item.kind === 'malformed' && !(await this.#handleMalformed(item))) return false
+    if (item.kind === 'duplicate') this.#progress.count('duplicates')
+    if (item.kind === 'unpublished') this.#progress.count('unpublished')
+    this.#lastRead = item.position
+    if (this.#batch.items.length === 0) this.#progress.advance({ position: item.position })
     await this.#checkpointIfDue()
     return true
   }
 
-  /** Adds the event to the next call. Returns false if the run must end before this event. */
-  async #add({ event, position }: Extract<SourceItem, { kind: 'event' }>): Promise<boolean> {
-    const bytes = this.#options.target.bytesOf(event)
-    if (!this.#hasRoom(event, bytes) && !(await this.#flush())) return false
-    this.#call.push({ event, position })
-    this.#bytes += bytes
+  /** Adds the event to the batch, unless it is filtered out or was already sent. A full batch is sent first. */
+  async #handleEvent(item: EventItem): Promise<boolean> {
+    const { filters, target } = this.#options
+    const { event } = item
+    if (this.#progress.wasSentAhead(event.eventId)) {
+      this.#progress.skipSentAhead(event.eventId)
+      return true
+    }
+    if (!matchesFilters(event, filters)) return true
+    const bytes = target.bytesOf(event)
+    if (!this.#fitsInBatch(event, bytes) && !(await this.#sendBatch())) return false
+    this.#batch.items.push(item)
+    this.#batch.bytes += bytes
     return true
   }
 
-  #hasRoom(event: ReplayedEvent, bytes: number): boolean {
+  async #handleMalformed(item: Extract<SourceItem, { kind: 'malformed' }>): Promise<boolean> {
+    const { skipMalformed, onMalformed } = this.#options
+    if (skipMalformed) {
+      onMalformed(item)
+      this.#progress.count('malformed')
+      return true
+    }
+    if (!(await this.#sendBatch())) return false
+    this.#stop(
+      `${item.place} is not a valid event: ${item.reason}. Nothing after it was sent. Use --skip-malformed to skip it`,
+    )
+    return false
+  }
+
+  #fitsInBatch(event: ReplayedEvent, bytes: number): boolean {
     const { target, pace } = this.#options
-    const call = this.#call.map((waiting) => waiting.event)
+    const batched = this.#batch.items.map((item) => item.event)
+    if (batched.length === 0) return true
+    // Send the event that stopped the last run on its own. If it fails again, no more events have overtaken it.
+    if (this.#progress.hasSentAhead) return false
     return (
-      call.length === 0 ||
-      // Send the event that stopped the last run on its own. If it fails again, no more events have overtaken it.
-      (this.#taken.size === 0 &&
-        call.length < Math.min(target.maxEntries, pace.burst) &&
-        this.#bytes + bytes < target.maxBytes &&
-        target.mayJoin(event, call))
+      batched.length < Math.min(target.maxEntries, pace.burst) &&
+      this.#batch.bytes + bytes < target.maxBytes &&
+      target.mayJoin(event, batched)
     )
   }
 
-  /** Sends the events collected for the next call. Returns false if the run must not send any more. */
-  async #flush(): Promise<boolean> {
-    const call = this.#call
-    if (call.length === 0) return true
+  async #sendBatch(): Promise<boolean> {
+    const { items } = this.#batch
+    if (items.length === 0) return true
     const { target, pace, clock, random, isInterrupted, skipDenied, skipFailing, onWait } = this.#options
-    await pace.turn(call.length, Number.POSITIVE_INFINITY)
+    await pace.turn(items.length, Number.POSITIVE_INFINITY)
     if (isInterrupted()) return false
     const onTry = (): Promise<void> => this.#checkpointIfDue()
     const outcomes = await replayCall(
-      call.map(({ event }) => event),
+      items.map(({ event }) => event),
       { target, clock, random, onTry, onWait, isInterrupted, skipDenied, skipFailing },
     )
-    this.#call = []
-    this.#bytes = 0
-    const isPassed = this.#settle(call, outcomes)
+    this.#batch = { items: [], bytes: 0 }
+    const canContinue = this.#recordOutcomes(items, outcomes)
+    this.#lastCheckpoint.eventsSince += items.length
     await this.#checkpointIfDue()
-    return isPassed
+    return canContinue
   }
 
-  /** Records the outcomes of a call. Returns false if the run must end before one of its events. */
-  #settle(call: readonly Waiting[], outcomes: readonly SendOutcome[]): boolean {
-    let isEnded = false
-    for (const [index, { event, position }] of call.entries()) {
+  #recordOutcomes(items: readonly EventItem[], outcomes: readonly SendOutcome[]): boolean {
+    let canContinue = true
+    for (const [index, { event, position }] of items.entries()) {
       const outcome = outcomes[index] ?? { kind: 'unsent' }
-      if (outcome.kind === 'sent') this.#count('sent')
-      // A resumed run retries the events that were rejected after the stopping point.
-      if (isEnded) {
-        if (outcome.kind === 'sent') this.#taken.add(event.eventId)
-        continue
+      if (outcome.kind === 'sent') this.#progress.count('sent')
+      if (canContinue) {
+        canContinue = this.#recordOutcome(event, outcome)
+        if (canContinue) this.#progress.advance({ position, reached: event.occurredAt })
+      } else if (outcome.kind === 'sent') {
+        // After the stopping point, a resumed run skips the accepted events and retries the others.
+        this.#progress.addSentAhead(event.eventId)
       }
-      isEnded = !this.#pass(event, outcome)
-      if (!isEnded) this.#advance({ position, reached: event.occurredAt })
     }
-    if (!isEnded) this.#advance({ position: this.#readUntil })
-    this.#sinceCheckpoint += call.length
-    return !isEnded
+    if (canContinue) this.#progress.advance({ position: this.#lastRead })
+    return canContinue
   }
 
-  /** Records one event's outcome. Returns false if the run must end before this event. */
-  #pass(event: ReplayedEvent, outcome: SendOutcome): boolean {
-    const { onDenied, skipFailing } = this.#options
+  #recordOutcome(event: ReplayedEvent, outcome: SendOutcome): boolean {
     switch (outcome.kind) {
       case 'unsent':
         return false
@@ -206,94 +210,71 @@ export class ReplayRun {
         return false
       }
       case 'sent':
-        this.#passStreak()
+        this.#progress.skipFailures()
         return true
       case 'denied':
-        this.#passStreak()
-        onDenied(failedEvent(event, outcome.error))
-        this.#count('denied')
+        this.#progress.skipFailures()
+        this.#options.onDenied(failedEvent(event, outcome.error))
+        this.#progress.count('denied')
         return true
-      case 'failed': {
-        const failed = failedEvent(event, outcome.error)
-        if (!this.#streak.add(failed)) {
-          this.#passStreak()
-          this.#streak.add(failed)
-        }
-        if (skipFailing) this.#passStreak()
-        if (!this.#streak.isTooLong) return true
-        const first = this.#streak.first ?? failed
-        this.#reason =
-          `Stopped before event ${first.eventId}: ` +
-          `it and the next ${STREAK_LIMIT - 1} failed with ${errorText(outcome.error)}. ` +
-          'If the events themselves are the cause, use --skip-failing to skip them'
-        return false
-      }
+      case 'failed':
+        return this.#recordFailure(event, outcome.error)
     }
+  }
+
+  #recordFailure(event: ReplayedEvent, error: SendError): boolean {
+    this.#progress.addFailure(failedEvent(event, error))
+    if (this.#options.skipFailing) this.#progress.skipFailures()
+    const first = this.#progress.startOfLongStreak
+    if (first === undefined) return true
+    // Unlike `#stop`, this does not skip the failures, so a resumed run retries them.
+    this.#stopReason =
+      `Stopped before event ${first.eventId}: ` +
+      `it and the next ${STREAK_LIMIT - 1} failed with ${errorText(error)}. ` +
+      'If the events themselves are the cause, use --skip-failing to skip them'
+    return false
   }
 
   /** Stops here, and skips the failures before this point. */
   #stop(reason: string): void {
-    this.#passStreak()
-    this.#reason = reason
+    this.#progress.skipFailures()
+    this.#stopReason = reason
   }
 
-  /** Skips the failing streak, because the events themselves were the cause. */
-  #passStreak(): void {
-    const failed = this.#streak.take()
-    if (failed.length === 0) return
-    for (const event of failed) {
-      this.#count('failed')
-      this.#options.onFailed(event)
-    }
-    this.#advance(this.#behindStreak)
+  #isPastPlan(position: string): boolean {
+    return this.#uncheckedPlan !== undefined && position > this.#uncheckedPlan.last
   }
 
-  #advance(to: Pick<ReplayProgress, 'position' | 'reached'>): void {
-    if (this.#streak.first !== undefined) {
-      this.#behindStreak = { ...this.#behindStreak, ...to }
-      return
-    }
-    this.#behindStreak = {}
-    this.#progress = { ...this.#progress, ...to }
-    for (const eventId of this.#met) this.#taken.delete(eventId)
-    this.#met = []
-  }
-
-  /** Checks that all counted events were found. False if the run ends because some are missing. */
-  #hasAllCounted(): boolean {
-    const { counted, skipMalformed } = this.#options
-    if (this.#isCounted || counted === undefined) return true
-    this.#passStreak()
-    const { sent, failed, denied = 0 } = this.#progress
-    const missing = counted.events - sent - failed - denied
-    if (missing > 0 && !skipMalformed) {
-      this.#reason =
-        `${missing} of the ${counted.events} planned events are no longer in the table, ` +
-        'because they were archived or have expired. If you have an archive, ' +
-        'replay them with --from archive. Use --skip-malformed to continue without them'
+  /** Checks, once, that all planned events were found. Returns false if the run must end because some are missing. */
+  #checkPlan(): boolean {
+    if (this.#uncheckedPlan === undefined) return true
+    const planned = this.#uncheckedPlan.events
+    this.#progress.skipFailures()
+    const { sent, failed, denied = 0 } = this.#progress.current
+    const missing = planned - sent - failed - denied
+    if (missing > 0 && !this.#options.skipMalformed) {
+      this.#stop(
+        `${missing} of the ${planned} planned events are no longer in the table, ` +
+          'because they were archived or have expired. If you have an archive, ' +
+          'replay them with --from archive. Use --skip-malformed to continue without them',
+      )
       return false
     }
-    this.#isCounted = true
-    if (missing > 0) this.#count('malformed', missing)
+    this.#uncheckedPlan = undefined
+    if (missing > 0) this.#progress.count('malformed', missing)
     return true
   }
 
-  #count(what: 'sent' | 'failed' | 'denied' | 'malformed' | 'duplicates' | 'unpublished', more = 1): void {
-    this.#progress = { ...this.#progress, [what]: (this.#progress[what] ?? 0) + more }
-  }
-
   async #checkpointIfDue(): Promise<void> {
-    const age = this.#options.clock.now() - this.#checkpointAt
-    if (this.#sinceCheckpoint >= EVENTS_PER_CHECKPOINT || age >= TIME_PER_CHECKPOINT || age < 0)
+    const { at, eventsSince } = this.#lastCheckpoint
+    const age = this.#options.clock.now() - at
+    if (eventsSince >= EVENTS_PER_CHECKPOINT || age >= TIME_PER_CHECKPOINT || age < 0)
       await this.#checkpoint()
   }
 
   async #checkpoint(): Promise<void> {
-    const { taken: _, ...progress } = this.#progress
-    this.#progress = this.#taken.size === 0 ? progress : { ...progress, taken: [...this.#taken] }
-    await this.#options.checkpoint(this.#progress)
-    this.#checkpointAt = this.#options.clock.now()
-    this.#sinceCheckpoint = 0
+    await this.#options.checkpoint(this.#progress.current)
+    this.#lastCheckpoint = { at: this.#options.clock.now(), eventsSince: 0 }
   }
 }
 
@@ -303,34 +284,4 @@ function failedEvent({ eventId, eventType }: ReplayedEvent, { code, message }: S
 
 function errorText({ code, message }: SendError): string {
   return sanitise(`${code}: ${message}`)
-}
-
-/** When this many events in a row fail permanently with the same code, we stop blaming the events. */
-const STREAK_LIMIT = 10
-
-/** Consecutive events that failed with the same code and have not been skipped yet. */
-class FailingStreak {
-  #failed: FailedEvent[] = []
-
-  get first(): FailedEvent | undefined {
-    return this.#failed[0]
-  }
-
-  get isTooLong(): boolean {
-    return this.#failed.length >= STREAK_LIMIT
-  }
-
-  /** Returns false without adding the event if its code differs, which ends the streak. */
-  add(failed: FailedEvent): boolean {
-    if (this.first !== undefined && this.first.errorCode !== failed.errorCode) return false
-    this.#failed.push(failed)
-    return true
-  }
-
-  /** Ends the streak. @returns the events that were in it */
-  take(): readonly FailedEvent[] {
-    const failed = this.#failed
-    this.#failed = []
-    return failed
-  }
 }
