@@ -61,18 +61,18 @@ it("removes the aggregate's lines and the old versions, and leaves the other lin
   expect(bucket.versions.filter(({ Key }) => Key === key('c'))).toEqual([untouched])
 })
 
-it('changes nothing in a search, and then reads only the objects that match or are new', async () => {
+it('changes nothing while searching, and then erases by reading only the matching and new objects', async () => {
   const bucket = filledBucket()
   const before = [...bucket.versions]
-  const ofBob = eraser(bucket, 'bob')
-  expect((await ofBob.search()).eventIds).toEqual(new Set(['bob-1']))
+  const bobEraser = eraser(bucket, 'bob')
+  expect((await bobEraser.search()).eventIds).toEqual(new Set(['bob-1']))
   expect(bucket.versions).toEqual(before)
 
   bucket.put(key('late'), object('bob-2', 'cy-3'))
   const calls: string[] = []
   bucket.before = (call) => calls.push(call)
-  expect((await ofBob.erase(() => false)).eventIds).toEqual(new Set(['bob-1', 'bob-2']))
-  // Each of the two objects, and its old version.
+  expect((await bobEraser.erase(() => false)).eventIds).toEqual(new Set(['bob-1', 'bob-2']))
+  // It reads two objects, and the old version of each.
   expect(calls.filter((call) => call === 'get')).toHaveLength(4)
 })
 
@@ -82,7 +82,7 @@ it('skips the hours before `since`', async () => {
   )
 })
 
-it('loses nothing if it dies before any call, and a second run finishes the job', async () => {
+it('loses nothing if it is killed before any one of its calls, and a second run finishes the job', async () => {
   for (let survived = 0, hasDied = true; hasDied; survived += 1) {
     const bucket = filledBucket()
     let calls = 0
@@ -90,12 +90,12 @@ it('loses nothing if it dies before any call, and a second run finishes the job'
       calls += 1
       if (calls > survived) throw new Error('killed')
     }
-    const isWhole = await erase(bucket, 'ann').then(
+    const isComplete = await erase(bucket, 'ann').then(
       ({ problems }) => problems.length === 0,
       () => false,
     )
     hasDied = calls > survived
-    expect(isWhole).toBe(!hasDied)
+    expect(isComplete).toBe(!hasDied)
     bucket.before = () => undefined
     expect(await read(new ArchiveSource(place(bucket)))).toEqual(
       expect.arrayContaining(['bob-1', 'cy-1', 'cy-2']),
@@ -106,26 +106,29 @@ it('loses nothing if it dies before any call, and a second run finishes the job'
   }
 })
 
-it.each(['ann', 'bob'])('does not undo an erasure of %s that overtakes it before any call', async (other) => {
-  for (let at = 1, isReached = true; isReached; at += 1) {
-    const bucket = filledBucket()
-    let calls = 0
-    let overtaking: ReturnType<typeof erase> | undefined
-    bucket.before = async () => {
-      calls += 1
-      if (calls !== at) return
-      overtaking = erase(bucket, other)
-      await overtaking
+it.each(['ann', 'bob'])(
+  'does not undo a concurrent erasure of %s, whichever call it overtakes',
+  async (other) => {
+    for (let at = 1, isReached = true; isReached; at += 1) {
+      const bucket = filledBucket()
+      let calls = 0
+      let overtaking: ReturnType<typeof erase> | undefined
+      bucket.before = async () => {
+        calls += 1
+        if (calls !== at) return
+        overtaking = erase(bucket, other)
+        await overtaking
+      }
+      expect((await erase(bucket, 'ann')).problems).toEqual([])
+      isReached = overtaking !== undefined
+      if (!isReached) continue
+      expect((await overtaking)?.problems).toEqual([])
+      expect(bucket.texts(FIRST)).toEqual([
+        other === 'bob' ? text('cy-1', 'cy-2') : text('bob-1', 'cy-1', 'cy-2'),
+      ])
     }
-    expect((await erase(bucket, 'ann')).problems).toEqual([])
-    isReached = overtaking !== undefined
-    if (!isReached) continue
-    expect((await overtaking)?.problems).toEqual([])
-    expect(bucket.texts(FIRST)).toEqual([
-      other === 'bob' ? text('cy-1', 'cy-2') : text('bob-1', 'cy-1', 'cy-2'),
-    ])
-  }
-})
+  },
+)
 
 it('reports an old version that is the only copy of other events, and keeps it', async () => {
   const bucket = new VersionedBucket()
@@ -161,7 +164,7 @@ it('reports what it cannot read, and does not rewrite a damaged object', async (
   expect(bucket.versions).toContain(damaged)
 })
 
-it('makes a replay that resumes in a rewritten object skip no event', async () => {
+it('lets a replay resume in a rewritten object without skipping an event', async () => {
   const bucket = filledBucket()
   await erase(bucket, 'ann')
   // The replay had sent the first three lines.
@@ -169,14 +172,14 @@ it('makes a replay that resumes in a rewritten object skip no event', async () =
 })
 
 it("keeps a rewritten object's events before newer ones in a replay", async () => {
-  const world = new ArchivingOutbox()
-  const old = world.add({ occurred: -3 * HOUR })
-  world.clock.advance(-2 * HOUR)
-  world.archiveRows([old])
-  world.clock.advance(2 * HOUR)
-  const recent = world.add()
-  for (const name of Object.keys(world.writtenAt)) world.writtenAt[name] = world.asOf
-  expect(await readAll(world.source(true))).toEqual([old, recent])
+  const outbox = new ArchivingOutbox()
+  const old = outbox.add({ occurred: -3 * HOUR })
+  outbox.clock.advance(-2 * HOUR)
+  outbox.archiveRows([old])
+  outbox.clock.advance(2 * HOUR)
+  const recent = outbox.add()
+  for (const name of Object.keys(outbox.writtenAt)) outbox.writtenAt[name] = outbox.asOf
+  expect(await readAll(outbox.source(true))).toEqual([old, recent])
 })
 
 it.each(RELEASES)('writes objects that release %s reads', async (version) => {

@@ -9,12 +9,12 @@ import { editRow, readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { documentedTable } from './athena-table.js'
 
-// Sweep by sweep through a day and a half.
+// These tests simulate a day and a half of sweeps.
 vi.setConfig({ testTimeout: 240_000 })
 
 const EVENTS = 40
 
-interface ArchivingCloud extends OutboxCloudSetup {
+interface Setup extends OutboxCloudSetup {
   readonly s3: S3Client
   readonly bucket: string
   readonly outboxName: string
@@ -22,9 +22,9 @@ interface ArchivingCloud extends OutboxCloudSetup {
   readonly events: readonly OutboxEvent[]
 }
 
-/** An outbox with an archive and published events. */
-async function startArchivingCloud(): Promise<ArchivingCloud> {
-  const fixture = await setUpOutboxCloud(
+/** Starts an outbox with an archive, and publishes `EVENTS` events. */
+async function setUp(): Promise<Setup> {
+  const setup = await setUpOutboxCloud(
     () => ({ archive: true, retention: Duration.hours(25), sweeper: { interval: Duration.hours(1) } }),
     {},
     {},
@@ -33,7 +33,7 @@ async function startArchivingCloud(): Promise<ArchivingCloud> {
       new CfnOutput(stack, 'OutboxName', { value: outboxName })
     },
   )
-  const { cloud, outbox, ledger } = fixture
+  const { cloud, outbox, ledger } = setup
   const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
   onTestFinished(() => s3.destroy())
   const events: OutboxEvent[] = []
@@ -46,22 +46,22 @@ async function startArchivingCloud(): Promise<ArchivingCloud> {
   }
   await ledger.complete()
   await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
+    (await readRows(setup)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
   )
   const { Bucket: bucket = '', OutboxName: outboxName = '' } = cloud.outputs['Shop'] ?? {}
-  return { ...fixture, s3, bucket, outboxName, events }
+  return { ...setup, s3, bucket, outboxName, events }
 }
 
-it('what was published goes to the archive after its retention, byte for byte, and leaves the table', async () => {
-  const fixture = await startArchivingCloud()
-  const { cloud, s3, bucket, outboxName, events } = fixture
+it('moves published events to the archive after their retention, byte for byte, and deletes their rows', async () => {
+  const setup = await setUp()
+  const { cloud, s3, bucket, outboxName, events } = setup
   const history = { obDeaths: 2, obRedrivenAt: '2026-11-30T12:00:00.000Z', obRedrivenBy: 'somebody' }
   const trace = 'Root=1-5759e988-bd862e3fe1be46a994272793'
   const [redriven] = events
-  if (redriven !== undefined) await editRow(fixture, redriven, { ...history, obTrace: trace })
-  const rows = await readRows(fixture)
+  if (redriven !== undefined) await editRow(setup, redriven, { ...history, obTrace: trace })
+  const rows = await readRows(setup)
   expect(rows).toHaveLength(EVENTS)
-  // In the index until the archive has it, and nothing expires it.
+  // A row stays in the index, without a TTL, until it is archived.
   for (const row of rows) {
     expect(row['obShard']).toMatch(/^A#/)
     expect(row).not.toHaveProperty('expiresAt')
@@ -92,7 +92,7 @@ it('what was published goes to the archive after its retention, byte for byte, a
           }
         : {}),
     })
-  // As Athena is told to read it.
+  // The objects must match the Athena table in the docs.
   const { columns, partition } = documentedTable()
   const members = new Map<string, string>()
   for (const { key, events: found } of objects)
@@ -104,17 +104,17 @@ it('what was published goes to the archive after its retention, byte for byte, a
         members.set(name.toLowerCase(), typeof value === 'number' ? 'int' : typeof value)
     }
   expect([...members].sort()).toEqual([...columns].sort())
-  expect(await readRows(fixture)).toEqual([])
+  expect(await readRows(setup)).toEqual([])
   const counts = await cloud.metrics({ name: METRIC.archived })
   expect(counts.map(({ value }) => value)).toEqual([EVENTS])
 })
 
-it('a sweeper that ends right before or after a call of its archive loses nothing', async () => {
-  const fixture = await startArchivingCloud()
-  const { cloud, s3, bucket } = fixture
-  const ids = (await readRows(fixture)).map(({ sk }) => String(sk)).sort()
+it('loses no event when the sweeper is killed just before or after an archiving call', async () => {
+  const setup = await setUp()
+  const { cloud, s3, bucket } = setup
+  const ids = (await readRows(setup)).map(({ sk }) => String(sk)).sort()
   await cloud.clock.advance('25h')
-  const deaths: string[] = []
+  const kills: string[] = []
   const planned = ['PutObject', 'BatchExecuteStatement'].flatMap((operation) =>
     ['before', 'after'].map((when) => ({ operation, when })),
   )
@@ -122,12 +122,12 @@ it('a sweeper that ends right before or after a call of its archive loses nothin
     const [plan] = planned
     if (plan?.operation !== call.operation || call.caller.kind !== 'function') return next()
     planned.shift()
-    deaths.push(`${plan.when} ${plan.operation}`)
+    kills.push(`${plan.when} ${plan.operation}`)
     if (plan.when === 'after') await next()
     return killCaller(cloud, call)
   })
   await cloud.clock.advance('10h')
-  expect(deaths).toEqual([
+  expect(kills).toEqual([
     'before PutObject',
     'after PutObject',
     'before BatchExecuteStatement',
@@ -137,7 +137,7 @@ it('a sweeper that ends right before or after a call of its archive loses nothin
     events.map(({ eventId }) => eventId),
   )
   expect([...new Set(copies)].sort()).toEqual(ids)
-  expect(await readRows(fixture)).toEqual([])
-  // Once more for each end between an object and the deletion of its rows.
-  expect(copies.length).toBeLessThanOrEqual(EVENTS * deaths.length)
+  expect(await readRows(setup)).toEqual([])
+  // Each kill between writing an object and deleting its rows can add one more copy.
+  expect(copies.length).toBeLessThanOrEqual(EVENTS * kills.length)
 })

@@ -3,7 +3,7 @@ import { archivedLine } from '../../lib/archive/archived-event.js'
 
 const IDENTITY = { eventId: 'e1', aggregateType: 'Thing', aggregateId: '1' }
 
-it('of a row that somebody edited holds what there is, whatever it is', () => {
+it('archivedLine keeps the values of an edited row, whatever their types', () => {
   const row = {
     obDetail: new Set(['a', 'b']),
     obType: 12345678901234567890n,
@@ -19,7 +19,7 @@ it('of a row that somebody edited holds what there is, whatever it is', () => {
   })
 })
 
-it('is one line, whatever is in the detail', () => {
+it('archivedLine writes one line even if the detail contains line breaks', () => {
   const detail = '{"data":"line\\nbreak\u2028"}'
   const line = archivedLine({ obDetail: detail }, IDENTITY)
   expect(line.split('\n')).toHaveLength(2)

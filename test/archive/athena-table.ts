@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs'
 
-export interface AthenaTable {
-  /** Type by column; Athena's names have small letters only. */
+interface AthenaTable {
+  /** The type of each column. Athena's column names are lower case. */
   readonly columns: ReadonlyMap<string, string>
-  /** Where the objects of a partition lie. */
+  /** Returns the S3 location of a partition. */
   readonly partition: (bucket: string, outbox: string, date: string, hour: string) => string
 }
 
-/** The table of the documentation. */
-export function documentedTable(): AthenaTable {
+/** Reads the `CREATE EXTERNAL TABLE` statement in docs/archive.md. */
+function documentedTable(): AthenaTable {
   const page = readFileSync(new URL('../../docs/archive.md', import.meta.url), 'utf8')
   const [, list = ''] = /CREATE EXTERNAL TABLE \w+ \(\n([\s\S]*?)\n\)/.exec(page) ?? []
   const [, template = ''] = /'storage\.location\.template' = '([^']+)'/.exec(page) ?? []

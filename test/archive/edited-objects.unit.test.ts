@@ -24,7 +24,7 @@ it.each([
   ])
 })
 
-it('names the objects in the range that it does not read, except empty ones', async () => {
+it('reports the objects in the range that it does not read, except empty ones', async () => {
   const { client } = storedArchive({
     [HOUR]: Buffer.alloc(0),
     [`${HOUR}1.json.gz`]: packed(archived('a')),

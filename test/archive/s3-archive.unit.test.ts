@@ -4,7 +4,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
 import { S3Archive } from '../../lib/archive/s3-archive.js'
 
-it('writes a new object of the hour each time, only into a bucket of the account that was told', async () => {
+it("writes a new object under the hour's prefix each time, and names the expected bucket owner", async () => {
   const client = new S3Client({ region: 'eu-west-1' })
   const s3 = mockClient(client)
   s3.on(PutObjectCommand).resolves({})

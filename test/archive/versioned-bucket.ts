@@ -23,7 +23,7 @@ interface Version {
 const failure = (name: string): Error => Object.assign(new Error(name), { name })
 
 /** A bucket with versioning and conditional writes. It lists two versions per page. */
-export class VersionedBucket {
+class VersionedBucket {
   readonly client = new S3Client({ region: 'eu-west-1' })
   /** Newest first. */
   versions: Version[] = []

@@ -26,7 +26,7 @@ it.each([
   [['list', '--limit', '1,000'], 'without separators'],
   [['replay', '--since', '2026-11-30 09:00'], 'no time zone'],
   [['local', '--console-port', '65536'], 'from 0 to 65535'],
-])('refuses %j, and names the cause', async (args, message) => {
+])('rejects %j, and says why', async (args, message) => {
   expect(await runCli([...args, '--help'])).toMatchObject({
     code: 2,
     error: expect.stringContaining(message),
@@ -42,7 +42,7 @@ it.each([
   expect(await runCli([...args, '--help'])).toMatchObject({ code: 0 })
 })
 
-it('refuses an endpoint without a scheme in the environment', async () => {
+it('rejects an AWS_ENDPOINT_URL without a scheme', async () => {
   vi.stubEnv('AWS_ENDPOINT_URL', '127.0.0.1:9')
   expect(await runCli(['status', '--table', 'table', '--region', 'us-east-1'])).toEqual({
     code: 1,

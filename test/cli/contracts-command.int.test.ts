@@ -9,13 +9,13 @@ import { runCli } from '../support/cli/run-cli.js'
 
 const execute = promisify(execFile)
 
-async function workspace(): Promise<ContractsSetup> {
-  const made = await setUpContracts()
-  onTestFinished(made.remove)
-  return made
+async function setUp(): Promise<ContractsSetup> {
+  const setup = await setUpContracts()
+  onTestFinished(setup.remove)
+  return setup
 }
 
-/** What the compiler says of a file. */
+/** Type-checks a file, and returns the errors. */
 function compilerErrors(file: string): Promise<string> {
   const flags =
     '--ignoreConfig --noEmit --strict --noUncheckedIndexedAccess --module nodenext --target es2022'
@@ -28,8 +28,8 @@ function compilerErrors(file: string): Promise<string> {
 const PAID = 'z.object({ total: z.object({ cents: z.int() }) })'
 
 describe('outbox contracts', () => {
-  it('refuses to create a folder that only looks like the published one', async () => {
-    const { event, contracts, folder } = await workspace()
+  it('refuses to create an output folder whose name is almost that of the existing one', async () => {
+    const { event, contracts, folder } = await setUp()
     await contracts(await event('OrderPaid', 1, PAID))
     const lookAlike = join(folder, 'contracts ')
     const args = ['contracts', await event('OrderPaid', 1, 'z.object({})'), '--out', lookAlike]
@@ -42,8 +42,8 @@ describe('outbox contracts', () => {
     expect(await runCli(args)).toMatchObject({ code: 0 })
   })
 
-  it('writes a schema and types per version, an index, and nothing when nothing changed', async () => {
-    const { event, contracts, files } = await workspace()
+  it('writes a schema and types per version plus an index, and rewrites nothing that is unchanged', async () => {
+    const { event, contracts, files } = await setUp()
     const module = await event('OrderPaid', 1, PAID)
     expect(await contracts(module)).toMatchObject({ code: 0, error: '' })
     const written = await files()
@@ -64,15 +64,15 @@ describe('outbox contracts', () => {
     })
     expect(await files()).toEqual(written)
     expect(await contracts(module, '--check')).toMatchObject({ code: 0, error: '' })
-    // The order in which somebody writes properties is no change.
+    // Reordering properties is not a change.
     const reordered = (properties: string): Promise<string> =>
       event('Thing', 1, `z.object({ ${properties} })`)
     await contracts(await reordered('a: z.int(), b: z.int()'))
     expect(await contracts(await reordered('b: z.int(), a: z.int()'), '--check')).toMatchObject({ code: 0 })
   })
 
-  it('checks without writing: what is missing, and what was edited', async () => {
-    const { folder, event, contracts, files } = await workspace()
+  it('reports missing and edited files with --check, and writes nothing', async () => {
+    const { folder, event, contracts, files } = await setUp()
     const module = await event('OrderPaid', 1, PAID)
     const missing = await contracts(module, '--check')
     expect(missing).toMatchObject({
@@ -96,8 +96,8 @@ describe('outbox contracts', () => {
     })
   })
 
-  it('takes files with the line ends of Windows for the same', async () => {
-    const { folder, event, contracts, files } = await workspace()
+  it('treats files with Windows line endings as unchanged', async () => {
+    const { folder, event, contracts, files } = await setUp()
     const module = await event('OrderPaid', 1, PAID)
     await contracts(module)
     for (const [name, text] of Object.entries(await files()))
@@ -111,7 +111,7 @@ describe('outbox contracts', () => {
     ['a blank last line', (text) => `${text}\n`],
     ['no last line break', (text) => text.trimEnd()],
   ])('reads files that were saved with %s', async (_, saved) => {
-    const { event, contracts, files, folder } = await workspace()
+    const { event, contracts, files, folder } = await setUp()
     const module = await event('OrderPaid', 1, PAID)
     await contracts(module)
     for (const [name, text] of Object.entries(await files()))
@@ -119,8 +119,8 @@ describe('outbox contracts', () => {
     expect(await contracts(module, '--check')).toMatchObject({ code: 0 })
   })
 
-  it('names a schema file in another encoding, and can still replace it', async () => {
-    const { event, contracts, files, folder } = await workspace()
+  it('reports a schema file that is not UTF-8, and replaces it with --force', async () => {
+    const { event, contracts, files, folder } = await setUp()
     const module = await event('OrderPaid', 1, "z.object({ city: z.literal('Köln') })")
     await contracts(module)
     const written = await files()
@@ -137,14 +137,14 @@ describe('outbox contracts', () => {
   })
 
   it('quotes a path with a space in the command that it suggests', async () => {
-    const { event, module, contracts } = await workspace()
+    const { event, module, contracts } = await setUp()
     await event('OrderPaid', 1, PAID)
     const path = await module(`export * from './events-1.js'`, 'my events.ts')
     expect((await contracts(path, '--check')).error).toContain(`outbox contracts '${path}' --out`)
   })
 
-  it('says how a contract changed, and writes what is compatible', async () => {
-    const { event, contracts, files } = await workspace()
+  it('describes a compatible change, and writes it', async () => {
+    const { event, contracts, files } = await setUp()
     await contracts(await event('OrderPaid', 1, PAID))
     const wider = await event('OrderPaid', 1, PAID.replace('z.int()', 'z.int(), note: z.string().optional()'))
     const line = 'OrderPaid v1: data.total.note: optional property added (compatible)\n'
@@ -167,8 +167,8 @@ describe('outbox contracts', () => {
     })
   })
 
-  it('refuses to overwrite what would break consumers, and does it with --force', async () => {
-    const { event, contracts, files } = await workspace()
+  it('refuses a change that would break consumers, unless --force is given', async () => {
+    const { event, contracts, files } = await setUp()
     await contracts(await event('OrderPaid', 1, PAID))
     const before = await files()
     const broken = await event('OrderPaid', 1, 'z.object({ total: z.object({}) })')
@@ -190,8 +190,8 @@ describe('outbox contracts', () => {
     expect((await files())['OrderPaid.v1.ts']).not.toContain('cents')
   })
 
-  it('writes a raised version beside the old one, and the index names the newest', async () => {
-    const { event, contracts, files } = await workspace()
+  it('keeps the old version when a new one is added, and exports the newest from the index', async () => {
+    const { event, contracts, files } = await setUp()
     await contracts(await event('OrderPaid', 9, PAID))
     await contracts(await event('OrderLost', 1, PAID))
     const before = await files()
@@ -206,8 +206,8 @@ describe('outbox contracts', () => {
     expect(await contracts(raised, '--check')).toMatchObject({ code: 0 })
   })
 
-  it('prints one JSON document for programs', async () => {
-    const { folder, event, contracts } = await workspace()
+  it('prints one JSON document with --json', async () => {
+    const { folder, event, contracts } = await setUp()
     await contracts(await event('OrderPaid', 1, PAID))
     const { code, out, error } = await contracts(await event('OrderPaid', 1, 'z.object({})'), '--json')
     expect(code).toBe(1)
@@ -233,20 +233,20 @@ describe('outbox contracts', () => {
     expect(error).toContain('Nothing was written')
   })
 
-  it.each<[string, (made: ContractsSetup) => Promise<string>, string]>([
+  it.each<[string, (setup: ContractsSetup) => Promise<string>, string]>([
     [
-      'there is no module',
+      'the module does not exist',
       async () => '/nowhere/events.ts',
       'Expected `/nowhere/events.ts` to be a TypeScript or JavaScript file, but there is no file',
     ],
     [
-      'it throws',
+      'the module throws',
       ({ module }) => module("throw new Error('no table\\nsecond line')"),
       'to load, got an error: no table\n',
     ],
-    ['it is no TypeScript', ({ module }) => module('export const = 1'), 'to load, got an error: '],
+    ['the module has a syntax error', ({ module }) => module('export const = 1'), 'to load, got an error: '],
     [
-      'it defines nothing',
+      'the module defines no events',
       ({ module }) => module('export const a = 1, b = { type: "x" }'),
       'but found none among its 2 exports. Export the result of `defineEvent`\n',
     ],
@@ -256,26 +256,26 @@ describe('outbox contracts', () => {
       'Expected `data.at` of event `OrderPaid` v1 to have a type that JSON Schema supports',
     ],
   ])('fails with one line when %s', async (_, make, message) => {
-    const made = await workspace()
-    const { code, out, error } = await made.contracts(await make(made))
+    const setup = await setUp()
+    const { code, out, error } = await setup.contracts(await make(setup))
     expect({ code, out }).toEqual({ code: 1, out: '' })
     expect(error).toContain(message)
     expect(error.trimEnd()).not.toContain('\n')
   })
 
-  it('reads a CommonJS module, and a definition of a library that it does not know', async () => {
-    const { module, contracts, files } = await workspace()
-    const made = await module(
+  it('reads a CommonJS module that uses an unknown schema library', async () => {
+    const { module, contracts, files } = await setUp()
+    const path = await module(
       `const schema = { '~standard': { version: 1, vendor: 'own', validate: (value) => ({ value }), jsonSchema: { output: () => ({ type: 'string' }) } } }
        module.exports = { paid: { type: 'OrderPaid', version: 1, aggregateType: 'Order', schema, create() {} } }`,
       'cjs',
     )
-    expect(await contracts(made)).toMatchObject({ code: 0 })
+    expect(await contracts(path)).toMatchObject({ code: 0 })
     expect((await files())['OrderPaid.v1.ts']).toContain('data: OrderPaidData')
   })
 
-  it('writes types that a consumer compiles with, and that catch its slips', async () => {
-    const { folder, event, contracts } = await workspace()
+  it('writes types that accept correct consumer code and reject mistakes', async () => {
+    const { folder, event, contracts } = await setUp()
     const schema = `z.object({
       items: z.array(z.object({ minItems: z.int(), required: z.boolean().optional() })).min(1).max(3),
       pair: z.tuple([z.string(), z.number()]),
@@ -318,8 +318,8 @@ export function read({ metadata, data }: OrderPaid): readonly unknown[] {
     expect(await compilerErrors(join(folder, 'consumer.ts'))).toBe('')
   })
 
-  it('runs as a program, on a module that imports this package', async () => {
-    const { folder } = await workspace()
+  it('runs as a separate process, on a module that imports this package', async () => {
+    const { folder } = await setUp()
     await mkdir(join(folder, 'out'))
     await rm(join(folder, 'node_modules'))
     const args = [

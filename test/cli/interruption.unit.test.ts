@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { untilInterrupted } from '../../lib/cli/interrupt.js'
 
-function start(): { readonly interrupted: Promise<void>; readonly exit: () => readonly unknown[] } {
+function setUp(): { readonly interrupted: Promise<void>; readonly exit: () => readonly unknown[] } {
   vi.useFakeTimers({ toFake: ['performance'] })
   const exit = vi.spyOn(process, 'exit').mockImplementation(() => undefined as never)
   const { promise, stop } = untilInterrupted()
@@ -13,9 +13,9 @@ function start(): { readonly interrupted: Promise<void>; readonly exit: () => re
   return { interrupted: promise, exit: () => exit.mock.calls.flat() }
 }
 
-describe('ctrl-C', () => {
-  it('asks for an orderly end, and a second one ends the process at once', async () => {
-    const { interrupted, exit } = start()
+describe('untilInterrupted', () => {
+  it('resolves on the first Ctrl-C, and exits the process on the second', async () => {
+    const { interrupted, exit } = setUp()
     process.emit('SIGINT')
     await interrupted
     expect(exit()).toEqual([])
@@ -24,8 +24,8 @@ describe('ctrl-C', () => {
     expect(exit()).toEqual([130])
   })
 
-  it('is one, though npm passes on the signal that the terminal sent to everybody', async () => {
-    const { interrupted, exit } = start()
+  it('counts Ctrl-C once when both the terminal and npm send the signal', async () => {
+    const { interrupted, exit } = setUp()
     process.emit('SIGINT')
     vi.advanceTimersByTime(50)
     process.emit('SIGINT')

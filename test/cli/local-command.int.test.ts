@@ -11,12 +11,12 @@ interface Started {
   readonly child: ChildProcess
   readonly pid: number
   readonly lines: readonly string[]
-  /** The first line that has the text. */
+  /** Waits for the first line that contains the text. */
   readonly line: (text: string) => Promise<string>
   readonly exitCode: Promise<number | null>
 }
 
-function outbox(...args: readonly string[]): Started {
+function startCli(...args: readonly string[]): Started {
   const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '' },
@@ -43,7 +43,7 @@ function outbox(...args: readonly string[]): Started {
   }
 }
 
-async function shop(): Promise<string> {
+async function writeShopAssembly(): Promise<string> {
   const template = {
     Resources: { Table: TABLE, ...QUEUES, Alien: { Type: 'AWS::Alien::Thing' } },
     Outputs: {
@@ -58,9 +58,9 @@ async function shop(): Promise<string> {
 }
 
 describe('outbox local', () => {
-  it('shows what runs and what happens until ctrl-C, and leaves no process', async () => {
-    const assembly = await shop()
-    const running = outbox('local', '--assembly', assembly, '--stand-in', 'import:Rate=a=b')
+  it('prints its resources and events until Ctrl-C, and leaves no process behind', async () => {
+    const assembly = await writeShopAssembly()
+    const running = startCli('local', '--assembly', assembly, '--stand-in', 'import:Rate=a=b')
     await running.line('Running. Ctrl-C ends it.')
     const text = running.lines.join('\n')
     expect(text).toMatch(/^warning {2}Skipped .*Alien/m)
@@ -86,9 +86,9 @@ describe('outbox local', () => {
     expect(await isRunning(engine)).toBe(false)
   })
 
-  it('prints JSON lines for programs: what runs, what goes wrong as told, and what happens', async () => {
+  it('prints its resources, injected faults and events as JSON lines with --json', async () => {
     const faults = ['--fault', 'events:PutEvents throttle #1', '--fault', 'sqs:* server-error 10%']
-    const running = outbox(
+    const running = startCli(
       'local',
       '--json',
       '--stack',
@@ -97,7 +97,7 @@ describe('outbox local', () => {
       '7',
       ...faults,
       '--assembly',
-      await shop(),
+      await writeShopAssembly(),
     )
     const first = JSON.parse(await running.line('"endpoint"'))
     expect(first).toMatchObject({
@@ -109,7 +109,7 @@ describe('outbox local', () => {
     })
     const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
     const events = new EventBridgeClient({ endpoint: first.endpoint, region: 'us-east-1', credentials })
-    // Throttled once, the client sends it again.
+    // The first request is throttled, and the SDK retries it.
     await events.send(
       new PutEventsCommand({
         Entries: [{ Source: 'shop', DetailType: 'OrderPlaced', Detail: '{"card":"4111"}' }],
@@ -121,7 +121,7 @@ describe('outbox local', () => {
       operation: 'PutEvents',
       caller: { kind: 'user', name: 'user' },
     })
-    // Without its payload.
+    // The line must not contain the payload.
     expect(JSON.parse(await running.line('"event"')).event).toEqual({
       bus: 'default',
       id: expect.any(String),
@@ -134,14 +134,20 @@ describe('outbox local', () => {
     expect(running.lines).toHaveLength(3)
   })
 
-  it('names a fault whose caller does not exist and fails', async () => {
-    const running = outbox('local', '--fault', 'sqs:* throttle by Nobody', '--assembly', await shop())
+  it('fails if a fault names a caller that does not exist', async () => {
+    const running = startCli(
+      'local',
+      '--fault',
+      'sqs:* throttle by Nobody',
+      '--assembly',
+      await writeShopAssembly(),
+    )
     expect(await running.exitCode).toBe(1)
     expect(running.lines.join('\n')).toContain("There is no resource 'Nobody'")
   })
 
-  it('ends in order when ctrl-C comes during the start', async () => {
-    const running = outbox('local', '--assembly', await shop())
+  it('shuts down cleanly on Ctrl-C during start-up', async () => {
+    const running = startCli('local', '--assembly', await writeShopAssembly())
     await vi.waitUntil(async () => (await enginesOf(running.pid)).length > 0, {
       timeout: 20_000,
       interval: 5,
@@ -152,8 +158,8 @@ describe('outbox local', () => {
     expect(await isRunning(engine)).toBe(false)
   })
 
-  it('fails with the reason when there is nothing to run', async () => {
-    const running = outbox('local', '--assembly', '/nowhere')
+  it('fails with the reason when there is no cloud assembly', async () => {
+    const running = startCli('local', '--assembly', '/nowhere')
     expect(await running.exitCode).toBe(1)
     expect(running.lines.join('\n')).toContain('There is no cloud assembly in /nowhere')
   })

@@ -2,7 +2,7 @@ import { Writable } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
 import { processTerminal } from '../../lib/cli/terminal.js'
 
-/** As those of a process: it stays usable after an error, and tells of each that it meets. */
+/** Like a process's stdout, this stream stays usable after an error, and emits each error. */
 class Output extends Writable {
   readonly lines: string[] = []
   failure: NodeJS.ErrnoException | undefined
@@ -17,7 +17,7 @@ class Output extends Writable {
   }
 }
 
-function world() {
+function setUp() {
   const stdout = new Output()
   const stderr = new Output()
   const onClosed = vi.fn()
@@ -35,9 +35,9 @@ function world() {
 
 const failure = (code: string): NodeJS.ErrnoException => Object.assign(new Error(code), { code })
 
-describe('the console of a process', () => {
-  it('writes the result and what is told beside it', () => {
-    const { stdout, stderr, terminal } = world()
+describe('processTerminal', () => {
+  it('writes results to stdout and messages to stderr', () => {
+    const { stdout, stderr, terminal } = setUp()
     terminal.out('a')
     terminal.error('b')
     expect([stdout.lines, stderr.lines, terminal.isClosed?.()]).toEqual([['a\n'], ['b\n'], false])
@@ -46,8 +46,8 @@ describe('the console of a process', () => {
   it.each([
     ['a pipe without a reader', 'EPIPE'],
     ['a terminal that was closed', 'EIO'],
-  ])('drops what goes to %s, and tells once', async (_, code) => {
-    const { stdout, stderr, onClosed, closed, terminal } = world()
+  ])('discards output to %s, and calls `onClosed` once', async (_, code) => {
+    const { stdout, stderr, onClosed, closed, terminal } = setUp()
     stdout.failure = failure(code)
     terminal.out('a')
     await closed
@@ -57,8 +57,8 @@ describe('the console of a process', () => {
     expect(onClosed).toHaveBeenCalledOnce()
   })
 
-  it('tells of stderr as well, while the result goes on', async () => {
-    const { stdout, stderr, closed, terminal } = world()
+  it('calls `onClosed` when stderr is closed, and keeps writing to stdout', async () => {
+    const { stdout, stderr, closed, terminal } = setUp()
     stderr.failure = failure('EPIPE')
     terminal.error('a')
     await closed
@@ -67,8 +67,8 @@ describe('the console of a process', () => {
     expect([stdout.lines, terminal.isClosed?.()]).toEqual([['c\n'], false])
   })
 
-  it('says what else keeps it from writing the result', async () => {
-    const { stdout, stderr, closed, terminal } = world()
+  it('reports any other write error on stderr', async () => {
+    const { stdout, stderr, closed, terminal } = setUp()
     stdout.failure = failure('ENOSPC')
     terminal.out('a')
     await closed

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { runCli } from '../support/cli/run-cli.js'
 
-/** Every flag that takes a value, as `--help` lists them, with the words that lead to its command. */
+/** Lists every flag in `--help` that takes a value, together with its command. */
 async function flagsOf(path: readonly string[]): Promise<{ args: string[]; isRepeatable: boolean }[]> {
   const { out } = await runCli([...path, '--help'])
   const [options = '', commands = ''] = out.split(/^Commands:$/m)

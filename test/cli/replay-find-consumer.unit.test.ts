@@ -14,8 +14,8 @@ const FUNCTION = 'arn:aws:lambda:eu-west-1:111122223333:function:f'
 const SHIPPING = { name: 'Shipping', stack: 'Shop' }
 const urlOf = (queue: string): string => `https://sqs.eu-west-1.amazonaws.com/111122223333/${queue}`
 
-/** A stack with the consumer Shipping, whose function reads these queues, and is told this. */
-async function found(
+/** Calls `findConsumer` on a stack whose consumer Shipping reads these queues and has these variables. */
+async function findIn(
   queues: readonly string[],
   wanted: Parameters<typeof findConsumer>[1] = SHIPPING,
   variables: Readonly<Record<string, string>> = {},
@@ -57,34 +57,36 @@ async function found(
   return findConsumer({ ...awsClients({}), cloudFormation, lambda, sqs }, wanted)
 }
 
-describe('the queue of a consumer', () => {
-  it('is the only one that its function reads', async () => {
-    expect(await found(['ShippingQueue'])).toMatchObject({ queueUrl: urlOf('ShippingQueue') })
+describe('findConsumer', () => {
+  it('returns the only queue that the function reads', async () => {
+    expect(await findIn(['ShippingQueue'])).toMatchObject({ queueUrl: urlOf('ShippingQueue') })
   })
 
-  it('is the one that its function is told, among several', async () => {
+  it('picks the queue in OUTBOX_CONSUMER_QUEUE_URL among several', async () => {
     const variables = { OUTBOX_CONSUMER_QUEUE_URL: urlOf('ShippingQueue') }
-    expect(await found(['Commands', 'ShippingQueue'], SHIPPING, variables)).toMatchObject({
+    expect(await findIn(['Commands', 'ShippingQueue'], SHIPPING, variables)).toMatchObject({
       queueUrl: urlOf('ShippingQueue'),
     })
   })
 
-  it('is not guessed where there are several', async () => {
-    await expect(found(['Commands', 'ShippingQueue'])).rejects.toThrow(
+  it('does not guess between several queues', async () => {
+    await expect(findIn(['Commands', 'ShippingQueue'])).rejects.toThrow(
       'Consumer Shipping of stack Shop reads several queues: choose the one that its rule fills with --to-queue <url>. They are Commands, ShippingQueue',
     )
   })
 
-  it('is the one that the person chooses of them, and no other', async () => {
+  it('accepts --to-queue only for a queue that the function reads', async () => {
     const queues = ['Commands', 'ShippingQueue']
-    const told = (queue: string) => ({ ...SHIPPING, queueUrl: urlOf(queue) })
-    expect(await found(queues, told('ShippingQueue'))).toMatchObject({ queueUrl: urlOf('ShippingQueue') })
-    await expect(found(queues, told('Billing'))).rejects.toThrow(
+    const withQueue = (queue: string) => ({ ...SHIPPING, queueUrl: urlOf(queue) })
+    expect(await findIn(queues, withQueue('ShippingQueue'))).toMatchObject({
+      queueUrl: urlOf('ShippingQueue'),
+    })
+    await expect(findIn(queues, withQueue('Billing'))).rejects.toThrow(
       `Expected --to-queue to be a queue that consumer Shipping of stack Shop reads, got ${urlOf('Billing')}. It reads Commands, ShippingQueue`,
     )
   })
 
-  it('is missed where it reads none', async () => {
-    await expect(found([])).rejects.toThrow('Consumer Shipping of stack Shop reads no queue')
+  it('fails if the function reads no queue', async () => {
+    await expect(findIn([])).rejects.toThrow('Consumer Shipping of stack Shop reads no queue')
   })
 })

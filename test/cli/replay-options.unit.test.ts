@@ -18,7 +18,7 @@ const NOW = Date.parse('2026-11-30T12:00:00.000Z')
 const SINCE = '2026-11-30T09:00:00.000Z'
 const AGGREGATE = { aggregateType: 'Order', aggregateId: 'o-1' }
 
-describe('a time', () => {
+describe('timeArgument', () => {
   const time = timeArgument(() => NOW)
 
   it.each([
@@ -38,7 +38,7 @@ describe('a time', () => {
     ['1h30m', '2026-11-30T10:30:00.000Z'],
     ['1.5 Hours', '2026-11-30T10:30:00.000Z'],
     ['1w', '2026-11-23T12:00:00.000Z'],
-  ])('%s is %s', (text, expected) => {
+  ])('reads %j as %s', (text, expected) => {
     expect(time(text)).toBe(expected)
   })
 
@@ -61,12 +61,12 @@ describe('a time', () => {
     '2h tomorrow',
     '-2h',
     '999999w',
-  ])('%s is refused with the form', (text) => {
+  ])('rejects %j, and shows the expected format', (text) => {
     expect(() => time(text)).toThrow('Expected a time in UTC, such as 2026-11-30 or 2026-11-30T09:00Z')
   })
 })
 
-describe('which events', () => {
+describe('the options of a replay', () => {
   it.each([
     [{ since: SINCE }, 'range'],
     [{ until: SINCE }, 'range'],
@@ -77,11 +77,11 @@ describe('which events', () => {
     [{ aggregate: AGGREGATE, event: 'a' }, 'rows'],
     [{ aggregate: AGGREGATE, from: 'archive' }, 'archive'],
     [{}, undefined],
-  ] as const)('%j come from: %s', (options, expected) => {
+  ] as const)('originOf(%j) is %s', (options, expected) => {
     expect(originOf(options)).toBe(expected)
   })
 
-  it('that is named is looked for around the time in its id', () => {
+  it('filtersOf searches for a named event around the time in its ID', () => {
     expect(filtersOf({ event: '01a22e1e-2045-7081-ad6e-df3717003731' })).toEqual({
       eventId: '01a22e1e-2045-7081-ad6e-df3717003731',
       since: '2026-11-30T20:19:56.005Z',
@@ -141,12 +141,12 @@ describe('which events', () => {
     ],
     [{ history: true, type: ['A'] }, '--history lists all replays: leave out --type'],
     [{ history: true, resume: 'r' }, '--resume cannot be combined with --history'],
-  ])('%j: %s', (options, expected) => {
+  ])('usageError(%j) is %j', (options, expected) => {
     expect(usageError(options, NOW)).toBe(expected)
   })
 })
 
-describe('the events of a range', () => {
+describe('originOfRange', () => {
   const outbox = {
     name: 'shop',
     tableName: 't',
@@ -163,16 +163,20 @@ describe('the events of a range', () => {
 
   it.each([
     ['is younger than the retention', { since: YOUNG, until: SINCE }, 'rows'],
-    ['is older', { since: '2026-11-28T00:00:00.000Z', until: OLD }, 'archive'],
-    ['has no begin and is older', { until: OLD }, 'archive'],
-    ['ends when rows may wait for the archive', { since: OLD, until: '2026-11-29T11:00:00.001Z' }, 'both'],
-    ['begins when they may', { since: '2026-11-29T12:59:59.999Z', until: SINCE }, 'both'],
-    ['has no begin', { until: SINCE }, 'both'],
-  ] as const)('that %s are looked for where they are', async (_, range, expected) => {
+    ['is older than the retention', { since: '2026-11-28T00:00:00.000Z', until: OLD }, 'archive'],
+    ['has no start and is older than the retention', { until: OLD }, 'archive'],
+    [
+      'ends when rows may still be waiting for the archive',
+      { since: OLD, until: '2026-11-29T11:00:00.001Z' },
+      'both',
+    ],
+    ['starts when rows may already be archived', { since: '2026-11-29T12:59:59.999Z', until: SINCE }, 'both'],
+    ['has no start', { until: SINCE }, 'both'],
+  ] as const)('picks the source for a range that %s', async (_, range, expected) => {
     expect(await originOfRange(empty, outbox, range, NOW)).toBe(expected)
   })
 
-  it('are looked for in both where the archive has its hours already, or the retention is not known', async () => {
+  it('picks both sources if the archive already has those hours, or the retention is unknown', async () => {
     const range = { since: YOUNG, until: '2026-11-30T12:00:00.000Z' }
     expect(await originOfRange(filled, outbox, range, NOW)).toBe('both')
     const environment = { OUTBOX_ARCHIVE_BUCKET: 'b' }
@@ -181,7 +185,7 @@ describe('the events of a range', () => {
 })
 
 describe('what people are told', () => {
-  it('the inbox remembers, or has forgotten', () => {
+  it("inboxNote warns if events may be older than an inbox's TTL", () => {
     expect(inboxNote('2026-11-20T00:00:00.000Z', NOW)).toContain('skips what it has handled')
     expect(inboxNote('2026-10-20T00:00:00.000Z', NOW)).toContain(
       'WARNING: there may be events older than 35 days',
@@ -189,7 +193,7 @@ describe('what people are told', () => {
     expect(inboxNote(undefined, NOW)).toContain('WARNING')
   })
 
-  it('the archive does not have what is retained in the table', () => {
+  it('archiveLag says which recent events are not archived yet', () => {
     const environment = { OUTBOX_RETENTION_SECONDS: String(86_400) }
     expect(archiveLag(environment, NOW)).toBe(
       'events delivered after 2026-11-29T11:00:00.000Z are not archived yet. Use --from both to include them',
@@ -197,7 +201,7 @@ describe('what people are told', () => {
     expect(archiveLag({}, NOW)).toBeUndefined()
   })
 
-  it('an outbox without an archive, with the prop to set', () => {
+  it('archiveBucket names the prop to set if the outbox has no archive', () => {
     expect(() =>
       archiveBucket({
         name: 'shop',
@@ -220,11 +224,11 @@ describe('what people are told', () => {
       2,
       `Nothing was found: the archive and the rows that wait for it have no delivered event since ${SINCE}. 2 rows are not delivered yet. A replay only sends delivered events.`,
     ],
-  ] as const)('of %j, that nothing was found', (plan, unpublished, line) => {
+  ] as const)('nothingFound explains an empty replay of %j', (plan, unpublished, line) => {
     expect(nothingFound(plan, { unpublished })).toBe(line)
   })
 
-  it('the command that goes on, from the same place', () => {
+  it('resumeCommand repeats the flags that locate the outbox', () => {
     expect(resumeCommand('r1', { stack: 'Shop', region: 'eu-west-1', json: true })).toBe(
       'outbox replay --resume r1 --stack Shop --region eu-west-1',
     )
@@ -241,7 +245,7 @@ describe('what people are told', () => {
     [999, '999 bytes'],
     [1_000, '1.0 KB'],
     [3_400_000, '3.4 MB'],
-  ])('%i is %s', (bytes, expected) => {
+  ])('bytesText formats %i as %s', (bytes, expected) => {
     expect(bytesText(bytes)).toBe(expected)
   })
 })
@@ -269,16 +273,16 @@ it.each([
   clients.close()
 })
 
-describe('the plan of a replay that goes on', () => {
+describe('the plan of a replay', () => {
   const plan: ReplayPlan = { from: 'archive', filters: {}, eventBusArn: 'arn', rate: 7, skipMalformed: true }
 
-  it('is what was planned, and may pass what stopped it', () => {
+  it('keeps its settings on resume, and accepts a new rate and skip flags', () => {
     expect(resumedPlan(plan, {})).toEqual(plan)
     expect(resumedPlan(plan, { rate: 9, skipDenied: true })).toEqual({ ...plan, rate: 9, skipDenied: true })
     expect(resumedPlan({ ...plan, skipFailing: true }, {})).toEqual({ ...plan, skipFailing: true })
   })
 
-  it('of an archive that was switched off reads the bucket that is told', async () => {
+  it('reads the bucket in --bucket if the archive was switched off', async () => {
     const { client: s3 } = storedArchive({})
     const clients = awsClients({ region: 'eu-west-1' })
     const outbox = {
@@ -297,7 +301,7 @@ describe('the plan of a replay that goes on', () => {
     clients.close()
   })
 
-  it('denies nothing by the event where it fills a queue', () => {
+  it('rejects --skip-denied when a replay to a queue is resumed', () => {
     const consumer = { name: 'Shipping', stack: 'Shop' }
     expect(() => resumedPlan({ ...plan, consumer }, { skipDenied: true })).toThrow(
       'Leave out --skip-denied. This replay sends to a queue, which allows either all events or none',
@@ -305,7 +309,7 @@ describe('the plan of a replay that goes on', () => {
   })
 })
 
-describe('a replay', () => {
+describe('assertResumable', () => {
   const record = (state: ReplayRecord['state'], updatedAt: string): ReplayRecord => ({
     id: 'r1',
     outbox: 'shop',
@@ -323,11 +327,11 @@ describe('a replay', () => {
     ['interrupted', '2026-11-30T11:59:59.000Z'],
     ['failed', '2026-11-30T11:59:59.000Z'],
     ['running', '2026-11-30T11:59:00.000Z'],
-  ] as const)('that is %s since %s may be resumed', (state, updatedAt) => {
+  ] as const)('accepts a replay that has been %s since %s', (state, updatedAt) => {
     expect(() => assertResumable(record(state, updatedAt), NOW)).not.toThrow()
   })
 
-  it('that is done, or at work, may not', () => {
+  it('rejects a replay that is done or still running', () => {
     expect(() => assertResumable(record('done', SINCE), NOW)).toThrow(`Replay r1 finished at ${SINCE}`)
     expect(() => assertResumable(record('running', '2026-11-30T11:59:30.000Z'), NOW)).toThrow(
       'Replay r1 is running: arn:aws:iam::1:user/ada saved its position at 2026-11-30T11:59:30.000Z. If that process is gone, resume in 30 s',

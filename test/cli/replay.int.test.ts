@@ -16,12 +16,24 @@ import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { type Clock, systemClock } from '../../lib/util/clock.js'
 import { archived, packed } from '../support/archive/objects.js'
 import { runCliProcess, startCliProcess } from '../support/cli/run-cli.js'
-import { type ReplayCloud, replayCloud } from './replay-cloud.js'
+import { replayCloud } from './replay-cloud.js'
 
 vi.setConfig({ testTimeout: 60_000 })
 
-const world: ReplayCloud = await replayCloud()
-const { cloud, folder, documents, outboxName, tableName, busArn, publish, archive, replayed, handled } = world
+const setup = await replayCloud()
+const {
+  cloud,
+  folder,
+  documents,
+  outboxName,
+  tableName,
+  busArn,
+  bucket,
+  publish,
+  archive,
+  replayed,
+  handled,
+} = setup
 
 interface CliResult {
   readonly code: number
@@ -30,7 +42,7 @@ interface CliResult {
 }
 
 /** The command in this process: starting the program takes two seconds. */
-async function inProcess(
+async function runReplay(
   options: ReplayOptions,
   command: (options: ReplayOptions, terminal: Terminal) => Promise<number> = (all, terminal) =>
     replay(all, terminal, systemClock),
@@ -47,7 +59,7 @@ async function inProcess(
 
 const idOf = (detailText: string): string => JSON.parse(detailText).metadata.eventId
 
-/** An archived event of a thing, with the outbox's own metadata. */
+/** Builds an archived event with complete metadata. */
 function archivedThing(eventId: string, aggregateId: string, occurredAt: string, tenant = 'acme') {
   const metadata = {
     eventId,
@@ -79,7 +91,7 @@ async function recordOf(id: string): Promise<Record<string, unknown>> {
 }
 
 describe('a replay of rows', () => {
-  it('sends the same ids and bytes, marked, to those who take replays, and writes down who did it', async () => {
+  it('sends the same IDs and bytes, marked as a replay, to consumers that accept replays, and records who ran it', async () => {
     const events = await publish('rows', 3)
     const before = cloud.events().filter(({ envelope }) => envelope['source'] === 'shop')
 
@@ -126,7 +138,7 @@ describe('a replay of rows', () => {
       },
       progress: { sent: 3, position: events.at(-1)?.eventId, reached: events.at(-1)?.occurredAt },
     })
-    // Neither the stream's filter nor the index sees it, and no payload is in it.
+    // The record has no attribute that the stream's filter or the index uses, and no payload.
     const { Items = [] } = await documents.send(
       new QueryCommand({
         TableName: tableName,
@@ -139,14 +151,14 @@ describe('a replay of rows', () => {
     expect(JSON.stringify(Items)).not.toContain('secret')
   })
 
-  it('counts, and sends nothing, when it is dry', async () => {
+  it('counts the events and sends nothing in a dry run', async () => {
     await publish('dry', 2)
-    const ran = await inProcess({ aggregate: { aggregateType: 'Thing', aggregateId: 'dry' }, dryRun: true })
+    const ran = await runReplay({ aggregate: { aggregateType: 'Thing', aggregateId: 'dry' }, dryRun: true })
     expect(JSON.parse(ran.out)).toMatchObject({ dryRun: true, events: 2, byType: { ThingHappened: 2 } })
     expect(replayed('dry')).toEqual([])
   })
 
-  it('that goes on when the rest was archived, or deleted, says what is missing', async () => {
+  it('reports the missing events if their rows are deleted before it resumes', async () => {
     const events = await publish('gone', 25)
     let calls = 0
     const stop = cloud.intercept((call, next) => {
@@ -156,7 +168,7 @@ describe('a replay of rows', () => {
       return next()
     })
     onTestFinished(stop)
-    const ran = await inProcess({ aggregate: { aggregateType: 'Thing', aggregateId: 'gone' } })
+    const ran = await runReplay({ aggregate: { aggregateType: 'Thing', aggregateId: 'gone' } })
     stop()
     const { id, ...result } = JSON.parse(ran.out)
     expect(result).toMatchObject({ state: 'failed', sent: 10 })
@@ -165,11 +177,11 @@ describe('a replay of rows', () => {
         new DeleteCommand({ TableName: tableName, Key: { pk: 'OUTBOX#Thing#gone', sk: eventId } }),
       )
 
-    const resumed = await inProcess({ resume: id })
+    const resumed = await runReplay({ resume: id })
     expect(resumed.code).toBe(1)
     expect(JSON.parse(resumed.out)).toMatchObject({ state: 'failed', sent: 12 })
     expect(resumed.error).toContain('13 of the 25 planned events are no longer in the table')
-    const passed = await inProcess({ resume: id, skipMalformed: true })
+    const passed = await runReplay({ resume: id, skipMalformed: true })
     expect(passed.code).toBe(0)
     expect(JSON.parse(passed.out)).toMatchObject({ state: 'done', sent: 12, malformed: 13 })
     expect(replayed('gone').map(({ detailText }) => idOf(detailText))).toEqual(
@@ -177,9 +189,9 @@ describe('a replay of rows', () => {
     )
   })
 
-  it('asks, and does nothing where nobody can answer', async () => {
+  it('sends nothing without --yes if there is no terminal', async () => {
     await publish('unasked')
-    const ran = await inProcess({
+    const ran = await runReplay({
       aggregate: { aggregateType: 'Thing', aggregateId: 'unasked' },
       yes: undefined,
     })
@@ -194,7 +206,7 @@ describe('a replay of a range that is not in the archive yet', () => {
   const ids = (aggregateId: string): string[] =>
     replayed(aggregateId).map(({ detailText }) => idOf(detailText))
 
-  it('sends the rows that wait for it, of all aggregates', async () => {
+  it('sends the waiting rows of all aggregates', async () => {
     const events = [
       ...(await publish('since-a', 2)),
       ...(await publish('since-b')),
@@ -219,21 +231,21 @@ describe('a replay of a range that is not in the archive yet', () => {
     const again = handled('Plain', 'since-a', 'since-b').filter(({ isReplay }) => isReplay)
     expect(again.map(({ eventId }) => eventId).sort()).toEqual(events.map(({ eventId }) => eventId).sort())
     expect(await recordOf(id)).toMatchObject({
-      plan: { from: 'rows', archive: world.bucket, waiting: { asOf: expect.any(String) } },
+      plan: { from: 'rows', archive: bucket, waiting: { asOf: expect.any(String) } },
       progress: { sent: result.sent },
     })
   })
 
-  it('counts them by the filters, and sends nothing, when it is dry', async () => {
+  it('counts the matching rows and sends nothing in a dry run', async () => {
     const [event] = await publish('since-dry', 2)
-    const ran = await inProcess({ event: event?.eventId, dryRun: true })
+    const ran = await runReplay({ event: event?.eventId, dryRun: true })
     expect(JSON.parse(ran.out)).toMatchObject({ from: 'rows', events: 1, byType: { ThingHappened: 1 } })
-    const other = await inProcess({ since, from: 'rows', type: ['Other'], dryRun: true })
+    const other = await runReplay({ since, from: 'rows', type: ['Other'], dryRun: true })
     expect(JSON.parse(other.out)).toMatchObject({ from: 'rows', events: 0 })
     expect(ids('since-dry')).toEqual([])
   })
 
-  it('goes on in the middle of the rows', async () => {
+  it('resumes in the middle of the rows', async () => {
     const events = await publish('since-denied', 25)
     let calls = 0
     const stop = cloud.intercept((call, next) => {
@@ -244,32 +256,32 @@ describe('a replay of a range that is not in the archive yet', () => {
     })
     onTestFinished(stop)
     const aggregate = { aggregateType: 'Thing', aggregateId: 'since-denied' }
-    const ran = await inProcess({ since, from: 'both', aggregate })
+    const ran = await runReplay({ since, from: 'both', aggregate })
     stop()
     const { id, ...result } = JSON.parse(ran.out)
     expect(result).toMatchObject({ state: 'failed', from: 'both', sent: 10, failed: 0 })
-    const resumed = await inProcess({ resume: id })
+    const resumed = await runReplay({ resume: id })
     expect(JSON.parse(resumed.out)).toMatchObject({ state: 'done', sent: 25 })
     expect(ids('since-denied')).toEqual(events.map(({ eventId }) => eventId))
   })
 
-  it('takes the archive first where the range begins there', async () => {
+  it('reads the archive first if the range starts there', async () => {
     const then = new Date(systemClock.now() - 8 * 86_400_000).toISOString()
     await archive(then.slice(0, 13), 'spanning', archivedThing('span', 'spanning', then))
     const [event] = await publish('spanning')
-    const ran = await inProcess({
+    const ran = await runReplay({
       since: then,
       aggregate: { aggregateType: 'Thing', aggregateId: 'spanning' },
       skipMalformed: true,
     })
     expect(JSON.parse(ran.out)).toMatchObject({ state: 'done', from: 'both', sent: 2 })
-    expect(ran.error).toContain(`from the archive in bucket ${world.bucket}, then the rows that wait for it`)
+    expect(ran.error).toContain(`from the archive in bucket ${bucket}, then the rows that wait for it`)
     expect(ids('spanning').toSorted()).toEqual(['span', event?.eventId].toSorted())
   })
 })
 
 describe('a replay of the archive', () => {
-  it('sends what is chosen, each event once, from the hours of the range', async () => {
+  it('sends each matching event of the range once', async () => {
     const a = archivedThing('a', 'stored', '2026-11-01T09:10:00.000Z')
     const b = archivedThing('b', 'stored', '2026-11-01T09:20:00.000Z')
     const other = archivedThing('c', 'stored', '2026-11-01T09:30:00.000Z', 'other')
@@ -278,7 +290,7 @@ describe('a replay of the archive', () => {
     await archive('2026-11-01T09', '2', b, a)
     await archive('2026-11-01T10', '1', late)
 
-    const ran = await inProcess({
+    const ran = await runReplay({
       from: 'archive',
       since: '2026-11-01T09:00:00.000Z',
       until: '2026-11-01T10:00:00.000Z',
@@ -302,19 +314,19 @@ describe('a replay of the archive', () => {
     ).toEqual(['a', 'b'])
   })
 
-  it('warns of events that an inbox has forgotten', async () => {
-    const ran = await inProcess({ since: '2026-01-01T00:00:00.000Z', until: '2026-01-02T00:00:00.000Z' })
+  it('warns about events that an inbox may have forgotten', async () => {
+    const ran = await runReplay({ since: '2026-01-01T00:00:00.000Z', until: '2026-01-02T00:00:00.000Z' })
     expect(ran.error).toContain('WARNING: there may be events older than 35 days')
   })
 
-  it('stops before a line that is no event, names it, and goes on when told to', async () => {
+  it('stops before an invalid line and names it, or skips it with --skip-malformed', async () => {
     const hour = '2026-11-02T09'
     const events = ['m1', 'm2'].map((id) => archivedThing(id, 'malformed', `${hour}:00:00.000Z`))
     const [first = '', last = ''] = events.map((event) => JSON.stringify(event))
     await archive(hour, '1', first, '{"secret": ', last)
     const range = { since: `${hour}:00:00.000Z`, until: `${hour}:59:00.000Z` }
 
-    const stopped = await inProcess(range)
+    const stopped = await runReplay(range)
     expect(stopped.code).toBe(1)
     expect(stopped.error).toContain(
       `line 2 of ${outboxName}/date=2026-11-02/hour=09/1.ndjson.gz is not a valid event`,
@@ -322,49 +334,49 @@ describe('a replay of the archive', () => {
     expect(stopped.error + stopped.out).not.toContain('secret')
     expect(replayed('malformed').map(({ detailText }) => idOf(detailText))).toEqual(['m1'])
 
-    const whole = await inProcess({ ...range, skipMalformed: true })
+    const whole = await runReplay({ ...range, skipMalformed: true })
     expect(JSON.parse(whole.out)).toMatchObject({ state: 'done', sent: 2, malformed: 1 })
     expect(whole.code).toBe(0)
   })
 
-  it('is looked into: objects, and events line by line', async () => {
+  it('can be previewed with `archive ls` and `archive cat`', async () => {
     const hour = '2026-11-03T09'
     const events = ['l1', 'l2'].map((id) => archivedThing(id, `look-${id}`, `${hour}:00:00.000Z`))
     await archive(hour, '1', ...events)
     const range = { since: `${hour}:00:00.000Z`, until: '2026-11-03T10:00:00.000Z' }
 
-    const listed = await inProcess(range, listArchive)
+    const listed = await runReplay(range, listArchive)
     expect(listed.code).toBe(0)
     expect(JSON.parse(listed.out)).toMatchObject({
       outbox: outboxName,
-      bucket: world.bucket,
+      bucket,
       objects: [
         { key: `${outboxName}/date=2026-11-03/hour=09/1.ndjson.gz`, hour, bytes: expect.any(Number) },
       ],
     })
     const aggregate = { aggregateType: 'Thing', aggregateId: 'look-l2' }
-    const printed = await inProcess({ ...range, aggregate }, printArchive)
+    const printed = await runReplay({ ...range, aggregate }, printArchive)
     expect(printed).toMatchObject({ code: 0, error: '' })
     expect(printed.out.split('\n').map((line) => JSON.parse(line))).toEqual([events[1]])
 
-    const none = await inProcess({ ...range, type: ['ThingHappened '], json: undefined }, printArchive)
+    const none = await runReplay({ ...range, type: ['ThingHappened '], json: undefined }, printArchive)
     expect(none).toMatchObject({ code: 0, out: '' })
     expect(none.error).toMatch(/No archived events match.*other events.*Did you mean --type ThingHappened\?/s)
   })
 
-  it('names an object that was uploaded under another ending', async () => {
+  it('reports an object with an unexpected file extension', async () => {
     const s3 = s3Client(cloud.clientConfig)
     onTestFinished(() => s3.destroy())
     const Key = `${outboxName}/date=2026-10-20/hour=09/1.json.gz`
-    await s3.send(new PutObjectCommand({ Bucket: world.bucket, Key, Body: packed(archived('renamed')) }))
+    await s3.send(new PutObjectCommand({ Bucket: bucket, Key, Body: packed(archived('renamed')) }))
     const range = { since: '2026-10-20T09:00:00.000Z', until: '2026-10-20T10:00:00.000Z' }
     for (const command of [undefined, listArchive, printArchive])
-      expect((await inProcess(range, command)).error).toContain(`not read  ${Key}`)
+      expect((await runReplay(range, command)).error).toContain(`not read  ${Key}`)
     for (const options of [range, { ...range, dryRun: true as const }])
-      expect(JSON.parse((await inProcess(options)).out)).toMatchObject({ unreadObjects: 1 })
+      expect(JSON.parse((await runReplay(options)).out)).toMatchObject({ unreadObjects: 1 })
   })
 
-  it('may be piped into what has enough of it', async () => {
+  it('can be previewed by piping `archive cat` into `head`', async () => {
     const hour = '2026-11-03T11'
     const events = Array.from({ length: 2_000 }, (_, index) =>
       archivedThing(`p${index}`, 'piped', `${hour}:00:00.000Z`),
@@ -381,51 +393,51 @@ describe('a replay of the archive', () => {
 })
 
 describe('a replay that finds nothing', () => {
-  it.each([{}, { dryRun: true as const }])('of an event that is named has failed: %j', async (options) => {
+  it.each([{}, { dryRun: true as const }])('fails if an event was named (%j)', async (options) => {
     const event = '01a1fd10-2045-7081-ad6e-df3717003731'
-    const ran = await inProcess({ event, ...options })
+    const ran = await runReplay({ event, ...options })
     expect(ran.code).toBe(1)
     expect(ran.error).toContain('Nothing was found: ')
     expect(ran.error).toContain(`with the id ${event}.`)
   })
 
-  it.each([{}, { dryRun: true as const }])('of a range says so: %j', async (options) => {
+  it.each([{}, { dryRun: true as const }])('succeeds and says so for a range (%j)', async (options) => {
     const range = { since: '2026-01-01T00:00:00.000Z', until: '2026-01-02T00:00:00.000Z' }
-    const ran = await inProcess({ ...range, ...options })
+    const ran = await runReplay({ ...range, ...options })
     expect(ran.code).toBe(0)
     expect(ran.error).toContain('Nothing was found: the archive has no delivered event since 2026-01-01T00')
   })
 })
 
-describe('a terminal', () => {
-  it('gets no control sequence that stands in the archive', async () => {
+describe('the output of a replay', () => {
+  it('escapes control characters from the archive', async () => {
     const hour = '2026-11-10T09'
     const evil = archivedThing('\u001b]0;pwned\u0007', 'terminal', `${hour}:00:00.000Z`)
     await archive(hour, '1', { ...evil, eventType: '\u009b31m' })
     const range = { since: `${hour}:00:00.000Z`, until: '2026-11-10T10:00:00.000Z' }
-    const dry = await inProcess({ ...range, dryRun: true, json: undefined })
+    const dry = await runReplay({ ...range, dryRun: true, json: undefined })
     expect(dry.out).toContain('\\u001b]0;pwned\\u0007')
-    const json = await inProcess({ ...range, dryRun: true })
+    const json = await runReplay({ ...range, dryRun: true })
     expect(JSON.parse(json.out)).toMatchObject({ first: { eventId: evil.eventId } })
     const stop = cloud.intercept((call, next) => {
       if (call.operation === 'PutEvents') throw new AwsError('AccessDeniedException', 'No')
       return next()
     })
     onTestFinished(stop)
-    const stopped = await inProcess({ ...range, json: undefined })
+    const stopped = await runReplay({ ...range, json: undefined })
     stop()
     expect(stopped.error).toContain('Stopped before event \\u001b]0;pwned\\u0007')
     const [, id = ''] = /outbox replay --resume (\S+) --local/.exec(stopped.error) ?? []
-    const resumed = await inProcess({ resume: id, json: undefined })
+    const resumed = await runReplay({ resume: id, json: undefined })
     for (const { out, error } of [dry, json, stopped, resumed])
       expect(`${out}${error}`.split('\n').join('')).not.toMatch(/\p{Cc}/u)
   })
 })
 
 describe('a replay to one consumer', () => {
-  it('reaches its queue alone, past its rule, and is handled as a replay', async () => {
+  it('goes only to its queue, bypassing its rule, and is handled as a replay', async () => {
     const [event] = await publish('to-plain')
-    const ran = await inProcess({
+    const ran = await runReplay({
       aggregate: { aggregateType: 'Thing', aggregateId: 'to-plain' },
       to: 'Plain',
     })
@@ -438,21 +450,21 @@ describe('a replay to one consumer', () => {
     expect(handled('Replaying', 'to-plain')).toHaveLength(1)
   })
 
-  it('goes into a FIFO queue group by group, in order, without a mark', async () => {
+  it("keeps each group's order in a FIFO queue, and is not marked as a replay", async () => {
     const hour = '2026-11-04T09'
     const events = ['f1', 'f2', 'f3', 'f4'].map((id, index) =>
       archivedThing(id, index === 2 ? 'fifo-b' : 'fifo-a', `${hour}:00:0${index}.000Z`),
     )
     await archive(hour, '1', ...events)
-    const ran = await inProcess({ since: `${hour}:00:00.000Z`, until: `${hour}:59:00.000Z`, to: 'Ordered' })
+    const ran = await runReplay({ since: `${hour}:00:00.000Z`, until: `${hour}:59:00.000Z`, to: 'Ordered' })
     expect(ran).toMatchObject({ code: 0 })
     expect(ran.error).toContain('A FIFO queue receives only the detail')
     expect(handled('Ordered', 'fifo-a').map(({ eventId }) => eventId)).toEqual(['f1', 'f2', 'f4'])
     expect(handled('Ordered', 'fifo-b')).toEqual([{ eventId: 'f3', aggregateId: 'fifo-b', isReplay: false }])
   })
 
-  it('names the consumers that there are when it knows no such one', async () => {
-    const ran = await inProcess({ aggregate: { aggregateType: 'Thing', aggregateId: 'x' }, to: 'Nobody' })
+  it('lists the existing consumers if --to matches none', async () => {
+    const ran = await runReplay({ aggregate: { aggregateType: 'Thing', aggregateId: 'x' }, to: 'Nobody' })
     expect(ran).toEqual({
       code: 1,
       out: '',
@@ -462,11 +474,11 @@ describe('a replay to one consumer', () => {
   })
 })
 
-describe('a replay that ends too early', () => {
+describe('a replay that stops early', () => {
   const ids = (aggregateId: string): string[] =>
     replayed(aggregateId).map(({ detailText }) => idOf(detailText))
 
-  async function stored(hour: string, aggregateId: string, count: number): Promise<string[]> {
+  async function archiveEvents(hour: string, aggregateId: string, count: number): Promise<string[]> {
     const events = Array.from({ length: count }, (_, index) =>
       archivedThing(`${aggregateId}-${index}`, aggregateId, `${hour}:00:00.000Z`),
     )
@@ -474,8 +486,8 @@ describe('a replay that ends too early', () => {
     return events.map(({ eventId }) => eventId)
   }
 
-  /** Runs the program until so many of its events are on the bus, then sends the signal. */
-  async function endedBy(signal: NodeJS.Signals, hour: string, aggregateId: string, after: number) {
+  /** Runs a replay in its own process, and sends the signal once `after` events are on the bus. */
+  async function replayUntilSignal(signal: NodeJS.Signals, hour: string, aggregateId: string, after: number) {
     const args = [
       '--local',
       folder,
@@ -497,16 +509,16 @@ describe('a replay that ends too early', () => {
     return ended
   }
 
-  it('by ctrl-C writes its position, and goes on by the command that it prints, without a loss or a duplicate', async () => {
-    const all = await stored('2026-11-05T09', 'interrupted', 60)
-    const ran = await endedBy('SIGINT', '2026-11-05T09', 'interrupted', 15)
+  it('saves its position on Ctrl-C, and resumes with the printed command without a loss or a duplicate', async () => {
+    const all = await archiveEvents('2026-11-05T09', 'interrupted', 60)
+    const ran = await replayUntilSignal('SIGINT', '2026-11-05T09', 'interrupted', 15)
     expect(ran.code).toBe(1)
     const [, id = ''] = /outbox replay --resume (\S+) --local/.exec(ran.error) ?? []
     const sentBefore = ids('interrupted').length
     expect(sentBefore).toBeLessThan(60)
     expect(await recordOf(id)).toMatchObject({ state: 'interrupted', progress: { sent: sentBefore } })
 
-    const resumed = await inProcess({ resume: id, rate: 1_000 })
+    const resumed = await runReplay({ resume: id, rate: 1_000 })
     expect(JSON.parse(resumed.out)).toMatchObject({
       id,
       state: 'done',
@@ -514,18 +526,18 @@ describe('a replay that ends too early', () => {
       resumedBy: expect.stringMatching(/^arn:aws:/),
     })
     expect(ids('interrupted')).toEqual(all)
-    const again = await inProcess({ resume: id })
+    const again = await runReplay({ resume: id })
     expect(again.error).toContain(`Replay ${id} finished at`)
   })
 
-  it('by a kill is taken up once it is silent, and repeats no more than what came after its last position', async () => {
-    const all = await stored('2026-11-06T09', 'killed', 60)
-    const ran = await endedBy('SIGKILL', '2026-11-06T09', 'killed', 15)
+  it('can resume after a kill once its record is stale, and repeats only the events after the last checkpoint', async () => {
+    const all = await archiveEvents('2026-11-06T09', 'killed', 60)
+    const ran = await replayUntilSignal('SIGKILL', '2026-11-06T09', 'killed', 15)
     expect(ran.code).not.toBe(0)
-    const history = JSON.parse((await inProcess({ history: true })).out)
+    const history = JSON.parse((await runReplay({ history: true })).out)
     const { id, state, sent } = history.replays[0]
     expect(state).toBe('running')
-    const refused = await inProcess({ resume: id })
+    const refused = await runReplay({ resume: id })
     expect(refused.error).toMatch(new RegExp(`Replay ${id} is running: .* resume in \\d+ s`))
 
     await documents.send(
@@ -537,15 +549,15 @@ describe('a replay that ends too early', () => {
       }),
     )
     const sentBefore = ids('killed').length
-    expect(await inProcess({ resume: id, rate: 1_000 })).toMatchObject({ code: 0 })
+    expect(await runReplay({ resume: id, rate: 1_000 })).toMatchObject({ code: 0 })
     expect([...new Set(ids('killed'))]).toEqual(all)
     const repeated = ids('killed').length - all.length
     expect(repeated).toBe(sentBefore - sent)
     expect(repeated).toBeLessThanOrEqual(EVENTS_PER_CHECKPOINT)
   })
 
-  it('for a missing permission says which, gives nothing up, and goes on when it is there', async () => {
-    const all = await stored('2026-11-07T09', 'denied', 25)
+  it('names a missing permission, skips no event, and resumes once it is granted', async () => {
+    const all = await archiveEvents('2026-11-07T09', 'denied', 25)
     let calls = 0
     const stop = cloud.intercept((call, next) => {
       calls += call.operation === 'PutEvents' ? 1 : 0
@@ -554,42 +566,42 @@ describe('a replay that ends too early', () => {
       return next()
     })
     onTestFinished(stop)
-    const ran = await inProcess({ since: '2026-11-07T09:00:00.000Z', until: '2026-11-07T09:59:00.000Z' })
+    const ran = await runReplay({ since: '2026-11-07T09:00:00.000Z', until: '2026-11-07T09:59:00.000Z' })
     stop()
     const { id, ...result } = JSON.parse(ran.out)
     expect(result).toMatchObject({ state: 'failed', sent: 10, failed: 0 })
     expect(ran.error).toContain('AccessDeniedException: You may not events:PutEvents')
-    expect(await inProcess({ resume: id, yes: true })).toMatchObject({ code: 0 })
+    expect(await runReplay({ resume: id, yes: true })).toMatchObject({ code: 0 })
     expect(ids('denied')).toEqual(all)
   })
 
-  it('for an event that the bus does not admit passes over it when it is told to, and names it', async () => {
-    const all = await stored('2026-11-09T09', 'unadmitted', 12)
+  it('skips and names a denied event when resumed with --skip-denied', async () => {
+    const all = await archiveEvents('2026-11-09T09', 'not-allowed', 12)
     const stop = cloud.intercept((call, next) => {
-      if (call.operation === 'PutEvents' && JSON.stringify(call.input).includes('unadmitted-4'))
+      if (call.operation === 'PutEvents' && JSON.stringify(call.input).includes('not-allowed-4'))
         throw new AwsError('AccessDeniedException', 'You may not events:PutEvents')
       return next()
     })
     onTestFinished(stop)
     const range = { since: '2026-11-09T09:00:00.000Z', until: '2026-11-09T09:59:00.000Z' }
-    const ran = await inProcess(range)
+    const ran = await runReplay(range)
     expect(ran.error).toContain('Use --skip-denied to skip such events')
     const { id } = JSON.parse(ran.out)
-    const passed = await inProcess({ resume: id, skipDenied: true })
+    const passed = await runReplay({ resume: id, skipDenied: true })
     expect(passed.code).toBe(0)
     expect(JSON.parse(passed.out)).toMatchObject({
       state: 'done',
       sent: 11,
       denied: 1,
       failed: 0,
-      failedEvents: [{ eventId: 'unadmitted-4', errorCode: 'AccessDeniedException' }],
+      failedEvents: [{ eventId: 'not-allowed-4', errorCode: 'AccessDeniedException' }],
     })
-    expect(passed.error).toContain('denied  unadmitted-4')
-    expect(ids('unadmitted')).toEqual(all.filter((eventId) => eventId !== 'unadmitted-4'))
+    expect(passed.error).toContain('denied  not-allowed-4')
+    expect(ids('not-allowed')).toEqual(all.filter((eventId) => eventId !== 'not-allowed-4'))
   })
 
-  it('because its terminal was closed notes its position', async () => {
-    const all = await stored('2026-11-12T09', 'hung-up', 40)
+  it('saves its position when its terminal is closed', async () => {
+    const all = await archiveEvents('2026-11-12T09', 'hung-up', 40)
     const stop = cloud.listen({
       onEvent: () => {
         if (ids('hung-up').length >= 10) process.emit('SIGHUP')
@@ -597,53 +609,53 @@ describe('a replay that ends too early', () => {
     })
     onTestFinished(stop)
     const range = { since: '2026-11-12T09:00:00.000Z', until: '2026-11-12T09:59:00.000Z' }
-    const ran = await inProcess({ ...range, rate: 20 })
+    const ran = await runReplay({ ...range, rate: 20 })
     stop()
     const { id, state, sent } = JSON.parse(ran.out)
     expect({ state, sent }).toEqual({ state: 'interrupted', sent: ids('hung-up').length })
     expect(sent).toBeLessThan(40)
     expect(await recordOf(id)).toMatchObject({ state, progress: { sent } })
-    expect(await inProcess({ resume: id, rate: 1_000 })).toMatchObject({ code: 0 })
+    expect(await runReplay({ resume: id, rate: 1_000 })).toMatchObject({ code: 0 })
     expect(ids('hung-up')).toEqual(all)
   })
 
-  it('for an object that may not be read says so, and goes on when it may', async () => {
-    const all = await stored('2026-11-08T09', 'unread', 2)
+  it('reports an object that it may not read, and resumes once it may', async () => {
+    const all = await archiveEvents('2026-11-08T09', 'unread', 2)
     const stop = cloud.intercept((call, next) => {
       if (call.operation === 'GetObject') throw new AwsError('AccessDenied', 'Access Denied', 403)
       return next()
     })
     onTestFinished(stop)
-    const ran = await inProcess({ since: '2026-11-08T09:00:00.000Z', until: '2026-11-08T09:59:00.000Z' })
+    const ran = await runReplay({ since: '2026-11-08T09:00:00.000Z', until: '2026-11-08T09:59:00.000Z' })
     stop()
     expect(ran.code).toBe(1)
-    expect(ran.error).toContain(`You are not allowed to read the archive in bucket ${world.bucket}`)
+    expect(ran.error).toContain(`You are not allowed to read the archive in bucket ${bucket}`)
     const [, id = ''] = /Resume with: outbox replay --resume (\S+) --local/.exec(ran.error) ?? []
     expect(await recordOf(id)).toMatchObject({
       state: 'failed',
       reason: 'AccessDenied',
       progress: { sent: 0 },
     })
-    expect(await inProcess({ resume: id })).toMatchObject({ code: 0 })
+    expect(await runReplay({ resume: id })).toMatchObject({ code: 0 })
     expect(ids('unread')).toEqual(all)
   })
 
-  it('for an archive that may not be read says so in one line', async () => {
+  it('reports in one line that it may not list the archive', async () => {
     const stop = cloud.intercept((call, next) => {
       if (call.service === 's3') throw new AwsError('AccessDenied', 'Access Denied', 403)
       return next()
     })
     onTestFinished(stop)
-    const ran = await inProcess({ since: '2026-11-07T09:00:00.000Z' })
+    const ran = await runReplay({ since: '2026-11-07T09:00:00.000Z' })
     expect(ran.error).toBe(
-      `You are not allowed to read the archive in bucket ${world.bucket}. Your role needs s3:ListBucket on the bucket and s3:GetObject on its objects`,
+      `You are not allowed to read the archive in bucket ${bucket}. Your role needs s3:ListBucket on the bucket and s3:GetObject on its objects`,
     )
   })
 })
 
-describe('the replays that were', () => {
-  it('are listed but for the one that somebody edited, and it is said when there are more', async () => {
-    await inProcess({ since: '2026-01-01T00:00:00.000Z', until: '2026-01-02T00:00:00.000Z' })
+describe('replay --history', () => {
+  it('lists the replays, reports an edited record, and says when there are more', async () => {
+    await runReplay({ since: '2026-01-01T00:00:00.000Z', until: '2026-01-02T00:00:00.000Z' })
     const edited = uuidv7()
     await documents.send(
       new PutCommand({ TableName: tableName, Item: { ...key(edited), outboxReplay: { id: edited } } }),
@@ -651,25 +663,25 @@ describe('the replays that were', () => {
     onTestFinished(async () => {
       await documents.send(new DeleteCommand({ TableName: tableName, Key: key(edited) }))
     })
-    const listed = await inProcess({ history: true, limit: 2, json: undefined })
+    const listed = await runReplay({ history: true, limit: 2, json: undefined })
     expect(listed.code).toBe(0)
     expect(listed.out.split('\n')).toHaveLength(2)
     expect(listed.error).toBe(
       `unreadable  ${edited}: its record was edited and is no longer valid\nOnly the latest 2 are shown. Use --limit <n> to see more`,
     )
-    const all = JSON.parse((await inProcess({ history: true })).out)
+    const all = JSON.parse((await runReplay({ history: true })).out)
     expect(all).toMatchObject({ unreadable: [edited], hasMore: false })
     expect(all.replays.length).toBeGreaterThan(1)
   })
 })
 
 describe("a replay of EventBridge's archive", () => {
-  it('is started, watched to its end and written down; its events carry its name', async () => {
+  it('is started, followed to its end and recorded, and its events carry its name', async () => {
     const events = await publish('event-bridge', 2)
-    // An archive has an event within ten minutes.
+    // EventBridge takes up to ten minutes to archive an event.
     await cloud.clock.advance('11m')
     const clock: Clock = { now: cloud.clock.now, sleep: (duration) => cloud.clock.advance(`${duration}ms`) }
-    const ran = await inProcess({ from: 'event-bridge', since: events[0]?.occurredAt }, (options, terminal) =>
+    const ran = await runReplay({ from: 'event-bridge', since: events[0]?.occurredAt }, (options, terminal) =>
       replay(options, terminal, clock),
     )
     const { id, ...result } = JSON.parse(ran.out)
@@ -685,11 +697,11 @@ describe("a replay of EventBridge's archive", () => {
     expect(handled('Replaying', 'event-bridge').filter(({ isReplay }) => isReplay)).toHaveLength(2)
   })
 
-  it('is not started over by a resume after EventBridge has forgotten it', async () => {
+  it('is not restarted by --resume after EventBridge has forgotten it', async () => {
     const [event] = await publish('forgotten', 1)
     const clock: Clock = { now: cloud.clock.now, sleep: (duration) => cloud.clock.advance(`${duration}ms`) }
     const run = (options: ReplayOptions) =>
-      inProcess(options, (all, terminal) => replay(all, terminal, clock))
+      runReplay(options, (all, terminal) => replay(all, terminal, clock))
     await cloud.clock.advance('11m')
     const record = await recordOf(
       JSON.parse((await run({ from: 'event-bridge', since: event?.occurredAt })).out).id,
@@ -719,7 +731,7 @@ describe("a replay of EventBridge's archive", () => {
     )
     const clock: Clock = { now: cloud.clock.now, sleep: async () => undefined }
     const options = { from: 'event-bridge', since: event?.occurredAt } as const
-    const ran = await inProcess(options, (all, terminal) => replay(all, terminal, clock))
+    const ran = await runReplay(options, (all, terminal) => replay(all, terminal, clock))
     const [, id = ''] = /EventBridge replays it as outbox-(\S+)/.exec(ran.error) ?? []
     expect(await recordOf(id)).toMatchObject({ state: 'failed', isStarted: true })
   })

@@ -6,21 +6,21 @@ import { readRunningCloud, registerRunningCloud } from '../../lib/cli/local/runn
 
 const FILE = 'outbox-local.json'
 
-async function folder(): Promise<string> {
-  const made = await mkdtemp(join(tmpdir(), 'running-cloud-'))
-  onTestFinished(() => rm(made, { recursive: true }))
-  return made
+async function makeFolder(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'running-cloud-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  return folder
 }
 
-function cloud(endpoint: string) {
+function cloudAt(endpoint: string) {
   const credentials = { accessKeyId: 'AKIA', secretAccessKey: 'secret' }
   return { endpoint, region: 'us-east-1', clientConfig: { endpoint, region: 'us-east-1', credentials } }
 }
 
-describe('how other commands reach a local cloud', () => {
-  it('is told to its user only, while it runs', async () => {
-    const assembly = await folder()
-    const unregister = await registerRunningCloud(assembly, cloud('http://127.0.0.1:1'))
+describe('readRunningCloud', () => {
+  it('reads a file that only its owner can read, until the cloud unregisters', async () => {
+    const assembly = await makeFolder()
+    const unregister = await registerRunningCloud(assembly, cloudAt('http://127.0.0.1:1'))
     expect(await readRunningCloud(assembly)).toEqual({
       endpoint: 'http://127.0.0.1:1',
       region: 'us-east-1',
@@ -33,34 +33,34 @@ describe('how other commands reach a local cloud', () => {
     expect(await readRunningCloud(assembly)).toBeUndefined()
   })
 
-  it('is never an address beyond this machine', async () => {
-    const assembly = await folder()
-    await registerRunningCloud(assembly, cloud('http://127.0.0.1.invalid:1'))
+  it('ignores an address that is not on this machine', async () => {
+    const assembly = await makeFolder()
+    await registerRunningCloud(assembly, cloudAt('http://127.0.0.1.invalid:1'))
     expect(await readRunningCloud(assembly)).toBeUndefined()
   })
 
-  it('is that of the cloud that began last', async () => {
-    const assembly = await folder()
-    const unregister = await registerRunningCloud(assembly, cloud('http://127.0.0.1:1'))
-    await registerRunningCloud(assembly, cloud('http://127.0.0.1:2'))
+  it('returns the cloud that started last', async () => {
+    const assembly = await makeFolder()
+    const unregister = await registerRunningCloud(assembly, cloudAt('http://127.0.0.1:1'))
+    await registerRunningCloud(assembly, cloudAt('http://127.0.0.1:2'))
     await unregister()
     expect((await readRunningCloud(assembly))?.endpoint).toBe('http://127.0.0.1:2')
   })
 
   it.each<[string, unknown]>([
-    // Above what Linux and macOS give out.
+    // The process ID is higher than any that Linux or macOS assigns.
     [
-      'was killed',
+      'belongs to a killed process',
       {
-        ...cloud('http://127.0.0.1:1'),
+        ...cloudAt('http://127.0.0.1:1'),
         credentials: { accessKeyId: 'a', secretAccessKey: 'b' },
         pid: 2 ** 30,
       },
     ],
-    ['is told of by a file of somebody else', { endpoint: 1 }],
-    ['is told of by no JSON object', 'text'],
-  ])('is none where the cloud %s', async (_, content) => {
-    const assembly = await folder()
+    ['has another format', { endpoint: 1 }],
+    ['is not a JSON object', 'text'],
+  ])('returns nothing if the file %s', async (_, content) => {
+    const assembly = await makeFolder()
     await writeFile(join(assembly, FILE), JSON.stringify(content))
     expect(await readRunningCloud(assembly)).toBeUndefined()
   })

@@ -4,13 +4,13 @@ import { escapingTerminal } from '../../lib/cli/terminal.js'
 import { jsonText, printable } from '../../lib/cli/text.js'
 import { runCli } from '../support/cli/run-cli.js'
 
-it('escapes invisible characters without changing the value of JSON', () => {
+it("jsonText and printable escape invisible characters without changing the JSON's value", () => {
   const value = { text: 'a\u202eb\u2066c\u200bd\u{e0041}' }
   expect(jsonText(value)).toBe('{"text":"a\\u202eb\\u2066c\\u200bd\\udb40\\udc41"}')
   expect(JSON.parse(printable(JSON.stringify(value)))).toEqual(value)
 })
 
-it('leaves emoji and other scripts as they are', () => {
+it('printable leaves emoji and other scripts as they are', () => {
   const text = '👩\u200d💻 می\u200cخواهم שלום'
   expect(printable(text)).toBe(text)
 })
@@ -26,7 +26,7 @@ it("keeps only the colours and line breaks of a function's log", () => {
   expect(out).toHaveBeenCalledWith('\u001b[31mred\u001b[0m\n\t\\u001b[2J')
 })
 
-it('the lines for AWS tools set the Region for both versions of the AWS CLI, and warn of version 1', () => {
+it('overviewLines sets the Region for both versions of the AWS CLI, and warns about version 1', () => {
   const lines = overviewLines({
     endpoint: 'http://127.0.0.1:9',
     region: 'eu-west-1',

@@ -65,37 +65,45 @@ it.each([
   expect(() => checkDirection(from, { version, index: 0 }, isBack)).toThrow(message)
 })
 
-describe('a skip', () => {
+describe('planForward', () => {
   it.each([
-    ['of an aggregate that the consumer has never seen', unstarted('', 5), /never seen.*Check the type/],
-    ['of an aggregate that only the outbox knows', unstarted('5:row', 5), /never seen/],
+    ['for an aggregate that the consumer has never seen', unstarted('', 5), /never seen.*Check the type/],
+    ['for an aggregate that only the outbox knows', unstarted('5:row', 5), /never seen/],
     ['to a version that no event has', situation(3, '5:held', 50), /Version 5 is held.*Use --to 5/],
     ['to a version inside the gap', situation(2, '5:held', 4), /no event with version 4.*use --to 5/],
-    ['to a version that only an earlier life had', situation(3, '9:handled', 9), /no event with version 9/],
-    ['past a held event, even by force', situation(3, '5:held 7:held', 7, true), /5 is held.*Use --to 5/],
+    [
+      'to a version from before the versions restarted',
+      situation(3, '9:handled', 9),
+      /no event with version 9/,
+    ],
+    ['past a held event, even with --force', situation(3, '5:held 7:held', 7, true), /5 is held.*Use --to 5/],
     ['past a held event that is next', situation(3, '4:held 7:held', 7), /4 is held.*Wait for it/],
     ['to a dropped event', situation(2, '4:dropped 5:held', 4), /no event with version 4.*use --to 5/],
-    ['past an event that died of waiting', situation(3, '5:gaveUp 7:held', 7), /Use --to 5/],
-  ])('is refused %s', (_, given, message) => {
+    [
+      'past an event that became a dead letter while waiting',
+      situation(3, '5:gaveUp 7:held', 7),
+      /Use --to 5/,
+    ],
+  ])('refuses to move %s', (_, given, message) => {
     expect(() => planForward(given)).toThrow(message)
   })
 
   it.each([
     ['a held event of a new aggregate', unstarted('5:held', 5)],
     ['a dead letter of a new aggregate', unstarted('5:gaveUp', 5)],
-    ['an event that is still to come, by force', unstarted('', 5, true)],
+    ['an event that has not arrived yet, with --force', unstarted('', 5, true)],
   ])('continues with %s', (_, given) => {
     expect(planForward(given)).toEqual({ skipped: ['everything before version 5'], passed: [] })
   })
 
-  it('names the events that it passes', () => {
+  it('lists the events that it skips', () => {
     const { passed } = planForward(situation(3, '2:failed 3:handled 4:failed 5:row 6:held 7:held', 6))
     expect(passed.map(({ eventId }) => eventId)).toEqual(['4:failed', '5:row'])
   })
 })
 
-describe('a move back', () => {
-  it("is not misled by a copy of the earlier life's handled event", () => {
+describe('planBack', () => {
+  it('ignores a copy of an event that was handled before the versions restarted', () => {
     const given = situation(9, '9:handled 1:handled 5:handled', 2)
     const known = given.known.map((event) =>
       event.position.version === 5 ? { ...event, occurredAt: null } : event,
@@ -104,39 +112,49 @@ describe('a move back', () => {
   })
 
   it.each([
-    ['without a sign of a restart', situation(9, '8:row 9:handled', 8), /no sign.*--force/],
-    ['to a handled event, even by force', situation(9, '9:handled 1:handled 2:handled', 1, true), /--to 3$/],
+    ['without a sign that the versions restarted', situation(9, '8:row 9:handled', 8), /no sign.*--force/],
     [
-      'when the new life has caught up',
+      'to a handled event, even with --force',
+      situation(9, '9:handled 1:handled 2:handled', 1, true),
+      /--to 3$/,
+    ],
+    [
+      'when the restarted versions have caught up',
       situation(3, '1:handled 2:handled 3:handled 1:handled 3:handled', 1),
       /position is right.*--force/,
     ],
     [
-      'behind an event of the new life, even by force',
+      'before an event that ran after the restart, even with --force',
       situation(3, '1:handled 2:handled 3:handled 1:handled 3:handled', 2, true),
       /3 has already run/,
     ],
     ['into a gap', situation(9, '9:handled 1:handled', 5), /--to 2$/],
     [
-      "while the earlier life's event is held",
+      'while an event from before the restart is held',
       situation(9, '9:handled 11:held 1:handled', 2),
       /run with --to 11/,
     ],
     [
-      "while the earlier life's event is dead",
+      'while an event from before the restart is dead',
       situation(9, '5:failed 9:handled 1:handled', 2),
       /Redrive or drop/,
     ],
-  ])('is refused %s', (_, given, message) => {
+  ])('refuses to move %s', (_, given, message) => {
     expect(() => planBack(given)).toThrow(message)
   })
 
   it.each([
     ['after the newest handled event', situation(9, '9:handled 1:handled 2:handled', 3)],
-    ["with the new life's dead letter", situation(9, '9:handled 1:failed', 1)],
-    ['before a third life, by force', situation(2, '1:handled 2:handled 1:handled 2:handled', 1, true)],
-    ["although the earlier life's event was dropped", situation(9, '5:dropped 9:handled 1:handled', 2)],
-    ['before the new life has an event, by force', situation(9, '9:handled', 1, true)],
+    ['with a dead letter from after the restart', situation(9, '9:handled 1:failed', 1)],
+    [
+      'before a second restart, with --force',
+      situation(2, '1:handled 2:handled 1:handled 2:handled', 1, true),
+    ],
+    [
+      'although an event from before the restart was dropped',
+      situation(9, '5:dropped 9:handled 1:handled', 2),
+    ],
+    ['before the restarted versions have an event, with --force', situation(9, '9:handled', 1, true)],
   ])('continues %s', (_, given) => {
     expect(planBack(given)).toEqual({ skipped: [], passed: [] })
   })

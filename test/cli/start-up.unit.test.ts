@@ -28,7 +28,7 @@ function loadedWith(...entries: string[]): { files: string[]; packages: string[]
   return { files: [...files], packages: [...packages].sort() }
 }
 
-it('loads only what parses arguments for --version and --help', () => {
+it('loads only the argument parser for --version and --help', () => {
   const { files, packages } = loadedWith('bin/outbox.ts')
   expect(packages).toEqual(['commander'])
   expect(files.length, files.join('\n')).toBeLessThanOrEqual(40)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { run } from '../../lib/cli/run.js'
 
-describe('outbox', () => {
+describe('the command line', () => {
   it.each([
     [['local', '--asembly', 'x'], 2, "unknown option '--asembly'"],
     [['local', '--stack'], 2, "option '--stack <name...>' argument missing"],

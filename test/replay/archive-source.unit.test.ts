@@ -11,7 +11,7 @@ const HOUR_10 = 'Shop/Outbox/date=2026-11-30/hour=10/'
 const sourceOf = ({ client }: StoredArchive, range: TimeRange = {}): ArchiveSource =>
   new ArchiveSource({ client, bucket: 'archive', outboxName: 'Shop/Outbox', ...range })
 
-/** Events by their ids, the others by their kind. */
+/** Returns the ID of each event, and the kind of every other item. */
 async function read(source: ArchiveSource, after?: string): Promise<string[]> {
   const items: string[] = []
   for await (const item of source.read(after))
@@ -19,8 +19,8 @@ async function read(source: ArchiveSource, after?: string): Promise<string[]> {
   return items
 }
 
-describe('an archive', () => {
-  it('is read hour by hour, object by object, line by line', async () => {
+describe('ArchiveSource', () => {
+  it('reads hour by hour, object by object and line by line', async () => {
     const archive = storedArchive({
       [`${HOUR_10}1.ndjson.gz`]: packed(archived('d')),
       [`${HOUR_9}2.ndjson.gz`]: packed(archived('c')),
@@ -31,7 +31,7 @@ describe('an archive', () => {
     expect(await read(sourceOf(archive))).toEqual(['b', 'a', 'c', 'd'])
   })
 
-  it('is read only as far as the range goes', async () => {
+  it('reads only the hours in the range', async () => {
     const archive = storedArchive({
       'Shop/Outbox/date=2026-11-29/hour=23/1.ndjson.gz': packed(archived('before')),
       [`${HOUR_9}1.ndjson.gz`]: packed(archived('a')),
@@ -44,7 +44,7 @@ describe('an archive', () => {
     expect(archive.lists[0]).toBe(HOUR_9)
   })
 
-  it('gives an event that two objects of an hour have once', async () => {
+  it('yields an event once if two objects of an hour contain it', async () => {
     const archive = storedArchive({
       [`${HOUR_9}1.ndjson.gz`]: packed(archived('a'), archived('b')),
       [`${HOUR_9}2.ndjson.gz`]: packed(archived('b'), archived('c'), archived('a')),
@@ -52,7 +52,7 @@ describe('an archive', () => {
     expect(await read(sourceOf(archive))).toEqual(['a', 'b', 'duplicate', 'c', 'duplicate'])
   })
 
-  it('goes on behind each position as if it had not stopped, and knows what came twice', async () => {
+  it('resumes after any position, and still recognises duplicates', async () => {
     const objects = {
       [`${HOUR_9}1.ndjson.gz`]: packed(archived('a'), archived('b')),
       [`${HOUR_9}2.ndjson.gz`]: packed(archived('c'), archived('a')),
@@ -66,7 +66,7 @@ describe('an archive', () => {
       expect(await read(sourceOf(storedArchive(objects)), position)).toEqual(all.slice(index + 1))
   })
 
-  it('does not read again what was done in earlier hours', async () => {
+  it('does not read earlier hours again when it resumes', async () => {
     const archive = storedArchive({
       [`${HOUR_9}1.ndjson.gz`]: packed(archived('a')),
       [`${HOUR_10}1.ndjson.gz`]: packed(archived('b'), archived('c')),
@@ -75,7 +75,7 @@ describe('an archive', () => {
     expect(archive.reads).toEqual([`${HOUR_10}1.ndjson.gz`])
   })
 
-  it('keeps the bytes of the detail, with what ends a line elsewhere', async () => {
+  it("keeps the detail's bytes, including Unicode line separators", async () => {
     const detail = '{"metadata":{},  "data":{"text":"a\u2028b\u0085Ærø 😀\\u00e9\\n","n":1.0}}'
     const archive = storedArchive({
       [`${HOUR_9}1.ndjson.gz`]: packed(archived('a', { detail }), archived('b')),
@@ -87,7 +87,7 @@ describe('an archive', () => {
     expect(details).toHaveLength(2)
   })
 
-  it('names a line that is no event by its object and number, and says nothing of what stands there', async () => {
+  it('reports an invalid line by object and line number, without quoting it', async () => {
     const line = (change: object): string => JSON.stringify({ ...archived('secret'), ...change })
     const archive = storedArchive({
       [`${HOUR_9}1.ndjson.gz`]: packed(
@@ -114,8 +114,8 @@ describe('an archive', () => {
     expect(items.at(-1)).toMatchObject({ kind: 'event', event: { eventId: 'b' } })
   })
 
-  it('says from where on an object is damaged, and goes on with the next one', async () => {
-    // Random, so that it is longer than what zlib unpacks at once.
+  it('reports a damaged object, and continues with the next one', async () => {
+    // The text is longer than the chunk that zlib unpacks in one step.
     const long = Buffer.from(Array.from({ length: 60_000 }, (_, index) => (index * 7919) % 251)).toString(
       'base64',
     )

@@ -15,7 +15,7 @@ const replayId = '01a22e27-a471-73ce-8a3b-03d025c6e7b7'
 const EVENT = archived('a', { aggregateId: 'Ærø 1' })
 const GROUP = safeId('Order#Ærø 1')
 
-it("sends a replay with its own deduplication ID, in its aggregate's group and order", async () => {
+it("customBusTarget gives a replay a separate deduplication ID, and keeps the aggregate's group and order", async () => {
   const api = new CustomBusApi({ region: 'eu-west-1' })
   const target = customBusTarget({ api, eventBusArn, outboxName: 'shop', replayId })
   const stub = mockClient(api.client)
@@ -30,7 +30,7 @@ it("sends a replay with its own deduplication ID, in its aggregate's group and o
 it.each([
   ['a', []],
   [`a~${replayId}`, [REPLAY_MARK]],
-])('recovers %s as the subscriber would have delivered it', async (id, resources) => {
+])('queueTarget recovers %s as the subscriber would have delivered it', async (id, resources) => {
   const client = new SQSClient({ region: 'eu-west-1' })
   const stub = mockClient(client)
   stub.resolves({})
@@ -47,7 +47,10 @@ it.each([
   ['rows', BUS, `${BUS}-other`, BUS],
   ['rows', eventBusArn, undefined, eventBusArn],
   ['event-bridge', BUS, eventBusArn, BUS],
-] as const)('resumes a replay where the consumers listen (%#)', (from, planned, current, expected) => {
-  const plan = { from, filters: {}, skipMalformed: false, eventBusArn: planned }
-  expect(onCurrentBus(plan, { eventBusArn: current })).toEqual({ ...plan, eventBusArn: expected })
-})
+] as const)(
+  'onCurrentBus resumes a replay on the bus where the consumers listen (case %#)',
+  (from, planned, current, expected) => {
+    const plan = { from, filters: {}, skipMalformed: false, eventBusArn: planned }
+    expect(onCurrentBus(plan, { eventBusArn: current })).toEqual({ ...plan, eventBusArn: expected })
+  },
+)

@@ -36,7 +36,7 @@ const RECORD: ReplayRecord = {
   failedEvents: [],
 }
 
-/** EventBridge with these archives of the bus. */
+/** Mocks EventBridge with these archives for the bus. */
 function setUpEventBridge(...archives: readonly string[]) {
   const client = new EventBridgeClient({ region: 'eu-west-1' })
   const stub = mockClient(client)
@@ -51,7 +51,7 @@ function setUpEventBridge(...archives: readonly string[]) {
   return { client, stub }
 }
 
-function world(isInterrupted = false, change: Partial<ReplayRecord> = {}) {
+function setUp(isInterrupted = false, change: Partial<ReplayRecord> = {}) {
   const { client, stub } = setUpEventBridge('all')
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'eu-west-1' }))
   const table = mockClient(documents)
@@ -76,9 +76,9 @@ function world(isInterrupted = false, change: Partial<ReplayRecord> = {}) {
   return { run, stub, clock, written }
 }
 
-describe("a replay of EventBridge's", () => {
-  it('is started with the range and the bus, and watched until it has ended', async () => {
-    const { run, stub, clock } = world()
+describe("a replay of EventBridge's archive", () => {
+  it('is started with the range and the bus, and polled until it ends', async () => {
+    const { run, stub, clock } = setUp()
     stub
       .on(DescribeReplayCommand)
       .rejectsOnce(awsError('ResourceNotFoundException', 400))
@@ -106,7 +106,7 @@ describe("a replay of EventBridge's", () => {
   })
 
   it('counts as started if the SDK repeated the request after a lost response', async () => {
-    const { run, stub } = world()
+    const { run, stub } = setUp()
     stub
       .on(DescribeReplayCommand)
       .rejectsOnce(awsError('ResourceNotFoundException', 400))
@@ -115,8 +115,8 @@ describe("a replay of EventBridge's", () => {
     expect(await run()).toMatchObject({ state: 'done', isStarted: true })
   })
 
-  it('is watched again, not started again, and left to itself by ctrl-C', async () => {
-    const { run, stub } = world(true)
+  it('is not started again on resume, and keeps running after Ctrl-C', async () => {
+    const { run, stub } = setUp(true)
     stub.on(DescribeReplayCommand).resolves({ State: 'RUNNING' })
     expect(await run()).toMatchObject({
       state: 'interrupted',
@@ -128,27 +128,24 @@ describe("a replay of EventBridge's", () => {
 
   it.each<[string, Partial<ReplayRecord>, string]>([
     [
-      'came far',
+      'made progress',
       { progress: { ...NO_PROGRESS, reached: '2026-03-01T10:30:00.000Z' } },
       'It reached at least 2026-03-01T10:30:00.000Z',
     ],
-    ['was started', { isStarted: true }, 'It reached an unknown point'],
-  ])(
-    'that %s and that EventBridge has forgotten is not started over the whole range again',
-    async (_, change, told) => {
-      const { run, stub, written } = world(false, change)
-      stub.on(DescribeReplayCommand).rejects(awsError('ResourceNotFoundException', 400))
-      stub.on(StartReplayCommand).resolves({})
-      await expect(run()).rejects.toThrow(
-        `EventBridge has forgotten outbox-r1, because it keeps replays for only 90 days. ${told}`,
-      )
-      expect(stub.commandCalls(StartReplayCommand)).toHaveLength(0)
-      expect(written()).toEqual([expect.objectContaining({ state: 'failed' })])
-    },
-  )
+    ['was only started', { isStarted: true }, 'It reached an unknown point'],
+  ])('is not restarted if it %s and EventBridge has forgotten it', async (_, change, reached) => {
+    const { run, stub, written } = setUp(false, change)
+    stub.on(DescribeReplayCommand).rejects(awsError('ResourceNotFoundException', 400))
+    stub.on(StartReplayCommand).resolves({})
+    await expect(run()).rejects.toThrow(
+      `EventBridge has forgotten outbox-r1, because it keeps replays for only 90 days. ${reached}`,
+    )
+    expect(stub.commandCalls(StartReplayCommand)).toHaveLength(0)
+    expect(written()).toEqual([expect.objectContaining({ state: 'failed' })])
+  })
 
-  it('tells why EventBridge ended it', async () => {
-    const { run, stub } = world()
+  it('reports why EventBridge ended it', async () => {
+    const { run, stub } = setUp()
     stub.on(DescribeReplayCommand).resolves({ State: 'FAILED', StateReason: 'Internal error' })
     expect(await run()).toMatchObject({
       state: 'failed',
@@ -157,8 +154,8 @@ describe("a replay of EventBridge's", () => {
   })
 })
 
-describe("EventBridge's archive of a bus", () => {
-  it('is the only one, or the one that is named', async () => {
+describe('eventBridgeArchive', () => {
+  it('returns the only archive, or the named one', async () => {
     expect(await eventBridgeArchive(setUpEventBridge('all').client, BUS)).toEqual({
       name: 'all',
       arn: ARCHIVE,
@@ -174,7 +171,7 @@ describe("EventBridge's archive of a bus", () => {
     [[], undefined, 'EventBridge keeps no archive of'],
     [['all', 'some'], undefined, 'has several archives: choose one of all, some with --archive'],
     [['all', 'some'], 'none', 'has no archive none: it has all, some'],
-  ])('of %j, named %s, is told', async (archives, name, message) => {
+  ])('fails for the archives %j and the name %s', async (archives, name, message) => {
     await expect(eventBridgeArchive(setUpEventBridge(...archives).client, BUS, name)).rejects.toThrow(message)
   })
 })

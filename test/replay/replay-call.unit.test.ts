@@ -52,8 +52,8 @@ async function send(
 
 const kinds = ({ outcomes }: Sent): string[] => outcomes.map(({ kind }) => kind)
 
-describe('a call', () => {
-  it('is sent once when all is accepted', async () => {
+describe('replayCall', () => {
+  it('makes one call when every event is accepted', async () => {
     const sent = await send({})
     expect(kinds(sent)).toEqual(['sent', 'sent', 'sent'])
     expect(sent.target.calls).toEqual([['a', 'b', 'c']])
@@ -62,8 +62,8 @@ describe('a call', () => {
 
   it.each([
     ['throttled', THROTTLED],
-    ['failed inside', INTERNAL],
-  ])('sends only the entry again that was %s, with a growing pause', async (_, result) => {
+    ['failing with an internal error', INTERNAL],
+  ])('retries only the entry that is %s, with backoff', async (_, result) => {
     const sent = await send({
       answer: (events, tries) =>
         each(({ eventId }) => (eventId === 'b' && tries < 3 ? result : ACCEPTED))(events),
@@ -80,14 +80,14 @@ describe('a call', () => {
 
   it.each([
     ['throttled', THROTTLED],
-    ['failed inside', INTERNAL],
+    ['failing with an internal error', INTERNAL],
     [
       'throttled by its group',
       { kind: 'aggregate-throttled', error: { code: 'GROUP_LIMIT', message: 'Rate exceeded.' } } as const,
     ],
-    ['refused by a service that is not there', refused('ServiceUnavailable')],
-    ['refused by a key that is throttled', refused('KmsThrottled')],
-  ])('waits out ten seconds in which all is %s', async (_, result) => {
+    ['refused by an unavailable service', refused('ServiceUnavailable')],
+    ['refused by a throttled KMS key', refused('KmsThrottled')],
+  ])('waits out ten seconds in which every entry is %s', async (_, result) => {
     const clock = new FakeClock()
     const answer = each(() => (clock.now() < START + 10_000 ? result : ACCEPTED))
     const sent = await send({ answer }, {}, clock)
@@ -95,7 +95,7 @@ describe('a call', () => {
     expect(sent.waits).toEqual([result.error.code])
   })
 
-  it('waits for minutes for an entry that always fails while the target is well, and does not give it up', async () => {
+  it('retries a failing entry for three minutes while the target is healthy, then stops without skipping it', async () => {
     const sent = await send(ALWAYS_INTERNAL)
     expect(sent.outcomes[1]).toEqual({
       kind: 'stopped',
@@ -106,15 +106,15 @@ describe('a call', () => {
     const waited = sent.clock.now() - START
     expect(waited).toBeGreaterThanOrEqual(3 * MINUTE)
     expect(waited).toBeLessThan(4 * MINUTE)
-    // Whoever interrupts it, and whoever looks at the record, waits no longer than for one of them.
+    // Short sleeps keep Ctrl-C responsive and the replay's record up to date.
     expect(Math.max(...sent.clock.sleeps)).toBeLessThanOrEqual(5_000)
   })
 
-  it('passes over it as told, unless the target is ill as well', async () => {
-    const well = await send(ALWAYS_INTERNAL, { skipFailing: true })
-    expect(well.outcomes[1]).toEqual({ kind: 'failed', error: INTERNAL.error })
-    const ill = await send({ ...ALWAYS_INTERNAL, healthCheck: () => OUTAGE }, { skipFailing: true })
-    expect(ill.outcomes[1]).toEqual({ kind: 'stopped', error: OUTAGE })
+  it('skips a failing entry with --skip-failing, unless the health check fails too', async () => {
+    const healthy = await send(ALWAYS_INTERNAL, { skipFailing: true })
+    expect(healthy.outcomes[1]).toEqual({ kind: 'failed', error: INTERNAL.error })
+    const unhealthy = await send({ ...ALWAYS_INTERNAL, healthCheck: () => OUTAGE }, { skipFailing: true })
+    expect(unhealthy.outcomes[1]).toEqual({ kind: 'stopped', error: OUTAGE })
   })
 
   it.each([
@@ -128,28 +128,28 @@ describe('a call', () => {
     ])
   })
 
-  it('does not wait for what only a person can repair', async () => {
+  it('stops quickly if the bus does not exist', async () => {
     const GONE = { code: 'ResourceNotFoundException', message: 'Event bus shop does not exist.' }
     const sent = await send({ answer: () => ({ kind: 'unavailable', error: GONE }), healthCheck: () => GONE })
     expect(sent.outcomes).toEqual(EVENTS.map(() => ({ kind: 'stopped', error: GONE })))
     expect(sent.clock.now() - START).toBeLessThan(10_000)
   })
 
-  it('is not waited for any more when it is interrupted', async () => {
+  it('stops waiting when interrupted', async () => {
     const clock = new FakeClock()
     const sent = await send(ALWAYS_INTERNAL, { isInterrupted: () => clock.now() >= START + MINUTE }, clock)
     expect(kinds(sent)).toEqual(['sent', 'unsent', 'sent'])
     expect(clock.now() - START).toBeLessThan(MINUTE + 5_000)
-    const atOnce = await send(ALWAYS_INTERNAL, { isInterrupted: () => true })
-    expect(atOnce.clock.sleeps).toEqual([])
+    const immediately = await send(ALWAYS_INTERNAL, { isInterrupted: () => true })
+    expect(immediately.clock.sleeps).toEqual([])
   })
 
-  it('gives nothing up while the target is out of order', async () => {
+  it('skips no event during an outage', async () => {
     const sent = await send({ answer: () => UNAVAILABLE, healthCheck: () => OUTAGE })
     expect(sent.outcomes).toEqual(EVENTS.map(() => ({ kind: 'stopped', error: OUTAGE })))
   })
 
-  it('does not blame what failed when the outage began in between', async () => {
+  it('does not blame the failed entries when an outage starts in the middle of a call', async () => {
     const sent = await send({
       answer: each(({ eventId }) => (eventId === 'a' ? ACCEPTED : INTERNAL)),
       healthCheck: () => OUTAGE,
@@ -160,7 +160,7 @@ describe('a call', () => {
   it.each([
     ['malformed', MALFORMED],
     ['refused', REFUSED],
-  ])('an entry that is %s fails by itself, and is not sent again', async (_, result) => {
+  ])('fails only the entry that is %s, and does not retry it', async (_, result) => {
     const sent = await send({ answer: each(({ eventId }) => (eventId === 'c' ? result : ACCEPTED)) })
     expect(sent.outcomes).toEqual([
       { kind: 'sent' },
@@ -183,7 +183,7 @@ describe('a call', () => {
   it.each([
     ['an entry', NOT_B],
     ['the call', CALL_WITHOUT_B],
-  ])('a missing permission for %s stops the replay at the event that is denied', async (_, script) => {
+  ])('stops at the denied event when %s is denied', async (_, script) => {
     const sent = await send(script)
     expect(kinds(sent)).toEqual(['sent', 'stopped', 'sent'])
     expect(sent.outcomes[1]).toEqual({ kind: 'stopped', error: DENIED, skipFlag: '--skip-denied' })
@@ -191,14 +191,14 @@ describe('a call', () => {
   })
 
   it.each([
-    ['entry by entry', NOT_B],
-    ['for the call that it is in', CALL_WITHOUT_B],
-  ])('passes over what is denied %s, as told', async (_, script) => {
+    ['as an entry', NOT_B],
+    ['with its whole call', CALL_WITHOUT_B],
+  ])('with --skip-denied, skips an event that is denied %s', async (_, script) => {
     const sent = await send(script, { skipDenied: true })
     expect(sent.outcomes).toEqual([{ kind: 'sent' }, { kind: 'denied', error: DENIED }, { kind: 'sent' }])
   })
 
-  it('does not pass over it when nothing is admitted, or nothing can be told apart', async () => {
+  it('ignores --skip-denied if everything is denied, or the target cannot deny single events', async () => {
     const all: TargetScript = { answer: () => ({ kind: 'denied', error: DENIED }), healthCheck: () => DENIED }
     expect(kinds(await send(all, { skipDenied: true }))).toEqual(['stopped', 'stopped', 'stopped'])
     const queue = await send({ ...CALL_WITHOUT_B, mayDenyOne: false }, { skipDenied: true })
@@ -208,7 +208,7 @@ describe('a call', () => {
   it.each([
     ['call', (code: string) => ({ kind: 'refused', error: { code, message: 'No' } }) as const],
     ['entry', (code: string) => each(() => refused(code))(EVENTS)],
-  ])("whose %s is refused for the sake of a key is nobody's fault", async (_, answer) => {
+  ])('stops immediately, without blaming an event, if a KMS error refuses the %s', async (_, answer) => {
     for (const code of ['KmsAccessDenied', 'KmsDisabled', 'KMS.DisabledException', 'KmsInvalidState']) {
       const sent = await send({ answer: () => answer(code) }, { skipDenied: true })
       expect(sent.outcomes).toEqual(EVENTS.map(() => ({ kind: 'stopped', error: { code, message: 'No' } })))
@@ -219,7 +219,7 @@ describe('a call', () => {
   it.each([
     ['refused', CALL_REFUSED],
     ['too large', TOO_LARGE],
-  ])('that is %s is sent event by event, and who is at fault fails', async (_, result) => {
+  ])('splits a call that is %s, and fails only the event that caused it', async (_, result) => {
     const sent = await send({
       answer: (events) =>
         events.some(({ eventId }) => eventId === 'b') ? result : each(() => ACCEPTED)(events),
@@ -228,7 +228,7 @@ describe('a call', () => {
     expect(sent.target.calls).toEqual([['a', 'b', 'c'], ['a'], ['b'], ['c']])
   })
 
-  it('that never comes through for one of its entries is sent event by event', async () => {
+  it('splits a call that keeps failing because of one entry', async () => {
     const sent = await send({
       answer: (events) =>
         events.some(({ eventId }) => eventId === 'b') ? UNAVAILABLE : each(() => ACCEPTED)(events),
@@ -250,9 +250,9 @@ describe('a call', () => {
     expect(sent.target.accepted).toEqual(['b', 'c'])
   })
 
-  it('takes an answer without an entry for no success', async () => {
+  it('retries an event that is missing from the response', async () => {
     const sent = await send({ answer: () => ({ kind: 'answered', entries: [ACCEPTED, ACCEPTED] }) })
-    // The third is sent until an answer has it: here its own answer has two.
+    // The first response has no entry for `c`, so `c` is sent again.
     expect(kinds(sent)).toEqual(['sent', 'sent', 'sent'])
     expect(sent.target.calls).toEqual([['a', 'b', 'c'], ['c']])
   })

@@ -28,14 +28,14 @@ const record = (id: string, change: Partial<ReplayRecord> = {}): ReplayRecord =>
   ...change,
 })
 
-describe.each(Object.entries(LAYOUTS))('in a table with %s, the record of a replay', (_, layout) => {
-  const start = async () => {
+describe.each(Object.entries(LAYOUTS))('ReplayRecords in a table with %s', (_, layout) => {
+  const setUp = async () => {
     const table = await engine.table(layout)
     return { table, records: new ReplayRecords({ ...table, outboxName: 'shop' }) }
   }
 
-  it('comes back as it was written, last', async () => {
-    const { records } = await start()
+  it('returns the record as it was last written', async () => {
+    const { records } = await setUp()
     await records.create(record('r1'))
     const later = record('r1', {
       state: 'interrupted',
@@ -46,8 +46,8 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s, the record of a repl
     expect(await records.get('r2')).toBeUndefined()
   })
 
-  it('is of whoever took it last', async () => {
-    const { records } = await start()
+  it('lets only the run that last took over a record update it', async () => {
+    const { records } = await setUp()
     const first = record('r1')
     await records.create(first)
     const second = record('r1', { run: 'second' })
@@ -58,8 +58,8 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s, the record of a repl
     expect((await records.get('r1'))?.run).toBe('second')
   })
 
-  it('is created, and taken, once even if the answer gets lost', async () => {
-    const { records, table } = await start()
+  it('creates and takes over a record even if the response is lost', async () => {
+    const { records, table } = await setUp()
     table.loseNextAnswer()
     await records.create(record('r1'))
     table.loseNextAnswer()
@@ -67,14 +67,14 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s, the record of a repl
     expect((await records.get('r1'))?.run).toBe('second')
   })
 
-  it("does not come into being by a run's update when somebody deleted it", async () => {
-    const { records, table } = await start()
+  it('does not recreate a deleted record on update', async () => {
+    const { records, table } = await setUp()
     await expect(records.update(record('r1'))).rejects.toThrow('resumed elsewhere')
     expect((await table.client.send(new ScanCommand({ TableName: table.tableName }))).Count).toBe(0)
   })
 
-  it('has one attribute beside its key, which is no outbox row', async () => {
-    const { records, table } = await start()
+  it("stores a record in one attribute, under a key that is not an outbox row's", async () => {
+    const { records, table } = await setUp()
     await records.create(record('r1'))
     const { Items = [] } = await table.client.send(new ScanCommand({ TableName: table.tableName }))
     const [item = {}] = Items
@@ -84,8 +84,8 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s, the record of a repl
   })
 })
 
-describe('the history', () => {
-  it('is the replays of this outbox, the latest first', async () => {
+describe('ReplayRecords.latest', () => {
+  it("returns this outbox's replays, newest first", async () => {
     const table = await engine.table()
     const records = new ReplayRecords({ ...table, outboxName: 'shop' })
     for (const id of ['r1', 'r3', 'r2']) await records.create(record(id))
@@ -99,7 +99,7 @@ describe('the history', () => {
     expect(await latest(2)).toEqual({ ids: ['r3', 'r2'], hasMore: true })
   })
 
-  it('is read beyond one page', async () => {
+  it('reads more than one page', async () => {
     const table = await engine.table()
     const records = new ReplayRecords({ ...table, outboxName: 'shop' })
     const failedEvents = Array.from({ length: 100 }, (_, index) => ({
@@ -117,13 +117,13 @@ describe('the history', () => {
   })
 
   it.each([
-    ['no record at all', 'nonsense'],
-    ['a list of types that is none', { plan: { ...record('x').plan, filters: { eventTypes: 'x' } } }],
+    ['a string instead of a record', 'nonsense'],
+    ['invalid event types', { plan: { ...record('x').plan, filters: { eventTypes: 'x' } } }],
     ['a consumer without a stack', { plan: { ...record('x').plan, consumer: { name: 'Shipping' } } }],
-    ['counts that are none', { progress: { ...NO_PROGRESS, failed: '7' } }],
-    ['failed events that are none', { failedEvents: ['e1'] }],
-    ['a state that there is not', { state: 'paused' }],
-  ])('names the item that somebody edited into %s, and has the others', async (_, edited) => {
+    ['invalid counts', { progress: { ...NO_PROGRESS, failed: '7' } }],
+    ['invalid failed events', { failedEvents: ['e1'] }],
+    ['an unknown state', { state: 'paused' }],
+  ])('reports an item with %s as unreadable, and returns the others', async (_, edited) => {
     const table = await engine.table()
     const records = new ReplayRecords({ ...table, outboxName: 'shop' })
     for (const id of ['r1', 'r3']) await records.create(record(id))
@@ -140,7 +140,7 @@ describe('the history', () => {
     await expect(records.get('r2')).rejects.toThrow('The record of replay r2 was edited')
   })
 
-  it('cannot be asked for without a sort key', async () => {
+  it('fails for a table without a sort key', async () => {
     const table = await engine.table(LAYOUTS['no sort key'])
     const records = new ReplayRecords({ ...table, outboxName: 'shop' })
     await expect(records.latest(10)).rejects.toThrow(

@@ -27,7 +27,7 @@ import {
 import { FakeClock } from '../support/fake-clock.js'
 import { each, ScriptedTarget, type TargetScript } from './scripted-target.js'
 
-/** Its position is its place in the list. */
+/** A source whose positions are the items' numbers, starting at 1. */
 class ListedSource implements ReplaySource {
   readonly #items: readonly SourceItem[]
   constructor(items: readonly SourceItem[]) {
@@ -44,17 +44,17 @@ const itemsOf = (...events: readonly ArchivedEvent[]): SourceItem[] =>
 const numbered = (count: number): ArchivedEvent[] =>
   Array.from({ length: count }, (_, index) => archived(`e${index + 1}`))
 
-interface World {
+interface Setup {
   readonly run: (progress?: ReplayProgress) => Promise<ReplayEnd>
   readonly target: ScriptedTarget
   readonly clock: FakeClock
-  readonly notes: ReplayProgress[]
+  readonly checkpoints: ReplayProgress[]
   readonly failed: FailedEvent[]
   readonly denied: string[]
   readonly malformed: string[]
 }
 
-function world(
+function setUp(
   items: readonly SourceItem[],
   {
     script = {},
@@ -73,13 +73,13 @@ function world(
     readonly skipDenied?: boolean
     readonly skipFailing?: boolean
     readonly counted?: RowCounts
-    /** Calls. */
+    /** The number of calls after which the run is interrupted. */
     readonly interruptedAfter?: number
   } = {},
-): World {
+): Setup {
   const target = new ScriptedTarget(script)
   const clock = new FakeClock()
-  const notes: ReplayProgress[] = []
+  const checkpoints: ReplayProgress[] = []
   const failed: FailedEvent[] = []
   const denied: string[] = []
   const malformed: string[] = []
@@ -97,13 +97,13 @@ function world(
       counted,
       progress,
       isInterrupted: () => target.calls.length >= interruptedAfter,
-      checkpoint: async (noted) => void notes.push(noted),
+      checkpoint: async (saved) => void checkpoints.push(saved),
       onFailed: (event) => failed.push(event),
       onDenied: ({ eventId }) => denied.push(eventId),
       onWait: () => undefined,
       onMalformed: ({ place }) => malformed.push(place),
     }).run()
-  return { run, target, clock, notes, failed, denied, malformed }
+  return { run, target, clock, checkpoints, failed, denied, malformed }
 }
 
 const STRICT = { skipMalformed: false, skipDenied: false, skipFailing: false }
@@ -123,23 +123,23 @@ const MALFORMED_LINE: SourceItem = {
 
 const LAST: SourceItem = { kind: 'event', event: archived('d'), position: '4' }
 
-describe('a replay', () => {
-  it('sends what is chosen, in order, in as few calls as there must be', async () => {
-    const { run, target } = world(itemsOf(...numbered(25)))
+describe('ReplayRun', () => {
+  it('sends the events in order, in as few calls as possible', async () => {
+    const { run, target } = setUp(itemsOf(...numbered(25)))
     const end = await run()
     expect(end).toMatchObject({ kind: 'done', progress: { sent: 25, failed: 0, position: '25' } })
     expect(target.calls.map(({ length }) => length)).toEqual([10, 10, 5])
     expect(target.accepted).toEqual(numbered(25).map(({ eventId }) => eventId))
   })
 
-  it('begins a new call where the bytes, or the target, would not have another event', async () => {
+  it('starts a new call when the next event exceeds the size limit or may not join it', async () => {
     const large = numbered(4).map((event) => ({ ...event, detail: `{"x":"${'y'.repeat(400)}"}` }))
-    expect(await callsOf(world(itemsOf(...large), { script: { maxBytes: 1_000 } }))).toEqual([2, 2])
-    const alone = world(itemsOf(...numbered(3)), { script: { mayJoin: () => false } })
-    expect(await callsOf(alone)).toEqual([1, 1, 1])
+    expect(await callSizes(setUp(itemsOf(...large), { script: { maxBytes: 1_000 } }))).toEqual([2, 2])
+    const alone = setUp(itemsOf(...numbered(3)), { script: { mayJoin: () => false } })
+    expect(await callSizes(alone)).toEqual([1, 1, 1])
   })
 
-  it('leaves out what is not chosen, and counts what is no event to send', async () => {
+  it('filters events, and counts duplicates and unpublished rows', async () => {
     const items: SourceItem[] = [
       ...itemsOf(archived('a'), archived('b', { eventType: 'OrderPlaced' })),
       { kind: 'duplicate', position: '3' },
@@ -147,24 +147,24 @@ describe('a replay', () => {
       { kind: 'event', event: archived('c'), position: '5' },
       { kind: 'event', event: archived('d', { eventType: 'OrderPlaced' }), position: '6' },
     ]
-    const { run, target } = world(items, { filters: { eventTypes: ['OrderPaid'] } })
+    const { run, target } = setUp(items, { filters: { eventTypes: ['OrderPaid'] } })
     const { progress } = await run()
     expect(target.accepted).toEqual(['a', 'c'])
     expect(progress).toMatchObject({ sent: 2, duplicates: 1, unpublished: 1, position: '6' })
   })
 
-  it('keeps its pace by the clock', async () => {
-    const { run, target, clock } = world(itemsOf(...numbered(30)), { rate: 5 })
+  it('keeps to the rate', async () => {
+    const { run, target, clock } = setUp(itemsOf(...numbered(30)), { rate: 5 })
     const began = clock.now()
     await run()
     expect(target.calls.every(({ length }) => length <= 5)).toBe(true)
-    // The first five at once, then five a second.
+    // The first five are sent immediately, then five per second.
     expect(clock.now() - began).toBe(5_000)
   })
 
-  it('tells what failed for good, and goes on', async () => {
+  it('reports a permanent failure, and continues', async () => {
     const script = { answer: each(({ eventId }) => (eventId === 'e2' ? MALFORMED : ACCEPTED)) }
-    const { run, failed } = world(itemsOf(...numbered(3)), { script })
+    const { run, failed } = setUp(itemsOf(...numbered(3)), { script })
     expect(await run()).toMatchObject({ kind: 'done', progress: { sent: 2, failed: 1 } })
     expect(failed).toEqual([
       {
@@ -176,29 +176,29 @@ describe('a replay', () => {
     ])
   })
 
-  it('stops in an outage before the first event that was not taken, and a resumed run sends the rest', async () => {
+  it('stops before the first unaccepted event in an outage, and a resumed run sends the rest', async () => {
     const items = itemsOf(...numbered(30))
-    const ill = world(items, {
+    const duringOutage = setUp(items, {
       script: {
         answer: (events) =>
           events.some(({ eventId }) => eventId === 'e15') ? UNAVAILABLE : each(() => ACCEPTED)(events),
         healthCheck: () => ({ code: 'InternalException', message: 'Service Unavailable' }),
       },
     })
-    const end = await ill.run()
+    const end = await duringOutage.run()
     expect(end).toMatchObject({ kind: 'stopped', progress: { sent: 10, position: '10' } })
     expect(end.kind === 'stopped' && end.reason).toBe(
       'Stopped before event e11: InternalException: Service Unavailable',
     )
-    expect(ill.notes.at(-1)).toEqual(end.progress)
-    const well = world(items)
-    expect(await well.run(end.progress)).toMatchObject({ kind: 'done', progress: { sent: 30 } })
-    expect(ill.target.accepted.concat(well.target.accepted)).toEqual(
+    expect(duringOutage.checkpoints.at(-1)).toEqual(end.progress)
+    const afterOutage = setUp(items)
+    expect(await afterOutage.run(end.progress)).toMatchObject({ kind: 'done', progress: { sent: 30 } })
+    expect(duringOutage.target.accepted.concat(afterOutage.target.accepted)).toEqual(
       numbered(30).map(({ eventId }) => eventId),
     )
   })
 
-  it('that stops at an event whose call was taken otherwise sends nothing of it again', async () => {
+  it('does not resend events that were accepted in the same call as the one that stopped it', async () => {
     const items = itemsOf(...numbered(30))
     const answer = each(({ eventId }) =>
       ['e3', 'e7'].includes(eventId) ? { kind: 'denied', error: DENIED } : ACCEPTED,
@@ -206,7 +206,7 @@ describe('a replay', () => {
     const accepted: string[] = []
     let progress: ReplayProgress | undefined
     for (let run = 0; run < 3; run += 1) {
-      const stopped = world(items, { script: { answer } })
+      const stopped = setUp(items, { script: { answer } })
       const end = await stopped.run(progress)
       expect(end.kind === 'stopped' && end.reason).toBe(
         `Stopped before event e3: AccessDeniedException: No. Use --skip-denied to skip such events`,
@@ -216,37 +216,37 @@ describe('a replay', () => {
       accepted.push(...stopped.target.accepted)
       progress = end.progress
     }
-    const passing = world(items, { script: { answer }, skipDenied: true })
-    const end = await passing.run(progress)
+    const skipping = setUp(items, { script: { answer }, skipDenied: true })
+    const end = await skipping.run(progress)
     expect(end).toMatchObject({ kind: 'done', progress: { sent: 28, denied: 2, failed: 0, position: '30' } })
     expect(end.progress).not.toHaveProperty('taken')
-    expect(passing.denied).toEqual(['e3', 'e7'])
-    accepted.push(...passing.target.accepted)
+    expect(skipping.denied).toEqual(['e3', 'e7'])
+    accepted.push(...skipping.target.accepted)
     const others = numbered(30).flatMap(({ eventId }) => (['e3', 'e7'].includes(eventId) ? [] : [eventId]))
     expect(accepted).toEqual(others)
   })
 
-  it('goes on in full calls behind what it stopped at', async () => {
+  it('sends the event that stopped it alone on resume, then full calls again', async () => {
     const items = itemsOf(...numbered(30))
-    const first = world(items, {
+    const first = setUp(items, {
       script: { answer: each(({ eventId }) => (eventId === 'e3' ? INTERNAL : ACCEPTED)) },
     })
-    const second = world(items)
+    const second = setUp(items)
     await second.run((await first.run()).progress)
     expect(second.target.calls.map(({ length }) => length)).toEqual([1, 10, 10])
   })
 
   it.each([9, 10])(
-    'that is interrupted while it waits for event %i keeps what else was taken',
+    'remembers the other accepted events when interrupted while it retries event %i',
     async (place) => {
       const items = itemsOf(...numbered(10))
-      const first = world(items, {
+      const first = setUp(items, {
         script: { answer: each(({ eventId }) => (eventId === `e${place}` ? INTERNAL : ACCEPTED)) },
         interruptedAfter: 3,
       })
       const end = await first.run()
       expect(end).toMatchObject({ kind: 'interrupted', progress: { sent: 9, position: String(place - 1) } })
-      const second = world(items)
+      const second = setUp(items)
       expect(await second.run(end.progress)).toMatchObject({ kind: 'done', progress: { sent: 10 } })
       expect(second.target.accepted).toEqual([`e${place}`])
     },
@@ -258,106 +258,106 @@ describe('a replay', () => {
   const places = (from: number, to: number): number[] =>
     Array.from({ length: to - from + 1 }, (_, index) => from + index)
 
-  it('stops before the first of ten in a row that fail with one code, and gives none of them up', async () => {
+  it('stops before ten events in a row that fail with the same code, and skips none of them', async () => {
     const items = itemsOf(...numbered(40))
-    const stopped = world(items, { script: failing(...places(5, 14)) })
+    const stopped = setUp(items, { script: failing(...places(5, 14)) })
     const end = await stopped.run()
     expect(end).toMatchObject({ kind: 'stopped', progress: { failed: 0, position: '4' } })
     expect(end.kind === 'stopped' && end.reason).toBe(
       'Stopped before event e5: it and the next 9 failed with InvalidArgument: Not this one. If the events themselves are the cause, use --skip-failing to skip them',
     )
     expect(stopped.failed).toEqual([])
-    const mended = world(items)
-    expect(await mended.run(end.progress)).toMatchObject({ kind: 'done', progress: { sent: 40, failed: 0 } })
-    const accepted = [...stopped.target.accepted, ...mended.target.accepted]
+    const resumed = setUp(items)
+    expect(await resumed.run(end.progress)).toMatchObject({ kind: 'done', progress: { sent: 40, failed: 0 } })
+    const accepted = [...stopped.target.accepted, ...resumed.target.accepted]
     expect(accepted.toSorted()).toEqual(items.map((_, index) => `e${index + 1}`).toSorted())
   })
 
-  it('passes over them as told', async () => {
-    const passing = world(itemsOf(...numbered(40)), {
+  it('skips a long streak of failures with --skip-failing', async () => {
+    const skipping = setUp(itemsOf(...numbered(40)), {
       script: failing(...places(5, 25)),
       skipFailing: true,
     })
-    expect(await passing.run()).toMatchObject({
+    expect(await skipping.run()).toMatchObject({
       kind: 'done',
       progress: { sent: 19, failed: 21, position: '40' },
     })
-    expect(passing.failed).toHaveLength(21)
+    expect(skipping.failed).toHaveLength(21)
   })
 
   it.each([
-    ['one that passes', ACCEPTED, 15],
-    ['one that fails otherwise', MALFORMED, 16],
-  ])('counts them anew behind %s', async (_, result, failed) => {
+    ['an accepted event', ACCEPTED, 15],
+    ['a failure with another code', MALFORMED, 16],
+  ])('starts a new streak of failures after %s', async (_, result, failed) => {
     const others = failing(...places(5, 13), ...places(15, 20))
     const answer: TargetScript['answer'] = (events, tries) => {
       const answered = others.answer?.(events, tries)
-      if (answered?.kind !== 'answered') throw new TypeError('The script answers entry by entry')
+      if (answered?.kind !== 'answered') throw new TypeError('Expected a response with entries')
       const at = events.findIndex(({ eventId }) => eventId === 'e14')
       return { kind: 'answered', entries: at < 0 ? answered.entries : answered.entries.with(at, result) }
     }
-    const ran = world(itemsOf(...numbered(25)), { script: { answer } })
+    const ran = setUp(itemsOf(...numbered(25)), { script: { answer } })
     expect(await ran.run()).toMatchObject({ kind: 'done', progress: { failed } })
   })
 
-  it('that ends with some that failed tells them', async () => {
-    const ran = world(itemsOf(...numbered(12)), { script: failing(11, 12) })
+  it('reports failures at the end of the source', async () => {
+    const ran = setUp(itemsOf(...numbered(12)), { script: failing(11, 12) })
     expect(await ran.run()).toMatchObject({ kind: 'done', progress: { sent: 10, failed: 2, position: '12' } })
     expect(ran.failed.map(({ eventId }) => eventId)).toEqual(['e11', 'e12'])
   })
 
-  describe('of rows that were counted', () => {
+  describe('with rows that were counted at planning time', () => {
     const counted: RowCounts = { events: 5, last: '5' }
     const left = itemsOf(...numbered(7)).filter(({ position }) => !['3', '4'].includes(position))
     const reason =
       '2 of the 5 planned events are no longer in the table, because they were archived or have expired. If you have an archive, replay them with --from archive. Use --skip-malformed to continue without them'
 
-    it('stops where some are missing, before what came later', async () => {
-      const end = await world(left, { counted }).run()
+    it('stops before later rows if some planned rows are missing', async () => {
+      const end = await setUp(left, { counted }).run()
       expect(end).toMatchObject({ kind: 'stopped', reason, progress: { sent: 3, position: '5' } })
     })
 
-    it('stops at its end where the last are missing', async () => {
+    it('stops at the end if the last planned rows are missing', async () => {
       const first = itemsOf(...numbered(3))
-      expect(await world(first, { counted }).run()).toMatchObject({ kind: 'stopped', reason })
+      expect(await setUp(first, { counted }).run()).toMatchObject({ kind: 'stopped', reason })
     })
 
-    it('goes on without them as told, and counts them', async () => {
-      const end = await world(left, { counted, skipMalformed: true }).run()
+    it('counts the missing rows and continues with --skip-malformed', async () => {
+      const end = await setUp(left, { counted, skipMalformed: true }).run()
       expect(end).toMatchObject({ kind: 'done', progress: { sent: 5, malformed: 2 } })
     })
 
-    it('counts what is missing once, in however many runs', async () => {
+    it('does not count missing rows again on resume', async () => {
       const progress = { ...NO_PROGRESS, sent: 4, malformed: 2, position: '6' }
-      const end = await world(itemsOf(...numbered(7)), { counted, skipMalformed: true }).run(progress)
+      const end = await setUp(itemsOf(...numbered(7)), { counted, skipMalformed: true }).run(progress)
       expect(end).toMatchObject({ kind: 'done', progress: { sent: 5, malformed: 2 } })
     })
 
-    it('is done when all came, and what was delivered meanwhile, in whichever run', async () => {
+    it('also sends rows that were delivered after planning, with or without a resume', async () => {
       const items = itemsOf(...numbered(7))
-      expect(await world(items, { counted }).run()).toMatchObject({ kind: 'done', progress: { sent: 7 } })
+      expect(await setUp(items, { counted }).run()).toMatchObject({ kind: 'done', progress: { sent: 7 } })
       const progress = { ...NO_PROGRESS, sent: 6, position: '6' }
-      expect(await world(items, { counted }).run(progress)).toMatchObject({
+      expect(await setUp(items, { counted }).run(progress)).toMatchObject({
         kind: 'done',
         progress: { sent: 7 },
       })
     })
   })
 
-  it.each([1, 2, 3])('that is interrupted after %i calls loses nothing when it is resumed', async (calls) => {
+  it.each([1, 2, 3])('loses nothing when it is interrupted after %i calls and resumed', async (calls) => {
     const items = itemsOf(...numbered(35))
-    const first = world(items, { interruptedAfter: calls })
+    const first = setUp(items, { interruptedAfter: calls })
     const end = await first.run()
     expect(end).toMatchObject({ kind: 'interrupted', progress: { sent: calls * 10 } })
-    expect(first.notes.at(-1)).toEqual(end.progress)
-    const second = world(items)
+    expect(first.checkpoints.at(-1)).toEqual(end.progress)
+    const second = setUp(items)
     await second.run(end.progress)
     expect([...first.target.accepted, ...second.target.accepted]).toEqual(
       numbered(35).map(({ eventId }) => eventId),
     )
   })
 
-  it('that is interrupted while it waits for its turn sends nothing more', async () => {
+  it('sends nothing more when interrupted while it waits for the rate limit', async () => {
     const clock = new FakeClock()
     const target = new ScriptedTarget()
     const end = await new ReplayRun({
@@ -376,39 +376,39 @@ describe('a replay', () => {
     expect(target.calls).toHaveLength(1)
   })
 
-  it('stops before a line that is no event, with all before it sent', async () => {
+  it('sends everything before an invalid line, and stops there', async () => {
     const items = [...itemsOf(...numbered(2)), MALFORMED_LINE, LAST]
-    const { run, target } = world(items)
+    const { run, target } = setUp(items)
     const end = await run()
     expect(end).toMatchObject({ kind: 'stopped', progress: { sent: 2, position: '2', malformed: 0 } })
     expect(end.kind === 'stopped' && end.reason).toContain('line 3 of x is not a valid event: it is cut')
     expect(target.accepted).toEqual(['e1', 'e2'])
   })
 
-  it('passes over it when it is told to, and counts it', async () => {
+  it('skips and counts an invalid line with --skip-malformed', async () => {
     const items = [...itemsOf(...numbered(2)), MALFORMED_LINE, LAST]
-    const { run, target, malformed } = world(items, { skipMalformed: true })
+    const { run, target, malformed } = setUp(items, { skipMalformed: true })
     expect(await run()).toMatchObject({ kind: 'done', progress: { sent: 3, malformed: 1, position: '4' } })
     expect(target.accepted).toEqual(['e1', 'e2', 'd'])
     expect(malformed).toEqual(['line 3 of x'])
   })
 
-  it('notes its position so often that a killed one repeats no more than was promised', async () => {
-    const { run, notes } = world(itemsOf(...numbered(3 * EVENTS_PER_CHECKPOINT)))
+  it('saves its position at least every EVENTS_PER_CHECKPOINT events', async () => {
+    const { run, checkpoints } = setUp(itemsOf(...numbered(3 * EVENTS_PER_CHECKPOINT)))
     await run()
-    const sent = [0, ...notes.map((checkpoint) => checkpoint.sent)]
+    const sent = [0, ...checkpoints.map((checkpoint) => checkpoint.sent)]
     const repeated = sent.slice(1).map((count, index) => count - (sent[index] ?? 0))
     expect(Math.max(...repeated)).toBeLessThanOrEqual(EVENTS_PER_CHECKPOINT)
   })
 
-  it('notes its position by the time, too, when it is slow or when nothing is chosen', async () => {
-    const slow = world(itemsOf(...numbered(40)), { rate: 1 })
+  it('also saves its position every few seconds, when it is slow or no event matches', async () => {
+    const slow = setUp(itemsOf(...numbered(40)), { rate: 1 })
     await slow.run()
-    expect(slow.notes.length).toBeGreaterThanOrEqual(Math.floor(39_000 / (TIME_PER_CHECKPOINT + 1_000)))
+    expect(slow.checkpoints.length).toBeGreaterThanOrEqual(Math.floor(39_000 / (TIME_PER_CHECKPOINT + 1_000)))
 
     const clock = new FakeClock()
     const items = itemsOf(...numbered(10))
-    const notes: ReplayProgress[] = []
+    const checkpoints: ReplayProgress[] = []
     await new ReplayRun({
       source: {
         read: async function* () {
@@ -425,14 +425,14 @@ describe('a replay', () => {
       random: () => 0,
       ...STRICT,
       isInterrupted: () => false,
-      checkpoint: async (noted) => void notes.push(noted),
+      checkpoint: async (saved) => void checkpoints.push(saved),
       ...SILENT,
     }).run()
-    expect(notes.map(({ position }) => position)).toEqual(['2', '4', '6', '8', '10', '10'])
+    expect(checkpoints.map(({ position }) => position)).toEqual(['2', '4', '6', '8', '10', '10'])
   })
 
-  it('ends when another has taken it over', async () => {
-    const { target, clock } = world([])
+  it('stops when another run has taken over', async () => {
+    const { target, clock } = setUp([])
     const run = new ReplayRun({
       source: new ListedSource(itemsOf(...numbered(3 * EVENTS_PER_CHECKPOINT))),
       filters: {},
@@ -452,7 +452,7 @@ describe('a replay', () => {
   })
 })
 
-async function callsOf({ run, target }: World): Promise<number[]> {
+async function callSizes({ run, target }: Setup): Promise<number[]> {
   await run()
   return target.calls.map(({ length }) => length)
 }

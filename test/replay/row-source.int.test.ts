@@ -30,9 +30,9 @@ async function read(table: EngineTable, after?: string): Promise<SourceItem[]> {
   return items
 }
 
-describe('the rows of an aggregate', () => {
+describe('RowSource', () => {
   it.each(['default keys', 'other key names'] as const)(
-    'with %s come in the order of their ids, only the delivered',
+    "yields an aggregate's published events in ID order from a table with %s",
     async (layout) => {
       const table = await engine.table(LAYOUTS[layout])
       await put(table, 'c', { obTrace: TRACE })
@@ -55,7 +55,7 @@ describe('the rows of an aggregate', () => {
     },
   )
 
-  it('are read page by page, and from behind a position', async () => {
+  it('reads page by page, and resumes after a position', async () => {
     const table = await engine.table()
     const ids = Array.from({ length: 12 }, (_, index) => `e${String(index).padStart(2, '0')}`)
     for (const id of ids) await put(table, id, { obDetail: `{"text":"${'x'.repeat(200_000)}"}` })
@@ -69,7 +69,7 @@ describe('the rows of an aggregate', () => {
     ['obTime', 'yesterday', 'a time'],
     ['obSource', 7, 'a string'],
     ['obType', '', 'a string'],
-  ])('one whose %s was edited is named, without what stands there', async (attribute, value, what) => {
+  ])('reports a row with an invalid %s, without quoting the value', async (attribute, value, what) => {
     const table = await engine.table()
     await put(table, 'a', { [attribute]: value })
     expect(await read(table)).toEqual([
@@ -82,7 +82,7 @@ describe('the rows of an aggregate', () => {
     ])
   })
 
-  it('cannot be asked for in a table without a sort key', async () => {
+  it('fails for a table without a sort key', async () => {
     const table = await engine.table(LAYOUTS['no sort key'])
     await expect(read(table)).rejects.toThrow(
       'has no sort key, so its rows cannot be queried by aggregate. Use --from archive',

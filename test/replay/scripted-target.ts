@@ -4,7 +4,7 @@ import { classifyResult, isPolicyDenial, isTemporary } from '../../lib/replay/ta
 import type { ReplayTarget } from '../../lib/replay/targets.js'
 
 export interface TargetScript {
-  /** The answer to a call; `tries` counts the calls before. @default - everything is accepted */
+  /** The response to a call. `tries` counts the earlier calls. @default - everything is accepted */
   readonly answer?: (events: readonly ReplayedEvent[], tries: number) => SendResult
   readonly healthCheck?: () => SendError | undefined
   readonly maxEntries?: number
@@ -14,7 +14,7 @@ export interface TargetScript {
   readonly mayDenyOne?: boolean
 }
 
-/** Answers as the script says, and writes down what was asked of it. */
+/** A target that responds as its script says, and records its calls. */
 export class ScriptedTarget implements ReplayTarget {
   readonly maxEntries: number
   readonly maxBytes: number
@@ -52,7 +52,7 @@ export class ScriptedTarget implements ReplayTarget {
   }
 }
 
-/** Answers each entry by itself. */
+/** Builds a response entry by entry. */
 export function each(
   entry: (event: ReplayedEvent) => EntryResult,
 ): (events: readonly ReplayedEvent[]) => SendResult {

@@ -27,17 +27,17 @@ const METADATA = {
 const DETAIL = `{"metadata":${JSON.stringify(METADATA)},  "data":{"n": 1.0, "text":"Ærø \\u00e9"}}`
 const EVENT = archived('a', { detail: DETAIL, occurredAt: METADATA.occurredAt, traceHeader: TRACE })
 
-describe('the bus', () => {
-  function bus() {
+describe('busTarget', () => {
+  function setUp() {
     const client = new EventBridgeClient({ region: 'eu-west-1' })
     const target = busTarget({ client, eventBusArn: BUS, outboxName: 'shop', clock: new FakeClock() })
-    // After the mark is set: what it sees is what would be sent.
+    // The client is mocked after the target has added its middleware.
     const stub = mockClient(client)
     stub.on(DescribeEventBusCommand).resolves({})
     return { stub, target, client }
   }
 
-  it('gets the event as it was, and nothing but the mark as its resource', async () => {
+  it('sends the event unchanged, with the replay mark as its only resource', async () => {
     const client = new EventBridgeClient({
       region: 'eu-west-1',
       credentials: { accessKeyId: 'x', secretAccessKey: 'x' },
@@ -71,24 +71,24 @@ describe('the bus', () => {
     ])
   })
 
-  it('counts the mark as a part of the entry', () => {
-    const { target } = bus()
+  it("counts the mark in the entry's size", () => {
+    const { target } = setUp()
     const without = Buffer.byteLength(`shop${'OrderPaid'}${DETAIL}`) + 14
     expect(target.bytesOf(EVENT)).toBe(without + REPLAY_MARK.length)
   })
 
-  it('is checked by an event that no alarm takes for a heartbeat of the outbox', async () => {
-    const { stub, target } = bus()
+  it("sends a health check that the outbox's heartbeat alarm ignores", async () => {
+    const { stub, target } = setUp()
     stub.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
     expect(await target.healthCheck()).toBeUndefined()
     const [entry] = stub.commandCalls(PutEventsCommand)[0]?.args[0].input.Entries ?? []
     expect(entry).toMatchObject({ Source: HEARTBEAT.source, DetailType: HEARTBEAT.detailType })
-    // The rule of the alarm asks for `detail.outbox` to be the name.
+    // The alarm's rule matches only if `detail.outbox` is the outbox's name.
     expect(JSON.parse(entry?.Detail ?? '')).toEqual({ outbox: 'replay of shop' })
   })
 
-  it('is missing when it cannot be seen: an answer of PutEvents would not tell', async () => {
-    const { stub, target } = bus()
+  it('reports a missing bus before sending, because PutEvents would not', async () => {
+    const { stub, target } = setUp()
     stub.on(DescribeEventBusCommand).rejects(awsError('ResourceNotFoundException', 400))
     expect(await target.send([EVENT])).toMatchObject({ kind: 'unavailable' })
     expect(stub.commandCalls(PutEventsCommand)).toHaveLength(0)
@@ -103,8 +103,8 @@ function abortOf(args: readonly unknown[]): unknown {
     : undefined
 }
 
-describe("a consumer's queue", () => {
-  function queue(isFifo = false, maxMessageBytes = 1_048_576) {
+describe('queueTarget', () => {
+  function setUp(isFifo = false, maxMessageBytes = 1_048_576) {
     const client = new SQSClient({ region: 'eu-west-1' })
     const stub = mockClient(client)
     stub.on(SendMessageBatchCommand).callsFake(({ Entries }) => ({
@@ -123,8 +123,8 @@ describe("a consumer's queue", () => {
     return { stub, target, sent }
   }
 
-  it("gets EventBridge's envelope with the mark and the very bytes, which the consumer reads as a replay", async () => {
-    const { target, sent } = queue()
+  it("sends EventBridge's envelope with the mark and the exact detail, which a consumer reads as a replay", async () => {
+    const { target, sent } = setUp()
     await target.send([EVENT])
     const [entry] = sent()
     const body = entry?.MessageBody ?? ''
@@ -145,8 +145,8 @@ describe("a consumer's queue", () => {
     expect(readMessage(body)).toMatchObject({ isReplay: true, metadata: { eventId: 'a' } })
   })
 
-  it('gets the detail alone when it is FIFO, one event of an aggregate per call', async () => {
-    const { target, sent } = queue(true)
+  it('sends only the detail to a FIFO queue, and one event per aggregate in a call', async () => {
+    const { target, sent } = setUp(true)
     const other = archived('b', { aggregateId: 'o-2' })
     expect(target.mayJoin(EVENT, [EVENT])).toBe(false)
     expect(target.mayJoin(other, [EVENT])).toBe(true)
@@ -157,8 +157,8 @@ describe("a consumer's queue", () => {
     ])
   })
 
-  it('answers message by message', async () => {
-    const { stub, target } = queue()
+  it('reports a result for each message', async () => {
+    const { stub, target } = setUp()
     stub.on(SendMessageBatchCommand).resolves({
       Successful: [{ Id: '0', MessageId: 'm', MD5OfMessageBody: '' }],
       Failed: [
@@ -178,8 +178,8 @@ describe("a consumer's queue", () => {
     })
   })
 
-  it('is not asked for a message that is too long for it', async () => {
-    const { target, sent } = queue(false, 1_024)
+  it('does not send a message that is too long for the queue', async () => {
+    const { target, sent } = setUp(false, 1_024)
     const long = archived('long', { detail: `{"text":"${'x'.repeat(1_024)}"}` })
     const result = await target.send([long, EVENT])
     expect(result).toMatchObject({
@@ -189,8 +189,8 @@ describe("a consumer's queue", () => {
     expect(sent()).toHaveLength(1)
   })
 
-  it('is not waited for without an end', async () => {
-    const { stub, target } = queue()
+  it('gives every call a time limit', async () => {
+    const { stub, target } = setUp()
     stub.on(GetQueueAttributesCommand).resolves({})
     await target.send([EVENT])
     await target.healthCheck()
@@ -210,9 +210,9 @@ describe("a consumer's queue", () => {
     ['UnsupportedOperation', 0],
     ['KmsThrottled', 180_000],
   ])(
-    'that answers %s, though it can be looked at, stops a replay before the first event',
+    'stops a replay before the first event if sending fails with %s, although the health check passes',
     async (code, wait) => {
-      const { stub, target } = queue()
+      const { stub, target } = setUp()
       stub.on(SendMessageBatchCommand).rejects(awsError(code, 400))
       stub.on(GetQueueAttributesCommand).resolves({})
       const clock = new FakeClock()
@@ -248,8 +248,8 @@ describe("a consumer's queue", () => {
     },
   )
 
-  it('tells a denial and an outage apart from what a message is to blame for', async () => {
-    const { stub, target } = queue()
+  it('reports a denied call as denied, and an outage through the health check', async () => {
+    const { stub, target } = setUp()
     stub.on(SendMessageBatchCommand).rejects(awsError('AccessDenied', 403))
     expect(await target.send([EVENT])).toMatchObject({ kind: 'denied' })
     stub.on(GetQueueAttributesCommand).rejects(awsError('ServiceUnavailable', 503))

@@ -60,7 +60,7 @@ it.each(['a?', 'a1'])('lets nothing overtake %s in a FIFO queue', async (first) 
   expect(target.accepted).toEqual(['b1'])
 })
 
-it('stops when the queue accepts nothing', async () => {
+it('stops when the queue accepts no event', async () => {
   const { recovery, target } = setUp({ maxEntries: 1, answer: () => ({ kind: 'denied', error: DENIED }) })
   expect(await recovery.recover([record('a1'), record('b1')])).toEqual([false, false])
   expect(target.calls.flat()).not.toContain('b1')

@@ -7,7 +7,7 @@ import { OwnerIndex } from '../../lib/store/owner-index.js'
 import { keyAttributes, newFence, rowKey, shardKey, shardOf } from '../../lib/store/row.js'
 import { chunk } from '../../lib/util/collections.js'
 import { storedArchive } from '../support/archive/stored-archive.js'
-import { HOUR, idAt, shown } from '../support/archive/waiting-rows.js'
+import { HOUR, idAt, idOrKind } from '../support/archive/waiting-rows.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { FakeClock } from '../support/fake-clock.js'
 
@@ -16,7 +16,7 @@ const clock = new FakeClock()
 const REGION = 'eu-west-1'
 const SINCE = new Date(clock.now() - 2 * HOUR).toISOString()
 
-/** Rows of the last hours, in the order of their publication. @returns the events' ids */
+/** Writes rows that wait for the archive, and returns their IDs in publication order. */
 async function fill(table: EngineTable, count: number, age = HOUR): Promise<string[]> {
   const ids = Array.from({ length: count }, (_, index) => idAt(clock.now() - age, index))
   const Items = ids.map((eventId, index) => {
@@ -56,36 +56,36 @@ function sourceOf(table: EngineTable): RangeSource {
   })
 }
 
-async function items(table: EngineTable, after?: string): Promise<SourceItem[]> {
+async function readItems(table: EngineTable, after?: string): Promise<SourceItem[]> {
   const all: SourceItem[] = []
   for await (const item of sourceOf(table).read(after)) all.push(item)
   return all
 }
 
-describe('the rows that wait for the archive', () => {
+describe('reading the rows that wait for the archive', () => {
   it.each(['default keys', 'other key names', 'no sort key'] as const)(
-    'with %s come in the order of their publication, and from behind a position',
+    'yields them in publication order and resumes after a position, in a table with %s',
     async (layout) => {
       const table = await engine.table(LAYOUTS[layout])
       const ids = await fill(table, 130)
-      const all = await items(table)
-      expect(all.flatMap(shown)).toEqual(ids)
+      const all = await readItems(table)
+      expect(all.flatMap(idOrKind)).toEqual(ids)
       for (const at of [0, 50, 99, 100, 128])
-        expect((await items(table, all[at]?.position)).flatMap(shown)).toEqual(
-          all.slice(at + 1).flatMap(shown),
+        expect((await readItems(table, all[at]?.position)).flatMap(idOrKind)).toEqual(
+          all.slice(at + 1).flatMap(idOrKind),
         )
     },
   )
 
-  it('are read page by page, and only those of the range: 5,000 of 10,000', async () => {
+  it('pages through the index, and reads only the 5,000 of 10,000 rows that are in the range', async () => {
     const table = await engine.table()
     await fill(table, 5_000, 72 * HOUR)
     const ids = await fill(table, 5_000)
     const before = table.sent.length
-    expect((await items(table)).flatMap(shown)).toEqual(ids)
+    expect((await readItems(table)).flatMap(idOrKind)).toEqual(ids)
     const sent = table.sent.slice(before)
     expect(sent.filter((action) => action === 'BatchGetItem')).toHaveLength(50)
-    // 32 shards, and what each of them has beyond a page of 500.
+    // Each of the 32 shards needs one query, plus one for every further 500 rows.
     expect(sent.filter((action) => action === 'Query').length).toBeLessThan(32 + 10_000 / 500)
   })
 })

@@ -8,7 +8,7 @@ import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
 
-const fixture = await setUpCliCloud(
+const setup = await setUpCliCloud(
   { customEventBus: true, archive: true, keys: { partitionKey: 'id' } },
   (stack, outbox) => {
     const someFunction = (id: string) =>
@@ -22,7 +22,7 @@ const fixture = await setUpCliCloud(
     outbox.addConsumer('Mail', { events: ['Other'], handler: someFunction('Handler') }).grantErase(eraser)
   },
 )
-const { cloud, queues, write } = fixture
+const { cloud, queues, write } = setup
 
 it('erases with only `grantErase` on a custom bus and a table without a sort key', async () => {
   const { credentials } = await cloud.clientConfigAs('Shop/Eraser')
@@ -34,7 +34,7 @@ it('erases with only `grantErase` on a custom bus and a table without a sort key
   // Its key begins like those of `a`.
   const other = await write('a#b')
   await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
+    (await readRows(setup)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
   )
 
   const { code, out } = await erase('Thing/a')
@@ -52,5 +52,5 @@ it('erases with only `grantErase` on a custom bus and a table without a sort key
     code: 1,
     error: expect.stringMatching(/consumer-undelivered.*use --undelivered/s),
   })
-  expect(await readRows(fixture)).toMatchObject([{ id: `OUTBOX#Thing#a#b#${other.eventId}` }])
+  expect(await readRows(setup)).toMatchObject([{ id: `OUTBOX#Thing#a#b#${other.eventId}` }])
 })

@@ -30,10 +30,10 @@ const moved = defineEvent('Moved', {
   version: 1,
   schema: z.object({ address: z.string() }),
 })
-const move = (aggregateId: string, availableAt?: Date) =>
+const movedEvent = (aggregateId: string, availableAt?: Date) =>
   moved.create({ aggregateId, data: { address: `<home of ${aggregateId}>` }, availableAt })
 
-const fixture = await setUpCliCloud(
+const setup = await setUpCliCloud(
   { archive: true, eventArchive: { retention: Duration.days(3) } },
   (shop, outbox) => {
     const ops = new Stack(shop.node.root, 'Ops')
@@ -60,7 +60,7 @@ const fixture = await setUpCliCloud(
     mail.grantOperate(operator)
   },
 )
-const { cloud, queues, documents, tableName } = fixture
+const { cloud, queues, documents, tableName } = setup
 const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
 const admin = awsClients({
   region: cloud.region,
@@ -93,15 +93,15 @@ async function addDeadLetter(event: object, MessageGroupId: string) {
 /** Puts events of the customer into every place. */
 async function addCustomer(aggregateId: string, queued: number) {
   await writer.transact((tx) =>
-    tx.publish(move(aggregateId), move(aggregateId, new Date(Date.now() + 3_600_000))),
+    tx.publish(movedEvent(aggregateId), movedEvent(aggregateId, new Date(Date.now() + 3_600_000))),
   )
-  const [item] = await writer.batch().add(move(aggregateId)).items()
+  const [item] = await writer.batch().add(movedEvent(aggregateId)).items()
   await writer.transact((tx) =>
     tx.put({ Item: { ...item?.Put?.Item, obDetail: `<home of ${aggregateId}>` } }),
   )
   for (let count = 0; count < queued; count += 1)
-    await addDeadLetter(eventBridgeEvent(move(aggregateId), { source: 'shop' }), aggregateId)
-  const Body = JSON.stringify(eventBridgeEvent(move(aggregateId)).detail)
+    await addDeadLetter(eventBridgeEvent(movedEvent(aggregateId), { source: 'shop' }), aggregateId)
+  const Body = JSON.stringify(eventBridgeEvent(movedEvent(aggregateId)).detail)
   const kept = keptLetter({ MessageId: randomUUID(), Body, Attributes: { SentTimestamp: '1000' } })
   await s3.send(
     new PutObjectCommand({ Bucket: id('Mail/DeadLetterBucket'), Key: keptKey(kept), Body: keptText(kept) }),
@@ -116,18 +116,18 @@ beforeAll(async () => {
   await addCustomer('42', 12)
   await addCustomer('420', 1)
   const lines = ['420', '42', '420'].map((aggregateId) => {
-    const { eventId, data } = move(aggregateId)
+    const { eventId, data } = movedEvent(aggregateId)
     const detail = JSON.stringify({ metadata: {}, data })
     return `${JSON.stringify(archived(eventId, { aggregateType: 'Customer', aggregateId, detail }))}\n`
   })
-  const place = { bucketName: id('Archive'), bucketOwner: cloud.accountId, outboxName: fixture.outboxName }
+  const place = { bucketName: id('Archive'), bucketOwner: cloud.accountId, outboxName: setup.outboxName }
   await new S3Archive({ client: s3, ...place }).write('2026-11-30T09', Buffer.from(lines.join('')))
   await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(({ obShard }) => /^[ADS]#/.test(String(obShard))),
+    (await readRows(setup)).every(({ obShard }) => /^[ADS]#/.test(String(obShard))),
   )
 })
 
-async function objects(Bucket: string): Promise<string[]> {
+async function readBucket(Bucket: string): Promise<string[]> {
   const { Contents = [] } = await s3.send(new ListObjectsV2Command({ Bucket }))
   const texts: string[] = []
   for (const { Key = '' } of Contents) {
@@ -138,7 +138,7 @@ async function objects(Bucket: string): Promise<string[]> {
   return texts
 }
 
-async function messages(url: string): Promise<string[]> {
+async function readQueue(url: string): Promise<string[]> {
   const texts: string[] = []
   const visit = ({ Body = '' }) => {
     texts.push(Body)
@@ -165,9 +165,9 @@ async function copiesOf(...customers: string[]): Promise<Record<string, number>[
     ['Table', items(tableName)],
     ...['Archive', 'Mail/DeadLetterBucket'].map((path): [string, Promise<string[]>] => [
       path,
-      objects(id(path)),
+      readBucket(id(path)),
     ]),
-    ...QUEUES.map((path): [string, Promise<string[]>] => [path, messages(id(path))]),
+    ...QUEUES.map((path): [string, Promise<string[]>] => [path, readQueue(id(path))]),
     ['logs', ['Relay', 'Sweeper', 'Redrive'].flatMap((path) => cloud.logLines(`Shop/Outbox/${path}`))],
   ]
   const stores = await Promise.all(reads.map(async ([name, texts]) => ({ name, texts: await texts })))
@@ -195,7 +195,7 @@ const [preview = '', erase = ''] = shellCommands('docs/personal-data.md').map(({
   command.replace(/^npx outbox /, ''),
 )
 
-it('erases nothing in a dry run, without a yes, or while events are not delivered', async () => {
+it('erases nothing in a dry run, without confirmation, or while events are undelivered', async () => {
   const { out } = await outbox(preview)
   expect(out).toMatch(/^table +3 +1 dead event, 1 scheduled event$/m)
   expect(out).toMatch(/^consumer Mail +11 +11 dead letters$/m)
@@ -207,7 +207,7 @@ it('erases nothing in a dry run, without a yes, or while events are not delivere
   expect(await copiesOf('42', '420')).toEqual(UNTOUCHED)
 })
 
-it("runs the page's procedure with only `grantErase`, and leaves the text in no store", async () => {
+it('follows docs/personal-data.md with only `grantErase`, and leaves the text in no store', async () => {
   const { code, out } = await outbox(`${erase} --undelivered`, 'Eraser', 'y')
   expect(out.split('\n').map((line) => line.replace(/ +/g, ' '))).toEqual(
     expect.arrayContaining([
@@ -226,7 +226,7 @@ it("runs the page's procedure with only `grantErase`, and leaves the text in no 
   expect(await copiesOf('42', '420')).toEqual([{}, EVERYWHERE])
 })
 
-it('is not complete while someone else holds a dead letter, or a consumer is not granted', async () => {
+it("reports an incomplete erasure while someone else holds a dead letter, or a consumer's grant is missing", async () => {
   const url = id('Mail/DeadLetterQueue')
   const held = await receiveMessages(admin, url, 60)
   const hidden = await outbox(`${erase} --yes --undelivered`)
@@ -256,8 +256,8 @@ it('is not complete while someone else holds a dead letter, or a consumer is not
 it.each([
   ['is due for the archive', 'PUBLISHED', 'A'],
   ['still needs its notice', 'DEAD', 'N'],
-])('leaves a row that %s, so that no run can miss the copy', async (_, obStatus, owner) => {
-  const [item] = await writer.batch().add(move(owner)).items()
+])('keeps a row that %s, because the sweeper may be copying it', async (_, obStatus, owner) => {
+  const [item] = await writer.batch().add(movedEvent(owner)).items()
   const put = (dueIn: number, state: object = {}) => {
     // Another Region's shard, so that this cloud's sweeper leaves it.
     const place = { obStatus, obShard: `${owner}#eu-north-1#00`, obDue: newFence(Date.now() + dueIn) }
@@ -284,7 +284,7 @@ it("leaves dead letters that only look like the aggregate's", async () => {
     eventBridgeEvent(slashed.create({ aggregateId: '7', data }), { source: 'shop' }),
     'slashed',
   )
-  await addDeadLetter(eventBridgeEvent(move('eu/7'), { source: 'bank' }), 'foreign')
+  await addDeadLetter(eventBridgeEvent(movedEvent('eu/7'), { source: 'bank' }), 'foreign')
   const { code, out } = await outbox('erase Customer/eu/7 --stack Shop --undelivered --yes')
   expect({ code, out }).toEqual({ code: 1, out: expect.stringContaining('its source is bank') })
   expect(await copiesOf('eu/7')).toEqual([{ 'Mail/DeadLetterQueue': 2 }])

@@ -14,7 +14,7 @@ const row = (sk: string, obStatus: string, owner: string) => ({
   obDue: newFence(START),
 })
 
-function table(first: ReturnType<typeof row>[], options: { undelivered?: true } = {}) {
+function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } = {}) {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(() => clients.close())
   const rows = new Map(first.map((one) => [one.sk, one]))
@@ -39,7 +39,7 @@ function table(first: ReturnType<typeof row>[], options: { undelivered?: true } 
 }
 
 it('leaves an undelivered row without --undelivered', async () => {
-  const { place, rows } = table([
+  const { place, rows } = setUp([
     row('a', 'PUBLISHED', 'A'),
     row('b', 'PENDING', 'R'),
     row('c', 'EDITED', 'R'),
@@ -50,7 +50,7 @@ it('leaves an undelivered row without --undelivered', async () => {
 })
 
 it('leaves a row that was written after the user saw the plan, even with --undelivered', async () => {
-  const { place, rows } = table([row('a', 'PENDING', 'P')], { undelivered: true })
+  const { place, rows } = setUp([row('a', 'PENDING', 'P')], { undelivered: true })
   await place.find()
   rows.set('new', row('new', 'PENDING', 'P'))
   expect(await place.erase(() => false)).toEqual({ events: 1, gaps: ['1 event left: run it again'] })

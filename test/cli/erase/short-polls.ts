@@ -1,7 +1,7 @@
 import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { beforeEach, vi } from 'vitest'
 
-/** Each search of a queue ends with an empty long poll. The local cloud answers a short poll just as completely. */
+/** Each search of a queue ends with an empty long poll. In the local cloud, a short poll finds the same messages faster. */
 export function useShortPolls(): void {
   beforeEach(() => {
     const { send } = SQSClient.prototype

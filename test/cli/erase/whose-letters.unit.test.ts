@@ -11,8 +11,8 @@ const visit = (aggregateId: string, source: string) =>
   eventBridgeEvent(visited.create({ aggregateId, data: {} }), { source })
 const text = (StringValue: string) => ({ DataType: 'String', StringValue })
 
-/** Judges one dead letter, which its consumer has labelled as `Patient/7`. */
-function judge(body: object, ...patterns: object[]) {
+/** Calls `whoseLetters` with one dead letter, which its consumer has labelled as `Patient/7`. */
+function classify(body: object, ...patterns: object[]) {
   const letter = letterOf(
     keptLetter({
       MessageId: 'm1',
@@ -30,23 +30,25 @@ const [ONE, TWO] = [{ source: ['clinic'] }, { source: ['clinic', 'vet'] }]
 const ERASED = { erased: 1, doubts: [] }
 const left = (why: string) => ({ erased: 0, doubts: [expect.stringContaining(why)] })
 
-it("goes by the envelope's source", () => {
-  expect(judge(visit('7', 'clinic'), TWO)).toEqual(ERASED)
-  expect(judge(visit('7', 'vet'), TWO)).toEqual(left('its source is vet'))
-  expect(judge(visit('8', 'vet'), TWO)).toEqual({ erased: 0, doubts: [] })
+it("erases a letter only if its envelope has this outbox's source", () => {
+  expect(classify(visit('7', 'clinic'), TWO)).toEqual(ERASED)
+  expect(classify(visit('7', 'vet'), TWO)).toEqual(left('its source is vet'))
+  expect(classify(visit('8', 'vet'), TWO)).toEqual({ erased: 0, doubts: [] })
 })
 
 it("erases a letter without an envelope only if the consumer gets no other source's events", () => {
   const { detail } = visit('7', 'vet')
-  expect(judge(detail, ONE)).toEqual(ERASED)
+  expect(classify(detail, ONE)).toEqual(ERASED)
   for (const patterns of [[TWO], [ONE, TWO], [{ source: [{ prefix: 'clinic' }] }], [{}]])
-    expect(judge(detail, ...patterns)).toEqual(left('its source is unknown'))
+    expect(classify(detail, ...patterns)).toEqual(left('its source is unknown'))
 })
 
 it.each([
   ['a bare event', { who: '7' }],
   ['data with its own `metadata`', { metadata: { aggregateType: 'Patient', aggregateId: '7' } }],
   ["a copy of another event's detail", visit('7', 'clinic').detail],
-])('reports and leaves %s, whatever the consumer took for its aggregate', (_, detail) => {
-  expect(judge({ source: 'clinic', 'detail-type': 'Noted', detail }, ONE)).toEqual(left('names no aggregate'))
+])('reports and keeps %s, even if the consumer labelled it with the aggregate', (_, detail) => {
+  expect(classify({ source: 'clinic', 'detail-type': 'Noted', detail }, ONE)).toEqual(
+    left('names no aggregate'),
+  )
 })

@@ -20,7 +20,7 @@ it.each([
 })
 
 it.each(['1:published 5:published', '0:published', '1:gone 2:published', '1:pending'])(
-  'misses nothing before %s',
+  'reports no expired events before %s',
   (events) => {
     expect(gaps(events, 1)).toEqual([])
   },

@@ -17,10 +17,10 @@ function sorted(events: string): string {
 it.each([
   ["by version and index, although the writers' clocks differ", '1@2 2@3 2.1@1 10@0'],
   ['around an event without a version', '1@3 -@2 2@1'],
-  ['after the earlier life, if a version repeats', '1@0 2@1 1@2 2@3 3@4'],
-  ['after an earlier life whose start has expired', '4@0 5@1 1@100 2@101'],
-  ['after an earlier life that ended ten seconds before', '3@0 1@10 2@11'],
-  ['after a long earlier life that has only just ended', '40@0 41@1 1@2 2@3'],
+  ['of a recreated aggregate after the old ones, if a version repeats', '1@0 2@1 1@2 2@3 3@4'],
+  ['of a recreated aggregate after old ones whose start has expired', '4@0 5@1 1@100 2@101'],
+  ['of a recreated aggregate after old ones that ended ten seconds before', '3@0 1@10 2@11'],
+  ['of a recreated aggregate after a long history that has only just ended', '40@0 41@1 1@2 2@3'],
 ])('sorts events %s', (_, events) => {
   expect(sorted(events)).toBe(events)
 })

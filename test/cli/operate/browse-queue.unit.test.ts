@@ -9,7 +9,7 @@ import { type Browsed, browseQueue } from '../../../lib/cli/aws/browse-queue.js'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
-function world() {
+function setUp() {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(clients.close)
   const queue = mockClient(clients.sqs)
@@ -40,8 +40,8 @@ function world() {
 const message = (ReceiptHandle: string, Body: string) => ({ ReceiptHandle, Body })
 
 describe('browseQueue', () => {
-  it('deletes what is to be deleted, and puts the others back, to the end of the queue', async () => {
-    const { queue, browse, putBack } = world()
+  it('reads to the end of the queue, deletes the chosen messages and puts the others back', async () => {
+    const { queue, browse, putBack } = setUp()
     queue
       .on(ReceiveMessageCommand)
       .resolvesOnce({ Messages: [message('1', 'mine'), message('2', 'other')] })
@@ -51,8 +51,8 @@ describe('browseQueue', () => {
     expect(putBack()).toEqual(['2', '3'])
   })
 
-  it('ends when all is found, or enough was looked at, or the time is up', async () => {
-    const { queue, clock, browse } = world()
+  it('stops when it is done, reaches `maxMessages` or runs out of time', async () => {
+    const { queue, clock, browse } = setUp()
     queue.on(ReceiveMessageCommand).callsFake(() => {
       clock.advance(25_000)
       return { Messages: [message('1', 'other')] }
@@ -65,8 +65,8 @@ describe('browseQueue', () => {
     expect(queue.commandCalls(ReceiveMessageCommand)).toHaveLength(1 + 3)
   })
 
-  it('puts back what it has taken when something goes wrong', async () => {
-    const { queue, browse, putBack } = world()
+  it('puts received messages back after an error', async () => {
+    const { queue, browse, putBack } = setUp()
     queue
       .on(ReceiveMessageCommand)
       .resolvesOnce({ Messages: [message('1', 'other')] })

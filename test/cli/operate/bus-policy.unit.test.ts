@@ -43,7 +43,7 @@ async function check(
 
 it.each<[string, unknown, readonly string[]]>([
   ['has vanished', deny(TLS), [FORGED]],
-  ["is only another outbox's", [deny(FORGED), deny('DenyUnencryptedOther00000000')], [TLS]],
+  ['exists only for another outbox', [deny(FORGED), deny('DenyUnencryptedOther00000000')], [TLS]],
   ['no longer denies', [{ Sid: FORGED, Effect: 'Allow' }, deny(TLS)], [FORGED]],
   ['is gone with the whole policy', undefined, [FORGED, TLS]],
 ])('reports a guard that %s', async (_, statements, missing) => {

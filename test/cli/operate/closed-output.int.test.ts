@@ -8,15 +8,15 @@ import { readRows, untilSettled } from '../../support/cloud/rows.js'
 
 const EVENTS = 10
 
-const fixture = await setUpCliCloud()
-const { cloud, folder, queues, deadLetterQueueUrl, writeBroken } = fixture
+const setup = await setUpCliCloud()
+const { cloud, folder, queues, deadLetterQueueUrl, writeBroken } = setup
 afterAll(await registerRunningCloud(folder, cloud))
 
-async function ownedBy(owner: string): Promise<number> {
-  return (await readRows(fixture)).filter(({ obShard }) => String(obShard).startsWith(`${owner}#`)).length
+async function countOwnedBy(owner: string): Promise<number> {
+  return (await readRows(setup)).filter(({ obShard }) => String(obShard).startsWith(`${owner}#`)).length
 }
 
-async function notices(): Promise<number> {
+async function countNotices(): Promise<number> {
   const { Attributes = {} } = await queues.send(
     new GetQueueAttributesCommand({ QueueUrl: deadLetterQueueUrl, AttributeNames: ['All'] }),
   )
@@ -26,10 +26,10 @@ async function notices(): Promise<number> {
   )
 }
 
-it('a redrive of whose output nobody reads more than the begin ends as at ctrl-C', async () => {
+it('a redrive stops cleanly, as on Ctrl-C, when its output pipe is closed', async () => {
   for (let place = 0; place < EVENTS; place += 1) await writeBroken(`thing-${place}`)
-  await untilSettled(cloud, async () => (await ownedBy('D')) === EVENTS)
-  // What is redriven stays with the sweeper then.
+  await untilSettled(cloud, async () => (await countOwnedBy('D')) === EVENTS)
+  // With EventBridge down, the redriven rows stay with the sweeper.
   cloud.faults.inject({ service: 'events', kind: 'unavailable' })
   const child = spawn(
     process.execPath,
@@ -37,19 +37,19 @@ it('a redrive of whose output nobody reads more than the begin ends as at ctrl-C
     { env: { ...process.env, NODE_NO_WARNINGS: '1' }, stdio: ['ignore', 'pipe', 'pipe'] },
   )
   const ended = once(child, 'close')
-  // The plan, with its header; the next line comes after five seconds of the run.
+  // Read the plan and its header. The next line comes five seconds into the run.
   let plan = ''
   for await (const chunk of child.stderr) {
     plan += String(chunk)
-    // Leaving it closes the pipe.
+    // Leaving the loop closes the pipe.
     if (plan.split('\n').length > EVENTS + 1) break
   }
   child.stdout.destroy()
   expect(await ended).toEqual([1, null])
-  const left = await ownedBy('D')
+  const left = await countOwnedBy('D')
   expect(left).toBeGreaterThan(0)
   expect(left).toBeLessThan(EVENTS)
-  expect(await ownedBy('R')).toBe(EVENTS - left)
-  // It came to its end: the notices of what it redrove are gone, and no other.
-  expect(await notices()).toBe(left)
+  expect(await countOwnedBy('R')).toBe(EVENTS - left)
+  // The command finished its clean-up: it deleted exactly the notices of the redriven events.
+  expect(await countNotices()).toBe(left)
 })

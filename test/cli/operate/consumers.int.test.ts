@@ -40,7 +40,7 @@ await writeFile(
 )
 afterAll(() => rm(code, { recursive: true }))
 
-const fixture = await setUpCliCloud({}, (shop, outbox) => {
+const setup = await setUpCliCloud({}, (shop, outbox) => {
   const [post, ops] = [new Stack(shop.node.root, 'Post'), new Stack(shop.node.root, 'Ops')]
   const someFunction = (stack: Stack, id: string) =>
     new LambdaFunction(stack, id, {
@@ -84,7 +84,7 @@ const fixture = await setUpCliCloud({}, (shop, outbox) => {
     new PolicyStatement({ effect: Effect.DENY, actions: ['events:ListRules'], resources: ['*'] }),
   )
 })
-const { cloud, queues, documents, tableName, write, writeBroken } = fixture
+const { cloud, queues, documents, tableName, write, writeBroken } = setup
 const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
 afterAll(() => s3.destroy())
 afterEach(() => {
@@ -147,12 +147,12 @@ async function putInBucket({ body, groupId }: ReturnType<typeof letter>) {
 const received = (handler: string) =>
   cloud.logLines(handler).flatMap((line) => /got (.*)/.exec(line)?.[1] ?? [])
 
-describe('a FIFO consumer with `retry` in another stack', () => {
+describe('with a FIFO consumer that has `retry` and is in another stack', () => {
   const oldest = letter('a', 31)
   const later = Array.from({ length: 12 }, () => letter('a'))
   let Key = ''
 
-  it('has a line in status, and its dead and undelivered messages are problems', async () => {
+  it('status counts its dead and undelivered messages, and doctor reports them', async () => {
     Key = await putInBucket(oldest)
     for (const one of later) await sendTo('DeadLetterQueue', one, true)
     const QueueUrl = cloud.physicalId('Post/Mail/UndeliveredQueue')
@@ -171,14 +171,14 @@ describe('a FIFO consumer with `retry` in another stack', () => {
     ])
   })
 
-  it('cannot skip events without `hold`', async () => {
+  it('skip fails, because the consumer has no `hold`', async () => {
     expect(await outbox('skip Thing/a --consumer Mail --to 5 --yes')).toMatchObject({
       code: 1,
       error: expect.stringContaining('Mail has no `hold`'),
     })
   })
 
-  it('is a problem for doctor while its mapping is disabled', async () => {
+  it('doctor reports a disabled mapping', async () => {
     const lambda = new LambdaClient(cloud.clientConfig)
     onTestFinished(() => lambda.destroy())
     const EventSourceArn = cloud.attribute('Post/Mail/Queue', 'Arn')
@@ -193,7 +193,7 @@ describe('a FIFO consumer with `retry` in another stack', () => {
     )
   })
 
-  it('is unknown to a role without its grant, whose status and doctor still work', async () => {
+  it("status and doctor still work for a role without the consumer's grant, and show it as unknown", async () => {
     expect(await json('status', 'OutboxOnly')).toMatchObject({
       dead: 0,
       consumers: [{ name: 'Mail', dead: null, error: expect.stringContaining('consumer.grantOperate') }, {}],
@@ -208,7 +208,7 @@ describe('a FIFO consumer with `retry` in another stack', () => {
     })
   })
 
-  it('cannot be read or emptied with the grants that existed before', async () => {
+  it('`grantReplay` does not allow reading or deleting its dead letters', async () => {
     const { code, out } = await outbox('list --consumer Mail --status dead --json', 'Replayer')
     expect(code).toBe(1)
     expect(JSON.parse(out)).toMatchObject({
@@ -221,7 +221,7 @@ describe('a FIFO consumer with `retry` in another stack', () => {
     client.destroy()
   })
 
-  it('is listed from both places, with a note about what the group hides', async () => {
+  it('list shows dead letters from the bucket and the queue, and says how many the FIFO group hides', async () => {
     const { out, error } = await outbox('list --consumer Mail --status dead --consumer-stack Post')
     const rows = out.trim().split('\n').slice(1)
     expect(rows.map((row) => row.split(' ')[0])).toEqual(
@@ -231,7 +231,7 @@ describe('a FIFO consumer with `retry` in another stack', () => {
     expect(error).toContain('did not see about 2 messages of the queue: SQS shows only the first ten')
   })
 
-  it("shows a letter's payload only to a role with the consumer's grant", async () => {
+  it("show prints a letter's payload only for a role with the consumer's grant", async () => {
     const shown = await outbox(`show ${oldest.eventId} --consumer Mail`, 'Operator', 'secret ✓')
     expect(shown).toMatchObject({ code: 0, out: expect.stringContaining(oldest.body) })
     expect(await outbox(`show ${oldest.eventId} --consumer Mail`, 'Replayer')).toMatchObject({
@@ -240,7 +240,7 @@ describe('a FIFO consumer with `retry` in another stack', () => {
     })
   })
 
-  it('is redriven whole, in order and unchanged, although the queue has just seen one body', async () => {
+  it('redrive sends all letters in order and unchanged, even one that the queue would deduplicate', async () => {
     await sendTo('Queue', oldest, false)
     expect(await outbox('redrive --consumer Mail --all --yes')).toMatchObject({
       code: 0,
@@ -254,7 +254,7 @@ describe('a FIFO consumer with `retry` in another stack', () => {
   })
 })
 
-it('drops what SQS moved for a consumer without `retry`, but only with a record', async () => {
+it('drop deletes a dead letter of a consumer without `retry` only after recording it', async () => {
   const { eventId } = await write('poison')
   await cloud.quiet()
   await cloud.clock.advance('30s')
@@ -276,9 +276,9 @@ it('drops what SQS moved for a consumer without `retry`, but only with a record'
   ])
 })
 
-it("drops the outbox's dead letter with its notice, and only with `grantDrop`", async () => {
+it("drop deletes the outbox's dead row and its notice, and needs `grantDrop`", async () => {
   const { eventId } = await writeBroken('broken')
-  const row = async () => (await readRows(fixture)).find(({ sk }) => sk === eventId)
+  const row = async () => (await readRows(setup)).find(({ sk }) => sk === eventId)
   await untilSettled(cloud, async () => String((await row())?.['obShard']).startsWith('D#'))
 
   const denied = await outbox(`drop ${eventId} --yes`, 'OutboxOnly')
@@ -299,7 +299,7 @@ it("drops the outbox's dead letter with its notice, and only with `grantDrop`", 
   )
 })
 
-it('names the consumers when the one asked for does not exist', async () => {
+it('list names the existing consumers when --consumer matches none', async () => {
   expect(await outbox('list --consumer mail --status dead')).toMatchObject({
     code: 1,
     error: expect.stringContaining('Found: Mail, Plain.'),
@@ -313,7 +313,7 @@ it.each(['list --status dead', 'show 42', 'redrive 42 --yes', 'drop 42 --yes'])(
   },
 )
 
-it('gives no such hint, and no error, to a role that cannot list the consumers', async () => {
+it('list prints no --consumer hint and no error for a role that cannot list the consumers', async () => {
   expect(await outbox('list --status dead', 'Earlier')).toEqual({
     code: 0,
     out: 'No dead events.\n',
@@ -387,7 +387,7 @@ describe('history', () => {
     )
   })
 
-  it("tells a role without the consumer's grant what it cannot see", async () => {
+  it("reports what a role without the consumer's grant cannot see", async () => {
     const replayer = await json('history Thing/42', 'Replayer')
     expect(states(replayer)[0]).toBe('published unknown notMeant')
     expect(replayer.gaps).toContainEqual(

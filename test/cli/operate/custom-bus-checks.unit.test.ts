@@ -26,7 +26,7 @@ const OURS = { SubscriberArn: 'ours', Name: 'ours', EventBusArn: CUSTOM, State: 
 const NOT_FOUND = awsError('ResourceNotFoundException', 404)
 
 /** @param response what the custom bus responds to every call, or a function of the call's input */
-async function check(name: string, response: object, rule?: Rule, target = 'audit'): Promise<string> {
+async function runCheck(name: string, response: object, rule?: Rule, target = 'audit'): Promise<string> {
   const clients = awsClients({ region: 'eu-west-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   onTestFinished(clients.close)
   const api = await clients.customBus()
@@ -59,8 +59,8 @@ it.each<[string, RegExp, object]>([
     /^unknown You lack permission to check ours/,
     { Subscribers: [OURS], OnFailureConfiguration: { Arn: 'queue' } },
   ],
-])('%s reports %s', async (name, expected, response) => {
-  expect(await check(name, response)).toMatch(expected)
+])('the %s check reports %s', async (name, expected, response) => {
+  expect(await runCheck(name, response)).toMatch(expected)
 })
 
 const SHOP: Rule = { EventPattern: '{"source":["shop"]}' }
@@ -73,11 +73,11 @@ it.each<[string, Rule, string, RegExp]>([
   ['is disabled', { ...SHOP, State: 'DISABLED' }, BUS, /^ok/],
   ['is a schedule', {}, BUS, /^ok/],
   ['is missing for a subscriber', {}, 'other', /^unknown other has a subscriber but no rule/],
-])('judges a classic rule that %s', async (_, rule, TargetArn, expected) => {
-  expect(await check('migration', { Subscribers: [{ ...OURS, TargetArn }] }, rule)).toMatch(expected)
+])('the migration check handles a classic rule that %s', async (_, rule, TargetArn, expected) => {
+  expect(await runCheck('migration', { Subscribers: [{ ...OURS, TargetArn }] }, rule)).toMatch(expected)
 })
 
-describe("another account's subscriber, which only a list by bus shows", () => {
+describe("another account's subscriber, which is only listed by bus", () => {
   const theirs = {
     ...OURS,
     SubscriberArn: 'arn:aws:events:eu-west-1:444455556666:subscriber/theirs/1',
@@ -96,15 +96,15 @@ describe("another account's subscriber, which only a list by bus shows", () => {
     ['subscribers', /^ok 1 running$/, { ...theirs, Revoked: true }],
     ['subscribers', /^ok 1 running$/, awsError('AccessDeniedException', 403)],
     ['undelivered events', /^ok none$/, theirs],
-  ])('%s reports %s', async (name, expected, byBus) => {
-    expect(await check(name, listing(byBus))).toMatch(expected)
+  ])('makes the %s check report %s (case %#)', async (name, expected, byBus) => {
+    expect(await runCheck(name, listing(byBus))).toMatch(expected)
   })
 
   it.each([
     ['444455556666', /^unknown Rule .* has the subscriber theirs/],
     ['777788889999', /^problem Rule .* gets no events/],
-  ])('may replace a rule that forwards to the account %s', async (account, expected) => {
+  ])('is compared with a rule that forwards to the account %s', async (account, expected) => {
     const target = `arn:aws:events:eu-west-1:${account}:event-bus/default`
-    expect(await check('migration', listing(theirs), SHOP, target)).toMatch(expected)
+    expect(await runCheck('migration', listing(theirs), SHOP, target)).toMatch(expected)
   })
 })

@@ -113,14 +113,14 @@ async function writeUndelivered(consumer: string, ...aggregateIds: string[]): Pr
   return events
 }
 
-it('finds a healthy migration in order', async () => {
+it('doctor finds no problem in a healthy migration', async () => {
   await cloud.clock.advance('1m')
   expect(await run('doctor')).toMatch(
     /custom bus policy +has DenyForgedEvents.*migration +publish.*0 problems, 0 unknown/s,
   )
 })
 
-it('shows a consumer once, although it has both a rule and a subscriber', async () => {
+it('status shows a consumer once, although it has both a rule and a subscriber', async () => {
   const counts = { mapping: 'Enabled', waiting: 0, dead: 0, undelivered: 0, error: null }
   expect(JSON.parse(await run('status --json')).consumers).toMatchObject([
     { name: 'Ordered', ...counts },
@@ -128,7 +128,7 @@ it('shows a consumer once, although it has both a rule and a subscriber', async 
   ])
 })
 
-it('delivers a replay inside the deduplication window: in order despite throttling, and once despite a resume', async () => {
+it('replay delivers inside the deduplication window: in order despite throttling, and once despite a resume', async () => {
   const events = [await write('Ærø'), await write('Ærø')]
   await cloud.quiet()
   const throttle = { kind: 'partial', entries: [0], code: 'THROTTLED', message: 'Rate exceeded.' } as const
@@ -188,7 +188,7 @@ it('delivers redriven, orphaned and taken-over events, and does not repeat one t
   expect(await run(`show ${known.eventId} --aggregate Thing/known`)).toContain('PUBLISHED')
 })
 
-it('recovers undelivered events in order, and keeps their records until the queue has them', async () => {
+it('recover sends undelivered events in order, and keeps their records until the queue has them', async () => {
   const events = await writeUndelivered('Ordered', 'größer', 'größer')
   expect(await run('recover Ordered --dry-run --json')).toMatch(/"records": ?2/)
 
@@ -206,7 +206,7 @@ it('recovers undelivered events in order, and keeps their records until the queu
   expect(handled('Plain', events)).toHaveLength(2)
 })
 
-it('recovers from the archive and by a scan, and keeps the record of an event that is gone', async () => {
+it('recover finds events in the archive and by a scan, and keeps the record of an event that is gone', async () => {
   const events = await writeUndelivered('Plain', 'archived', 'not in the index', 'gone')
   const [archived = {}, { obShard: _, ...Item } = {}] = await Promise.all(events.map(deleteRow))
   await documents.send(new PutCommand({ TableName: tableName, Item }))
@@ -232,7 +232,7 @@ it('recovers from the archive and by a scan, and keeps the record of an event th
   expect(handled('Plain', events)).toEqual(['0', '1'])
 })
 
-it('finds an archived event in a small archive or with --since, and other commands point there', async () => {
+it('history finds an archived event in a small archive or with --since, and show and replay point to the archive', async () => {
   const event = await write('old')
   await cloud.quiet()
   const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
@@ -265,7 +265,7 @@ it('finds an archived event in a small archive or with --since, and other comman
   expect((await history(' --since 1d')).events).toMatchObject(found)
 })
 
-it('reports paused and deleted subscribers, undelivered events, and a rule that gets no events', async () => {
+it('status and doctor report paused and deleted subscribers, undelivered events, and a rule that gets no events', async () => {
   await writeUndelivered('Plain', 'undelivered')
   const custom = new EventBridgeV2Client(cloud.clientConfig)
   const classic = new EventBridgeClient(cloud.clientConfig)

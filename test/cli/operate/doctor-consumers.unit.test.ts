@@ -35,7 +35,7 @@ it('reports a long wait, but not as a problem', async () => {
   ])
 })
 
-it('reports crashes, which no age shows', async () => {
+it('reports crashed invocations, which the age metric does not show', async () => {
   expect(await backlog(2, [1, 2], 'crashes')).toMatchObject([
     { result: 'unknown', what: expect.stringContaining('3 invocations crashed') },
   ])

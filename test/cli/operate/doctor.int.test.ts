@@ -16,8 +16,8 @@ import { masked } from './masked.js'
 
 const HOUR = 60 * 60_000
 
-const fixture = await setUpCliCloud()
-const { cloud, folder, documents, queues, outboxName, tableName } = fixture
+const setup = await setUpCliCloud()
+const { cloud, folder, documents, queues, outboxName, tableName } = setup
 const local = `--local=${folder}`
 const unregister = await registerRunningCloud(folder, cloud)
 const lambda = new LambdaClient(cloud.clientConfig)
@@ -29,23 +29,23 @@ afterAll(async () => {
 const mappingId = cloud.physicalId('Shop/Outbox/RelayMapping')
 const bus = cloud.physicalId('Shop/Outbox/EventBus')
 
-function readable(text: string): string {
+function mask(text: string): string {
   return masked(text, {
     [outboxName]: '<outbox>',
     [tableName]: '<table>',
     [mappingId]: '<mapping>',
     [bus]: '<bus>',
   })
-    .replace(fixture.deadLetterQueueUrl, '<url>')
+    .replace(setup.deadLetterQueueUrl, '<url>')
     .replace(/arn:aws:iam::\d+:\S+/, '<you>')
     .replace(/:\d{12}:/g, ':<account>:')
 }
 
-it('finds nothing wrong with an outbox that works', async () => {
+it('finds nothing wrong with a healthy outbox', async () => {
   await cloud.clock.advance('2m')
-  const { code, out, error } = await runCliProcess(['doctor', local])
+  const { code, out, error } = await runCli(['doctor', local])
   expect({ code, error }).toEqual({ code: 0, error: '' })
-  expect(readable(out).replace(/\d+ in the last/, '<count> in the last')).toBe(
+  expect(mask(out).replace(/\d+ in the last/, '<count> in the last')).toBe(
     [
       'ok  table  <table> is ACTIVE',
       'ok  keys  pk and sk, strings',
@@ -76,7 +76,7 @@ it('finds nothing wrong with an outbox that works', async () => {
   )
 })
 
-it('tells which action whoever asks may not do, and what is not known without a stack', async () => {
+it('names each action that the caller is denied, and the checks that need --stack', async () => {
   const { credentials } = await cloud.clientConfigAs('Shop/Outbox/Redrive')
   const { code, out } = await runCliProcess(
     ['doctor', '--table', tableName, '--bus', bus, '--endpoint-url', cloud.endpoint, '--json'],
@@ -111,8 +111,8 @@ it('tells which action whoever asks may not do, and what is not known without a 
   )
 })
 
-it('finds what was changed by hand, and says what mends it', async () => {
-  // A sweep that happens to begin would act on the rows below.
+it('finds manual changes, and says how to fix each', async () => {
+  // Block the sweeper, which would otherwise change the rows below.
   cloud.faults.inject({ service: 'dynamodb', caller: 'Shop/Outbox/Sweeper', kind: 'unavailable' })
   await lambda.send(
     new UpdateEventSourceMappingCommand({
@@ -122,7 +122,7 @@ it('finds what was changed by hand, and says what mends it', async () => {
       FilterCriteria: { Filters: [] },
     }),
   )
-  await changeRelay()
+  await changeRelayTtlAttribute()
   await documents.send(
     new UpdateTimeToLiveCommand({
       TableName: tableName,
@@ -148,7 +148,7 @@ it('finds what was changed by hand, and says what mends it', async () => {
 
   const { code, out } = await runCli(['doctor', local, '--bus', 'gone'])
   expect(code).toBe(1)
-  const problems = readable(out)
+  const problems = mask(out)
     .split('\n')
     .filter((line) => !line.startsWith('ok'))
   const undo =
@@ -186,8 +186,8 @@ it('finds what was changed by hand, and says what mends it', async () => {
   ])
 })
 
-/** Its TTL attribute is another one than that of the others. */
-async function changeRelay(): Promise<void> {
+/** Gives the relay a TTL attribute that differs from the other functions'. */
+async function changeRelayTtlAttribute(): Promise<void> {
   const FunctionName = cloud.physicalId('Shop/Outbox/Relay')
   const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
   await lambda.send(

@@ -18,7 +18,7 @@ const OUTBOX = {
 }
 const DIED_AT = '2026-01-01T00:00:00.000Z#1'
 
-async function drop(obShard: string, answer?: Error) {
+async function drop(obShard: string, writeError?: Error) {
   const clients = { ...awsClients({ region: 'us-east-1' }), caller: async () => 'arn:me' }
   const row = { obStatus: 'DEAD', obShard, obDiedAt: DIED_AT, obDetail: 'secret' }
   const read = vi.spyOn(OutboxStore.prototype, 'read').mockResolvedValue({
@@ -29,7 +29,7 @@ async function drop(obShard: string, answer?: Error) {
     read.mockRestore()
     clients.close()
   })
-  const table = mockClient(clients.documents).callsFake(() => (answer ? Promise.reject(answer) : {}))
+  const table = mockClient(clients.documents).callsFake(() => (writeError ? Promise.reject(writeError) : {}))
   const queue = mockClient(clients.sqs).resolves({})
   const lines: string[] = []
   const options = { aggregate: { aggregateType: 'Order', aggregateId: '1' }, yes: true } as const
@@ -45,7 +45,7 @@ async function drop(obShard: string, answer?: Error) {
   }
 }
 
-it('deletes only the death that it showed, together with a record that has no payload', async () => {
+it('deletes a row only if it has not died again, and records the drop without the payload', async () => {
   const { code, writes, looksForNotices } = await drop('D#us-east-1#00')
   expect({ code, looksForNotices }).toEqual({ code: 0, looksForNotices: true })
   expect(writes).toMatchObject([

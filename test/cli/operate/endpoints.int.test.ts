@@ -46,13 +46,13 @@ it.each([
   })
 })
 
-it('an error names the endpoint from the environment', async () => {
+it('names the endpoint from the environment in an error', async () => {
   const endpoint = await serve((request) => request.socket.destroy())
   vi.stubEnv('AWS_ENDPOINT_URL', endpoint)
   expect(await failureOf(clientsAt())).toContain(`DynamoDB ListTables: No response from ${endpoint} `)
 })
 
-it('an error names the call', async () => {
+it('names the service and the operation in an error', async () => {
   const endpoint = await serve((_, response) =>
     response.writeHead(400).end('{"__type":"Odd","message":"no"}'),
   )

@@ -7,14 +7,14 @@ function failure(name: string, message: string, code?: string): Error {
 
 describe('errorLine', () => {
   it.each<[string, unknown, string]>([
-    ['what the person can repair', new CliError('Do this'), 'Do this'],
+    ['a CliError', new CliError('Do this'), 'Do this'],
     [
       'a wrong stack',
       failure('ValidationError', 'Stack with id Shop does not exist'),
       'There is no stack Shop here: check --stack and --region, and the account of your credentials',
     ],
     [
-      'a refusal',
+      'a denied call',
       failure('AccessDeniedException', 'User: x is not authorized to perform: a:B on resource: c.'),
       'User: x is not authorized to perform: a:B on resource: c: add the permission to your role',
     ],
@@ -24,33 +24,33 @@ describe('errorLine', () => {
       'Your credentials have expired: sign in again, for example with `aws sso login`',
     ],
     [
-      'an expired session of single sign-on',
+      'an expired SSO session',
       failure('CredentialsProviderError', 'The SSO session associated with this profile has expired'),
       'Your credentials have expired: sign in again, for example with `aws sso login`',
     ],
     [
-      'a key that AWS does not know',
+      'an unknown access key',
       failure('UnrecognizedClientException', 'The security token included in the request is invalid.'),
       "AWS rejected your credentials (UnrecognizedClientException): check AWS_PROFILE and this machine's clock",
     ],
     [
-      'no credentials',
+      'missing credentials',
       failure('CredentialsProviderError', 'Could not load credentials from any providers'),
       'No credentials were found: sign in, for example with `aws sso login`, or set AWS_PROFILE',
     ],
-    ['no Region', new Error('Region is missing'), 'No Region is set: use --region, or set AWS_REGION'],
+    ['a missing Region', new Error('Region is missing'), 'No Region is set: use --region, or set AWS_REGION'],
     [
-      'an address where nobody answers',
+      'a refused connection',
       failure('AggregateError', '', 'ECONNREFUSED'),
       'No response from AWS in eu-west-1 (ECONNREFUSED): check --endpoint-url or AWS_ENDPOINT_URL, --region, your network and HTTPS_PROXY',
     ],
     [
-      'a host that takes too long',
+      'a timeout',
       failure('TimeoutError', 'Socket timed out without establishing a connection within 5000 ms'),
       'No response from AWS in eu-west-1 (TimeoutError): check --endpoint-url or AWS_ENDPOINT_URL, --region, your network and HTTPS_PROXY',
     ],
     [
-      'a part that is not there',
+      'a missing resource',
       failure('ResourceNotFoundException', 'Requested resource not found'),
       'ResourceNotFoundException: Requested resource not found. Check --stack, --region and the flags that name a part of the outbox',
     ],
@@ -59,13 +59,13 @@ describe('errorLine', () => {
       failure('Error', 'self-signed certificate', 'DEPTH_ZERO_SELF_SIGNED_CERT'),
       'The certificate is not trusted (DEPTH_ZERO_SELF_SIGNED_CERT): if a proxy or a private CA issued it, set NODE_EXTRA_CA_CERTS to the file with its root certificate',
     ],
-    ['anything else', failure('Odd', 'first\n  second'), 'Odd: first second'],
-    ['what is no error', 'thrown\ntext', 'thrown text'],
-  ])('%s', (_, error, line) => {
+    ['any other error', failure('Odd', 'first\n  second'), 'Odd: first second'],
+    ['a thrown string', 'thrown\ntext', 'thrown text'],
+  ])('explains %s in one line', (_, error, line) => {
     expect(errorLine(error, { stack: 'Shop', region: 'eu-west-1' })).toBe(line)
   })
 
-  it('a local cloud that has gone, or another address', () => {
+  it('explains a refused connection differently for --local and --endpoint-url', () => {
     const refused = failure('Error', 'connect ECONNREFUSED 127.0.0.1:1', 'ECONNREFUSED')
     expect(errorLine(refused, { local: true })).toBe(
       'No local cloud runs `cdk.out`: start it with `npx serverless-outbox local`',

@@ -18,7 +18,7 @@ const DELIVERY = {
 
 type Functions = Readonly<Record<string, Readonly<Record<string, string>>>>
 
-/** The functions of an outbox, and one of somebody else. */
+/** The functions of an outbox, plus a writer that belongs to the application. */
 function functionsOf(name: string): Functions {
   return {
     [`${name}-relay`]: { ...DELIVERY, OUTBOX_NAME: name },
@@ -58,7 +58,7 @@ afterEach(() => {
 })
 
 describe('findOutbox', () => {
-  it('finds the parts by what the functions of the stack are told', async () => {
+  it("finds the resources from the environment variables of the stack's functions", async () => {
     expect(await find({ Shop: functionsOf('Shop-Outbox-1') }, { stack: 'Shop' })).toMatchObject({
       name: 'Shop-Outbox-1',
       tableName: 'table',
@@ -72,7 +72,7 @@ describe('findOutbox', () => {
     })
   })
 
-  it('lets choose one of several by its name, or a part of it that no other has', async () => {
+  it('selects one of several outboxes by its name, or by a unique part of it', async () => {
     const stacks = { Shop: { ...functionsOf('Shop-Orders'), ...functionsOf('Shop-Stock') } }
     expect((await find(stacks, { stack: 'Shop', outbox: 'Stock' })).name).toBe('Shop-Stock')
     const alike = { Shop: { ...functionsOf('Shop-Orders-1'), ...functionsOf('Shop-Orders') } }
@@ -95,7 +95,7 @@ describe('findOutbox', () => {
     expect((await find(stacks, { local: true, stack: 'Shop' })).stack).toBe('Shop')
   })
 
-  it('takes the only outbox of a local cloud', async () => {
+  it('selects the only outbox of a local cloud', async () => {
     const stacks = { Network: {}, Shop: functionsOf('Shop-Outbox-1') }
     expect((await find(stacks, { local: true })).stack).toBe('Shop')
     await expect(find({ ...stacks, Other: functionsOf('Other') }, { local: true })).rejects.toThrow(
@@ -106,13 +106,13 @@ describe('findOutbox', () => {
     )
   })
 
-  it('takes variables of the environment, and flags before them', async () => {
-    vi.stubEnv('OUTBOX_TABLE_NAME', 'told')
+  it('reads environment variables, and lets flags override them', async () => {
+    vi.stubEnv('OUTBOX_TABLE_NAME', 'from-env')
     vi.stubEnv('OUTBOX_SORT_KEY', '')
     vi.stubEnv('OUTBOX_EVENT_BUS_ARN', 'arn:bus')
     expect(await find({}, {})).toMatchObject({
-      name: 'told',
-      tableName: 'told',
+      name: 'from-env',
+      tableName: 'from-env',
       keys: { partitionKey: 'pk' },
       ttlAttribute: 'expiresAt',
       eventBusArn: 'arn:bus',
@@ -132,7 +132,7 @@ describe('findOutbox', () => {
     expect((await find({}, { table: 'table', outbox: 'Stock' })).name).toBe('Shop-Stock')
   })
 
-  it('overrides what the stack says by flags', async () => {
+  it('lets flags override what it finds in the stack', async () => {
     const found = await find(
       { Shop: functionsOf('Shop-Outbox-1') },
       { stack: 'Shop', table: 'restored', sortKey: '' },
@@ -144,7 +144,7 @@ describe('findOutbox', () => {
     })
   })
 
-  it('says which flag gives what is not known', async () => {
+  it('names the flag to use when a resource is unknown', async () => {
     vi.stubEnv('OUTBOX_TABLE_NAME', '')
     await expect(find({}, {})).rejects.toThrow('No outbox was specified. Use --stack')
     const outbox = await find({}, { table: 'table' })

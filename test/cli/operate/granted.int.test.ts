@@ -22,7 +22,7 @@ const code = await mkdtemp(join(tmpdir(), 'outbox-granted-'))
 await writeFile(join(code, 'index.mjs'), 'export const handler = () => undefined')
 afterAll(() => rm(code, { recursive: true }))
 
-const fixture = await setUpCliCloud(
+const setup = await setUpCliCloud(
   { archive: true, eventArchive: { retention: Duration.days(1) } },
   (stack, outbox) => {
     const someFunction = (id: string): LambdaFunction =>
@@ -36,8 +36,8 @@ const fixture = await setUpCliCloud(
     outbox
       .addConsumer('Shipping', { events: [thingHappened], handler: someFunction('Handler') })
       .grantReplay(operator)
-    // Whose environment is not the operator's business.
-    someFunction('Beside')
+    // The operator may not read this function's configuration, and the commands must still work.
+    someFunction('Unrelated')
   },
 )
 const OLD_ROW = {
@@ -47,7 +47,7 @@ const OLD_ROW = {
   obPublishedAt: '2024-11-07T10:00:01.000Z',
   obDetail: '{"metadata":{},"data":{}}',
 }
-const { cloud, write, writeBroken, repair } = fixture
+const { cloud, write, writeBroken, repair } = setup
 const credentialsOf = async () => (await cloud.clientConfigAs('Shop/Operator')).credentials
 
 const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
@@ -59,11 +59,11 @@ beforeAll(async () => {
   return () => vi.unstubAllEnvs()
 })
 
-it('whoever has nothing but `grantOperate` can use every command', async () => {
+it('a role with only `grantOperate` can use every command', async () => {
   const done = await write('done')
   const dead = await writeBroken('dead')
   await untilSettled(cloud, async () => {
-    const shards = (await readRows(fixture)).map(({ obShard }) => String(obShard).slice(0, 1))
+    const shards = (await readRows(setup)).map(({ obShard }) => String(obShard).slice(0, 1))
     return shards.includes('D') && shards.includes('A')
   })
   await repair(dead)
@@ -74,7 +74,7 @@ it('whoever has nothing but `grantOperate` can use every command', async () => {
     client: s3,
     bucketName: cloud.physicalId('Shop/Outbox/Archive'),
     bucketOwner: cloud.accountId,
-    outboxName: fixture.outboxName,
+    outboxName: setup.outboxName,
   }).write(
     '2024-11-07T10',
     Buffer.from(archivedLine(OLD_ROW, { aggregateType: 'Thing', aggregateId: 'old', eventId: archived })),
@@ -103,19 +103,19 @@ it('whoever has nothing but `grantOperate` can use every command', async () => {
   )
   const lost = { pk: 'OUTBOX#Thing#1', sk: archived, obStatus: 'DEAD', obShard: 'D#eu-west-1#00' }
   const Item = { ...lost, obDue: '2024-11-07T10:00:00.000Z#0', obDiedAt: '2024-11-07T10:00:00.000Z#0' }
-  await fixture.documents.send(new PutCommand({ TableName: fixture.tableName, Item }))
+  await setup.documents.send(new PutCommand({ TableName: setup.tableName, Item }))
   const takeover = JSON.parse(await run('takeover', '--from', 'eu-west-1', '--yes', '--json'))
   expect(takeover).toMatchObject({ taken: { dead: 1 }, failed: 0, isWhole: true })
 })
 
-it('and can send an event whose row was deleted', async () => {
+it('a role with only `grantOperate` can send an event whose row was deleted', async () => {
   const event = await writeBroken('orphan')
   const { eventId } = event
   await untilSettled(cloud, async () =>
-    (await readRows(fixture)).some(({ sk, obShard }) => sk === eventId && String(obShard).startsWith('D#')),
+    (await readRows(setup)).some(({ sk, obShard }) => sk === eventId && String(obShard).startsWith('D#')),
   )
   const Key = { pk: 'OUTBOX#Thing#orphan', sk: eventId }
-  await fixture.documents.send(new DeleteCommand({ TableName: fixture.tableName, Key }))
+  await setup.documents.send(new DeleteCommand({ TableName: setup.tableName, Key }))
   const detail = JSON.stringify({ ...eventBridgeEvent(event).detail, data: { text: 'corrected' } })
   const file = join(code, 'detail.json')
   await writeFile(file, detail)
@@ -127,14 +127,14 @@ it('and can send an event whose row was deleted', async () => {
   expect(onBus).toContain(detail)
 })
 
-it('and can name aggregates with slashes in their type or ID', () =>
-  findsAggregatesWithSlashes(fixture, { partitionKey: 'pk', sortKey: 'sk' }, flags))
+it('a role with only `grantOperate` can find aggregates with slashes in their type or ID', () =>
+  findsAggregatesWithSlashes(setup, { partitionKey: 'pk', sortKey: 'sk' }, flags))
 
-it('and cannot read an aggregate, make a row, change what an event says, delete one, or speak for others', async () => {
+it('a role with only `grantOperate` cannot read business data, create, edit or delete rows, or send as another source', async () => {
   const dynamodb = new DynamoDBClient({ ...cloud.clientConfig, credentials: await credentialsOf() })
   onTestFinished(() => dynamodb.destroy())
   const client = storeDocumentClient(dynamodb)
-  const TableName = fixture.tableName
+  const TableName = setup.tableName
   const denied = { name: 'AccessDeniedException' }
   const keys = { pk: 'ORDER#1', sk: 'ORDER' }
   await expect(client.send(new GetCommand({ TableName, Key: keys }))).rejects.toMatchObject(denied)

@@ -5,9 +5,9 @@ import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { findsAggregatesWithSlashes } from './slashes.js'
 
-// A table without a sort key: the event's id is the end of its partition key.
-const fixture = await setUpCliCloud({ keys: { partitionKey: 'id' } })
-const { cloud, folder, write, writeBroken } = fixture
+// Without a sort key, the event's ID is the last part of the partition key.
+const setup = await setUpCliCloud({ keys: { partitionKey: 'id' } })
+const { cloud, folder, write, writeBroken } = setup
 const local = `--local=${folder}`
 await registerRunningCloud(folder, cloud)
 
@@ -23,7 +23,7 @@ it('lists, shows and redrives the events of a table without a sort key', async (
   const done = await write('done')
   const dead = await writeBroken('dead')
   await untilSettled(cloud, async () => {
-    const shards = (await readRows(fixture)).map(({ obShard }) => String(obShard).slice(0, 2))
+    const shards = (await readRows(setup)).map(({ obShard }) => String(obShard).slice(0, 2))
     return shards.includes('D#') && shards.includes('un')
   })
   const json = async (...args: readonly string[]): Promise<unknown> =>
@@ -59,4 +59,4 @@ it('lists, shows and redrives the events of a table without a sort key', async (
 })
 
 it('finds aggregates with slashes in their type or ID', () =>
-  findsAggregatesWithSlashes(fixture, { partitionKey: 'id' }, [local]))
+  findsAggregatesWithSlashes(setup, { partitionKey: 'id' }, [local]))

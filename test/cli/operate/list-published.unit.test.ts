@@ -18,7 +18,7 @@ function published(id: string) {
   return { pk: 'OUTBOX#Order#1', sk: id, obStatus: 'PUBLISHED', obType: 'OrderPlaced' }
 }
 
-function world() {
+function setUp() {
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
   const clients = { ...awsClients({ region: 'us-east-1' }), documents }
   onTestFinished(clients.close)
@@ -26,8 +26,8 @@ function world() {
 }
 
 describe('listPublished', () => {
-  it('scans until it has used the read units that it may, and says so', async () => {
-    const { table, clients } = world()
+  it('stops scanning at --max-rcu, and says so', async () => {
+    const { table, clients } = setUp()
     table
       .on(ScanCommand)
       .resolvesOnce({
@@ -54,8 +54,8 @@ describe('listPublished', () => {
     expect(table.commandCalls(ScanCommand)).toHaveLength(2)
   })
 
-  it('needs a sort key for the events of an aggregate', async () => {
-    const { clients } = world()
+  it("needs a sort key to list an aggregate's events", async () => {
+    const { clients } = setUp()
     await expect(
       listPublished(
         clients,

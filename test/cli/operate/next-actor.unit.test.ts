@@ -44,11 +44,11 @@ describe('nextActor', () => {
     ['D#us-east-1#00', 'you: fix the cause, then run outbox redrive e', null],
     ['A#us-east-1#00', 'the sweeper: it archives the row', AT],
     ['X#us-east-1#00', 'stuck: someone edited the row; see `outbox doctor`', null],
-  ])('of %s', (shard, who, at) => {
+  ])('says who acts next on a row in %s', (shard, who, at) => {
     expect(next({ shard })).toEqual({ who, at })
   })
 
-  it('tells a claim that is under way, and does not guess a grace', () => {
+  it('reports an open claim, and gives no time if the grace period or due time is unknown', () => {
     expect(next({ shard: 'R#us-east-1#00' }, { claims: 2 }).who).toBe(
       'the sweeper: claimed 2 times without a result, leased until',
     )
@@ -56,7 +56,7 @@ describe('nextActor', () => {
     expect(next({ shard: 'S#us-east-1#00', due: 'broken' }).at).toBeNull()
   })
 
-  it('of a row that has left the index', () => {
+  it('explains a row that is not in the index', () => {
     const status = 'PUBLISHED'
     expect(next({ status }, { expiresAt: Date.parse(AT) })).toEqual({
       who: 'nothing to do; the row expires at',

@@ -10,21 +10,21 @@ import { masked } from './masked.js'
 
 const DAY = 24 * 60 * 60_000
 
-const fixture = await setUpCliCloud()
-const { cloud, folder, write, writeBroken, repair, outboxName, tableName } = fixture
+const setup = await setUpCliCloud()
+const { cloud, folder, write, writeBroken, repair, outboxName, tableName } = setup
 const unregister = await registerRunningCloud(folder, cloud)
 afterAll(unregister)
 
 const local = `--local=${folder}`
-/** They die one after the other, and their notices are out. */
+/** Writes a broken event, and waits until it is dead and its notice is sent. */
 async function writeDead(aggregateId: string): Promise<OutboxEvent> {
   const event = await writeBroken(aggregateId)
   await untilSettled(cloud, async () => String((await rowOf(event))?.['obShard']).startsWith('D#'))
   return event
 }
 
-/** One of each kind. EventBridge is down then, so that what waits keeps waiting. */
-async function oneOfEach() {
+/** Writes events in every state. It leaves EventBridge down, so that the pending ones stay pending. */
+async function writeEventsInEveryState() {
   const done = await write('done')
   const bad1 = await writeDead('bad-1')
   const bad2 = await writeDead('bad-2')
@@ -34,7 +34,7 @@ async function oneOfEach() {
   const waits = await write('waits')
   const retries = await write('retries')
   const later = await write('later', new Date(Date.now() + DAY))
-  await editRow(fixture, retries, {
+  await editRow(setup, retries, {
     obShard: `R#${cloud.region}#${shardOf('Thing', 'retries')}`,
     obDue: newFence(Date.now() + DAY),
     obAttempts: 2,
@@ -43,14 +43,14 @@ async function oneOfEach() {
   return { done, bad1, bad2, bad3, waits, retries, later }
 }
 
-const events = await oneOfEach()
+const events = await writeEventsInEveryState()
 
 async function rowOf({ eventId }: OutboxEvent): Promise<Readonly<Record<string, unknown>> | undefined> {
-  return (await readRows(fixture)).find(({ sk }) => sk === eventId)
+  return (await readRows(setup)).find(({ sk }) => sk === eventId)
 }
 
-/** Ids, names and times by what they mean. */
-function readable({ out, error }: Pick<CliResult, 'out' | 'error'>): string {
+/** Joins stdout and stderr, with placeholders for IDs, names and times. */
+function mask({ out, error }: Pick<CliResult, 'out' | 'error'>): string {
   const names = Object.entries(events).map(([name, { eventId }]) => [eventId, `<${name}>`])
   return masked(`${out}${error === '' ? '' : `-- stderr\n${error}`}`, {
     ...Object.fromEntries(names),
@@ -60,7 +60,7 @@ function readable({ out, error }: Pick<CliResult, 'out' | 'error'>): string {
 }
 
 describe('outbox status', () => {
-  it('says how much waits where, as a program on a stack', async () => {
+  it('prints the counts of events and queue messages, when run as a program with --stack', async () => {
     const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
     const ran = await runCliProcess(['status', '--stack', 'Shop', '--endpoint-url', cloud.endpoint], {
       AWS_REGION: cloud.region,
@@ -68,7 +68,7 @@ describe('outbox status', () => {
       AWS_SECRET_ACCESS_KEY: secretAccessKey,
     })
     expect(ran.code).toBe(0)
-    expect(readable(ran)).toBe(
+    expect(mask(ran)).toBe(
       [
         'outbox  <outbox> in us-east-1',
         'pending  2, the oldest for <age>',
@@ -91,7 +91,7 @@ describe('outbox status', () => {
     )
   })
 
-  it('is one document for programs', async () => {
+  it('prints one JSON document with --json', async () => {
     const { code, out, error } = await runCli(['status', local, '--json'])
     expect({ code, error }).toEqual({ code: 0, error: '' })
     expect(JSON.parse(out)).toEqual({
@@ -115,7 +115,7 @@ describe('outbox status', () => {
     })
   })
 
-  it('tells what is not known without a stack', async () => {
+  it('fails for a wrong table, and prints null for what needs --stack', async () => {
     const { code, out } = await runCli(['status', local, '--stack', 'Shop', '--table', 'other'])
     expect({ code, out }).toEqual({ code: 1, out: '' })
     const { code: known, out: document } = await runHereAs(['status', '--json', '--table', tableName])
@@ -154,44 +154,44 @@ describe('outbox list', () => {
 
   it.each<[string, readonly string[], string]>([
     [
-      'what waits, oldest first',
+      'pending events, oldest first',
       [],
       `<waits>  ThingHappened  Thing/waits  <age>  <age> ago  0  -\n<retries>  ThingHappened  Thing/retries  <age>  in <day>  2  InternalFailure\n`,
     ],
     [
-      'what is retried',
+      'retrying events',
       ['--status', 'retrying'],
       '<retries>  ThingHappened  Thing/retries  <age>  in <day>  2  InternalFailure\n',
     ],
     [
-      'what is scheduled',
+      'scheduled events',
       ['--status', 'scheduled'],
       '<later>  ThingHappened  Thing/later  <age>  in <day>  0  -\n',
     ],
     [
-      'dead ones of an aggregate',
+      "an aggregate's dead events",
       ['--status', 'dead', '--aggregate', 'Thing/bad-2'],
       '<bad2>  ThingHappened  Thing/bad-2  <age>  <age> ago  1  InvalidRow\n',
     ],
     [
-      'published ones of an aggregate',
+      "an aggregate's published events",
       ['--status', 'published', '--aggregate', 'Thing/done'],
       '<done>  ThingHappened  Thing/done  <age>  -  0  -\n',
     ],
     [
-      'published ones in the whole table',
+      'all published events with --scan',
       ['--status', 'published', '--scan', '--max-rcu', '100'],
       '<done>  ThingHappened  Thing/done  <age>  -  0  -\n',
     ],
   ])('lists %s', async (_, args, lines) => {
     const ran = await runCli(['list', local, ...args])
     expect(ran.code).toBe(0)
-    expect(readable(ran)).toBe(`${HEADER}${lines}`)
+    expect(mask(ran)).toBe(`${HEADER}${lines}`)
   })
 
-  it('says that there are more, and that nothing fits', async () => {
+  it('says when there are more events than the limit, or none that match', async () => {
     const one = await runCli(['list', local, '--status', 'dead', '--limit', '1'])
-    expect(readable(one)).toBe(
+    expect(mask(one)).toBe(
       `${HEADER}<bad1>  ThingHappened  Thing/bad-1  <age>  <age> ago  1  InvalidRow\n-- stderr\nThere are more than 1: raise --limit, or filter with --type and --aggregate.\n`,
     )
     const none = await runCli(['list', local, '--status', 'dead', '--error', 'Other'])
@@ -214,16 +214,8 @@ describe('outbox list', () => {
     )
   })
 
-  it('is one document for programs, without a payload', async () => {
-    const { code, out, error } = await runCliProcess([
-      'list',
-      local,
-      '--status',
-      'dead',
-      '--limit',
-      '2',
-      '--json',
-    ])
+  it('prints one JSON document without payloads', async () => {
+    const { code, out, error } = await runCli(['list', local, '--status', 'dead', '--limit', '2', '--json'])
     expect({ code, error }).toEqual({ code: 0, error: '' })
     const dead = ({ eventId, aggregateId, occurredAt }: OutboxEvent) => ({
       eventId,
@@ -249,10 +241,10 @@ describe('outbox list', () => {
 })
 
 describe('outbox show', () => {
-  it('shows a dead letter with its payload and its notice, which stays', async () => {
+  it('shows a dead letter with its payload, and leaves its notice in the queue', async () => {
     const ran = await runCli(['show', events.bad1.eventId, local])
     expect(ran.code).toBe(0)
-    expect(readable(ran).replace(/#\d\d\n/, '#<shard>\n')).toBe(
+    expect(mask(ran).replace(/#\d\d\n/, '#<shard>\n')).toBe(
       [
         'event  <bad1>',
         'type  ThingHappened from shop',
@@ -272,9 +264,9 @@ describe('outbox show', () => {
       ].join('\n'),
     )
     expect(JSON.parse((await runCli(['status', local, '--json'])).out).queues.deadLetter).toBe(3)
-    const { Messages = [] } = await fixture.queues.send(
+    const { Messages = [] } = await setup.queues.send(
       new ReceiveMessageCommand({
-        QueueUrl: fixture.deadLetterQueueUrl,
+        QueueUrl: setup.deadLetterQueueUrl,
         MaxNumberOfMessages: 10,
         VisibilityTimeout: 0,
       }),
@@ -282,7 +274,7 @@ describe('outbox show', () => {
     expect(Messages).toHaveLength(3)
   })
 
-  it('tells who must act on what waits', async () => {
+  it('says who acts next on a pending event', async () => {
     const next = async (event: OutboxEvent): Promise<unknown> => {
       const { out } = await runCli(['show', event.eventId, local, '--json'])
       return JSON.parse(out)
@@ -303,16 +295,16 @@ describe('outbox show', () => {
     })
   })
 
-  it('finds a published event by its aggregate only, and says so', async () => {
+  it('finds a published event only with --aggregate, and says so', async () => {
     const { eventId } = events.done
     expect(await runCli(['show', eventId, local])).toEqual({
       code: 1,
       out: '',
       error: `Event ${eventId} is not among the waiting or dead events. If it is published, find it with --aggregate <Type/id>\n`,
     })
-    const found = await runCliProcess(['show', eventId, local, '--aggregate', 'Thing/done'])
+    const found = await runCli(['show', eventId, local, '--aggregate', 'Thing/done'])
     expect(found.code).toBe(0)
-    expect(readable(found)).toContain(
+    expect(mask(found)).toContain(
       'status  PUBLISHED\nnext  nothing to do; the row expires at <time> (in 6 d 23 h)\n',
     )
     expect(found.out).toContain('"secret of done"')
@@ -324,10 +316,10 @@ describe('outbox show', () => {
 })
 
 describe('outbox redrive', () => {
-  it('says which, with --dry-run, and changes nothing', async () => {
+  it('lists the events with --dry-run, and changes nothing', async () => {
     const ran = await runCli(['redrive', '--all', '--dry-run', local])
     expect(ran.code).toBe(0)
-    expect(readable(ran)).toContain('Dry run: 3 would be redriven, 0 missing\n')
+    expect(mask(ran)).toContain('Dry run: 3 would be redriven, 0 missing\n')
     const { code, out } = await runCli(['redrive', events.done.eventId, '--dry-run', '--json', local])
     expect({ code, out: JSON.parse(out) }).toEqual({
       code: 1,
@@ -336,7 +328,7 @@ describe('outbox redrive', () => {
     expect(await rowOf(events.bad1)).toMatchObject({ obStatus: 'DEAD' })
   })
 
-  it('refuses without a terminal, and takes an answer for no', async () => {
+  it('does nothing without a terminal, or after an empty answer', async () => {
     const refused = await runCli(['redrive', '--all', local])
     expect(refused).toMatchObject({
       code: 1,
@@ -355,10 +347,10 @@ describe('outbox redrive', () => {
     expect(await rowOf(events.bad1)).toMatchObject({ obStatus: 'DEAD' })
   })
 
-  it('gives the row back to the sweeper, says who did it, and deletes its notice only', async () => {
-    const ran = await runCliProcess(['redrive', events.bad1.eventId, events.done.eventId, '--yes', local])
+  it('returns the row to the sweeper, records who did it, and deletes only its notice', async () => {
+    const ran = await runCli(['redrive', events.bad1.eventId, events.done.eventId, '--yes', local])
     expect(ran.code).toBe(1)
-    expect(readable({ out: ran.out, error: '' })).toBe(
+    expect(mask({ out: ran.out, error: '' })).toBe(
       [
         'missing  <done>  has no dead row: see `outbox show`, or `outbox orphans list` if the row was deleted',
         '1 redriven, 0 skipped, 0 failed, 1 missing',
@@ -380,7 +372,7 @@ describe('outbox redrive', () => {
     })
   })
 
-  it('reports each event for programs, after a yes', async () => {
+  it('reports each event as JSON after confirmation', async () => {
     const { code, out } = await runCli(
       ['redrive', '--type', 'ThingHappened', '--error', 'InvalidRow', '--json', local],
       async () => 'y',
@@ -411,14 +403,14 @@ describe('outbox redrive', () => {
   })
 })
 
-it('what was mended and redriven is delivered', async () => {
+it('a repaired and redriven event is delivered', async () => {
   await repair(events.bad1)
   cloud.faults.clear()
   await cloud.clock.advance('2m')
   expect(await rowOf(events.bad1)).toMatchObject({ obStatus: 'PUBLISHED', obDeaths: 1 })
 })
 
-describe('what goes wrong is one line', () => {
+describe('a failing command prints one line', () => {
   it.each<[string, readonly string[], string]>([
     [
       'a wrong stack',
@@ -432,18 +424,18 @@ describe('what goes wrong is one line', () => {
     ],
     ['a wrong table', ['--table', 'nowhere'], 'ResourceNotFoundException: '],
     [
-      'nothing that says which',
+      'a missing --stack',
       [],
       'No outbox was specified. Use --stack <name>, --table <name> or --local, or set OUTBOX_STACK or OUTBOX_TABLE_NAME\n',
     ],
-  ])('%s', async (_, args, line) => {
+  ])('for %s', async (_, args, line) => {
     const { code, out, error } = await runHereAs(['status', ...args])
     expect({ code, out }).toEqual({ code: 1, out: '' })
     expect(error).toMatch(/^[^\n]+\n$/)
     expect(error).toContain(line)
   })
 
-  it('a missing permission', async () => {
+  it('for a missing permission', async () => {
     const { code, error } = await runHereAs(['status', '--stack', 'Shop'], 'Shop/Outbox/Relay')
     expect(code).toBe(1)
     expect(error).toMatch(
@@ -451,7 +443,7 @@ describe('what goes wrong is one line', () => {
     )
   })
 
-  it('a local cloud that does not run', async () => {
+  it('for a local cloud that is not running', async () => {
     expect(await runCli(['status', '--local', '/nowhere'])).toEqual({
       code: 1,
       out: '',

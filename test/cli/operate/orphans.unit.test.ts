@@ -62,7 +62,7 @@ function noticeOf(eventId: string, event: object = {}, diedAt: string = TIME): o
 }
 
 /** A dead-letter queue with these messages. Only the event `has-row` is still in the table. */
-function world(...messages: readonly object[]) {
+function setUp(...messages: readonly object[]) {
   const [sqs, bus, table, dynamodb] = [
     mockClient(SQSClient),
     mockClient(EventBridgeClient),
@@ -100,7 +100,7 @@ function world(...messages: readonly object[]) {
 const orphans = (...args: readonly string[]) => runCli(['orphans', ...args, ...FLAGS])
 
 it('lists only notices without a row, and prints a payload only on request', async () => {
-  const { queue } = world(noticeOf('e1'), noticeOf('has-row'), { something: 'else' })
+  const { queue } = setUp(noticeOf('e1'), noticeOf('has-row'), { something: 'else' })
   const { out } = await orphans('list', '--json')
   expect(JSON.parse(out)).toMatchObject({ events: [{ eventId: 'e1', diedAt: TIME }], complete: true })
   expect(out).not.toContain('secret')
@@ -110,7 +110,7 @@ it('lists only notices without a row, and prints a payload only on request', asy
 
 it('sends the newest notice of an event once, and deletes all its notices', async () => {
   const older = noticeOf('e1', { detail: 'broken' }, '2026-03-01T11:00:00.000Z')
-  const { queue, sent } = world(older, noticeOf('e1'), older, noticeOf('e2'))
+  const { queue, sent } = setUp(older, noticeOf('e1'), older, noticeOf('e2'))
   expect(await orphans('send', 'e1', '--yes')).toMatchObject({ code: 0, out: '1 sent, 0 failed\n' })
   expect(sent()).toEqual([
     {
@@ -125,7 +125,7 @@ it('sends the newest notice of an event once, and deletes all its notices', asyn
 })
 
 it('keeps the notice when EventBridge refuses the event or the bus is gone', async () => {
-  const { queue, bus } = world(noticeOf('e1'))
+  const { queue, bus } = setUp(noticeOf('e1'))
   bus.on(PutEventsCommand).resolves({ Entries: [{ ErrorCode: 'InternalFailure' }] })
   expect(await orphans('send', 'e1', '--yes')).toMatchObject({
     code: 1,
@@ -137,7 +137,7 @@ it('keeps the notice when EventBridge refuses the event or the bus is gone', asy
 })
 
 it('reports an event as sent when its notice cannot be deleted', async () => {
-  world(noticeOf('e1')).sqs.on(DeleteMessageBatchCommand).resolves({})
+  setUp(noticeOf('e1')).sqs.on(DeleteMessageBatchCommand).resolves({})
   expect(await orphans('send', 'e1', '--yes')).toEqual({
     code: 1,
     out: '1 sent, 0 failed\n',
@@ -146,7 +146,7 @@ it('reports an event as sent when its notice cannot be deleted', async () => {
 })
 
 it.each([['broken'], [undefined]])('needs a corrected detail when the notice has %s', async (detail) => {
-  const { sent } = world(noticeOf('e1', { detail }))
+  const { sent } = setUp(noticeOf('e1', { detail }))
   expect((await orphans('send', 'e1', '--yes')).error).toContain('--detail <file>')
   for (const [eventId, code] of [
     ['another', 1],
@@ -164,7 +164,7 @@ it.each([
   ['UTF-8 with a BOM', Buffer.from(`\ufeff${SAVED}\r\n\r\n`)],
   ['UTF-16, as PowerShell does', Buffer.from(`\ufeff${SAVED}\r\n`, 'utf16le')],
 ])('sends a detail that was saved as %s', async (_, content) => {
-  const { sent } = world(noticeOf('e1', { detail: 'broken' }))
+  const { sent } = setUp(noticeOf('e1', { detail: 'broken' }))
   expect(await orphans('send', 'e1', '--yes', '--detail', await fileWith(content))).toMatchObject({ code: 0 })
   expect(sent()).toMatchObject([{ Detail: SAVED }])
 })
@@ -178,7 +178,7 @@ it.each([
   ['has a quoted number', JSON.stringify(detailOf('e1', { schemaVersion: '1' })), '`metadata.schemaVersion`'],
   ['has no data', JSON.stringify({ ...detailOf('e1'), data: undefined }), 'with `metadata` and `data`'],
 ])('sends nothing and keeps the notice when the file %s', async (_, content, message) => {
-  const { queue, sent } = world(noticeOf('e1'))
+  const { queue, sent } = setUp(noticeOf('e1'))
   const file = await fileWith(content)
   const { code, error } = await orphans('send', 'e1', '--yes', '--detail', file)
   expect([code, queue.size, sent()]).toEqual([1, 1, []])
@@ -188,13 +188,13 @@ it.each([
 })
 
 it('keeps a notice whose own detail no consumer could read', async () => {
-  const { queue, sent } = world(noticeOf('e1', { detail: detailOf('e1', { occurredAt: undefined }) }))
+  const { queue, sent } = setUp(noticeOf('e1', { detail: detailOf('e1', { occurredAt: undefined }) }))
   expect((await orphans('send', 'e1', '--yes')).error).toMatch(/`metadata.occurredAt`.*--detail <file>/)
   expect([queue.size, sent()]).toEqual([1, []])
 })
 
 it.each(['send', 'drop'])('%s changes nothing without consent, or when a row exists', async (action) => {
-  const { queue, sent } = world(noticeOf('e1'), noticeOf('has-row'))
+  const { queue, sent } = setUp(noticeOf('e1'), noticeOf('has-row'))
   expect(await orphans(action, 'e1')).toMatchObject({ code: 1 })
   expect(await orphans(action, 'e1', '--dry-run')).toMatchObject({ code: 0 })
   expect((await orphans(action, 'e1', 'has-row', '--yes')).error).toContain('no orphaned notice for has-row')

@@ -60,7 +60,7 @@ it.each(['http://', ''])(
   },
 )
 
-it('gives the proxy its password, and names the proxy without it when it refuses', async () => {
+it("sends the proxy's password, and leaves it out of the error message", async () => {
   const { tunnels, address } = await startProxy(refuse, 'http://kim:s%40cret@')
   const { code, error } = await runCli(STATUS)
   expect(tunnels[0]?.authorization).toBe(`Basic ${btoa('kim:s@cret')}`)
@@ -69,19 +69,19 @@ it('gives the proxy its password, and names the proxy without it when it refuses
   expect(error).not.toContain('cret')
 })
 
-it('names a proxy that does not listen', async () => {
+it('names a proxy that refuses the connection', async () => {
   const { address, server } = await startProxy(refuse)
   await once(server.close(), 'close')
   expect((await runCli(STATUS)).error).toContain(`through the proxy ${address} (ECONNREFUSED)`)
 })
 
-it('refuses a SOCKS proxy instead of going around it', async () => {
+it('rejects a SOCKS proxy instead of bypassing it', async () => {
   const { tunnels } = await startProxy(refuse, 'socks5://')
   expect((await runCli(STATUS)).error).toContain('Expected HTTPS_PROXY to be an HTTP proxy')
   expect(tunnels).toEqual([])
 })
 
-it('hangs up on a proxy that never answers, so that the process can end', async () => {
+it('closes the connection to a proxy that never responds, so that the process can exit', async () => {
   const hangUps: Promise<unknown>[] = []
   await startProxy((socket) => void hangUps.push(once(socket.resume(), 'end')))
   const clients = awsClients(
@@ -93,12 +93,12 @@ it('hangs up on a proxy that never answers, so that the process can end', async 
   expect(await Promise.all(hangUps)).not.toEqual([])
 })
 
-it('is used by `accept`', async () => {
+it('uses the proxy for `accept`', async () => {
   await startProxy(refuse)
   await expect(awsTarget({ region: 'us-east-1' })).rejects.toThrow('(status 407)')
 })
 
-it('is used to exchange an SSO token for credentials', async () => {
+it('uses the proxy to exchange an SSO token for credentials', async () => {
   const { tunnels } = await startProxy(refuse)
   const home = await mkdtemp(join(tmpdir(), 'outbox-proxy-'))
   onTestFinished(() => rm(home, { recursive: true }))

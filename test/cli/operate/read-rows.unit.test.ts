@@ -21,7 +21,7 @@ it('waits for a table that is throttled for a few seconds', async () => {
   expect(store.lookedUp.length).toBeLessThan(10)
 })
 
-it('still retries after a first pass that took long', async () => {
+it('still retries after a slow first pass', async () => {
   const { store, clock } = throttledFor(0)
   store.onLookUp = (keys) => {
     clock.advance(60_000)
@@ -38,7 +38,7 @@ it('gives up on a table that stays throttled, and says why', async () => {
   expect(clock.now() - start).toBeLessThan(22_000)
 })
 
-it('reports an error at once', async () => {
+it('throws other errors without retrying', async () => {
   const { store, clock } = throttledFor(0)
   const denied = Object.assign(new Error('no'), { name: 'AccessDeniedException' })
   store.onLookUp = () => {

@@ -40,7 +40,7 @@ function dead(eventId: string, { age = 0, MessageId = `m-${eventId}`, more = {} 
   }
 }
 
-/** The same, with its number as its version. */
+/** Like `dead`, with the ID's number as the aggregate version. */
 const versioned = (eventId: string, age = 100 - Number(eventId.slice(1))) =>
   dead(eventId, {
     age,
@@ -63,7 +63,7 @@ const outbox = {
 
 const idOf = (body = '') => JSON.parse(body).metadata.eventId
 
-function world(queued: Message[], kept: Message[] = [], settings: Partial<Consumer> = {}) {
+function setUp(queued: Message[], kept: Message[] = [], settings: Partial<Consumer> = {}) {
   const consumer: Consumer = {
     name: 'Mail',
     queueUrl: 'live',
@@ -155,14 +155,14 @@ const group = (count: number) => Array.from({ length: count }, (_, index) => `a$
 describe("redriving a consumer's dead letters", () => {
   it('sends a group in order: the bucket by sequence, then the queue, past the first ten', async () => {
     const all = group(35).map((id) => dead(id))
-    const { redrive, sent, stillDead } = world(all.slice(11), all.slice(0, 11))
+    const { redrive, sent, stillDead } = setUp(all.slice(11), all.slice(0, 11))
     expect(await redrive()).toEqual({ code: 0, out: '35 redriven, 0 skipped, 0 failed, 0 missing' })
     expect(sent).toEqual(group(35))
     expect(stillDead()).toEqual([])
   })
 
   it('gives a FIFO queue a deduplication ID that it has not seen, and no attributes', async () => {
-    const { redrive, sqs } = world([dead('a1')])
+    const { redrive, sqs } = setUp([dead('a1')])
     await redrive()
     expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input).toEqual({
       QueueUrl: 'live',
@@ -173,7 +173,7 @@ describe("redriving a consumer's dead letters", () => {
   })
 
   it('keeps a letter whose send failed, and the rest of its group', async () => {
-    const { redrive, sent, stillDead, hooks, hidden } = world([dead('a2'), dead('b1')], [dead('a1')])
+    const { redrive, sent, stillDead, hooks, hidden } = setUp([dead('a2'), dead('b1')], [dead('a1')])
     hooks.onSend = (id) => id === 'a1' && Promise.reject(new Error('throttled'))
     expect(await redrive()).toMatchObject({
       code: 1,
@@ -185,7 +185,7 @@ describe("redriving a consumer's dead letters", () => {
   })
 
   it('says that a letter was sent when it could not be deleted', async () => {
-    const { redrive, hooks, sent } = world([dead('a1'), dead('a2')])
+    const { redrive, hooks, sent } = setUp([dead('a1'), dead('a2')])
     hooks.canDelete = false
     expect(await redrive()).toMatchObject({
       code: 1,
@@ -195,7 +195,7 @@ describe("redriving a consumer's dead letters", () => {
   })
 
   it('does not let a letter overtake an earlier one that stays dead', async () => {
-    const { redrive, sent } = world([dead('a1'), dead('a2'), dead('b1')])
+    const { redrive, sent } = setUp([dead('a1'), dead('a2'), dead('b1')])
     expect(await redrive(['a2', 'b1', 'c1'])).toEqual({
       code: 1,
       out: [
@@ -208,7 +208,7 @@ describe("redriving a consumer's dead letters", () => {
   })
 
   it('keeps the order when a letter moves to the bucket while the user is asked', async () => {
-    const { redrive, sent, queued, keep } = world([dead('a1'), dead('a2'), dead('b1')])
+    const { redrive, sent, queued, keep } = setUp([dead('a1'), dead('a2'), dead('b1')])
     const { code } = await redrive([], {}, async () => {
       keep(queued.shift() as Message)
       return 'y'
@@ -217,21 +217,21 @@ describe("redriving a consumer's dead letters", () => {
   })
 
   it('refuses a FIFO consumer whose bucket has an unreadable letter', async () => {
-    const { redrive, sent, objects } = world([dead('a2')], [dead('a1')])
+    const { redrive, sent, objects } = setUp([dead('a2')], [dead('a1')])
     for (const key of objects.keys()) objects.set(key, '{"format":99}')
     await expect(redrive()).rejects.toThrow('The bucket may have earlier dead letters')
     expect(sent).toEqual([])
   })
 
   it('sends a letter that is in both places once, and deletes both copies', async () => {
-    const { redrive, sent, stillDead } = world([dead('a1'), dead('a2')], [dead('a1')])
+    const { redrive, sent, stillDead } = setUp([dead('a1'), dead('a2')], [dead('a1')])
     expect((await redrive()).code).toBe(0)
     expect(sent).toEqual(['a1', 'a2'])
     expect(stillDead()).toEqual([])
   })
 
-  it('sends each letter once, even if it dies again at once', async () => {
-    const { redrive, sent, hooks, queued } = world(group(15).map((id) => dead(id)))
+  it('sends each letter once, even if it dies again immediately', async () => {
+    const { redrive, sent, hooks, queued } = setUp(group(15).map((id) => dead(id)))
     hooks.onSend = (id) => queued.push(dead(id, { MessageId: `again-${sent.length}` }))
     expect(await redrive()).toMatchObject({
       code: 1,
@@ -240,8 +240,8 @@ describe("redriving a consumer's dead letters", () => {
     expect(sent).toEqual(group(15))
   })
 
-  it('stops at an interruption, and leaves the rest visible', async () => {
-    const { redrive, sent, stillDead, hooks, hidden } = world(group(3).map((id) => dead(id)))
+  it('stops when interrupted, and leaves the rest visible', async () => {
+    const { redrive, sent, stillDead, hooks, hidden } = setUp(group(3).map((id) => dead(id)))
     const others = process.listeners('SIGHUP')
     hooks.onSend = () => process.listeners('SIGHUP').find((one) => !others.includes(one))?.('SIGHUP')
     expect(await redrive()).toMatchObject({ code: 1, out: expect.stringContaining('2 left: run it again') })
@@ -253,14 +253,14 @@ describe("redriving a consumer's dead letters", () => {
   })
 
   it('counts the letters that it did not see among those that are left', async () => {
-    const { redrive, hooks } = world(group(25).map((id) => dead(id)))
+    const { redrive, hooks } = setUp(group(25).map((id) => dead(id)))
     const others = process.listeners('SIGHUP')
     hooks.onSend = () => process.listeners('SIGHUP').find((one) => !others.includes(one))?.('SIGHUP')
     expect((await redrive()).out).toContain('9 left, and those that match among about 15 more')
   })
 
   it('keeps to the rate, and gives a standard queue no deduplication ID', async () => {
-    const { redrive, clock, sqs } = world(
+    const { redrive, clock, sqs } = setUp(
       group(5).map((id) => dead(id)),
       [],
       { isFifo: false },
@@ -272,7 +272,7 @@ describe("redriving a consumer's dead letters", () => {
   })
 
   it('changes nothing in a dry run, or when the user says no', async () => {
-    const { redrive, sent, stillDead } = world([dead('a1')])
+    const { redrive, sent, stillDead } = setUp([dead('a1')])
     expect(await redrive([], { dryRun: true })).toMatchObject({
       code: 0,
       out: expect.stringContaining('1 would be'),
@@ -286,7 +286,7 @@ describe('a FIFO group whose first ten letters died again', () => {
   const rotated = (count: number) => [...group(count).slice(10), ...group(10)]
 
   it('is redriven by version', async () => {
-    const { redrive, sent } = world(rotated(13).map((id) => versioned(id)))
+    const { redrive, sent } = setUp(rotated(13).map((id) => versioned(id)))
     expect((await redrive()).code).toBe(0)
     expect(sent).toEqual(group(13))
   })
@@ -295,7 +295,7 @@ describe('a FIFO group whose first ten letters died again', () => {
     ['later letters hide them', rotated(20).map((id) => versioned(id)), 'a20'],
     ['they have no versions', rotated(13).map((id) => dead(id, { age: 100 - Number(id.slice(1)) })), 'a13'],
   ])('is reported as out of order if %s', async (_, letters, newest) => {
-    expect(await world(letters).redrive()).toMatchObject({
+    expect(await setUp(letters).redrive()).toMatchObject({
       code: 1,
       out: expect.stringContaining(`a1  out of order: it was sent after the newer event ${newest}`),
     })
@@ -304,7 +304,7 @@ describe('a FIFO group whose first ten letters died again', () => {
 
 describe('a dead letter of a consumer with `hold`', () => {
   function withRow(version: number) {
-    const found = world([versioned('a3', START)], [], { isFifo: false, hasHold: true })
+    const found = setUp([versioned('a3', START)], [], { isFifo: false, hasHold: true })
     const event = thingHappened.create({ aggregateId: 'a', data: { text: 'x' } })
     const row = {
       pk: 'OUTBOX#Order#a',
@@ -322,7 +322,7 @@ describe('a dead letter of a consumer with `hold`', () => {
     expect(sent).toEqual(['a3'])
   })
 
-  it("stays dead if its aggregate's versions have started again, unless it is forced", async () => {
+  it("stays dead if its aggregate's versions have restarted, unless --force is given", async () => {
     const { redrive, sent } = withRow(1)
     expect(await redrive()).toMatchObject({ code: 1, out: expect.stringContaining("a new event's place") })
     expect(sent).toEqual([])
@@ -330,7 +330,7 @@ describe('a dead letter of a consumer with `hold`', () => {
     expect(sent).toEqual(['a3'])
   })
 
-  it('is sent if the versions went on', async () => {
+  it("is sent if the aggregate's versions have continued", async () => {
     const { redrive, sent } = withRow(4)
     expect((await redrive()).code).toBe(0)
     expect(sent).toEqual(['a3'])
@@ -344,19 +344,22 @@ describe('a dead letter of a consumer with `hold`', () => {
   })
 })
 
-it.each(['a1', 'a2'])('shows the body of %s, from the bucket or the queue, and leaves it', async (id) => {
-  const { source, stillDead, hidden } = world([dead('a2')], [dead('a1')])
-  const lines: string[] = []
-  const terminal = { out: (line: string) => void lines.push(line), error: () => undefined }
-  await showLetter(source, id, {}, terminal)
-  expect(lines.at(-1)).toBe(dead(id).Body)
-  expect({ dead: stillDead(), hidden: hidden.size }).toEqual({ dead: ['a1', 'a2'], hidden: 0 })
-  await expect(showLetter(source, 'a3', {}, terminal)).rejects.toThrow('a3 was not found')
-})
+it.each(['a1', 'a2'])(
+  'showLetter prints the body of %s from the bucket or the queue, and does not remove it',
+  async (id) => {
+    const { source, stillDead, hidden } = setUp([dead('a2')], [dead('a1')])
+    const lines: string[] = []
+    const terminal = { out: (line: string) => void lines.push(line), error: () => undefined }
+    await showLetter(source, id, {}, terminal)
+    expect(lines.at(-1)).toBe(dead(id).Body)
+    expect({ dead: stillDead(), hidden: hidden.size }).toEqual({ dead: ['a1', 'a2'], hidden: 0 })
+    await expect(showLetter(source, 'a3', {}, terminal)).rejects.toThrow('a3 was not found')
+  },
+)
 
 describe("dropping a consumer's dead letters", () => {
   it('works through a FIFO group past the first ten, and says so before it asks', async () => {
-    const { drop, stillDead } = world(group(35).map((id) => dead(id)))
+    const { drop, stillDead } = setUp(group(35).map((id) => dead(id)))
     const questions: string[] = []
     const result = await drop(async (question) => (questions.push(question) ? 'y' : ''))
     expect(result).toMatchObject({ code: 0, records: 35 })
@@ -367,15 +370,15 @@ describe("dropping a consumer's dead letters", () => {
   })
 
   it('counts the letters behind the first ten in a dry run', async () => {
-    const { out } = await world(group(14).map((id) => dead(id))).drop(undefined, true)
+    const { out } = await setUp(group(14).map((id) => dead(id))).drop(undefined, true)
     expect(out).toContain('10 would be dropped, and those that match among about 4 more')
   })
 
   it('leaves a letter that died while the user was asked', async () => {
-    const { drop, stillDead, queued } = world(group(12).map((id) => dead(id)))
+    const { drop, stillDead, queued } = setUp(group(12).map((id) => dead(id)))
     const young = dead('b1')
     const { out } = await drop(async () => {
-      // Someone else has taken one meanwhile, so the count alone would let the new one in.
+      // Another letter leaves meanwhile, so the queue's length does not reveal the new one.
       queued.splice(-1, 1, {
         ...young,
         Attributes: { ...young.Attributes, SentTimestamp: String(START + 1) },
@@ -395,7 +398,7 @@ describe('an event that the inbox may have forgotten', () => {
     ttlSeconds: 35 * 86_400,
   }
   const withOld = (settings: Partial<Consumer> = { inbox }) =>
-    world([dead('b1', { age: 34 * DAY })], [dead('a1', { age: 36 * DAY })], settings)
+    setUp([dead('b1', { age: 34 * DAY })], [dead('a1', { age: 36 * DAY })], settings)
 
   it('is skipped despite --yes', async () => {
     const { redrive, sent } = withOld()
@@ -414,9 +417,9 @@ describe('an event that the inbox may have forgotten', () => {
   })
 })
 
-describe('a survey', () => {
+describe('DeadLetters.survey', () => {
   it('says that it missed messages which someone else is reading', async () => {
-    const { source, hidden, queued } = world([dead('a1'), dead('b1')], [], { isFifo: false })
+    const { source, hidden, queued } = setUp([dead('a1'), dead('b1')], [], { isFifo: false })
     hidden.add(queued[0] as Message)
     expect((await source.survey()).gaps).toEqual([
       'did not see about 1 message of the queue: someone else is reading them',
@@ -430,7 +433,7 @@ describe('a survey', () => {
       ...dead('a2'),
       MessageAttributes: { eventId: { DataType: 'String', StringValue: 'ours' } },
     }
-    const { letters } = await world([flat, foreign]).source.survey()
+    const { letters } = await setUp([flat, foreign]).source.survey()
     expect(letters.map(({ shown }) => shown)).toMatchObject([
       { eventId: 'flat', aggregateVersion: 7, eventIndex: 1 },
       { eventId: 'ours', aggregateVersion: null },
@@ -440,7 +443,7 @@ describe('a survey', () => {
   it('ignores the old reason on a message that SQS moved', async () => {
     const moved = dead('b1')
     const Attributes = { ...moved.Attributes, DeadLetterQueueSourceArn: 'arn:queue' }
-    const { letters } = await world([dead('a1'), { ...moved, Attributes }]).source.survey()
+    const { letters } = await setUp([dead('a1'), { ...moved, Attributes }]).source.survey()
     expect(letters.map(({ shown }) => shown.reason)).toEqual(['Timeout', null])
   })
 })

@@ -19,7 +19,7 @@ function rows(count: number): SelectedRow[] {
   }))
 }
 
-function world(rate: number, interruptAfter = Number.POSITIVE_INFINITY) {
+function setUp(rate: number, interruptAfter = Number.POSITIVE_INFINITY) {
   const client = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
   const table = mockClient(client)
   table.on(UpdateItemCommand).resolves({})
@@ -48,17 +48,17 @@ function world(rate: number, interruptAfter = Number.POSITIVE_INFINITY) {
 }
 
 describe('redriveRows', () => {
-  it('writes so many a second', async () => {
-    const { clock, table, redrive } = world(10)
+  it('keeps to the rate', async () => {
+    const { clock, table, redrive } = setUp(10)
     const outcomes = await redrive(rows(35))
     expect(outcomes.map(({ outcome }) => outcome)).toEqual(Array(35).fill('redriven'))
     expect(table.commandCalls(UpdateItemCommand)).toHaveLength(35)
-    // Four batches of ten: the first one at once.
+    // There are four batches, and the first one does not wait.
     expect(clock.sleeps).toEqual([1_000, 1_000, 1_000])
   })
 
-  it('binds the write to the death that was seen, and says who asked', async () => {
-    const { table, redrive } = world(50)
+  it('redrives a row only if it has not died again, and records who asked', async () => {
+    const { table, redrive } = setUp(50)
     await redrive(rows(1))
     expect(table.commandCalls(UpdateItemCommand)[0]?.args[0].input).toMatchObject({
       Key: marshall({ pk: 'OUTBOX#Order#1', sk: 'event-0' }),
@@ -71,13 +71,13 @@ describe('redriveRows', () => {
     })
   })
 
-  it('ends after the batch at which it is interrupted', async () => {
-    const { redrive } = world(10, 2)
+  it('stops after the current batch when interrupted', async () => {
+    const { redrive } = setUp(10, 2)
     expect(await redrive(rows(35))).toHaveLength(20)
   })
 
-  it('tells lost races, failures and rows that name no death', async () => {
-    const { table, redrive } = world(50)
+  it('reports lost races, failed writes and rows without a time of death', async () => {
+    const { table, redrive } = setUp(50)
     const refusal = (name: string): Error => Object.assign(new Error(name), { name })
     const [lost, failed, edited, done] = rows(4)
     if (!lost || !failed || !edited || !done) throw new Error('Expected four rows')

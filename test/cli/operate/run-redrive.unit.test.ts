@@ -22,8 +22,8 @@ function failure(name: string, message: string): Error {
   return Object.assign(new Error(message), { name })
 }
 
-/** One dead letter of an order; what SQS, or the write, answers. */
-async function redrive(
+/** Redrives one dead row. `sqs` and `write` are the errors that the queue and the table respond with. */
+async function redriveOne(
   { sqs, write }: { readonly sqs?: Error; readonly write?: Error },
   options: Partial<RedriveOptions> = {},
 ) {
@@ -59,28 +59,28 @@ async function redrive(
     { aggregate: AGGREGATE, rate: 50, yes: true, ...options },
     { out: (line) => out.push(line), error: (line) => error.push(line) },
   )
-  return { code, out, told: error.at(-1), writes: table.commandCalls(UpdateItemCommand).length }
+  return { code, out, lastError: error.at(-1), writes: table.commandCalls(UpdateItemCommand).length }
 }
 
-describe('redrive whose notices cannot be deleted', () => {
+describe('runRedrive, when the notices cannot be deleted', () => {
   it.each([
-    ['may not be read', failure('AccessDenied', 'You are not authorized to perform: sqs:ReceiveMessage.')],
+    ['denies access', failure('AccessDenied', 'You are not authorized to perform: sqs:ReceiveMessage.')],
     ['is gone', failure('QueueDoesNotExist', 'The specified queue does not exist.')],
     ['fails', failure('InternalFailure', 'try again')],
-  ])('reports what is redriven all the same, when the queue %s', async (_, sqs) => {
-    const { code, out, told, writes } = await redrive({ sqs })
+  ])('still reports the redriven events if the queue %s', async (_, sqs) => {
+    const { code, out, lastError, writes } = await redriveOne({ sqs })
     expect({ code, out, writes }).toEqual({
       code: 1,
       out: ['1 redriven, 0 skipped, 0 failed, 0 missing'],
       writes: 1,
     })
-    expect(told).toMatch(
+    expect(lastError).toMatch(
       /^The events above were redriven\. Their notices could not be deleted from the dead-letter queue, which is harmless: /,
     )
   })
 
-  it('for programs, with the reason', async () => {
-    const { code, out } = await redrive({ sqs: failure('InternalFailure', 'try again') }, { json: true })
+  it('includes the reason in its JSON', async () => {
+    const { code, out } = await redriveOne({ sqs: failure('InternalFailure', 'try again') }, { json: true })
     expect(code).toBe(1)
     expect(out.map((line) => JSON.parse(line))).toEqual([
       {
@@ -98,9 +98,11 @@ describe('redrive whose notices cannot be deleted', () => {
   })
 })
 
-it('an event that was named and had another state by then is a failure', async () => {
-  const { code, out, told } = await redrive({ write: failure('ConditionalCheckFailedException', 'no') })
-  expect(told).toContain('outbox orphans list')
+it('runRedrive fails if a named event is no longer dead', async () => {
+  const { code, out, lastError } = await redriveOne({
+    write: failure('ConditionalCheckFailedException', 'no'),
+  })
+  expect(lastError).toContain('outbox orphans list')
   expect({ code, out }).toEqual({
     code: 1,
     out: [

@@ -15,12 +15,12 @@ interface Row {
   readonly due: number
   readonly id: string
   readonly aggregateId?: string
-  /** Where the row is by now; the index lags. */
+  /** The row's current shard, if the index is out of date. */
   readonly now?: string
 }
 
-/** A table of which the index tells the given rows, a page for each row. */
-function world(rows: readonly Row[]) {
+/** Mocks a table whose index returns these rows, one per page. */
+function setUp(rows: readonly Row[]) {
   const client = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
   const table = mockClient(client)
   const due = (minutes: number): string => `${new Date(minutes * 60_000).toISOString()}#0badcafe`
@@ -75,7 +75,7 @@ function world(rows: readonly Row[]) {
 
 describe('selectRows', () => {
   it('merges the partitions of the index, oldest first', async () => {
-    const { select } = world([
+    const { select } = setUp([
       { shard: 'S#us-east-1#00', due: 1, id: 'a' },
       { shard: 'S#us-east-1#00', due: 5, id: 'd' },
       { shard: 'S#us-east-1#31', due: 3, id: 'c' },
@@ -86,19 +86,19 @@ describe('selectRows', () => {
     expect(await select({ owners: ['S'] })).toEqual({ ids: ['a', 'b', 'c', 'd', 'e'], isCut: false })
   })
 
-  it('sorts what the sweeper has by the ids, not by the next try', async () => {
+  it('sorts retrying events by ID, not by their next attempt', async () => {
     const young = '01900000-0002-7000-8000-000000000000'
     const old = '01900000-0001-7000-8000-000000000000'
-    const { select } = world([
+    const { select } = setUp([
       { shard: 'R#us-east-1#00', due: 1, id: young },
       { shard: 'R#us-east-1#00', due: 9, id: old },
     ])
     expect((await select({ owners: ['P', 'R'] })).ids).toEqual([old, young])
   })
 
-  it('asks one shard for an aggregate, and leaves out its neighbours', async () => {
+  it("queries only the aggregate's shard, and leaves out other aggregates in it", async () => {
     // Order#1 is in shard 27.
-    const { table, select } = world([
+    const { table, select } = setUp([
       { shard: 'D#us-east-1#27', due: 1, id: 'a' },
       { shard: 'D#us-east-1#27', due: 2, id: 'b', aggregateId: '2' },
     ])
@@ -108,8 +108,8 @@ describe('selectRows', () => {
     expect(new Set(shards.map((values) => values?.[':shard']))).toEqual(new Set(['D#us-east-1#27']))
   })
 
-  it('leaves out what has another owner by now, and other types', async () => {
-    const { select } = world([
+  it('leaves out rows whose owner has changed, and other event types', async () => {
+    const { select } = setUp([
       { shard: 'S#us-east-1#00', due: 1, id: 'paid-1' },
       { shard: 'S#us-east-1#00', due: 2, id: 'paid-2', now: 'R#us-east-1#00' },
       { shard: 'S#us-east-1#00', due: 3, id: 'placed-1' },
@@ -117,8 +117,8 @@ describe('selectRows', () => {
     expect((await select({ owners: ['S'], type: ['OrderPaid'] })).ids).toEqual(['paid-1'])
   })
 
-  it('stops where it has looked at enough, and says so', async () => {
-    const { select } = world([
+  it('stops at `maxLookedAt`, and reports that', async () => {
+    const { select } = setUp([
       { shard: 'S#us-east-1#00', due: 1, id: 'a' },
       { shard: 'S#us-east-1#00', due: 2, id: 'b' },
       { shard: 'S#us-east-1#00', due: 3, id: 'c' },

@@ -12,7 +12,7 @@ import { archiveClient } from '../../../lib/cli/archive/archive.js'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
 import { errorLine } from '../../../lib/cli/errors.js'
 
-/** Takes connections, and never answers. */
+/** Starts a server that accepts connections and never responds. */
 async function silentEndpoint(): Promise<string> {
   const sockets: Socket[] = []
   const server = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1')
@@ -26,7 +26,7 @@ async function silentEndpoint(): Promise<string> {
   return `http://127.0.0.1:${address.port}`
 }
 
-it('no call waits for ever for a service that takes the connection and never answers', async () => {
+it('every client times out on a service that accepts the connection and never responds', async () => {
   const endpointUrl = await silentEndpoint()
   const place = { region: 'us-east-1', endpointUrl, credentials: { accessKeyId: 'a', secretAccessKey: 'b' } }
   const limits = { connectionTimeout: 1_000, requestTimeout: 20, socketTimeout: 1_000 }

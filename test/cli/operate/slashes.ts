@@ -5,7 +5,7 @@ import type { KeyNames } from '../../../lib/environment.js'
 import type { CliCloudSetup } from '../../support/cli/cli-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
 
-/** `--aggregate` takes what `outbox list` prints, wherever the slashes are. */
+/** Checks that `--aggregate` accepts what `outbox list` prints, wherever the slashes are. */
 export async function findsAggregatesWithSlashes(
   { tableName, documents }: CliCloudSetup,
   keys: KeyNames,

@@ -27,7 +27,7 @@ interface Row {
   readonly id: string
   readonly owner: string
   readonly due?: string
-  /** What a consistent read shows, where it is not what the index shows. Null: the row is gone. */
+  /** What a consistent read returns, if the index is out of date. Null means that the row is gone. */
   readonly now?: { readonly obStatus: string; readonly obShard?: string; readonly obDue: string } | null
   readonly pk?: string
 }
@@ -36,13 +36,13 @@ interface Write {
   readonly id: string
   readonly shard: string
   readonly due: string
-  readonly seen: readonly string[]
+  readonly conditions: readonly string[]
 }
 
-/** A table of which the index tells these rows; each write is what `answer` says, by default that it is done. */
-function world(
+/** Mocks a table whose index returns these rows. `errorOf` names the error of a write, which otherwise succeeds. */
+function setUp(
   rows: readonly Row[],
-  answer: (id: string, tries: number) => string | undefined = () => undefined,
+  errorOf: (id: string, tries: number) => string | undefined = () => undefined,
 ) {
   const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   onTestFinished(clients.close)
@@ -59,13 +59,14 @@ function world(
     return Select === 'COUNT' ? { Count: Items.length } : { Items }
   })
   table.on(UpdateCommand).callsFake(({ Key, ExpressionAttributeValues: values }) => {
-    const [shard, due, ...seen] = Object.values<string>(values)
-    writes.push({ id: Key.sk, shard: shard ?? '', due: due ?? '', seen })
-    const name = answer(Key.sk, writes.filter(({ id }) => id === Key.sk).length)
-    if (name === 'answer lost') stored.set(Key.sk, { obStatus: 'PENDING', obShard: shard, obDue: due ?? '' })
+    const [shard, due, ...conditions] = Object.values<string>(values)
+    writes.push({ id: Key.sk, shard: shard ?? '', due: due ?? '', conditions })
+    const name = errorOf(Key.sk, writes.filter(({ id }) => id === Key.sk).length)
+    if (name === 'response lost')
+      stored.set(Key.sk, { obStatus: 'PENDING', obShard: shard, obDue: due ?? '' })
     if (name !== undefined)
       throw Object.assign(new Error(name), {
-        name: name === 'answer lost' ? 'ConditionalCheckFailedException' : name,
+        name: name === 'response lost' ? 'ConditionalCheckFailedException' : name,
       })
     return {}
   })
@@ -102,13 +103,13 @@ function world(
   }
 }
 
-const lost = 'ConditionalCheckFailedException'
+const CONDITION_FAILED = 'ConditionalCheckFailedException'
 
 describe('takeover', () => {
-  it('gives what waits to the sweeper, due now in the order of the events, and leaves the rest its owner and time', async () => {
+  it('makes pending rows due now in event order, and keeps the owner and due time of the others', async () => {
     const later = '2027-03-01T00:00:00.000Z#0badcafe'
     const owners = ['S', 'N', 'D', 'A'].map((owner) => ({ id: owner, owner, due: later }))
-    const { writes, takeover } = world([
+    const { writes, takeover } = setUp([
       { id: '0003', owner: 'P' },
       { id: '0002', owner: 'R', due: DUE },
       { id: '0001', owner: 'R', due: later },
@@ -143,26 +144,26 @@ describe('takeover', () => {
       expect(fenceTime(write?.due ?? '')).toBe(fenceTime(later))
       expect(write?.due).not.toBe(later)
     }
-    const statuses = Object.fromEntries(writes.map(({ id, seen }) => [id, seen]))
+    const statuses = Object.fromEntries(writes.map(({ id, conditions }) => [id, conditions]))
     expect(statuses['0003']).toEqual(['PENDING', `P#${SHARD}`, DUE])
     expect(statuses['N']).toEqual(['DEAD', `N#${SHARD}`, later])
     expect(statuses['A']).toEqual(['PUBLISHED', `A#${SHARD}`, later])
   })
 
-  it('looks at a row that is another one than the index shows, and leaves it alone when it is no longer of that Region', async () => {
+  it('re-reads a row that differs from the index, and skips it if it has left the old Region', async () => {
     const newer = '2026-03-01T00:05:00.000Z#12345678'
-    const { writes, takeover } = world(
+    const { writes, takeover } = setUp(
       [
         { id: 'changed', owner: 'P', now: { obStatus: 'PENDING', obShard: `R#${SHARD}`, obDue: newer } },
         { id: 'published', owner: 'P', now: { obStatus: 'PUBLISHED', obDue: DUE } },
         { id: 'ours', owner: 'P', now: { obStatus: 'PENDING', obShard: 'R#us-east-1#27', obDue: newer } },
         { id: 'gone', owner: 'P', now: null },
-        { id: 'restless', owner: 'S', now: { obStatus: 'PENDING', obShard: `S#${SHARD}`, obDue: newer } },
-        { id: 'answered late', owner: 'R' },
+        { id: 'changing', owner: 'S', now: { obStatus: 'PENDING', obShard: `S#${SHARD}`, obDue: newer } },
+        { id: 'retried', owner: 'R' },
       ],
       (id, tries) => {
-        if (id === 'answered late') return 'answer lost'
-        return id === 'changed' && tries === 2 ? undefined : lost
+        if (id === 'retried') return 'response lost'
+        return id === 'changed' && tries === 2 ? undefined : CONDITION_FAILED
       },
     )
     const { code, report } = await takeover()
@@ -170,18 +171,22 @@ describe('takeover', () => {
     expect(report).toMatchObject({
       ...{ lost: 3, failed: 1, isWhole: true },
       taken: { pending: 2, retrying: 2, scheduled: 0 },
-      failures: [{ errorCode: 'KeepsChanging', eventId: 'restless' }],
+      failures: [{ errorCode: 'KeepsChanging', eventId: 'changing' }],
     })
-    expect(writes.filter(({ id }) => id === 'changed').at(-1)?.seen).toEqual(['PENDING', `R#${SHARD}`, newer])
+    expect(writes.filter(({ id }) => id === 'changed').at(-1)?.conditions).toEqual([
+      'PENDING',
+      `R#${SHARD}`,
+      newer,
+    ])
   })
 
-  it('goes past rows that cannot be written, and ends where no row can', async () => {
+  it('continues past rows that cannot be written, and stops if a whole page fails', async () => {
     const rows: Row[] = [
       { id: 'a', owner: 'R' },
       { id: 'b', owner: 'R', pk: 'NO#ROW' },
       { id: 'c', owner: 'P' },
     ]
-    const { takeover } = world(rows, (id) => (id === 'a' ? 'InternalServerError' : undefined))
+    const { takeover } = setUp(rows, (id) => (id === 'a' ? 'InternalServerError' : undefined))
     const { code, report } = await takeover()
     expect(code).toBe(1)
     expect(report).toMatchObject({
@@ -189,16 +194,16 @@ describe('takeover', () => {
       failures: [{ errorCode: 'EditedRow' }, { errorCode: 'InternalServerError', eventId: 'a' }],
     })
     const many = Array.from({ length: 100 }, (_, place): Row => ({ id: `${place}`, owner: 'R' }))
-    const down = await world([...many, { id: 'last', owner: 'P' }], () => 'InternalServerError').takeover()
+    const down = await setUp([...many, { id: 'last', owner: 'P' }], () => 'InternalServerError').takeover()
     expect({ code: down.code, report: down.report }).toMatchObject({
       code: 1,
       report: { isWhole: false, failed: 100, taken: { pending: 0 } },
     })
-    await expect(world(rows, () => 'AccessDeniedException').takeover()).rejects.toThrow('AccessDenied')
+    await expect(setUp(rows, () => 'AccessDeniedException').takeover()).rejects.toThrow('AccessDenied')
   })
 
-  it('ends after the page at which it is interrupted', async () => {
-    const { clients, writes } = world([
+  it('stops after the current page when interrupted', async () => {
+    const { clients, writes } = setUp([
       { id: 'a', owner: 'R' },
       { id: 'b', owner: 'P' },
     ])
@@ -210,8 +215,8 @@ describe('takeover', () => {
     expect(interrupted).toMatchObject({ isWhole: false, taken: new Map([['R', 1]]) })
   })
 
-  it('asks, refuses its own Region, and changes nothing in a dry run', async () => {
-    const { writes, takeover } = world([{ id: 'a', owner: 'P' }])
+  it('needs confirmation, rejects the current Region as --from, and changes nothing in a dry run', async () => {
+    const { writes, takeover } = setUp([{ id: 'a', owner: 'P' }])
     await expect(takeover({ yes: undefined })).rejects.toThrow('Use --yes')
     await expect(takeover({ from: 'us-east-1' })).rejects.toThrow('Expected `--from` to be another Region')
     const { code, out } = await takeover({ dryRun: true })
@@ -223,9 +228,9 @@ describe('takeover', () => {
   })
 
   it.each([{}, { dryRun: true }] as const)(
-    'fails where no row names that Region, and needs no answer (%j)',
+    'fails without asking if no row belongs to that Region (%j)',
     async (options) => {
-      const { code, out, error } = await world([]).takeover({ yes: undefined, ...options })
+      const { code, out, error } = await setUp([]).takeover({ yes: undefined, ...options })
       expect(code).toBe(1)
       expect(out.map((line) => JSON.parse(line))).toMatchObject([{ isWhole: true, atMostTwice: 0 }])
       expect(error).toEqual([
@@ -234,13 +239,13 @@ describe('takeover', () => {
     },
   )
 
-  it('takes each Region that AWS has, in every partition', async () => {
+  it('accepts every AWS Region in every partition', async () => {
     const names = RegionInfo.regions.map(({ name }) => name)
     expect(names).toEqual(expect.arrayContaining(['eusc-de-east-1', 'us-gov-west-1', 'cn-north-1']))
     for (const name of names) {
       const lines: string[] = []
       const add = (line: string): void => void lines.push(line)
-      // What comes after it is wrong, so that nothing is asked of AWS.
+      // The last flag lacks its value, so the command stops before it calls AWS.
       expect(await run(['takeover', '--from', name, '--stack'], { out: add, error: add })).toBe(2)
       expect(lines.join('\n')).toContain("option '--stack <name>' argument missing")
     }
@@ -249,7 +254,7 @@ describe('takeover', () => {
   it.each([
     [['takeover'], "required option '--from <region>' not specified"],
     [['takeover', '--from', 'Ireland'], 'Expected a Region such as eu-west-1.'],
-  ])('%j is a wrong use', async (args, message) => {
+  ])('%j is a usage error', async (args, message) => {
     const lines: string[] = []
     const add = (line: string): void => void lines.push(line)
     expect(await run(args, { out: add, error: add })).toBe(2)

@@ -4,9 +4,9 @@ import { terminalQuestion } from '../../../lib/cli/terminal.js'
 
 it.each([
   ['an answer', 'yes\r', 'yes'],
-  ['ctrl-C', '\u0003', ''],
-  ['ctrl-D', '\u0004', ''],
-])('takes %s', async (_, keys, answer) => {
+  ['Ctrl-C', '\u0003', ''],
+  ['Ctrl-D', '\u0004', ''],
+])('terminalQuestion handles %s', async (_, keys, answer) => {
   const input = new PassThrough()
   const output = new PassThrough()
   const answered = terminalQuestion('Do it? ', { input, output })

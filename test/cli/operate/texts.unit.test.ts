@@ -16,11 +16,11 @@ describe('texts of the operating commands', () => {
     [3_599, '59 min'],
     [3_600, '1 h 0 min'],
     [90_000, '1 d 1 h'],
-  ])('%i seconds are %s', (seconds, text) => {
+  ])('ageText formats %i seconds as %s', (seconds, text) => {
     expect(ageText(seconds)).toBe(text)
   })
 
-  it('shows control characters of a row as question marks', () => {
+  it('textTable escapes control characters', () => {
     expect(
       textTable(
         ['A', 'B'],
@@ -32,21 +32,21 @@ describe('texts of the operating commands', () => {
     ).toEqual(['A                    B', '\\u001b[31mred\\u000a  x', 'y'])
   })
 
-  it('makes a table of more rows than a function takes arguments', () => {
+  it('textTable handles more rows than a function call can have arguments', () => {
     const lines = textTable(['A'], Array(150_000).fill(['xyz']))
     expect(lines).toHaveLength(150_001)
     expect(lines.at(-1)).toBe('xyz')
   })
 
-  it('escapes in JSON what a terminal may obey, and says the same', () => {
-    const told = { id: '\u001b]0;a\u0007 \u009d0;b\u009c \u007f \u2028', text: 'grüße 💬' }
-    const text = jsonText(told)
+  it('jsonText escapes control characters without changing the value', () => {
+    const value = { id: '\u001b]0;a\u0007 \u009d0;b\u009c \u007f \u2028', text: 'grüße 💬' }
+    const text = jsonText(value)
     expect(text).not.toMatch(/[\p{Cc}\u2028]/u)
     expect(text).toContain('grüße 💬')
-    expect(JSON.parse(text)).toEqual(told)
+    expect(JSON.parse(text)).toEqual(value)
   })
 
-  it('asks and tells nothing that a terminal obeys', async () => {
+  it('escapes control characters in questions and error messages', async () => {
     const asked: string[] = []
     const ask = async (question: string): Promise<string> => {
       asked.push(question)
@@ -68,24 +68,27 @@ describe('texts of the operating commands', () => {
     ['Order/42', { aggregateType: 'Order', aggregateId: '42' }],
     ['shop%2FOrder/a%2Fb', { aggregateType: 'shop/Order', aggregateId: 'a%2Fb' }],
     ['Order/a/b', { aggregateType: 'Order', aggregateId: 'a/b' }],
-  ])('reads %s', (text, name) => {
+  ])('aggregateArgument parses %s', (text, name) => {
     expect(aggregateArgument(text)).toEqual(name)
   })
 
-  it.each(['Order', '/42', 'Order/', 'Or#der/1', ''])('refuses %j as an aggregate', (text) => {
+  it.each(['Order', '/42', 'Order/', 'Or#der/1', ''])('aggregateArgument rejects %j', (text) => {
     expect(() => aggregateArgument(text)).toThrow('Expected <Type>/<id>, such as Order/42.')
   })
 
-  it.each(['0', '-1', '1.5', 'x', '', '11', '1e1'])('refuses %j as a number from 1 to 10', (text) => {
-    expect(() => countArgument(10)(text)).toThrow('Expected a whole number from 1 to 10.')
-  })
+  it.each(['0', '-1', '1.5', 'x', '', '11', '1e1'])(
+    'countArgument rejects %j as a number from 1 to 10',
+    (text) => {
+      expect(() => countArgument(10)(text)).toThrow('Expected a whole number from 1 to 10.')
+    },
+  )
 
-  it('takes the code of an error', () => {
+  it('errorCodeOf returns the text before the first colon', () => {
     expect(errorCodeOf('AccessDenied: no: way')).toBe('AccessDenied')
     expect(errorCodeOf('AccessDenied')).toBe('AccessDenied')
   })
 
-  it('warns of what inboxes may have forgotten', () => {
+  it("oldEventsLine warns about events that are older than an inbox's default TTL", () => {
     const row = (age: number) => ({
       key: { partition: 'OUTBOX#Order#1', sort: 'e' },
       identity: { aggregateType: 'Order', aggregateId: '1', eventId: 'e' },

@@ -10,8 +10,8 @@ import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 
-const fixture = await setUpCliCloud()
-const { cloud, folder, documents, queues, tableName, deadLetterQueueUrl } = fixture
+const setup = await setUpCliCloud()
+const { cloud, folder, documents, queues, tableName, deadLetterQueueUrl } = setup
 afterAll(await registerRunningCloud(folder, cloud))
 
 /** Commits a broken row by hand, and returns its event ID. */
@@ -29,11 +29,9 @@ const placed = await writeDead('1', 'Placed')
 const paid = await writeDead('2', 'Paid')
 const upperCase = await writeDead(ODD_AGGREGATE, 'Shipped', '0192F0C4-7C1E-7A3B-9D7E-0F5A4B2C1D3E')
 const withShellSyntax = await writeDead('\u202eevil', 'Shipped', 'a,b; echo $(id)')
-const published = await fixture.write('done')
+const published = await setup.write('done')
 await untilSettled(cloud, async () =>
-  (await readRows(fixture)).every(
-    (row) => row['obStatus'] === 'PUBLISHED' || /^D#/.test(`${row['obShard']}`),
-  ),
+  (await readRows(setup)).every((row) => row['obStatus'] === 'PUBLISHED' || /^D#/.test(`${row['obShard']}`)),
 )
 
 beforeEach(() => {
@@ -48,7 +46,7 @@ afterEach(() => vi.unstubAllEnvs())
 const outbox = (...args: readonly string[]) => runCli(args)
 
 /** The IDs of the events that a command selects. */
-async function selected(...args: readonly string[]): Promise<string[]> {
+async function selectedIds(...args: readonly string[]): Promise<string[]> {
   const { code, out, error } = await outbox(...args, '--json')
   expect({ code, error }).toEqual({ code: 0, error: '' })
   return JSON.parse(out)
@@ -59,13 +57,13 @@ async function selected(...args: readonly string[]): Promise<string[]> {
 const SELECTING = [[['list', '--status', 'dead']], [['redrive', '--dry-run']]]
 
 describe.each(SELECTING)('a filter of %j', (command) => {
-  it('counts each time it is given', async () => {
-    expect(await selected(...command, '--type', 'Placed', '--type', 'Paid')).toEqual([placed, paid])
-    expect(await selected(...command, '--error', 'InvalidRow', '--error', 'Other')).toHaveLength(4)
+  it('can be repeated', async () => {
+    expect(await selectedIds(...command, '--type', 'Placed', '--type', 'Paid')).toEqual([placed, paid])
+    expect(await selectedIds(...command, '--error', 'InvalidRow', '--error', 'Other')).toHaveLength(4)
   })
 
   it('finds an aggregate whose ID has spaces, quotes and a comma', async () => {
-    expect(await selected(...command, '--aggregate', `Thing/${ODD_AGGREGATE}`)).toEqual([upperCase])
+    expect(await selectedIds(...command, '--aggregate', `Thing/${ODD_AGGREGATE}`)).toEqual([upperCase])
   })
 
   it('names each value that matches nothing while another one does', async () => {
@@ -89,7 +87,7 @@ describe.each(SELECTING)('a filter of %j', (command) => {
   })
 })
 
-it('says that there are no events only if there are none', async () => {
+it('list says that there are no events only if none has that status', async () => {
   expect((await outbox('list', '--status', 'scheduled', '--type', 'Paid')).out).toBe('No scheduled events.\n')
   const { out } = await outbox('list', '--status', 'published', '--aggregate', 'Thing/done', '--type', 'Paid')
   expect(out).toContain('No published events match --type Paid --aggregate Thing/done.')
@@ -104,8 +102,8 @@ describe('an event ID', () => {
     ['in curly quotes', `“${placed}”`],
   ])('is found %s', async (_, typed) => {
     expect(JSON.parse((await outbox('show', typed, '--json')).out)).toMatchObject({ eventId: placed })
-    expect(await selected('redrive', typed, '--dry-run')).toEqual([placed])
-    expect(await selected('redrive', typed, '--aggregate', 'Thing/1', '--dry-run')).toEqual([placed])
+    expect(await selectedIds('redrive', typed, '--dry-run')).toEqual([placed])
+    expect(await selectedIds('redrive', typed, '--aggregate', 'Thing/1', '--dry-run')).toEqual([placed])
   })
 
   it('is found in upper case once it is published', async () => {
@@ -114,29 +112,32 @@ describe('an event ID', () => {
   })
 
   it.each([',', ', ', '\r\n'])('can be one of a list joined by %j', async (separator) => {
-    expect(await selected('redrive', [placed, paid].join(separator), placed, '--dry-run')).toEqual([
+    expect(await selectedIds('redrive', [placed, paid].join(separator), placed, '--dry-run')).toEqual([
       placed,
       paid,
     ])
   })
 
   it('can be one of a JSON array', async () => {
-    expect(await selected('redrive', `["${placed}", "${paid}"]`, '--dry-run')).toEqual([placed, paid])
+    expect(await selectedIds('redrive', `["${placed}", "${paid}"]`, '--dry-run')).toEqual([placed, paid])
   })
 
-  it.each([[[]], [['--aggregate', 'Thing/1']]])('must be alone for `show` with %j', async (flags) => {
-    expect(await outbox('show', `${placed},${paid}`, ...flags)).toMatchObject({
-      code: 1,
-      error: expect.stringContaining('give only one ID'),
-    })
-  })
+  it.each([[[]], [['--aggregate', 'Thing/1']]])(
+    'is rejected by `show` if it is a list (flags: %j)',
+    async (flags) => {
+      expect(await outbox('show', `${placed},${paid}`, ...flags)).toMatchObject({
+        code: 1,
+        error: expect.stringContaining('give only one ID'),
+      })
+    },
+  )
 
-  it.each([upperCase, withShellSyntax])('is taken exactly if the row is stored as %s', async (id) => {
+  it.each([upperCase, withShellSyntax])('is used unchanged if the row is stored as %s', async (id) => {
     expect(JSON.parse((await outbox('show', id, '--json')).out)).toMatchObject({ eventId: id })
-    expect(await selected('redrive', id, '--dry-run')).toEqual([id])
+    expect(await selectedIds('redrive', id, '--dry-run')).toEqual([id])
   })
 
-  it('of an orphan is found in upper case', async () => {
+  it('is found in upper case by `orphans`', async () => {
     const eventId = '0192f0c4-7c1e-7a3b-9d7e-00000000000a'
     const row = { table: tableName, partitionKey: 'OUTBOX#Thing#gone', sortKey: eventId }
     const notice = {
@@ -160,7 +161,7 @@ describe('an event ID', () => {
     expect(JSON.parse(out)).toMatchObject({ dropped: [eventId] })
   })
 
-  it('that a replay does not find is explained', async () => {
+  it('is suggested in lower case when `replay` does not find it', async () => {
     const typed = published.eventId.toUpperCase()
     const { code, error } = await outbox(
       'replay',
@@ -177,7 +178,7 @@ describe('an event ID', () => {
   })
 })
 
-describe('a name', () => {
+describe("an option's value", () => {
   const queueArn = `arn:aws:sqs:${cloud.region}:${cloud.accountId}:${deadLetterQueueUrl.split('/').at(-1)}`
   const status = async (...args: readonly string[]) => (await outbox('status', ...args)).out
 
@@ -186,20 +187,20 @@ describe('a name', () => {
     ['--stack', '"Shop"\r'],
     ['--table', ` ${tableName},`],
     ['--endpoint-url', ` ${cloud.endpoint}/\r`],
-  ])('is understood in %s %j', async (flag, value) => {
+  ])('is cleaned up in %s %j', async (flag, value) => {
     expect(await status(flag, value)).toMatch(/^dead +4$/m)
   })
 
-  it('is understood in a variable from a file with Windows line endings', async () => {
+  it('is cleaned up in a variable from a file with Windows line endings', async () => {
     vi.stubEnv('OUTBOX_TABLE_NAME', `${tableName}\r`)
     expect(await status()).toMatch(/^dead +4$/m)
   })
 
-  it('of a status can be in upper case, as `show` prints it', async () => {
-    expect(await selected('list', '--status', 'DEAD')).toHaveLength(4)
+  it('can be a status in upper case, as `show` prints it', async () => {
+    expect(await selectedIds('list', '--status', 'DEAD')).toHaveLength(4)
   })
 
-  it("of a queue can be its ARN, but not another Region's", async () => {
+  it("can be a queue's ARN, unless it is in another Region", async () => {
     expect(await status('--dead-letter-queue', queueArn)).toMatch(/^dead-letter queue +4 messages$/m)
     const elsewhere = await outbox(
       'status',
@@ -209,23 +210,23 @@ describe('a name', () => {
     expect(elsewhere).toMatchObject({ code: 1, error: expect.stringContaining('--region eu-west-3') })
   })
 
-  it('of a Region in upper case in the environment is refused', async () => {
+  it('is rejected if it is an upper-case Region in AWS_REGION', async () => {
     vi.stubEnv('AWS_REGION', cloud.region.toUpperCase())
     expect(await outbox('status')).toMatchObject({ code: 1, error: expect.stringContaining('AWS_REGION') })
   })
 
-  it('of a queue does not matter to a command that uses no queue', async () => {
-    expect(await selected('list', '--status', 'dead', '--dead-letter-queue', 'nosuch')).toHaveLength(4)
+  it('can be a wrong queue if the command uses no queue', async () => {
+    expect(await selectedIds('list', '--status', 'dead', '--dead-letter-queue', 'nosuch')).toHaveLength(4)
     vi.stubEnv('OUTBOX_DEAD_LETTER_QUEUE_URL', queueArn.replace(cloud.region, 'eu-west-3'))
-    expect(await selected('redrive', '--all', '--dry-run')).toHaveLength(4)
+    expect(await selectedIds('redrive', '--all', '--dry-run')).toHaveLength(4)
   })
 
-  it('of an endpoint can be empty, which leaves the choice to the environment', async () => {
-    expect(await selected('list', '--status', 'dead', '--endpoint-url', '')).toHaveLength(4)
+  it('can be an empty endpoint, which falls back to the environment', async () => {
+    expect(await selectedIds('list', '--status', 'dead', '--endpoint-url', '')).toHaveLength(4)
   })
 
   it.each(['--partition-key', '--sort-key'])(
-    'in %s that the table does not have is refused',
+    'is rejected if %s names a key that the table does not have',
     async (flag) => {
       const ran = await outbox('list', '--status', 'dead', flag, 'PK')
       expect(ran).toMatchObject({ code: 1, error: expect.stringContaining(flag) })
@@ -242,7 +243,7 @@ describe('wrong key names', () => {
     [['redrive', placed, '--dry-run', '--partition-key', 'PK']],
     [['orphans', 'list', '--sort-key', '', '--dead-letter-queue', deadLetterQueueUrl]],
     [['show', placed, '--sort-key', 'sk ']],
-  ])('are named by %j', async (args) => {
+  ])('make %j fail with the right names', async (args) => {
     expect(await outbox(...args)).toMatchObject({
       code: 1,
       out: '',
@@ -256,14 +257,14 @@ describe('wrong key names', () => {
     expect((await outbox('doctor')).out).toMatch(/^problem +keys /m)
   })
 
-  it('are not looked for if the role may not describe the table', async () => {
+  it('are not checked if the role may not describe the table', async () => {
     onTestFinished(
       cloud.intercept((call, next) => {
         if (call.operation === 'DescribeTable') throw new AwsError('AccessDeniedException', 'No')
         return next()
       }),
     )
-    expect(await selected('list', '--status', 'dead')).toHaveLength(4)
+    expect(await selectedIds('list', '--status', 'dead')).toHaveLength(4)
   })
 })
 
@@ -274,7 +275,7 @@ it.each(['--dry-run', '--yes'])('replay %s names a type that matches nothing', a
   expect(error).not.toContain('matches --type ThingHappened')
 })
 
-it('prints a hand-written row safely, also in the command that it suggests', async () => {
+it('show escapes a hand-written row, also in the command that it suggests', async () => {
   const { out } = await outbox('show', withShellSyntax, '--no-notice')
   expect(out).toContain(`run outbox redrive 'a,b; echo $(id)'\n`)
   expect(out).toContain('Thing/\\u202eevil')

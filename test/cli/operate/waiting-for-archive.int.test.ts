@@ -10,11 +10,11 @@ import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
 
 const HOUR = 60 * 60_000
-/** More than the entries of the index that the doctor looks at one by one. */
+/** More than the number of index entries that `doctor` inspects one by one. */
 const ROWS = 5_100
 
-const fixture = await setUpCliCloud({ archive: true })
-const { cloud, folder, documents, tableName, outboxName } = fixture
+const setup = await setUpCliCloud({ archive: true })
+const { cloud, folder, documents, tableName, outboxName } = setup
 const local = `--local=${folder}`
 const unregister = await registerRunningCloud(folder, cloud)
 const bucket = cloud.physicalId('Shop/Outbox/Archive')
@@ -26,7 +26,7 @@ afterAll(async () => {
 })
 
 beforeAll(async () => {
-  // A sweep would archive the rows.
+  // Block the sweeper, which would otherwise archive the rows.
   cloud.faults.inject({ service: 'dynamodb', caller: 'Shop/Outbox/Sweeper', kind: 'unavailable' })
   const due = newFence(Date.now() - 7 * HOUR)
   const waiting = Array.from({ length: ROWS }, (_, place) => ({
@@ -37,7 +37,7 @@ beforeAll(async () => {
     obDue: due,
   }))
   const dead = { ...waiting[0], sk: 'dead', obStatus: 'DEAD', obShard: `D#${cloud.region}#05` }
-  // On either side of the others, wherever the index has those.
+  // Several shards, so that some of them come before and some after the other rows in a scan of the index.
   const strays = Array.from({ length: 8 }, (_, place) => ({
     ...waiting[0],
     sk: `stray-${place}`,
@@ -63,7 +63,7 @@ beforeAll(async () => {
 }, 120_000)
 
 describe('status', () => {
-  it('says line by line of what there is more than was counted', async () => {
+  it('marks only the counts that are lower bounds', async () => {
     const { out } = await runCli(['status', local])
     expect(out).toMatch(/^waiting for archive +1000 or more$/m)
     expect(out).toMatch(/^dead +1$/m)
@@ -78,7 +78,7 @@ describe('status', () => {
 })
 
 describe('doctor', () => {
-  it('finds what nobody looks for behind all that waits for the archive, and its delay', async () => {
+  it("finds stray rows among thousands that wait for the archive, and reports the archive's delay", async () => {
     const { out } = await runCli(['doctor', local])
     expect(out).toMatch(/^ok +archive +bucket /m)
     expect(out).toMatch(/^problem +stray rows +An invalid owner.* hides 8 rows from the sweeper: /m)
@@ -90,7 +90,7 @@ describe('doctor', () => {
 })
 
 describe('archive', () => {
-  it('cat ends when nobody takes what it prints', async () => {
+  it('cat stops when its output is closed', async () => {
     const lines: string[] = []
     const code = await run(['archive', 'cat', local], {
       out: (line) => void lines.push(line),
@@ -100,7 +100,7 @@ describe('archive', () => {
     expect({ code, ids: lines.map((line) => JSON.parse(line).eventId) }).toEqual({ code: 0, ids: ['a'] })
   })
 
-  it('is looked into by the name of its bucket after it was switched off', async () => {
+  it('ls and cat accept --bucket after the archive was switched off', async () => {
     const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
     vi.stubEnv('AWS_REGION', cloud.region)
     vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)
@@ -122,7 +122,7 @@ describe('archive', () => {
   })
 })
 
-it('doctor tells of a bucket that is gone', async () => {
+it('doctor reports a deleted archive bucket', async () => {
   await s3.send(new DeleteObjectCommand({ Bucket: bucket, Key: key }))
   await s3.send(new DeleteBucketCommand({ Bucket: bucket }))
   const { code, out } = await runCli(['doctor', local])

@@ -4,12 +4,11 @@ import type { ArchivedEvent } from '../../../lib/archive/archived-event.js'
 
 export interface ArchivedObject {
   readonly key: string
-  /** Its lines, as text. */
   readonly lines: readonly string[]
   readonly events: readonly ArchivedEvent[]
 }
 
-/** What is in a bucket. */
+/** Downloads and parses every object in an archive bucket. */
 export async function archivedObjects(client: S3Client, bucket: string): Promise<ArchivedObject[]> {
   const { Contents = [] } = await client.send(new ListObjectsV2Command({ Bucket: bucket }))
   return Promise.all(
@@ -22,7 +21,7 @@ export async function archivedObjects(client: S3Client, bucket: string): Promise
   )
 }
 
-/** An event as the archive has it. */
+/** Builds an archived event. */
 export function archived(eventId: string, change: Partial<ArchivedEvent> = {}): ArchivedEvent {
   return {
     eventId,
@@ -37,7 +36,7 @@ export function archived(eventId: string, change: Partial<ArchivedEvent> = {}): 
   }
 }
 
-/** The bytes of an object. Lines may be given as text. */
+/** Builds the gzipped bytes of an archive object. A string is used as the line's text. */
 export function packed(...lines: readonly (ArchivedEvent | string)[]): Buffer {
   return gzipSync(lines.map((line) => `${typeof line === 'string' ? line : JSON.stringify(line)}\n`).join(''))
 }

@@ -7,15 +7,15 @@ export interface StoredArchive {
   readonly client: S3Client
   /** Keys in the order in which they were read. */
   readonly reads: readonly string[]
-  /** Where each list began. */
+  /** The key after which each listing started. */
   readonly lists: readonly (string | undefined)[]
 }
 
 /**
- * A client of a bucket that holds these objects, and lists two of them per page.
+ * Mocks a bucket that holds these objects, and lists two of them per page.
  *
- * @param objects as they are when the client asks: they may change
- * @param writtenAt when objects were written, by their keys. ISO 8601
+ * @param objects read on each call, so a test can change them
+ * @param writtenAt each object's ISO 8601 modification time, by key
  */
 export function storedArchive(
   objects: Readonly<Record<string, Uint8Array>>,

@@ -25,18 +25,18 @@ const OUTBOX = 'Shop/Outbox'
 
 export interface NewRow {
   readonly aggregateId?: string
-  /** Falls due for the archive, from now on. Milliseconds. */
+  /** Milliseconds from now until the row is due for the archive. */
   readonly dueIn?: number
-  /** Since now. Milliseconds. @default - an hour before */
+  /** When the event occurred, in milliseconds from now. @default - an hour ago */
   readonly occurred?: number
   readonly eventId?: string
-  /** The end of `obDue`. */
+  /** The suffix of `obDue`. */
   readonly fence?: string
   readonly region?: string
   readonly change?: StoredRow
 }
 
-/** A table with rows that wait for the archive, the archive, and an archiver that moves when it is told to. */
+/** An in-memory table and archive. Rows move to the archive only when the test calls `archiveRows`. */
 export class ArchivingOutbox {
   readonly clock: FakeClock = new FakeClock()
   readonly rows: Map<string, StoredRow> = new Map()
@@ -44,18 +44,18 @@ export class ArchivingOutbox {
   readonly objects: Record<string, Uint8Array> = {}
   readonly writtenAt: Record<string, string> = {}
   readonly archive: StoredArchive = storedArchive(this.objects, this.writtenAt)
-  /** Keys of each call. */
+  /** The number of keys in each read. */
   readonly batches: number[] = []
-  /** Between a page of the index and the read of its rows. */
+  /** Runs between reading a page of the index and reading its rows. */
   beforeRead: () => void = () => undefined
-  /** Keys that the next answers leave out, for so many calls. */
+  /** The number of upcoming reads that return no rows. */
   throttled = 0
-  /** Keys that an answer has, at most. */
-  answerKeys: number = Number.POSITIVE_INFINITY
+  /** The most rows that one read returns. */
+  maxRowsPerRead: number = Number.POSITIVE_INFINITY
   readonly asOf: string = new Date(this.clock.now()).toISOString()
   #count = 0
 
-  /** The id of its event. */
+  /** Adds a row, and returns its event ID. */
   add({
     aggregateId = 'o-1',
     dueIn = 48 * HOUR,
@@ -113,7 +113,7 @@ export class ArchivingOutbox {
     }
   }
 
-  /** What fell due, and is a row still. */
+  /** The IDs of the rows that are due for the archive. */
   get due(): string[] {
     const now = new Date(this.clock.now()).toISOString()
     return [...this.index.values()].filter(({ due }) => due < now).map(({ key }) => key.sort ?? '')
@@ -151,7 +151,7 @@ export class ArchivingOutbox {
     this.batches.push(keys.length)
     const isThrottled = this.throttled > 0
     this.throttled -= 1
-    const answered = isThrottled ? [] : keys.slice(0, this.answerKeys)
+    const answered = isThrottled ? [] : keys.slice(0, this.maxRowsPerRead)
     return {
       rows: new Map(
         answered.flatMap((key) => {
@@ -164,20 +164,20 @@ export class ArchivingOutbox {
   }
 }
 
-/** A UUIDv7 of that time. */
+/** Builds a UUIDv7 for that time. */
 export function idAt(time: number, count: number): string {
   const hex = time.toString(16).padStart(12, '0')
   return `${hex.slice(0, 8)}-${hex.slice(8)}-7000-8000-${count.toString(16).padStart(12, '0')}`
 }
 
-/** Events by their ids, others by their kind; what is passed over is left out. */
-export function shown(item: SourceItem): string[] {
+/** Returns an event's ID, another item's kind, or nothing for an item that only moves the position. */
+export function idOrKind(item: SourceItem): string[] {
   if (item.kind === 'passed') return []
   return [item.kind === 'event' ? item.event.eventId : item.kind]
 }
 
 export async function readAll(source: RangeSource, after?: string): Promise<string[]> {
   const items: string[] = []
-  for await (const item of source.read(after)) items.push(...shown(item))
+  for await (const item of source.read(after)) items.push(...idOrKind(item))
   return items
 }

@@ -15,31 +15,31 @@ import { thingHappened } from '../events.js'
 
 export interface CliCloudSetup {
   readonly cloud: LocalCloud
-  /** Of the cloud assembly. */
+  /** The cloud assembly's folder, for `--local`. */
   readonly folder: string
   readonly documents: DynamoDBDocumentClient
   readonly queues: SQSClient
   readonly outboxName: string
   readonly tableName: string
   readonly deadLetterQueueUrl: string
-  /** Commits an event about a thing. */
+  /** Commits a `ThingHappened` event. */
   readonly write: (aggregateId: string, availableAt?: Date) => Promise<OutboxEvent>
-  /** Commits one that somebody broke before the relay saw it: it becomes a dead letter at once. */
+  /** Commits an event with an invalid detail, which the relay turns into a dead letter immediately. */
   readonly writeBroken: (aggregateId: string) => Promise<OutboxEvent>
-  /** Puts back what was broken. */
+  /** Restores the detail of an event from `writeBroken`. */
   readonly repair: (event: OutboxEvent) => Promise<void>
 }
 
-/** A local cloud with one outbox in the stack `Shop` and what stands beside it, for all tests of a file. */
+/** Starts a local cloud for all tests of a file, with one outbox in the stack `Shop`. */
 export async function setUpCliCloud(
   props: TransactionalOutboxProps = {},
-  beside: (stack: Stack, outbox: TransactionalOutbox) => void = () => undefined,
+  addResources: (stack: Stack, outbox: TransactionalOutbox) => void = () => undefined,
 ): Promise<CliCloudSetup> {
-  const folder = await mkdtemp(join(tmpdir(), 'outbox-operate-'))
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-cli-'))
   const app = new App({ outdir: folder, context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
   const construct = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', ...props })
-  beside(stack, construct)
+  addResources(stack, construct)
   app.synth()
 
   const cloud = await startEnforcedCloud({ assembly: folder })
@@ -58,7 +58,7 @@ export async function setUpCliCloud(
     queues.destroy()
     await rm(folder, { recursive: true })
   })
-  const whole = new Map<string, unknown>()
+  const details = new Map<string, unknown>()
   const create = (aggregateId: string, availableAt?: Date): OutboxEvent =>
     thingHappened.create({ aggregateId, data: { text: `secret of ${aggregateId}` }, availableAt })
   return {
@@ -77,10 +77,10 @@ export async function setUpCliCloud(
     writeBroken: async (aggregateId) => {
       const event = create(aggregateId)
       const [item] = await outbox.batch().add(event).items()
-      whole.set(event.eventId, item?.Put?.Item?.['obDetail'])
+      details.set(event.eventId, item?.Put?.Item?.['obDetail'])
       await outbox.transact((tx) => tx.put({ Item: { ...item?.Put?.Item, obDetail: 'broken' } }))
       return event
     },
-    repair: (event) => editRow({ documents, tableName }, event, { obDetail: whole.get(event.eventId) }),
+    repair: (event) => editRow({ documents, tableName }, event, { obDetail: details.get(event.eventId) }),
   }
 }

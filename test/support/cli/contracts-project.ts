@@ -12,13 +12,13 @@ export interface Outcome {
 /** A repository that publishes contracts. */
 export interface ContractsSetup {
   readonly folder: string
-  /** Writes a module, and gives its path; each has a name of its own, for modules are loaded once. */
+  /** Writes a module and returns its path. Each gets a new name, because Node loads a module only once. */
   readonly module: (source: string, extension?: string) => Promise<string>
-  /** A module that exports one version of an event, by zod. */
+  /** Writes a module that exports one version of an event, with a Zod schema. */
   readonly event: (type: string, version: number, schema: string) => Promise<string>
   /** Runs `outbox contracts <module> --out <folder>/contracts`. */
   readonly contracts: (module: string, ...options: readonly string[]) => Promise<Outcome>
-  /** The contracts by name of file. */
+  /** Reads the generated files, by name. */
   readonly files: () => Promise<Readonly<Record<string, string>>>
   readonly remove: () => Promise<void>
 }

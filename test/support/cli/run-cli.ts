@@ -12,15 +12,15 @@ export interface CliResult {
   readonly error: string
 }
 
-/** No credentials, Region or outbox of whoever runs the tests. */
-const FOREIGN = /^(AWS_|OUTBOX_|DYNAMODB_ENDPOINT)/
+/** The developer's credentials, Region and outbox must not reach the program. */
+const INHERITED_SETTINGS = /^(AWS_|OUTBOX_|DYNAMODB_ENDPOINT)/
 
-/** Runs the program itself, without a terminal. */
+/** Runs the CLI in a separate process, without a terminal. */
 export function runCliProcess(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): Promise<CliResult> {
-  const own = Object.entries(process.env).filter(([name]) => !FOREIGN.test(name))
+  const own = Object.entries(process.env).filter(([name]) => !INHERITED_SETTINGS.test(name))
   return new Promise((resolve) => {
     execFile(
       process.execPath,
@@ -34,7 +34,7 @@ export function runCliProcess(
   })
 }
 
-/** Runs a command in this process: a program of its own takes seconds to start. */
+/** Runs a command in this process, which saves the seconds that a new process takes to start. */
 export async function runCli(
   args: readonly string[],
   ask?: (question: string) => Promise<string>,
@@ -59,7 +59,7 @@ export interface CliProcess {
   readonly ended: Promise<{ readonly code: number | null; readonly out: string; readonly error: string }>
 }
 
-/** The program itself, to be interrupted or killed. */
+/** Starts the CLI in a separate process that the test can interrupt or kill. */
 export function startCliProcess(args: readonly string[]): CliProcess {
   const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
