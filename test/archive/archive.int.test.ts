@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { S3Client } from '@aws-sdk/client-s3'
 import { CfnOutput, Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
@@ -7,7 +8,6 @@ import { archivedObjects } from '../support/archive/objects.js'
 import { killCaller, type OutboxCloudSetup, setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { editRow, readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
-import { documentedTable } from './athena-table.js'
 
 // These tests simulate a day and a half of sweeps.
 vi.setConfig({ testTimeout: 240_000 })
@@ -141,3 +141,31 @@ it('loses no event when the sweeper is killed just before or after an archiving 
   // Each kill between writing an object and deleting its rows can add one more copy.
   expect(copies.length).toBeLessThanOrEqual(EVENTS * kills.length)
 })
+
+interface AthenaTable {
+  /** The type of each column. Athena's column names are lower case. */
+  readonly columns: ReadonlyMap<string, string>
+  /** Returns the S3 location of a partition. */
+  readonly partition: (bucket: string, outbox: string, date: string, hour: string) => string
+}
+
+/** Reads the `CREATE EXTERNAL TABLE` statement in docs/archive.md. */
+function documentedTable(): AthenaTable {
+  const page = readFileSync(new URL('../../docs/archive.md', import.meta.url), 'utf8')
+  const [, list = ''] = /CREATE EXTERNAL TABLE \w+ \(\n([\s\S]*?)\n\)/.exec(page) ?? []
+  const [, template = ''] = /'storage\.location\.template' = '([^']+)'/.exec(page) ?? []
+  return {
+    columns: new Map(
+      list.split('\n').map((line) => {
+        const [name = '', type = ''] = line.trim().replace(/,$/, '').split(' ')
+        return [name, type]
+      }),
+    ),
+    partition: (bucket, outbox, date, hour) =>
+      template
+        .replace('<bucket>', bucket)
+        .replace('<outbox name>', outbox)
+        .replace('$' + '{date}', date)
+        .replace('$' + '{hour}', hour),
+  }
+}
