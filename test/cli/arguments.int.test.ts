@@ -2,13 +2,14 @@ import { readFileSync } from 'node:fs'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Outbox } from 'serverless-outbox'
 import { AwsError } from 'serverless-outbox/local'
-import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { registerRunningCloud } from '../../lib/cli/local/running-cloud.js'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../lib/dead-letter/notice.js'
 import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
+import { signIn } from './set-up.js'
 
 const setup = await setUpCliCloud()
 const { cloud, folder, documents, queues, tableName, deadLetterQueueUrl } = setup
@@ -34,14 +35,12 @@ await untilSettled(cloud, async () =>
   (await readRows(setup)).every((row) => row['obStatus'] === 'PUBLISHED' || /^D#/.test(`${row['obShard']}`)),
 )
 
-beforeEach(() => {
+beforeEach(async () => {
+  await signIn(cloud)
   vi.stubEnv('AWS_ENDPOINT_URL', cloud.endpoint)
   vi.stubEnv('AWS_REGION', cloud.region)
-  vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
   vi.stubEnv('OUTBOX_TABLE_NAME', tableName)
 })
-afterEach(() => vi.unstubAllEnvs())
 
 const outbox = (...args: readonly string[]) => runCli(args)
 

@@ -1,5 +1,11 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { bucketArgument, countArgument, regionArgument, uuidArgument } from '../../lib/cli/arguments.js'
+import {
+  aggregateArgument,
+  bucketArgument,
+  countArgument,
+  regionArgument,
+  uuidArgument,
+} from '../../lib/cli/arguments.js'
 import { runCli } from '../support/cli/run-cli.js'
 
 afterEach(() => vi.unstubAllEnvs())
@@ -22,7 +28,6 @@ it.each([
   [['status', '--endpoint-url', '127.0.0.1:9'], 'starts with http:// or https://'],
   [['status', '--endpoint-url', 'localhost:9'], 'starts with http:// or https://'],
   [['status', '--region', 'us east 1'], 'Expected a Region'],
-  [['takeover', '--from', 'Ireland'], 'Expected a Region'],
   [['list', '--limit', '1,000'], 'without separators'],
   [['replay', '--since', '2026-11-30 09:00'], 'no time zone'],
   [['local', '--console-port', '65536'], 'from 0 to 65535'],
@@ -50,3 +55,22 @@ it('rejects an AWS_ENDPOINT_URL without a scheme', async () => {
     error: 'Expected AWS_ENDPOINT_URL to start with http:// or https://, got 127.0.0.1:9\n',
   })
 })
+
+it.each([
+  ['Order/42', { aggregateType: 'Order', aggregateId: '42' }],
+  ['shop%2FOrder/a%2Fb', { aggregateType: 'shop/Order', aggregateId: 'a%2Fb' }],
+  ['Order/a/b', { aggregateType: 'Order', aggregateId: 'a/b' }],
+])('aggregateArgument parses %s', (text, name) => {
+  expect(aggregateArgument(text)).toEqual(name)
+})
+
+it.each(['Order', '/42', 'Order/', 'Or#der/1', ''])('aggregateArgument rejects %j', (text) => {
+  expect(() => aggregateArgument(text)).toThrow('Expected <Type>/<id>, such as Order/42.')
+})
+
+it.each(['0', '-1', '1.5', 'x', '', '11', '1e1'])(
+  'countArgument rejects %j as a number from 1 to 10',
+  (text) => {
+    expect(() => countArgument(10)(text)).toThrow('Expected a whole number from 1 to 10.')
+  },
+)

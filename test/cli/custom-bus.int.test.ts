@@ -15,19 +15,19 @@ import {
 import { S3Client } from '@aws-sdk/client-s3'
 import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { CfnResource } from 'aws-cdk-lib'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import type { OutboxEvent } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { archivedLine } from '../../lib/archive/archived-event.js'
 import { S3Archive } from '../../lib/archive/s3-archive.js'
 import { DEFAULT_KEYS } from '../../lib/environment.js'
 import { NO_PROGRESS } from '../../lib/replay/replay-plan.js'
 import { ReplayRecords } from '../../lib/replay/replay-records.js'
 import { setUpCliCloud } from '../support/cli/cli-cloud.js'
-import { runCli } from '../support/cli/run-cli.js'
+import { runInShop } from '../support/cli/run-cli.js'
 import { editRow } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
+import { addFunction, signIn } from './set-up.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 const folder = await mkdtemp(join(tmpdir(), 'outbox-custom-bus-'))
@@ -40,18 +40,19 @@ afterAll(() => rm(folder, { recursive: true }))
 const { cloud, documents, tableName, outboxName, write, writeBroken, repair } = await setUpCliCloud(
   { customEventBus: true, migration: 'publish', archive: true },
   (stack, outbox) => {
-    const someFunction = (id: string): LambdaFunction =>
-      new LambdaFunction(stack, id, {
-        runtime: Runtime.NODEJS_24_X,
-        handler: 'index.handler',
-        code: Code.fromAsset(folder),
-      })
-    const operator = someFunction('Operator')
+    const operator = addFunction(stack, 'Operator', folder)
     const events = [thingHappened]
     outbox.grantOperate(operator)
-    outbox.addConsumer('Plain', { events, handler: someFunction('PlainHandler') }).grantReplay(operator)
     outbox
-      .addConsumer('Ordered', { events, handler: someFunction('OrderedHandler'), fifo: true, replays: true })
+      .addConsumer('Plain', { events, handler: addFunction(stack, 'PlainHandler', folder) })
+      .grantReplay(operator)
+    outbox
+      .addConsumer('Ordered', {
+        events,
+        handler: addFunction(stack, 'OrderedHandler', folder),
+        fifo: true,
+        replays: true,
+      })
       .grantReplay(operator)
     // Otherwise a record of an undelivered event would take a day of sweeps.
     for (const resource of stack.node.findAll())
@@ -60,20 +61,12 @@ const { cloud, documents, tableName, outboxName, write, writeBroken, repair } = 
   },
 )
 
-function signIn({ credentials }: typeof cloud.clientConfig): void {
-  vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
-}
-beforeEach(async () => signIn(await cloud.clientConfigAs('Shop/Operator')))
-afterEach(() => {
-  vi.unstubAllEnvs()
-  cloud.faults.clear()
-})
+beforeEach(() => signIn(cloud, 'Shop/Operator'))
+afterEach(() => cloud.faults.clear())
 
 async function run(command: string, code = 0): Promise<string> {
-  const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
   await cloud.quiet()
-  const ran = await runCli([...command.split(' '), ...flags])
+  const ran = await runInShop(cloud, command.split(' '))
   expect(ran.code, ran.out + ran.error).toBe(code)
   await cloud.quiet()
   return ran.out || ran.error
@@ -225,7 +218,7 @@ it('recover finds events in the archive and by a scan, and keeps the record of a
   )
 
   expect(await run('recover Plain --yes', 1)).toMatch(/--scan.*1 event sent, 1 record deleted, 2 kept/s)
-  signIn(cloud.clientConfig)
+  await signIn(cloud)
   expect(await run('recover Plain --scan --yes', 1)).toMatch(
     /neither in the table.*1 record deleted, 1 kept/s,
   )
@@ -254,8 +247,7 @@ it('history finds an archived event in a small archive or with --since, and show
   )
   expect(await run(command?.[1] ?? '')).toContain(event.eventId)
   expect(await run(`show ${event.eventId}`, 1)).toContain(command?.[1])
-  const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-  const replayed = await runCli(['replay', '--aggregate', 'Thing/old', '--yes', ...flags])
+  const replayed = await runInShop(cloud, ['replay', '--aggregate', 'Thing/old', '--yes'])
   expect(replayed.error).toContain('moved to the archive are left out. To include them, use --from both')
 
   await Promise.all(Array.from({ length: 100 }, () => archive.write('2020-01-01T00', Buffer.from(''))))

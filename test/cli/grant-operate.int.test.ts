@@ -6,9 +6,8 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { S3Client } from '@aws-sdk/client-s3'
 import { DeleteCommand, GetCommand, PutCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { archivedLine } from '../../lib/archive/archived-event.js'
 import { S3Archive } from '../../lib/archive/s3-archive.js'
 import { storeDocumentClient } from '../../lib/aws/clients.js'
@@ -17,27 +16,21 @@ import { runCli } from '../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { findsAggregatesWithSlashes } from './aggregates-with-slashes.js'
+import { addFunction, signIn } from './set-up.js'
 
-const code = await mkdtemp(join(tmpdir(), 'outbox-granted-'))
-await writeFile(join(code, 'index.mjs'), 'export const handler = () => undefined')
-afterAll(() => rm(code, { recursive: true }))
+const folder = await mkdtemp(join(tmpdir(), 'outbox-granted-'))
+afterAll(() => rm(folder, { recursive: true }))
 
 const setup = await setUpCliCloud(
   { archive: true, eventArchive: { retention: Duration.days(1) } },
   (stack, outbox) => {
-    const someFunction = (id: string): LambdaFunction =>
-      new LambdaFunction(stack, id, {
-        runtime: Runtime.NODEJS_24_X,
-        handler: 'index.handler',
-        code: Code.fromAsset(code),
-      })
-    const operator = someFunction('Operator')
+    const operator = addFunction(stack, 'Operator')
     outbox.grantOperate(operator)
     outbox
-      .addConsumer('Shipping', { events: [thingHappened], handler: someFunction('Handler') })
+      .addConsumer('Shipping', { events: [thingHappened], handler: addFunction(stack, 'Handler') })
       .grantReplay(operator)
     // The operator may not read this function's configuration, and the commands must still work.
-    someFunction('Unrelated')
+    addFunction(stack, 'Unrelated')
   },
 )
 const OLD_ROW = {
@@ -52,12 +45,7 @@ const credentialsOf = async () => (await cloud.clientConfigAs('Shop/Operator')).
 
 const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
 
-beforeAll(async () => {
-  const { accessKeyId, secretAccessKey } = await credentialsOf()
-  vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', secretAccessKey)
-  return () => vi.unstubAllEnvs()
-})
+beforeEach(() => signIn(cloud, 'Shop/Operator'))
 
 it('a role with only `grantOperate` can use every command', async () => {
   const done = await write('done')
@@ -117,7 +105,7 @@ it('a role with only `grantOperate` can send an event whose row was deleted', as
   const Key = { pk: 'OUTBOX#Thing#orphan', sk: eventId }
   await setup.documents.send(new DeleteCommand({ TableName: setup.tableName, Key }))
   const detail = JSON.stringify({ ...eventBridgeEvent(event).detail, data: { text: 'corrected' } })
-  const file = join(code, 'detail.json')
+  const file = join(folder, 'detail.json')
   await writeFile(file, detail)
   const onBus: string[] = []
   onTestFinished(cloud.listen({ onEvent: ({ detailText }) => void onBus.push(detailText) }))

@@ -40,6 +40,30 @@ describe('the command line', () => {
     [['drop', '--consumer', 'Mail'], 2, 'no events are selected'],
     [['drop', 'id', '--consumer', ''], 2, "--consumer needs a consumer's name"],
     [['drop', 'id', '--history'], 2, '--history cannot be combined with event IDs'],
+    [['replay'], 2, 'no events are selected'],
+    [['replay', '--aggregate', 'Order'], 2, 'Expected <Type>/<id>, such as Order/42.'],
+    [['replay', '--context', 'tenant'], 2, 'Expected <key>=<value>, such as tenant=acme.'],
+    [
+      ['replay', '--context', 'a=1', '--context', 'a=2'],
+      2,
+      'Expected a only once, because an event has one value per key.',
+    ],
+    [['replay', '--since', 'x'], 2, 'Expected a time in UTC'],
+    [['replay', '--history', '--limit', '0'], 2, 'Expected a whole number from 1 to 10000.'],
+    [['replay', '--rate', '0'], 2, 'Expected a whole number from 1 to 100000.'],
+    [['replay', '--from', 'nowhere'], 2, 'Allowed choices are rows, archive, both, event-bridge.'],
+    [['replay', '--help'], 0, '--skip-malformed'],
+    [['archive'], 2, 'Usage: outbox archive'],
+    [['archive', 'rm'], 2, "unknown command 'rm'"],
+    [['archive', 'ls', '--lnog'], 2, "unknown option '--lnog'"],
+    [
+      ['archive', 'cat', '--since', '2026-11-30', '--until', '2026-11-29'],
+      2,
+      'expected --since to be before --until',
+    ],
+    [['archive', 'ls', '--help'], 0, '--since <time>'],
+    [['takeover'], 2, "required option '--from <region>' not specified"],
+    [['takeover', '--from', 'Ireland'], 2, 'Expected a Region such as eu-west-1.'],
     [['doctor', 'extra'], 2, 'too many arguments'],
     [['doctor', '--help'], 0, 'OUTBOX_STACK'],
     [['contracts'], 2, "missing required argument 'module'"],
@@ -57,7 +81,7 @@ describe('the command line', () => {
     [['--help'], 0, 'Usage: outbox'],
     [['local', '--help'], 0, '--assembly <folder>'],
     [['local', '--help'], 0, '--fault <spec>'],
-  ])('%j exits with %i', async (args, code, message) => {
+  ])('%j exits with %i and prints %j', async (args, code, message) => {
     const lines: string[] = []
     const add = (line: string): void => void lines.push(line)
     expect(await run(args, { out: add, error: add })).toBe(code)

@@ -1,4 +1,29 @@
-/** What differs from run to run, by a name of the same meaning; columns are two spaces apart then. */
+import type { Stack } from 'aws-cdk-lib'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import type { LocalCloud } from 'serverless-outbox/local'
+import { onTestFinished, vi } from 'vitest'
+
+const NO_OP = 'exports.handler = async () => ({ batchItemFailures: [] })'
+
+/** Adds a function, either as a consumer's handler or as a role to grant to. Without a `folder` of code, it does nothing. */
+export function addFunction(stack: Stack, id: string, folder?: string): LambdaFunction {
+  const code = folder === undefined ? Code.fromInline(NO_OP) : Code.fromAsset(folder)
+  return new LambdaFunction(stack, id, { runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code })
+}
+
+/**
+ * Puts credentials into the environment until the test ends.
+ *
+ * @param role the path of the function whose role to use. @default - the cloud's administrator
+ */
+export async function signIn(cloud: LocalCloud, role?: string): Promise<void> {
+  const { credentials } = role === undefined ? cloud.clientConfig : await cloud.clientConfigAs(role)
+  vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
+  onTestFinished(() => void vi.unstubAllEnvs())
+}
+
+/** Replaces times, ages and the given `names` with placeholders, and the gaps between columns with two spaces. */
 export function masked(text: string, names: Readonly<Record<string, string>> = {}): string {
   let known = text
   for (const [value, name] of Object.entries(names)) known = known.replaceAll(value, name)

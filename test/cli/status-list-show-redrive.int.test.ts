@@ -1,12 +1,12 @@
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import type { OutboxEvent } from 'serverless-outbox'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, vi } from 'vitest'
 import { registerRunningCloud } from '../../lib/cli/local/running-cloud.js'
 import { newFence, shardOf } from '../../lib/store/row.js'
 import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { type CliResult, runCli, runCliProcess } from '../support/cli/run-cli.js'
 import { editRow, readRows, untilSettled } from '../support/cloud/rows.js'
-import { masked } from './set-up.js'
+import { masked, signIn } from './set-up.js'
 
 const DAY = 24 * 60 * 60_000
 
@@ -57,6 +57,13 @@ function mask({ out, error }: Pick<CliResult, 'out' | 'error'>): string {
     [outboxName]: '<outbox>',
     [tableName]: '<table>',
   })
+}
+
+/** Runs a command with credentials and a Region from the environment, as on AWS. */
+async function runSignedIn(args: readonly string[], role?: string): Promise<CliResult> {
+  await signIn(cloud, role)
+  vi.stubEnv('AWS_REGION', cloud.region)
+  return runCli([...args, '--endpoint-url', cloud.endpoint])
 }
 
 describe('outbox status', () => {
@@ -118,7 +125,7 @@ describe('outbox status', () => {
   it('fails for a wrong table, and prints null for what needs --stack', async () => {
     const { code, out } = await runCli(['status', local, '--stack', 'Shop', '--table', 'other'])
     expect({ code, out }).toEqual({ code: 1, out: '' })
-    const { code: known, out: document } = await runHereAs(['status', '--json', '--table', tableName])
+    const { code: known, out: document } = await runSignedIn(['status', '--json', '--table', tableName])
     expect(known).toBe(0)
     expect(JSON.parse(document)).toMatchObject({
       outbox: tableName,
@@ -129,25 +136,6 @@ describe('outbox status', () => {
     })
   })
 })
-
-/** With the credentials of somebody in the environment, as on AWS. */
-async function runHereAs(args: readonly string[], caller?: string): Promise<CliResult> {
-  const { credentials, region } =
-    caller === undefined ? cloud.clientConfig : await cloud.clientConfigAs(caller)
-  const before = { ...process.env }
-  Object.assign(process.env, {
-    AWS_REGION: region,
-    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
-    AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
-  })
-  try {
-    return await runCli([...args, '--endpoint-url', cloud.endpoint])
-  } finally {
-    for (const name of ['AWS_REGION', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'])
-      if (before[name] === undefined) delete process.env[name]
-      else process.env[name] = before[name]
-  }
-}
 
 describe('outbox list', () => {
   const HEADER = 'EVENT  TYPE  AGGREGATE  AGE  DUE  ATTEMPTS  ERROR\n'
@@ -429,14 +417,14 @@ describe('a failing command prints one line', () => {
       'No outbox was specified. Use --stack <name>, --table <name> or --local, or set OUTBOX_STACK or OUTBOX_TABLE_NAME\n',
     ],
   ])('for %s', async (_, args, line) => {
-    const { code, out, error } = await runHereAs(['status', ...args])
+    const { code, out, error } = await runSignedIn(['status', ...args])
     expect({ code, out }).toEqual({ code: 1, out: '' })
     expect(error).toMatch(/^[^\n]+\n$/)
     expect(error).toContain(line)
   })
 
   it('for a missing permission', async () => {
-    const { code, error } = await runHereAs(['status', '--stack', 'Shop'], 'Shop/Outbox/Relay')
+    const { code, error } = await runSignedIn(['status', '--stack', 'Shop'], 'Shop/Outbox/Relay')
     expect(code).toBe(1)
     expect(error).toMatch(
       /^User: arn:aws:sts::\d+:assumed-role\/\S+ is not authorized to perform: cloudformation:ListStackResources .*: add the permission to your role\n$/,

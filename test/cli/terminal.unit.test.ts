@@ -1,6 +1,8 @@
 import { PassThrough, Writable } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
-import { processTerminal, terminalQuestion } from '../../lib/cli/terminal.js'
+import { withOutbox } from '../../lib/cli/aws/with-outbox.js'
+import { confirmed, escapingTerminal, processTerminal, terminalQuestion } from '../../lib/cli/terminal.js'
+import { runCli } from '../support/cli/run-cli.js'
 
 /** Like a process's stdout, this stream stays usable after an error, and emits each error. */
 class Output extends Writable {
@@ -88,4 +90,33 @@ it.each([
   input.write(keys)
   expect(await answered).toBe(answer)
   expect(String(output.read())).toContain('Do it? ')
+})
+
+it('escapes control characters in questions and error messages', async () => {
+  const asked: string[] = []
+  const ask = async (question: string): Promise<string> => {
+    asked.push(question)
+    return ''
+  }
+  await confirmed({ out: vi.fn(), error: vi.fn(), ask }, 'Redrive \u001b]0;a\u0007', {})
+  const error = vi.fn()
+  const aws = async (): Promise<never> => {
+    throw new Error('of AWS \u009b2J')
+  }
+  await withOutbox({ table: 't', region: 'us-east-1' }, { out: vi.fn(), error }, aws, { usesKeys: false })
+  expect([...asked, ...error.mock.calls.flat()]).toEqual([
+    'Redrive \\u001b]0;a\\u0007? [y/N] ',
+    'Error: of AWS \\u009b2J',
+  ])
+})
+
+it('escapes whatever a command prints, even if the command forgot to', async () => {
+  const { error } = await runCli(['list', '--limit', '\u001b[2J\u202e1'])
+  expect(error).toContain('\\u001b[2J\\u202e1')
+})
+
+it("keeps only the colours and line breaks of a function's log", () => {
+  const out = vi.fn()
+  escapingTerminal({ out, error: out }, { keepColours: true }).out('\u001b[31mred\u001b[0m\r\n\t\u001b[2J')
+  expect(out).toHaveBeenCalledWith('\u001b[31mred\u001b[0m\n\t\\u001b[2J')
 })

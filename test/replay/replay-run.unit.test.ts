@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { ArchivedEvent } from '../../lib/archive/archived-event.js'
 import { PublishPace } from '../../lib/delivery/publish-pace.js'
-import type { ReplayFilters } from '../../lib/replay/filters.js'
 import {
   type FailedEvent,
   NO_PROGRESS,
@@ -44,14 +43,12 @@ const itemsOf = (...events: readonly ArchivedEvent[]): SourceItem[] =>
 const numbered = (count: number): ArchivedEvent[] =>
   Array.from({ length: count }, (_, index) => archived(`e${index + 1}`))
 
-interface Setup {
-  readonly run: (progress?: ReplayProgress) => Promise<ReplayEnd>
-  readonly target: ScriptedTarget
-  readonly clock: FakeClock
-  readonly checkpoints: ReplayProgress[]
-  readonly failed: FailedEvent[]
-  readonly denied: string[]
-  readonly malformed: string[]
+interface SetupOptions extends Partial<ConstructorParameters<typeof ReplayRun>[0]> {
+  readonly script?: TargetScript
+  readonly rate?: number
+  /** The number of calls after which the run is interrupted. */
+  readonly interruptedAfter?: number
+  readonly clock?: FakeClock
 }
 
 function setUp(
@@ -59,26 +56,12 @@ function setUp(
   {
     script = {},
     rate = 1_000_000,
-    filters = {},
-    skipMalformed = false,
-    skipDenied = false,
-    skipFailing = false,
-    counted,
     interruptedAfter = Number.POSITIVE_INFINITY,
-  }: {
-    readonly script?: TargetScript
-    readonly rate?: number
-    readonly filters?: ReplayFilters
-    readonly skipMalformed?: boolean
-    readonly skipDenied?: boolean
-    readonly skipFailing?: boolean
-    readonly counted?: RowCounts
-    /** The number of calls after which the run is interrupted. */
-    readonly interruptedAfter?: number
-  } = {},
-): Setup {
+    clock = new FakeClock(),
+    ...options
+  }: SetupOptions = {},
+) {
   const target = new ScriptedTarget(script)
-  const clock = new FakeClock()
   const checkpoints: ReplayProgress[] = []
   const failed: FailedEvent[] = []
   const denied: string[] = []
@@ -86,15 +69,14 @@ function setUp(
   const run = (progress?: ReplayProgress): Promise<ReplayEnd> =>
     new ReplayRun({
       source: new ListedSource(items),
-      filters,
+      filters: {},
       target,
       pace: new PublishPace(clock, rate),
       clock,
       random: () => 0.5,
-      skipMalformed,
-      skipDenied,
-      skipFailing,
-      counted,
+      skipMalformed: false,
+      skipDenied: false,
+      skipFailing: false,
       progress,
       isInterrupted: () => target.calls.length >= interruptedAfter,
       checkpoint: async (saved) => void checkpoints.push(saved),
@@ -102,16 +84,9 @@ function setUp(
       onDenied: ({ eventId }) => denied.push(eventId),
       onWait: () => undefined,
       onMalformed: ({ place }) => malformed.push(place),
+      ...options,
     }).run()
   return { run, target, clock, checkpoints, failed, denied, malformed }
-}
-
-const STRICT = { skipMalformed: false, skipDenied: false, skipFailing: false }
-const SILENT = {
-  onFailed: () => undefined,
-  onDenied: () => undefined,
-  onMalformed: () => undefined,
-  onWait: () => undefined,
 }
 
 const MALFORMED_LINE: SourceItem = {
@@ -359,19 +334,9 @@ describe('ReplayRun', () => {
 
   it('sends nothing more when interrupted while it waits for the rate limit', async () => {
     const clock = new FakeClock()
-    const target = new ScriptedTarget()
-    const end = await new ReplayRun({
-      source: new ListedSource(itemsOf(...numbered(30))),
-      filters: {},
-      target,
-      pace: new PublishPace(clock, 10),
-      clock,
-      random: () => 0,
-      ...STRICT,
-      isInterrupted: () => clock.sleeps.length > 0,
-      checkpoint: async () => undefined,
-      ...SILENT,
-    }).run()
+    const isInterrupted = () => clock.sleeps.length > 0
+    const { run, target } = setUp(itemsOf(...numbered(30)), { clock, rate: 10, isInterrupted })
+    const end = await run()
     expect(end).toMatchObject({ kind: 'interrupted', progress: { sent: 10, position: '10' } })
     expect(target.calls).toHaveLength(1)
   })
@@ -408,8 +373,9 @@ describe('ReplayRun', () => {
 
     const clock = new FakeClock()
     const items = itemsOf(...numbered(10))
-    const checkpoints: ReplayProgress[] = []
-    await new ReplayRun({
+    const { run, checkpoints } = setUp([], {
+      clock,
+      rate: 1,
       source: {
         read: async function* () {
           for (const item of items) {
@@ -419,40 +385,21 @@ describe('ReplayRun', () => {
         },
       },
       filters: { eventId: 'none of them' },
-      target: new ScriptedTarget(),
-      pace: new PublishPace(clock, 1),
-      clock,
-      random: () => 0,
-      ...STRICT,
-      isInterrupted: () => false,
-      checkpoint: async (saved) => void checkpoints.push(saved),
-      ...SILENT,
-    }).run()
+    })
+    await run()
     expect(checkpoints.map(({ position }) => position)).toEqual(['2', '4', '6', '8', '10', '10'])
   })
 
   it('stops when another run has taken over', async () => {
-    const { target, clock } = setUp([])
-    const run = new ReplayRun({
-      source: new ListedSource(itemsOf(...numbered(3 * EVENTS_PER_CHECKPOINT))),
-      filters: {},
-      target,
-      pace: new PublishPace(clock, 1_000_000),
-      clock,
-      random: () => 0,
-      ...STRICT,
-      isInterrupted: () => false,
-      checkpoint: async () => {
-        throw new Error('resumed elsewhere')
-      },
-      ...SILENT,
+    const { run, target } = setUp(itemsOf(...numbered(3 * EVENTS_PER_CHECKPOINT)), {
+      checkpoint: () => Promise.reject(new Error('resumed elsewhere')),
     })
-    await expect(run.run()).rejects.toThrow('resumed elsewhere')
+    await expect(run()).rejects.toThrow('resumed elsewhere')
     expect(target.accepted).toHaveLength(EVENTS_PER_CHECKPOINT)
   })
 })
 
-async function callSizes({ run, target }: Setup): Promise<number[]> {
+async function callSizes({ run, target }: ReturnType<typeof setUp>): Promise<number[]> {
   await run()
   return target.calls.map(({ length }) => length)
 }

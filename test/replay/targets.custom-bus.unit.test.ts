@@ -3,12 +3,10 @@ import { SendMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
 import { CustomBusApi } from '../../lib/cli/aws/custom-bus.js'
-import { onCurrentBus } from '../../lib/cli/replay/plan.js'
 import { safeId } from '../../lib/destination/custom-bus-ids.js'
 import { customBusTarget, queueTarget, readDeduplicationId } from '../../lib/replay/targets.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { archived } from '../support/archive/objects.js'
-import { BUS } from '../support/delivery/event-bridge.js'
 
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 const replayId = '01a22e27-a471-73ce-8a3b-03d025c6e7b7'
@@ -40,17 +38,3 @@ it.each([
   expect(entry).toMatchObject({ MessageGroupId: GROUP, MessageDeduplicationId: id })
   expect(JSON.parse(entry?.MessageBody ?? '')).toMatchObject({ resources })
 })
-
-it.each([
-  ['rows', BUS, eventBusArn, eventBusArn],
-  ['rows', eventBusArn, BUS, BUS],
-  ['rows', BUS, `${BUS}-other`, BUS],
-  ['rows', eventBusArn, undefined, eventBusArn],
-  ['event-bridge', BUS, eventBusArn, BUS],
-] as const)(
-  'onCurrentBus resumes a replay on the bus where the consumers listen (case %#)',
-  (from, planned, current, expected) => {
-    const plan = { from, filters: {}, skipMalformed: false, eventBusArn: planned }
-    expect(onCurrentBus(plan, { eventBusArn: current })).toEqual({ ...plan, eventBusArn: expected })
-  },
-)

@@ -8,6 +8,7 @@ import { newFence } from '../../../lib/store/row.js'
 import { archived, packed } from '../../support/archive/objects.js'
 import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
+import { signIn } from '../set-up.js'
 
 const HOUR = 60 * 60_000
 /** More than the number of index entries that `doctor` inspects one by one. */
@@ -101,24 +102,18 @@ describe('archive', () => {
   })
 
   it('ls and cat accept --bucket after the archive was switched off', async () => {
-    const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
+    await signIn(cloud)
     vi.stubEnv('AWS_REGION', cloud.region)
-    vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)
-    vi.stubEnv('AWS_SECRET_ACCESS_KEY', secretAccessKey)
     vi.stubEnv('OUTBOX_NAME', outboxName)
-    try {
-      const flags = ['--table', tableName, '--endpoint-url', cloud.endpoint]
-      expect(await runCli(['archive', 'ls', ...flags])).toMatchObject({
-        code: 1,
-        error: expect.stringContaining('--bucket <name>'),
-      })
-      const listed = await runCli(['archive', 'ls', ...flags, '--bucket', bucket])
-      expect(listed).toMatchObject({ code: 0, out: expect.stringContaining(key) })
-      const printed = await runCli(['archive', 'cat', ...flags, '--bucket', bucket])
-      expect(printed.out.trim().split('\n')).toHaveLength(2)
-    } finally {
-      vi.unstubAllEnvs()
-    }
+    const flags = ['--table', tableName, '--endpoint-url', cloud.endpoint]
+    expect(await runCli(['archive', 'ls', ...flags])).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('--bucket <name>'),
+    })
+    const listed = await runCli(['archive', 'ls', ...flags, '--bucket', bucket])
+    expect(listed).toMatchObject({ code: 0, out: expect.stringContaining(key) })
+    const printed = await runCli(['archive', 'cat', ...flags, '--bucket', bucket])
+    expect(printed.out.trim().split('\n')).toHaveLength(2)
   })
 })
 

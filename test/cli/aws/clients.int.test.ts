@@ -1,7 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { createServer, type Socket } from 'node:net'
 import { ListStackResourcesCommand } from '@aws-sdk/client-cloudformation'
 import { ListMetricsCommand } from '@aws-sdk/client-cloudwatch'
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
@@ -89,22 +88,8 @@ it.each<[string, RequestListener]>([
   await expect(client.send(new ListTablesCommand({}))).rejects.toMatchObject({ name: 'TimeoutError' })
 })
 
-/** Starts a server that accepts connections and never responds. */
-async function silentEndpoint(): Promise<string> {
-  const sockets: Socket[] = []
-  const server = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  onTestFinished(() => {
-    for (const socket of sockets) socket.destroy()
-    server.close()
-  })
-  const address = server.address()
-  if (address === null || typeof address === 'string') throw new Error('Expected an address with a port')
-  return `http://127.0.0.1:${address.port}`
-}
-
 it('every client times out on a service that accepts the connection and never responds', async () => {
-  const endpointUrl = await silentEndpoint()
+  const endpointUrl = await serve(() => undefined)
   const place = { region: 'us-east-1', endpointUrl, credentials: { accessKeyId: 'a', secretAccessKey: 'b' } }
   const limits = { connectionTimeout: 1_000, requestTimeout: 20, socketTimeout: 1_000 }
   const clients = awsClients(place, limits)
@@ -124,7 +109,7 @@ it('every client times out on a service that accepts the connection and never re
     s3.send(new ListObjectsV2Command({ Bucket: 'b' })),
   ]
   const lines = (await Promise.allSettled(calls)).map((ended) =>
-    ended.status === 'rejected' ? errorLine(ended.reason, { endpointUrl }) : 'answered',
+    ended.status === 'rejected' ? errorLine(ended.reason, { endpointUrl }) : 'responded',
   )
   expect(lines).toEqual(
     calls.map(() => expect.stringContaining(`: No response from ${endpointUrl} (ETIMEDOUT)`)),

@@ -13,11 +13,10 @@ import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { Stack } from 'aws-cdk-lib'
 import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { defineEvent, Outbox } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import type { History } from '../../../lib/cli/history/history.js'
 import { EffectRecords } from '../../../lib/consumer/effect-records.js'
@@ -25,9 +24,10 @@ import { InboxStore } from '../../../lib/consumer/inbox-store.js'
 import type { Metadata } from '../../../lib/consumer/message.js'
 import { keptKey, keptLetter, keptText } from '../../../lib/dead-letter/kept-letter.js'
 import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
-import { runCli } from '../../support/cli/run-cli.js'
+import { runInShop } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
+import { addFunction, signIn } from '../set-up.js'
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-consumers-'))
 await writeFile(
@@ -42,19 +42,17 @@ afterAll(() => rm(code, { recursive: true }))
 
 const setup = await setUpCliCloud({}, (shop, outbox) => {
   const [post, ops] = [new Stack(shop.node.root, 'Post'), new Stack(shop.node.root, 'Ops')]
-  const someFunction = (stack: Stack, id: string) =>
-    new LambdaFunction(stack, id, {
-      runtime: Runtime.NODEJS_24_X,
-      handler: 'index.handler',
-      code: Code.fromAsset(code),
-    })
   const events = [thingHappened]
   const consumers = [
-    outbox.addConsumer('Plain', { events, handler: someFunction(shop, 'PlainHandler'), maxReceiveCount: 1 }),
+    outbox.addConsumer('Plain', {
+      events,
+      handler: addFunction(shop, 'PlainHandler', code),
+      maxReceiveCount: 1,
+    }),
     outbox.addConsumer('Mail', {
       scope: post,
       events: ['Other'],
-      handler: someFunction(post, 'MailHandler'),
+      handler: addFunction(post, 'MailHandler', code),
       retry: true,
       fifo: true,
       inbox: true,
@@ -65,10 +63,10 @@ const setup = await setUpCliCloud({}, (shop, outbox) => {
     eventBus: outbox.eventBus,
     source: 'bank',
     events,
-    handler: someFunction(post, 'Bank'),
+    handler: addFunction(post, 'Bank', code),
   })
   const role = (id: string) => {
-    const fn = someFunction(ops, id)
+    const fn = addFunction(ops, id, code)
     outbox.grantOperate(fn)
     return fn
   }
@@ -87,17 +85,11 @@ const setup = await setUpCliCloud({}, (shop, outbox) => {
 const { cloud, queues, documents, tableName, write, writeBroken } = setup
 const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
 afterAll(() => s3.destroy())
-afterEach(() => {
-  vi.unstubAllEnvs()
-  cloud.faults.clear()
-})
+afterEach(() => cloud.faults.clear())
 
 async function outbox(command: string, role = 'Operator', payload = '') {
-  const { credentials } = await cloud.clientConfigAs(`Ops/${role}`)
-  vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
-  const flags = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-  const ran = await runCli([...command.split(' '), ...flags])
+  await signIn(cloud, `Ops/${role}`)
+  const ran = await runInShop(cloud, command.split(' '))
   expect(ran.out.replace(payload, '') + ran.error).not.toContain('secret')
   return ran
 }

@@ -55,17 +55,18 @@ const MAPPING: EventSourceMappingConfiguration = {
   DestinationConfig: { OnFailure: { Destination: 'arn:aws:sqs:us-east-1:1:failures' } },
 }
 
-export interface World {
+/** How the mocked deployment differs from the defaults. An `Error` makes the call for that part fail. */
+export interface Deployment {
   readonly table?: Partial<TableDescription> | Error
   readonly mapping?: Partial<EventSourceMappingConfiguration> | Error
-  /** How many in each minute, the latest first. */
+  /** The number of sweeps in each minute, newest first. */
   readonly sweeps?: readonly number[]
-  /** Minutes since the latest. */
+  /** Minutes since the last sweep. */
   readonly silence?: number
   readonly deployedAt?: number
   /** Name of the archive's bucket. */
   readonly bucket?: string
-  /** What S3 answers. */
+  /** The error that S3 responds with. */
   readonly s3?: Error
   /** `obDue` of rows that wait for the archive. */
   readonly dues?: readonly string[]
@@ -75,11 +76,11 @@ export interface World {
   readonly readers?: readonly string[]
 }
 
-export function gone(): Error {
+export function notFound(): Error {
   return Object.assign(new Error('not there'), { name: 'ResourceNotFoundException' })
 }
 
-export function named(name: string): Error {
+export function namedError(name: string): Error {
   return Object.assign(new Error(name), { name })
 }
 
@@ -87,7 +88,8 @@ export function dueBefore(milliseconds: number): string {
   return newFence(START - milliseconds)
 }
 
-export async function finding(
+/** Runs the check with this name against a mocked deployment. */
+export async function runCheck(
   check: string,
   {
     table = {},
@@ -100,7 +102,7 @@ export async function finding(
     dues = [],
     notices,
     readers = [],
-  }: World,
+  }: Deployment,
 ): Promise<Finding[]> {
   const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   onTestFinished(clients.close)

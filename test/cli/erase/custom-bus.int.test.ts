@@ -1,9 +1,9 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
 import { runInShop } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { addFunction, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
@@ -11,24 +11,17 @@ useShortPolls()
 const setup = await setUpCliCloud(
   { customEventBus: true, archive: true, keys: { partitionKey: 'id' } },
   (stack, outbox) => {
-    const someFunction = (id: string) =>
-      new LambdaFunction(stack, id, {
-        runtime: Runtime.NODEJS_24_X,
-        handler: 'index.handler',
-        code: Code.fromInline('exports.handler = async () => ({ batchItemFailures: [] })'),
-      })
-    const eraser = someFunction('Eraser')
+    const eraser = addFunction(stack, 'Eraser')
     outbox.grantErase(eraser)
-    outbox.addConsumer('Mail', { events: ['Other'], handler: someFunction('Handler') }).grantErase(eraser)
+    outbox
+      .addConsumer('Mail', { events: ['Other'], handler: addFunction(stack, 'Handler') })
+      .grantErase(eraser)
   },
 )
 const { cloud, queues, write } = setup
 
 it('erases with only `grantErase` on a custom bus and a table without a sort key', async () => {
-  const { credentials } = await cloud.clientConfigAs('Shop/Eraser')
-  vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
-  onTestFinished(() => void vi.unstubAllEnvs())
+  await signIn(cloud, 'Shop/Eraser')
   const erase = (aggregate: string) => runInShop(cloud, ['erase', aggregate, '--yes'])
   await write('a')
   // Its key begins like those of `a`.

@@ -5,10 +5,9 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration, Stack } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { defineEvent, Outbox } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { S3Archive } from '../../../lib/archive/s3-archive.js'
 import { browseQueue, receiveMessages, releaseMessages } from '../../../lib/cli/aws/browse-queue.js'
@@ -21,6 +20,7 @@ import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { shellCommands } from '../../support/docs/shell.js'
+import { addFunction, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
@@ -37,24 +37,18 @@ const setup = await setUpCliCloud(
   { archive: true, eventArchive: { retention: Duration.days(3) } },
   (shop, outbox) => {
     const ops = new Stack(shop.node.root, 'Ops')
-    const someFunction = (stack: Stack, id: string) =>
-      new LambdaFunction(stack, id, {
-        runtime: Runtime.NODEJS_24_X,
-        handler: 'index.handler',
-        code: Code.fromInline('exports.handler = async () => ({ batchItemFailures: [] })'),
-      })
     const mail = outbox.addConsumer('Mail', {
       events: ['Other'],
-      handler: someFunction(shop, 'Handler'),
+      handler: addFunction(shop, 'Handler'),
       retry: true,
       fifo: true,
       inbox: { table: outbox.table },
       encryptionKey: new Key(shop, 'Key'),
     })
-    const [eraser, operator] = [someFunction(ops, 'Eraser'), someFunction(ops, 'Operator')]
+    const [eraser, operator] = [addFunction(ops, 'Eraser'), addFunction(ops, 'Operator')]
     outbox.grantErase(eraser)
     mail.grantErase(eraser)
-    outbox.grantErase(someFunction(ops, 'OutboxOnly'))
+    outbox.grantErase(addFunction(ops, 'OutboxOnly'))
     outbox.grantOperate(operator)
     outbox.grantDrop(operator)
     mail.grantOperate(operator)
@@ -73,12 +67,9 @@ afterAll(() => {
   s3.destroy()
   admin.close()
 })
-afterEach(() => void vi.unstubAllEnvs())
 
 async function outbox(command: string, role = 'Eraser', answer?: string) {
-  const { credentials } = await cloud.clientConfigAs(`Ops/${role}`)
-  vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
+  await signIn(cloud, `Ops/${role}`)
   const args = [...command.split(' '), '--endpoint-url', cloud.endpoint, '--region', cloud.region]
   const ran = await runCli(args, answer === undefined ? undefined : async () => answer)
   expect(ran.out + ran.error).not.toContain('home of')

@@ -1,6 +1,5 @@
 import { BatchGetItemCommand, DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb'
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
-import { STSClient } from '@aws-sdk/client-sts'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { marshall } from '@aws-sdk/util-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
@@ -8,6 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { awsClients } from '../../../lib/cli/aws/clients.js'
 import type { RedriveOptions } from '../../../lib/cli/redrive/command.js'
 import { type RedriveOutcome, redriveRows, runRedrive } from '../../../lib/cli/redrive/redrive.js'
+import { oldEventsLine } from '../../../lib/cli/redrive/report.js'
 import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { found } from '../../support/delivery/rows.js'
@@ -121,12 +121,8 @@ async function redriveOne(
   { sqs, write }: { readonly sqs?: Error; readonly write?: Error },
   options: Partial<RedriveOptions> = {},
 ) {
-  const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
-  const sts = mockClient(STSClient).resolves({ Arn: 'arn:aws:iam::1:user/me' })
-  onTestFinished(() => {
-    clients.close()
-    sts.restore()
-  })
+  const clients = { ...awsClients({ region: 'us-east-1' }), caller: async () => 'arn:aws:iam::1:user/me' }
+  onTestFinished(clients.close)
   const table = mockClient(clients.documents)
   table.on(BatchGetItemCommand).resolves(
     found('table', [
@@ -205,4 +201,19 @@ it('runRedrive fails if a named event is no longer dead', async () => {
       '0 notices deleted from the dead-letter queue',
     ],
   })
+})
+
+it("oldEventsLine warns about events that are older than an inbox's default TTL", () => {
+  const DAY = 24 * 60 * 60_000
+  const row = (age: number) => ({
+    key: { partition: 'OUTBOX#Order#1', sort: 'e' },
+    identity: { aggregateType: 'Order', aggregateId: '1', eventId: 'e' },
+    status: 'DEAD',
+    attempts: 1,
+    writtenAt: 100 * DAY - age,
+  })
+  expect(oldEventsLine([row(35 * DAY)], 100 * DAY)).toBeUndefined()
+  expect(oldEventsLine([row(36 * DAY), row(DAY)], 100 * DAY)).toBe(
+    "Warning: 1 of them is older than 35 days, an inbox's default TTL. A consumer that has already handled one may apply it again.",
+  )
 })

@@ -1,7 +1,7 @@
 import { createConsumer, on } from 'serverless-outbox'
 import { thingHappened } from '../../support/events.js'
 
-/** Says what it handled, and whether it came as a replay. */
+/** Logs each event, and whether it arrived as a replay. */
 export const handler = createConsumer({
   events: [
     on(thingHappened, ({ eventId, aggregateId, isReplay }) =>

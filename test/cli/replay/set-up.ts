@@ -2,61 +2,42 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
-import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import { App, Stack } from 'aws-cdk-lib'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { build } from 'esbuild'
-import { Outbox, type OutboxEvent } from 'serverless-outbox'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
-import type { BusEvent, LocalCloud } from 'serverless-outbox/local'
-import { afterAll } from 'vitest'
+import { Outbox } from 'serverless-outbox'
+import { AwsError } from 'serverless-outbox/local'
+import { afterAll, onTestFinished } from 'vitest'
 import type { ArchivedEvent } from '../../../lib/archive/archived-event.js'
 import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
-import { packed } from '../../support/archive/objects.js'
-import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import type { ReplayOptions } from '../../../lib/cli/replay/options.js'
+import { replay } from '../../../lib/cli/replay/replay.js'
+import type { Terminal } from '../../../lib/cli/terminal.js'
+import { systemClock } from '../../../lib/util/clock.js'
+import { archived, packed } from '../../support/archive/objects.js'
+import { setUpCliCloud } from '../../support/cli/cli-cloud.js'
+import type { CliResult } from '../../support/cli/run-cli.js'
 import { thingHappened } from '../../support/events.js'
+import { addFunction } from '../set-up.js'
 
-/** What a consumer's handler says of an event. */
-export interface Handled {
+/** What logging-consumer.ts logs for each event. */
+interface Handled {
   readonly eventId: string
   readonly aggregateId: string
   readonly isReplay: boolean
 }
 
-export interface ReplayCloud {
-  readonly cloud: LocalCloud
-  /** Of the cloud assembly: for `--local`. */
-  readonly folder: string
-  readonly documents: DynamoDBDocumentClient
-  readonly outboxName: string
-  readonly tableName: string
-  readonly busArn: string
-  readonly bucket: string
-  /** Commits events of one thing, and waits until they are delivered and handled. */
-  readonly publish: (aggregateId: string, count?: number) => Promise<OutboxEvent[]>
-  /** Puts an object into the archive, into the hour. */
-  readonly archive: (
-    hour: string,
-    name: string,
-    ...lines: readonly (ArchivedEvent | string)[]
-  ) => Promise<void>
-  /** What came to the bus as a replay, of these things. */
-  readonly replayed: (...aggregateIds: readonly string[]) => readonly BusEvent[]
-  /** What a consumer handled, of these things. */
-  readonly handled: (consumer: Consumer, ...aggregateIds: readonly string[]) => readonly Handled[]
-}
+/** `Replaying` accepts replays from the bus, `Plain` does not, and `Ordered` has a FIFO queue. */
+type Consumer = 'Plain' | 'Replaying' | 'Ordered'
 
-/** `Plain` takes no replays, `Replaying` does, `Ordered` has a FIFO queue. */
-export type Consumer = 'Plain' | 'Replaying' | 'Ordered'
+type Command = (options: ReplayOptions, terminal: Terminal) => Promise<number>
 
 const MARK = 'handled '
 
-/** A local cloud with an outbox that has both archives, and three consumers, for all tests of a file. */
-export async function replayCloud(): Promise<ReplayCloud> {
-  const folder = await mkdtemp(join(tmpdir(), 'outbox-replay-'))
-  const code = join(folder, 'desk')
+/** Bundles logging-consumer.ts, and returns the bundle's folder. */
+async function bundleConsumer(): Promise<string> {
+  const code = await mkdtemp(join(tmpdir(), 'outbox-replay-'))
+  afterAll(() => rm(code, { recursive: true }))
   await build({
     entryPoints: [fileURLToPath(new URL('./logging-consumer.ts', import.meta.url))],
     outfile: join(code, 'index.mjs'),
@@ -69,76 +50,131 @@ export async function replayCloud(): Promise<ReplayCloud> {
     banner: { js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url);" },
     logLevel: 'error',
   })
-  const outdir = join(folder, 'out')
-  const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
-  const stack = new Stack(app, 'Shop')
-  const construct = new TransactionalOutbox(stack, 'Outbox', {
-    source: 'shop',
-    archive: true,
-    eventArchive: {},
-  })
-  const handlerOf = (id: string): LambdaFunction =>
-    new LambdaFunction(stack, `${id}Handler`, {
-      runtime: Runtime.NODEJS_24_X,
-      handler: 'index.handler',
-      code: Code.fromAsset(code),
-    })
-  const events = [thingHappened]
-  construct.addConsumer('Plain', { events, handler: handlerOf('Plain') })
-  construct.addConsumer('Replaying', { events, handler: handlerOf('Replaying'), replays: true })
-  construct.addConsumer('Ordered', { events, handler: handlerOf('Ordered'), fifo: true })
-  app.synth()
+  return code
+}
 
-  const cloud = await startEnforcedCloud({ assembly: outdir })
-  const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
-  const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
-  const forget = await registerRunningCloud(outdir, cloud)
-  afterAll(async () => {
-    await forget()
-    await cloud.stop()
-    documents.destroy()
-    s3.destroy()
-    await rm(folder, { recursive: true })
+/** Starts a local cloud for all tests of a file. Its outbox has both kinds of archive, and three consumers. */
+export async function setUpReplayCloud() {
+  const code = await bundleConsumer()
+  const setup = await setUpCliCloud({ archive: true, eventArchive: {} }, (stack, outbox) => {
+    const props = (id: Consumer) => ({
+      events: [thingHappened],
+      handler: addFunction(stack, `${id}Handler`, code),
+    })
+    outbox.addConsumer('Plain', props('Plain'))
+    outbox.addConsumer('Replaying', { ...props('Replaying'), replays: true })
+    outbox.addConsumer('Ordered', { ...props('Ordered'), fifo: true })
   })
-  const tableName = cloud.physicalId('Shop/Outbox/Table')
+  const { cloud, folder, documents, outboxName, tableName } = setup
+  const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
+  afterAll(() => s3.destroy())
+  afterAll(await registerRunningCloud(folder, cloud))
   const bucket = cloud.physicalId('Shop/Outbox/Archive')
-  const outbox = new Outbox({ tableName, source: 'shop', client: documents })
+  const writer = new Outbox({ tableName, source: 'shop', client: documents })
+
+  const recordKey = (id: string) => ({ pk: `OUTBOX-REPLAY#${outboxName}`, sk: id })
+
+  /** The aggregate's events that reached the bus as a replay. */
+  const replayed = (aggregateId: string) =>
+    cloud.events().filter(({ envelope, detailText }) => {
+      const isReplay = 'replay-name' in envelope || JSON.stringify(envelope['resources']) !== '[]'
+      return (
+        isReplay &&
+        envelope['source'] === 'shop' &&
+        JSON.parse(detailText).metadata.aggregateId === aggregateId
+      )
+    })
+
   return {
-    cloud,
-    folder: outdir,
-    documents,
-    outboxName: construct.outboxName,
-    tableName,
-    busArn: cloud.attribute('Shop/Outbox/EventBus', 'Arn'),
+    ...setup,
     bucket,
-    publish: async (aggregateId, count = 1) => {
-      const published = Array.from({ length: count }, (_, index) =>
+    busArn: cloud.attribute('Shop/Outbox/EventBus', 'Arn'),
+    recordKey,
+    replayed,
+    replayedIds: (aggregateId: string): string[] =>
+      replayed(aggregateId).map(({ detailText }) => JSON.parse(detailText).metadata.eventId),
+
+    /** Commits events of one aggregate, and waits until they are delivered and handled. */
+    publish: async (aggregateId: string, count = 1) => {
+      const events = Array.from({ length: count }, (_, index) =>
         thingHappened.create({ aggregateId, data: { text: `secret ${index} – Ærø` } }),
       )
-      for (const event of published) await outbox.transact((tx) => tx.publish(event))
+      for (const event of events) await writer.transact((tx) => tx.publish(event))
       await cloud.quiet()
-      return published
+      return events
     },
-    archive: async (hour, name, ...lines) => {
+
+    /** @param hour such as `2026-11-01T09` */
+    putArchiveObject: async (hour: string, name: string, ...lines: readonly (ArchivedEvent | string)[]) => {
       const [date, hourOfDay] = hour.split('T')
-      const Key = `${construct.outboxName}/date=${date}/hour=${hourOfDay}/${name}.ndjson.gz`
+      const Key = `${outboxName}/date=${date}/hour=${hourOfDay}/${name}.ndjson.gz`
       await s3.send(new PutObjectCommand({ Bucket: bucket, Key, Body: packed(...lines) }))
     },
-    replayed: (...aggregateIds) =>
-      cloud.events().filter(({ envelope, detailText }) => {
-        const isReplay =
-          'replay-name' in envelope || JSON.stringify(envelope['resources']) !== JSON.stringify([])
-        return (
-          isReplay &&
-          envelope['source'] === 'shop' &&
-          aggregateIds.includes(JSON.parse(detailText).metadata.aggregateId)
-        )
-      }),
-    handled: (consumer, ...aggregateIds) =>
-      cloud.logLines(`Shop/${consumer}Handler`).flatMap((line) => {
-        const at = line.indexOf(MARK)
-        const said: Handled | undefined = at < 0 ? undefined : JSON.parse(line.slice(at + MARK.length))
-        return said !== undefined && aggregateIds.includes(said.aggregateId) ? [said] : []
-      }),
+
+    /** The events of these aggregates that a consumer has handled. */
+    handled: (consumer: Consumer, ...aggregateIds: readonly string[]): Handled[] =>
+      cloud
+        .logLines(`Shop/${consumer}Handler`)
+        .filter((line) => line.includes(MARK))
+        .map((line): Handled => JSON.parse(line.slice(line.indexOf(MARK) + MARK.length)))
+        .filter(({ aggregateId }) => aggregateIds.includes(aggregateId)),
+
+    /** Runs `replay`, or another command, in this process with --yes and --json. Then it waits for the consumers. */
+    runReplay: async (
+      options: ReplayOptions,
+      command: Command = (all, terminal) => replay(all, terminal, systemClock),
+    ): Promise<CliResult> => {
+      const out: string[] = []
+      const error: string[] = []
+      const code = await command(
+        { local: folder, yes: true, json: true, ...options },
+        { out: (line) => out.push(line), error: (line) => error.push(line) },
+      )
+      await cloud.quiet()
+      return { code, out: out.join('\n'), error: error.join('\n') }
+    },
+
+    /** Reads a replay's record from the table. */
+    recordOf: async (id: string): Promise<Record<string, unknown>> => {
+      const { Item } = await documents.send(new GetCommand({ TableName: tableName, Key: recordKey(id) }))
+      return Item?.['outboxReplay']
+    },
+
+    /** Allows one PutEvents call and denies the later ones, until the returned function is called. */
+    denyAfterFirstCall: (): (() => void) => {
+      let calls = 0
+      const stop = cloud.intercept((call, next) => {
+        if (call.operation !== 'PutEvents') return next()
+        calls += 1
+        if (calls > 1) throw new AwsError('AccessDeniedException', 'You may not events:PutEvents')
+        return next()
+      })
+      onTestFinished(stop)
+      return stop
+    },
   }
+}
+
+/** Builds an archived event with complete metadata. */
+export function archivedThing(eventId: string, aggregateId: string, occurredAt: string, tenant = 'acme') {
+  const metadata = {
+    eventId,
+    eventType: 'ThingHappened',
+    schemaVersion: 1,
+    aggregateType: 'Thing',
+    aggregateId,
+    eventIndex: 0,
+    eventCount: 1,
+    occurredAt,
+    correlationId: eventId,
+    context: { tenant },
+  }
+  const detail = `{"metadata":${JSON.stringify(metadata)}, "data":{"text":"Ærø \\u00e9"}}`
+  return archived(eventId, {
+    eventType: 'ThingHappened',
+    aggregateType: 'Thing',
+    aggregateId,
+    occurredAt,
+    detail,
+  })
 }

@@ -2,6 +2,7 @@ import { BatchGetItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
+import { errorCodeOf } from '../../../lib/cli/rows/row-summary.js'
 import { type Selection, selectRows } from '../../../lib/cli/rows/select-rows.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
@@ -125,4 +126,9 @@ describe('selectRows', () => {
     ])
     expect(await select({ owners: ['S'] }, 2)).toEqual({ ids: ['a', 'b'], isCut: true })
   })
+})
+
+it('errorCodeOf returns the text before the first colon', () => {
+  expect(errorCodeOf('AccessDenied: no: way')).toBe('AccessDenied')
+  expect(errorCodeOf('AccessDenied')).toBe('AccessDenied')
 })

@@ -53,8 +53,10 @@ function setUp(
     const Items = rows
       .filter(({ owner }) => `${owner}#${SHARD}` === values[':shard'])
       .map(({ id, due = DUE, pk = 'OUTBOX#Order#1' }) => ({
-        ...{ pk, sk: id },
-        ...{ obShard: values[':shard'], obDue: due },
+        pk,
+        sk: id,
+        obShard: values[':shard'],
+        obDue: due,
       }))
     return Select === 'COUNT' ? { Count: Items.length } : { Items }
   })
@@ -118,15 +120,13 @@ describe('takeover', () => {
     const { code, report } = await takeover()
     expect(code).toBe(0)
     expect(report).toEqual({
-      ...{
-        outbox: 'shop',
-        from: 'eu-west-1',
-        to: 'us-east-1',
-        lost: 0,
-        failed: 0,
-        isWhole: true,
-        failures: [],
-      },
+      outbox: 'shop',
+      from: 'eu-west-1',
+      to: 'us-east-1',
+      lost: 0,
+      failed: 0,
+      isWhole: true,
+      failures: [],
       taken: { pending: 3, retrying: 2, scheduled: 1, dead: 2, noticesWaiting: 1, waitingForArchive: 1 },
       atMostTwice: 4,
     })
@@ -169,7 +169,9 @@ describe('takeover', () => {
     const { code, report } = await takeover()
     expect(code).toBe(1)
     expect(report).toMatchObject({
-      ...{ lost: 3, failed: 1, isWhole: true },
+      lost: 3,
+      failed: 1,
+      isWhole: true,
       taken: { pending: 2, retrying: 2, scheduled: 0 },
       failures: [{ errorCode: 'KeepsChanging', eventId: 'changing' }],
     })
@@ -190,7 +192,9 @@ describe('takeover', () => {
     const { code, report } = await takeover()
     expect(code).toBe(1)
     expect(report).toMatchObject({
-      ...{ isWhole: true, failed: 2, taken: { pending: 1, retrying: 0 } },
+      isWhole: true,
+      failed: 2,
+      taken: { pending: 1, retrying: 0 },
       failures: [{ errorCode: 'EditedRow' }, { errorCode: 'InternalServerError', eventId: 'a' }],
     })
     const many = Array.from({ length: 100 }, (_, place): Row => ({ id: `${place}`, owner: 'R' }))
@@ -249,15 +253,5 @@ describe('takeover', () => {
       expect(await run(['takeover', '--from', name, '--stack'], { out: add, error: add })).toBe(2)
       expect(lines.join('\n')).toContain("option '--stack <name>' argument missing")
     }
-  })
-
-  it.each([
-    [['takeover'], "required option '--from <region>' not specified"],
-    [['takeover', '--from', 'Ireland'], 'Expected a Region such as eu-west-1.'],
-  ])('%j is a usage error', async (args, message) => {
-    const lines: string[] = []
-    const add = (line: string): void => void lines.push(line)
-    expect(await run(args, { out: add, error: add })).toBe(2)
-    expect(lines.join('\n')).toContain(message)
   })
 })

@@ -1,13 +1,7 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { run } from '../../../lib/cli/run.js'
-
-export interface Outcome {
-  readonly code: number
-  readonly out: string
-  readonly error: string
-}
+import { type CliResult, runCli } from './run-cli.js'
 
 /** A repository that publishes contracts. */
 export interface ContractsSetup {
@@ -17,7 +11,7 @@ export interface ContractsSetup {
   /** Writes a module that exports one version of an event, with a Zod schema. */
   readonly event: (type: string, version: number, schema: string) => Promise<string>
   /** Runs `outbox contracts <module> --out <folder>/contracts`. */
-  readonly contracts: (module: string, ...options: readonly string[]) => Promise<Outcome>
+  readonly contracts: (module: string, ...options: readonly string[]) => Promise<CliResult>
   /** Reads the generated files, by name. */
   readonly files: () => Promise<Readonly<Record<string, string>>>
   readonly remove: () => Promise<void>
@@ -44,15 +38,7 @@ export async function setUpContracts(): Promise<ContractsSetup> {
       module(
         `${ZOD}${DEFINE}export const event = defineEvent('${type}', { version: ${version}, aggregateType: 'Order', schema: ${schema} })\n`,
       ),
-    contracts: async (path, ...options) => {
-      const out: string[] = []
-      const error: string[] = []
-      const code = await run(['contracts', path, '--out', contracts, ...options], {
-        out: (line) => void out.push(`${line}\n`),
-        error: (line) => void error.push(`${line}\n`),
-      })
-      return { code, out: out.join(''), error: error.join('') }
-    },
+    contracts: (path, ...options) => runCli(['contracts', path, '--out', contracts, ...options]),
     files: async () => {
       const names = await readdir(contracts).catch(() => [])
       const texts = await Promise.all(names.map((name) => readFile(join(contracts, name), 'utf8')))

@@ -1,8 +1,5 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { text } from 'node:stream/consumers'
+import { execFile } from 'node:child_process'
 import type { LocalCloud } from 'serverless-outbox/local'
-import { onTestFinished } from 'vitest'
 import { run } from '../../../lib/cli/run.js'
 import { OFFLINE_VARIABLES } from '../../../scripts/offline/environment.js'
 
@@ -52,23 +49,4 @@ export async function runCli(
 /** Runs a command in this process, against the stack `Shop` of a local cloud. */
 export function runInShop({ endpoint, region }: LocalCloud, args: readonly string[]): Promise<CliResult> {
   return runCli([...args, '--stack', 'Shop', '--endpoint-url', endpoint, '--region', region])
-}
-
-export interface CliProcess {
-  readonly child: ChildProcess
-  readonly ended: Promise<{ readonly code: number | null; readonly out: string; readonly error: string }>
-}
-
-/** Starts the CLI in a separate process that the test can interrupt or kill. */
-export function startCliProcess(args: readonly string[]): CliProcess {
-  const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '' },
-  })
-  onTestFinished(() => void child.kill('SIGKILL'))
-  const [out, error] = [text(child.stdout), text(child.stderr)]
-  return {
-    child,
-    ended: once(child, 'close').then(async ([code]) => ({ code, out: await out, error: await error })),
-  }
 }

@@ -1,6 +1,6 @@
 import type { TableDescription } from '@aws-sdk/client-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { finding, TABLE, type World } from '../set-up.js'
+import { type Deployment, notFound, runCheck, TABLE } from '../set-up.js'
 
 const [ownerIndex] = TABLE.GlobalSecondaryIndexes ?? []
 const provisioned = (WriteCapacityUnits: number) => ({ ProvisionedThroughput: { WriteCapacityUnits } })
@@ -9,7 +9,7 @@ const onDemand = (MaxWriteRequestUnits: number) => ({
   OnDemandThroughput: { MaxWriteRequestUnits },
 })
 
-function capacities(ofTable: object, ofIndex: object): World {
+function capacities(ofTable: object, ofIndex: object): Deployment {
   return { table: { ...ofTable, GlobalSecondaryIndexes: [{ ...ownerIndex, ...ofIndex }] } }
 }
 
@@ -23,62 +23,92 @@ function indexOnTtl(AttributeType: 'S' | 'N'): TableDescription {
 }
 
 describe("the table's settings", () => {
-  it.each<[string, World, string, RegExp]>([
+  it.each<[string, Deployment, string, RegExp]>([
     ['a small index', capacities(provisioned(500), provisioned(5)), 'unknown', /capacity of 5 .* 500/],
     ['a maximum on the index', capacities(onDemand(-1), onDemand(10)), 'unknown', /10 .* no limit/],
     ['an index on the TTL as a string', { table: indexOnTtl('S') }, 'problem', /`by-expiry` .* PENDING/],
     ['strong consistency', { table: { MultiRegionConsistency: 'STRONG' } }, 'problem', /transaction fails/],
-  ])('are reported for %s', async (_, world, result, what) => {
-    expect(await finding('table settings', world)).toMatchObject([
+  ])('are reported for %s', async (_, deployment, result, what) => {
+    expect(await runCheck('table settings', deployment)).toMatchObject([
       { result, what: expect.stringMatching(what), mend: expect.any(String) },
     ])
   })
 
-  it.each<[string, World]>([
+  it.each<[string, Deployment]>([
     ['equal capacities', capacities(provisioned(500), provisioned(500))],
     ['on demand', capacities(onDemand(100), onDemand(-1))],
     ['an index on the TTL as a number', { table: indexOnTtl('N') }],
     ['an archive, whose rows get no TTL', { table: indexOnTtl('S'), bucket: 'archive' }],
-  ])('are fine with %s', async (_, world) => {
-    expect(await finding('table settings', world)).toEqual([])
+  ])('are fine with %s', async (_, deployment) => {
+    expect(await runCheck('table settings', deployment)).toEqual([])
   })
 })
 
 describe("the stream's readers", () => {
   const replicas = (...regions: string[]) => ({ Replicas: regions.map((RegionName) => ({ RegionName })) })
 
-  it.each<[World, string]>([
+  it.each<[Deployment, string]>([
     [{ readers: ['Enabled', 'Enabled', 'Enabled'] }, 'f0, f1, f2. The limit is 2'],
     [{ readers: ['Enabled', 'Enabled'], table: replicas('eu-west-1') }, 'The limit is 1 for a global table'],
-  ])('are named if there are too many', async (world, what) => {
-    expect(await finding('stream readers', world)).toMatchObject([
+  ])('are named if there are too many (case %#)', async (deployment, what) => {
+    expect(await runCheck('stream readers', deployment)).toMatchObject([
       { result: 'unknown', what: expect.stringContaining(what) },
     ])
   })
 
-  it("don't include a disabled mapping, and a table's own Region is no replica", async () => {
-    const world = { readers: ['Enabled', 'Disabled', 'Enabled'], table: replicas('us-east-1') }
-    expect(await finding('stream readers', world)).toEqual([])
+  it("do not include a disabled mapping, and the table's own Region does not count as a replica", async () => {
+    const deployment = { readers: ['Enabled', 'Disabled', 'Enabled'], table: replicas('us-east-1') }
+    expect(await runCheck('stream readers', deployment)).toEqual([])
   })
 })
 
-it.each<[string, World, string]>([
+it.each<[string, string, Deployment, string]>([
+  ['table', 'a missing table', { table: notFound() }, 'There is no table table'],
+  ['table', 'a table that is not active', { table: { TableStatus: 'ARCHIVED' } }, 'table is ARCHIVED'],
   [
-    'an old stream',
-    { mapping: { EventSourceArn: 'arn:table/table/stream/old' } },
-    "set tableStreamArn: 'arn:stream'",
+    'keys',
+    "key names that differ from the outbox's",
+    { table: { KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }] } },
+    "The table's keys are id, but the outbox is configured with pk and sk",
   ],
   [
-    'a stream that is off',
-    {
-      mapping: { EventSourceArn: 'arn:table/table/stream/old' },
-      table: { LatestStreamArn: 'arn:table/table/stream/old', StreamSpecification: undefined },
-    },
-    'switch the stream on first',
+    'keys',
+    'a key that is not a string',
+    { table: { AttributeDefinitions: [{ AttributeName: 'pk', AttributeType: 'S' }] } },
+    'Key attribute sk is not a string',
   ],
-  ["another table's stream", { mapping: { EventSourceArn: 'arn:table/tables/stream/1' } }, 'pass this table'],
-])('names a step that works for a relay that reads %s', async (_, world, step) => {
-  expect(await finding('mapping source', world)).toMatchObject([
-    { result: 'problem', mend: expect.stringContaining(step) },
+  [
+    'stream',
+    'a missing stream',
+    { table: { StreamSpecification: undefined } },
+    'The table has no stream: the relay gets nothing',
+  ],
+  [
+    'stream',
+    'a stream without new images',
+    { table: { StreamSpecification: { StreamEnabled: true, StreamViewType: 'KEYS_ONLY' } } },
+    'The stream has KEYS_ONLY, without new images, so the relay cannot read the events',
+  ],
+  [
+    'index',
+    'a missing index',
+    { table: { GlobalSecondaryIndexes: [] } },
+    'The table has no index outbox-by-owner: nothing is retried',
+  ],
+  [
+    'index',
+    'an index with the wrong projection',
+    { table: { GlobalSecondaryIndexes: [{ ...ownerIndex, Projection: { ProjectionType: 'ALL' } }] } },
+    'outbox-by-owner has HASH obShard,RANGE obDue and ALL, but needs HASH obShard,RANGE obDue, KEYS_ONLY',
+  ],
+  [
+    'index',
+    'an index that is not active',
+    { table: { GlobalSecondaryIndexes: [{ ...ownerIndex, IndexStatus: 'CREATING' }] } },
+    'outbox-by-owner is CREATING',
+  ],
+])('the "%s" check reports %s', async (check, _, deployment, what) => {
+  expect(await runCheck(check, deployment)).toEqual([
+    { check, result: 'problem', what, mend: expect.any(String) },
   ])
 })
