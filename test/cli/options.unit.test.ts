@@ -14,12 +14,15 @@ it.each([
   [['orphans', 'show'], ID, []],
   [['orphans', 'send'], ID, [OTHER_ID]],
   [['redrive'], ID, [OTHER_ID]],
-])('%j says that --local took %s as its folder', async (before, value, after) => {
-  expect(await runCli([...before, '--local', value, ...after])).toMatchObject({
-    code: 2,
-    error: expect.stringMatching(new RegExp(`--local took ${value} as its folder.*before --local`)),
-  })
-})
+])(
+  '%j with --local %s and then %j says that --local took the argument as its folder',
+  async (before, value, after) => {
+    expect(await runCli([...before, '--local', value, ...after])).toMatchObject({
+      code: 2,
+      error: expect.stringMatching(new RegExp(`--local took ${value} as its folder.*before --local`)),
+    })
+  },
+)
 
 it.each([
   ['the folder exists', ['history', '--local', 'test']],
