@@ -1,1 +1,0 @@
-export { setUpSqsAndS3 as startQueueWorld } from './set-up.js'
