@@ -9,9 +9,9 @@ import { type RunningConsole, startConsole } from '../../../local/console/start-
 import { startBrowser } from '../../support/browser.js'
 import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 
-// A person with a browser before the example: each test goes on where the one before ended.
+// These tests use the example's console in a browser. Each test continues where the previous one ended.
 
-const MARKUP = '<img src=x onerror="document.title=\'spoilt\'">'
+const MARKUP = '<img src=x onerror="document.title=\'damaged\'">'
 
 let cloud: LocalCloud
 let console: RunningConsole | undefined
@@ -64,14 +64,14 @@ async function timesOf(step: string): Promise<number> {
   return lines.reduce((sum, line) => sum + Number(/\((\d+) times\)/.exec(line)?.[1] ?? 1), 0)
 }
 
-/** Of the newest event. */
-async function tellsInItsJourney(step: string): Promise<void> {
+/** Waits until the newest event's journey shows the step. */
+async function expectJourneyStep(step: string): Promise<void> {
   await newest().getByRole('button').click()
   await page.getByRole('listitem').filter({ hasText: step }).waitFor()
   await button('Close').click()
 }
 
-it('shows an order go from the table to its consumers', async () => {
+it('shows how an order goes from the table to its consumers', async () => {
   await button('Place an order').click()
   await outcome('responded with 201')
   await newest()
@@ -106,7 +106,7 @@ it('finds what happened to an order, and says when the text names no aggregate',
   expect(answer).toMatch(/shipping\s+not meant for it/)
 })
 
-it('shows what waits while EventBridge is cut off, for how long, and that it goes on then', async () => {
+it('shows the waiting events and their age during an outage, and their delivery after it', async () => {
   await button('Cut EventBridge').click()
   await outcome('EventBridge is cut off')
   await button('Place an order').click()
@@ -126,10 +126,10 @@ it('shows what waits while EventBridge is cut off, for how long, and that it goe
   await newest()
     .filter({ hasText: /published.*audit/ })
     .waitFor()
-  await tellsInItsJourney('The relay could not send it: EventBridge is not responding')
+  await expectJourneyStep('The relay could not send it: EventBridge is not responding')
 })
 
-it('shows the dead letter of a poison event, and has it delivered after the repair', async () => {
+it('shows the dead letter of a poison event, and delivers it after the repair', async () => {
   await button('Poison event').click()
   await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
   await stage('Dead letters').getByRole('listitem').getByRole('button').click()
@@ -142,7 +142,7 @@ it('shows the dead letter of a poison event, and has it delivered after the repa
 
   await button('Put the brace back').click()
   await outcome('The brace is back')
-  // The button is gone: the next step by keyboard begins where it was.
+  // The button is gone, so the keyboard focus must stay near its place.
   await expect.poll(() => focused()).toBe('OrderPlaced')
   await button('Redrive').click()
   await outcome('1 event redriven')
@@ -155,16 +155,16 @@ it('shows the dead letter of a poison event, and has it delivered after the repa
   await button('Close').click()
 })
 
-it('redrives all dead letters at once: what is not repaired dies again', async () => {
+it('redrives all dead letters together, and an unrepaired one dies again', async () => {
   await button('Poison event').click()
   await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
   await button('Redrive all').click()
   await outcome('Still broken: Order/')
   await advance('1 min')
   await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
-  // Anywhere on its line.
+  // A click anywhere on the line opens the event.
   await newest().getByRole('cell').last().click()
-  // One line says both where the row was not read in between.
+  // Both steps share one line if the console did not read the row between them.
   await expect.poll(() => timesOf('Dead: InvalidRow'), { timeout: 30_000 }).toBe(2)
   await button('Close').click()
   expect(await focused()).toBe('OrderPlaced')
@@ -181,15 +181,15 @@ it('shows a relay that is killed with its batch, and that nothing is lost', asyn
   await newest()
     .filter({ hasText: /published.*audit/ })
     .waitFor()
-  await tellsInItsJourney('The relay was killed while handling it')
+  await expectJourneyStep('The relay was killed while handling it')
 })
 
-it('says that its counts may be old when a queue does not answer, and asks again by itself', async () => {
+it('says that its counts may be old when a queue cannot be read, and retries', async () => {
   const repair = cloud.faults.inject({
     service: 'sqs',
     operation: 'GetQueueAttributes',
     caller: 'user',
-    // Nothing that the SDK tries again.
+    // The SDK does not retry this error.
     kind: 'error',
     code: 'AccessDenied',
     status: 403,
@@ -224,7 +224,7 @@ it('shows markup in an event as text', async () => {
   await button('Close').click()
 })
 
-it('is used by keyboard alone', async () => {
+it('can be used with only a keyboard', async () => {
   await page.reload()
   await button('Place an order').waitFor()
   const before = await page.locator('tbody tr').count()
@@ -257,7 +257,7 @@ it('sends a request that the app did not declare', async () => {
   await newest().getByText(`Order/${orderId}`).waitFor()
 })
 
-it('has no fault that axe finds, light and dark, with an event opened', async () => {
+it('passes the accessibility checks of axe in light and dark mode, with an event open', async () => {
   await search(await newest().locator('.aggregate').innerText())
   await history().locator('article').first().waitFor()
   await newest().getByRole('button').click()
@@ -272,7 +272,7 @@ it('has no fault that axe finds, light and dark, with an event opened', async ()
   }
 })
 
-it('fits a telephone: nothing is to be scrolled sideways', async () => {
+it('fits a phone screen without horizontal scrolling', async () => {
   await page.setViewportSize({ width: 375, height: 700 })
   const wide = await page.evaluate<string[]>(
     '[...document.querySelectorAll("main *")].filter((element) => element.getBoundingClientRect().right > 375).map(({ outerHTML }) => outerHTML)',
@@ -281,7 +281,7 @@ it('fits a telephone: nothing is to be scrolled sideways', async () => {
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375)
 })
 
-it('brings an opened event onto the screen of a telephone', async () => {
+it('scrolls an opened event into view on a phone', async () => {
   await button('Close').click()
   await newest().getByRole('button').click()
   const firstStep = page.locator('.journey li').first()
@@ -289,7 +289,7 @@ it('brings an opened event onto the screen of a telephone', async () => {
   await expect.poll(async () => (await firstStep.boundingBox())?.y).toBeLessThan(350)
 })
 
-it('shows what came of a button wherever the page was scrolled to', async () => {
+it('shows the result of a button at any scroll position', async () => {
   await page.getByText('Row', { exact: true }).scrollIntoViewIfNeeded()
   const place = await page.evaluate<{ readonly top: number }>(
     'scrollY > 700 && document.querySelector(".outcome").getBoundingClientRect()',
@@ -297,7 +297,7 @@ it('shows what came of a button wherever the page was scrolled to', async () => 
   expect(place.top).toBe(0)
 })
 
-it('let neither the page nor the server complain', () => {
+it('logged no errors in the page or the server during these tests', () => {
   expect(complaints).toEqual([])
 })
 

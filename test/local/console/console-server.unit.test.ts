@@ -30,8 +30,8 @@ afterEach(async () => {
 
 const json = { 'content-type': 'application/json' }
 
-describe('the server of the console', () => {
-  it('does what its own page posts, and says what came of it', async () => {
+describe('the console server', () => {
+  it('runs an action that the console page posts, and returns its result', async () => {
     const url = await start()
     const headers = { ...json, origin: new URL(url).origin }
     const response = await fetch(`${url}actions/advance`, { method: 'POST', headers, body: '{"minutes":1}' })
@@ -39,7 +39,7 @@ describe('the server of the console', () => {
     expect(act).toHaveBeenCalledWith('advance', { minutes: 1 })
   })
 
-  it('says that it failed, and why, when AWS did not do it', async () => {
+  it('returns the reason when an action fails', async () => {
     const url = await start()
     act.mockRejectedValueOnce(Object.assign(new Error('Slow down.'), { name: 'ThrottlingException' }))
     const headers = { ...json, origin: new URL(url).origin }
@@ -48,7 +48,7 @@ describe('the server of the console', () => {
     expect(await response.json()).toEqual({ message: 'That did not work. ThrottlingException: Slow down.' })
   })
 
-  it('changes nothing for a GET, a foreign page or a foreign name', async () => {
+  it('changes nothing for a GET, a foreign page or a foreign host name', async () => {
     const url = await start()
     expect((await fetch(`${url}actions/advance`)).status).toBe(404)
     const origin = 'https://evil.example'
@@ -58,7 +58,7 @@ describe('the server of the console', () => {
       body: '{}',
     })
     expect(posted.status).toBe(403)
-    // fetch() does not let one choose the name.
+    // fetch() cannot set the Host header.
     const asked = request(`${url}actions/advance`, {
       method: 'POST',
       headers: { ...json, host: 'evil.example', origin: 'http://evil.example' },
@@ -69,7 +69,7 @@ describe('the server of the console', () => {
     expect(act).not.toHaveBeenCalled()
   })
 
-  it('lets the page load nothing from elsewhere and run no script but its own', async () => {
+  it('sends a content security policy that blocks foreign resources and scripts', async () => {
     const { headers } = await fetch(await start())
     expect(headers.get('content-security-policy')).toMatch(
       /^default-src 'none'; script-src 'self'; style-src 'self';.*frame-ancestors 'none'$/,
@@ -78,7 +78,7 @@ describe('the server of the console', () => {
     expect(headers.get('access-control-allow-origin')).toBeNull()
   })
 
-  it('tells of an event as JSON, and that it knows none', async () => {
+  it('returns an event as JSON, and reports an unknown one', async () => {
     const url = await start()
     for (const eventId of ['known', '..', '100 %?&/', 'é'.repeat(500)]) {
       const response = await fetch(`${url}event?${new URLSearchParams({ id: eventId })}`)
@@ -95,7 +95,7 @@ describe('the server of the console', () => {
     )
   })
 
-  it('sends each listener the newest state, forgets who left, and ends with those who listen', async () => {
+  it('streams the newest state to each listener, drops closed ones, and can stop with listeners connected', async () => {
     const url = await start()
     const first = get(`${url}state`)
     const second = get(`${url}state`)
@@ -103,7 +103,7 @@ describe('the server of the console', () => {
     expect(String((await once(one, 'data'))[0])).toBe('data: {"n":1}\n\n')
     await once(two, 'data')
     expect(states.listeners).toBe(2)
-    // Who is cut off in the middle of an answer is told so.
+    // A listener gets an error when its response is cut off.
     for (const end of [first, second, one, two]) end.on('error', () => undefined)
     first.destroy()
     await vi.waitFor(() => expect(states.listeners).toBe(1))

@@ -17,7 +17,7 @@ const row: SelectedRow = { key, identity, status: 'PENDING', shard: 'P#us-east-1
 it.each([
   [false, 'the relay; otherwise the sweeper takes over 2026-01-01T01:15:00.000Z'],
   [true, 'too old for the relay; the sweeper takes it over 2026-01-01T01:15:00.000Z'],
-])('says who is next: too old for the relay: %s', async (isTooOld, next) => {
+])('says which worker handles a new row next (too old for the relay: %s)', async (isTooOld, next) => {
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
   const item = { obStatus: 'PENDING', obShard: row.shard, obDue: '2026-01-01T00:00:00.000Z#1' }
   mockClient(documents).on(GetCommand).resolves({ Item: item })

@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it('makes one state of many changes, and tells of it when it is another one', async () => {
+it('reads the state once for many changes, and reports it only if it differs', async () => {
   let value = 1
   const read = vi.fn(async () => value)
   const onState = vi.fn()
@@ -28,7 +28,7 @@ it('makes one state of many changes, and tells of it when it is another one', as
   expect(onState).toHaveBeenCalledTimes(2)
 })
 
-it('makes another one after a change that came meanwhile, and rests in between the longer it took', async () => {
+it('reads again after a change during a read, and pauses in proportion to the read time', async () => {
   const begins: number[] = []
   const live: LiveState = new LiveState({
     read: async () => {
@@ -45,7 +45,7 @@ it('makes another one after a change that came meanwhile, and rests in between t
   expect([second - first, third - second, others.length]).toEqual([5_000, 5_000, 0])
 })
 
-it('tells what went wrong, and goes on with the next change; after its end it does nothing', async () => {
+it('reports a failed read, recovers with the next change, and stops reading after stop()', async () => {
   const onError = vi.fn()
   const read = vi.fn().mockRejectedValueOnce(new Error('throttled')).mockResolvedValue('fine')
   const live = new LiveState({ read, onState: () => undefined, onError })

@@ -10,13 +10,13 @@ const outbox = { tableName: 't', keys: { partitionKey: 'pk', sortKey: 'sk' }, tt
 
 it.each([
   [
-    'a published event',
+    'the newest event',
     '{"metadata":{"eventId":"1","aggregateType":"Order","eventIndex":0,"eventCount":1},"data":{}}',
     'OrderPlaced',
   ],
-  ['a sample, where a person spoilt the newest event', 'edited by hand', 'Sample'],
-  ['a sample, where its detail is something else', '{"metadata":null}', 'Sample'],
-])('is a copy of %s', async (_, obDetail, type) => {
+  ['a sample, if the newest event is not JSON', 'edited by hand', 'Sample'],
+  ['a sample, if the newest event has no metadata', '{"metadata":null}', 'Sample'],
+])('writes a poison event as a broken copy of %s', async (_, obDetail, type) => {
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
   const table = mockClient(documents)
   table.on(GetCommand).resolves({ Item: { obSource: 'shop', obType: 'OrderPlaced', obDetail } })

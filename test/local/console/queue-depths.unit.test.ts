@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { AwsClients } from '../../../lib/cli/aws/clients.js'
 import { QueueDepths } from '../../../local/console/watch/resource-counts.js'
 
-it('asks a queue again that did not answer, though nothing more happened to it', async () => {
+it('reads the depth of a queue again after a failed read, even without new activity', async () => {
   const sqs = new SQSClient({ region: 'us-east-1' })
   mockClient(sqs)
     .on(GetQueueAttributesCommand)

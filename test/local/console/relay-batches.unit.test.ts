@@ -26,7 +26,7 @@ function end(environmentId: string, errorType?: string): void {
   batches.onInvocation({ kind: 'end', functionName: 'Relay', requestId, at: new Date(1), errorType })
 }
 
-it('tells that the relay was killed with the events that it had, and not with those of others', () => {
+it('shows a crash of the relay only for the unfinished events of that invocation', () => {
   begin('one', 'mine', 'written')
   begin('two', 'another')
   batches.written('one', 'written')
@@ -37,7 +37,7 @@ it('tells that the relay was killed with the events that it had, and not with th
   expect(texts('another')).toEqual(['The relay failed with Sandbox.Timedout. Lambda will retry the batch'])
 })
 
-it('tells why the relay gave events back', () => {
+it('shows why the relay could not send an event that is still pending', () => {
   journeys.of('published').row = { status: 'PUBLISHED' } as SelectedRow
   journeys.of('handed over').row = { status: 'PENDING', shard: 'R#us-east-1#01' } as SelectedRow
   journeys.of('waits').row = { status: 'PENDING', shard: 'P#us-east-1#01' } as SelectedRow

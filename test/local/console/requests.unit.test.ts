@@ -17,7 +17,7 @@ const place = { name: 'Place an order', path: '/orders', body: { id: '{uuid}' } 
 const write = { name: 'Write a note', payload: { id: '{uuid}', again: '{uuid}' } }
 const repeat = { name: 'Repeat it', payload: { id: '{last-uuid}' } }
 
-it('are what functions and their URLs declare; what is none is told', async () => {
+it('finds the requests that functions and URLs declare, and reports invalid ones', async () => {
   const cloudFormation = new CloudFormationClient({ region: 'us-east-1' })
   const declare = (id: string, requests: unknown): void => {
     const Metadata = JSON.stringify({ 'outbox:requests': requests })
@@ -41,7 +41,7 @@ it('are what functions and their URLs declare; what is none is told', async () =
   ])
 })
 
-it('have a new UUID each, or that of the one before', async () => {
+it('fills in a new UUID for each request, or the previous one for {last-uuid}', async () => {
   const invoke = vi.fn(async (_name: string, _payload: unknown) => ({
     kind: 'success' as const,
     payload: null,
@@ -65,14 +65,14 @@ it('have a new UUID each, or that of the one before', async () => {
   expect(third?.['id']).not.toBe(first?.['id'])
 })
 
-it('tell why the app refuses them', async () => {
+it('reports the error of a function that rejects a request', async () => {
   const invoke = async () =>
     ({ kind: 'function-error', errorType: 'OutboxError', errorMessage: 'No table' }) as const
   const sent = new RequestSender({ invoke }, []).send({ ...write, functionName: 'Notes-Writer' })
   await expect(sent).rejects.toThrow('Write a note: OutboxError, No table')
 })
 
-it('can be typed into the form, which says what is wrong with them', () => {
+it('builds a request from the form, and explains invalid input', () => {
   const targets = [
     { name: 'Writer', functionName: 'writer' },
     { name: 'Api', url: 'http://127.0.0.1:1/' },

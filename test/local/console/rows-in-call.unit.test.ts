@@ -25,20 +25,20 @@ it.each([
     false,
   ],
   [
-    'ExecuteStatement by hand',
+    'ExecuteStatement with literal keys',
     { Statement: `DELETE FROM "t" WHERE pk='${key.pk.S}' AND sk='${key.sk.S}'` },
     false,
   ],
   [
-    'ExecuteStatement the other way round',
+    'ExecuteStatement with the sort key first',
     { Statement: `DELETE FROM t WHERE sk=? AND pk='${key.pk.S}'`, Parameters: [key.sk] },
     false,
   ],
-])('finds the outbox rows that %s names, and no other', (_, input, isPut) => {
+])('finds exactly the outbox rows in a call of %s', (_, input, isPut) => {
   expect(rowsInCall(input, KEYS)).toEqual([{ key: row, isPut }])
 })
 
-it('finds those of a table without a sort key', () => {
+it('finds the outbox rows in a call to a table without a sort key', () => {
   const alone = { id: { S: 'OUTBOX#Order#1#event-1' } }
   expect(rowsInCall({ Item: alone }, { partitionKey: 'id' })).toEqual([
     { key: { partition: 'OUTBOX#Order#1#event-1' }, isPut: true },

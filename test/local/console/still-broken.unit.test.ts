@@ -10,9 +10,9 @@ const outbox = { tableName: 't', keys: { partitionKey: 'pk', sortKey: 'sk' } } a
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
 const table = mockClient(documents)
 
-const mended = { aggregateType: 'Order', aggregateId: '1', eventId: 'mended' }
-const spoilt = { aggregateType: 'Order', aggregateId: '2', eventId: 'spoilt' }
-const row = ({ aggregateId, eventId }: typeof mended, obDetail: string) => ({
+const repaired = { aggregateType: 'Order', aggregateId: '1', eventId: 'repaired' }
+const damaged = { aggregateType: 'Order', aggregateId: '2', eventId: 'damaged' }
+const row = ({ aggregateId, eventId }: typeof repaired, obDetail: string) => ({
   pk: `OUTBOX#Order#${aggregateId}`,
   sk: eventId,
   obSource: 'shop',
@@ -23,12 +23,12 @@ const row = ({ aggregateId, eventId }: typeof mended, obDetail: string) => ({
   obDetail,
 })
 
-it('tells the events that die again, whoever broke them', async () => {
-  table.on(BatchGetItemCommand).resolves(found('t', [row(mended, '{}'), row(spoilt, '{"data":{}')]))
-  expect(await stillBroken({ documents }, outbox, [mended, spoilt])).toEqual([spoilt])
+it('finds the redriven events that are still invalid', async () => {
+  table.on(BatchGetItemCommand).resolves(found('t', [row(repaired, '{}'), row(damaged, '{"data":{}')]))
+  expect(await stillBroken({ documents }, outbox, [repaired, damaged])).toEqual([damaged])
 })
 
-it('knows of none when the table does not answer: the redrive is done all the same', async () => {
+it('reports no invalid events if the table cannot be read, so that the redrive still succeeds', async () => {
   table.on(BatchGetItemCommand).rejects(new Error('throttled'))
-  expect(await stillBroken({ documents }, outbox, [spoilt])).toEqual([])
+  expect(await stillBroken({ documents }, outbox, [damaged])).toEqual([])
 })

@@ -17,7 +17,7 @@ function row(owner: string, writtenAt: number): SelectedRow {
   return { key, identity, status: 'PENDING', shard: `${owner}#us-east-1#01`, due, attempts: 0 }
 }
 
-it('are the rows of the relay of which Lambda drops the records', () => {
+it('counts the rows of the relay whose stream records Lambda has dropped as too old', () => {
   const rows = new OpenRows()
   for (const [owner, writtenAt] of [
     ['P', HOUR - 1],
@@ -32,7 +32,7 @@ it('are the rows of the relay of which Lambda drops the records', () => {
 it.each([
   [3_600, HOUR],
   [-1, 24 * HOUR],
-])('of a mapping with a maximum record age of %i s those older than %i ms', async (seconds, expected) => {
+])('reads a maximum record age of %i s as %i ms', async (seconds, expected) => {
   const lambda = new LambdaClient({ region: 'us-east-1' })
   mockClient(lambda).on(GetEventSourceMappingCommand).resolves({ MaximumRecordAgeInSeconds: seconds })
   expect(await relayRecordAge({ lambda }, { relayMappingId: 'id' })).toBe(expected)
@@ -42,7 +42,7 @@ it.each([
   [0, undefined],
   [1, '1 event is too old for the relay: the sweeper sends it 1 h 15 min after its commit.'],
   [2, '2 events are too old for the relay: the sweeper sends them 1 h 15 min after their commit.'],
-])('are told at the end of an outage: %i', (count, expected) => {
+])('describes %i events that are too old for the relay after an outage', (count, expected) => {
   const outbox = { environment: { OUTBOX_GRACE_SECONDS: '4500' } }
   const watched = { outbox, state: () => ({ table: { tooOld: count } }) }
   expect(leftToSweeper(watched as unknown as WatchedOutbox)).toBe(expected)

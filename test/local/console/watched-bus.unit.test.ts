@@ -78,7 +78,7 @@ function deadLetters(count: number): void {
   queues.on(GetQueueAttributesCommand, { QueueUrl: `url:${DEAD}` }).resolves({ Attributes })
 }
 
-/** What is known after Lambda has asked the queue once more. */
+/** Simulates one more poll of the queue by Lambda. */
 async function polled(bus: WatchedBus): Promise<void> {
   const input = { QueueUrl: `url:${QUEUE}` }
   const caller = { kind: 'service', name: 'lambda.amazonaws.com' }
@@ -91,7 +91,7 @@ function publish(bus: WatchedBus, eventId: string, type: string): void {
   bus.onEvent({ busName: 'Bus', envelope, detailText: `{"metadata":{"eventId":"${eventId}"}}` })
 }
 
-it('says of an event that no rule is for it', async () => {
+it('shows that no rule matched an event', async () => {
   const rule = { EventPattern: '{"detail-type":["Invited"]}' }
   const bus = await busOf(rule)
   publish(bus, 'invited', 'Invited')
@@ -102,7 +102,7 @@ it('says of an event that no rule is for it', async () => {
   expect(steps('disabled')).toEqual(steps('other'))
 })
 
-it('tells that a consumer failed, why, and that it gave the event up', async () => {
+it('shows why a consumer failed, and that it gave up on the event', async () => {
   const bus = await busOf({ EventPattern: '{"detail-type":["Invited"]}' })
   const log = (level: string, errorCode: string): void => {
     const line = JSON.stringify({ level, eventId: 'failing', errorCode })
@@ -114,7 +114,7 @@ it('tells that a consumer failed, why, and that it gave the event up', async () 
     bus.onReceived('failing', `url:${QUEUE}`, times)
     log('WARN', 'Slow')
     log('ERROR', 'NoSuchGuest')
-    // Of the same try: what `onError` did.
+    // This line comes from `onError`, in the same try.
     log('ERROR', 'TypeError')
     await polled(bus)
   }
@@ -153,7 +153,7 @@ it('does not show the heartbeat rule as a consumer', async () => {
   expect((await busOf({ Name: 'Outbox/Monitoring/HeartbeatRule' })).lanes()).toEqual([])
 })
 
-it('gives up the events whose last try began first, when several have one', () => {
+it('attributes a dead letter to the event whose last try began first', () => {
   const tries = new LastTries()
   for (const eventId of ['done', 'first', 'second', 'third']) tries.add(eventId)
   tries.delete('done')

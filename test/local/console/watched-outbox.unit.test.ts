@@ -9,7 +9,7 @@ import { WatchedOutbox, type WatchedOutboxOptions } from '../../../local/console
 const journeys = new Journeys()
 const bus = { name: 'Bus', step: 'On the bus', accepted: 0, lanes: () => [] } as unknown as WatchedBus
 
-/** The outbox of a stack; its construct has the same id, hence its functions the same logical ids, in each. */
+/** The construct has the same ID in each stack, so its functions have the same logical IDs too. */
 function outboxOf(stack: string): WatchedOutbox {
   const outbox = {
     name: stack,
@@ -37,19 +37,19 @@ function call(operation: string, eventIds: readonly string[], errorCode?: string
   } as unknown as RecordedCall
 }
 
-it('counts what its own relay sent, not that of another stack with the same ids', () => {
+it('does not count calls from the relay of another stack with the same IDs', () => {
   const [one, two] = [outboxOf('One'), outboxOf('Two')]
   journeys.add('event', 0, bus.step)
   for (const outbox of [two, one]) outbox.onCall(call('PutEvents', ['event']))
   expect([one.state().relay.sent, two.state().relay.sent]).toEqual([1, 0])
 })
 
-it('counts as sent what the bus took of a call, and as refused each call that failed', () => {
+it('counts accepted entries as sent, and failed calls as refused', () => {
   const one = outboxOf('One')
   journeys.add('taken', 0, bus.step)
   one.onCall(call('PutEvents', ['taken', 'failed']))
   one.onCall(call('PutEvents', ['failed'], 'ConnectionReset'))
-  // What the relay asks in an outage before it sends anything.
+  // In an outage, the relay makes this call before it sends anything.
   one.onCall(call('DescribeEventBus', [], 'ServiceUnavailable'))
   const { relay, bus: counts } = one.state()
   expect([relay.sent, counts.refused]).toEqual([1, 2])

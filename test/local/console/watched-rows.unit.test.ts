@@ -20,7 +20,7 @@ const rows = new WatchedRows({
   now: () => 0,
 })
 
-/** How much the event's changes grew by somebody's writing the row. */
+/** Simulates a write to the row, and returns how many changes it added to the event. */
 async function written(row: object | undefined, isPut = false): Promise<number> {
   const before = journeys.find('event')?.changes ?? 0
   const items = row === undefined ? [] : [{ pk: key.partition, sk: key.sort, obStatus: 'PENDING', ...row }]
@@ -30,19 +30,19 @@ async function written(row: object | undefined, isPut = false): Promise<number> 
   return (journeys.find('event')?.changes ?? 0) - before
 }
 
-it('tells of each change of a row, so that the page reads an opened event again', async () => {
+it('counts each write to a row as a change, so that the page reloads an open event', async () => {
   expect(await written({ obShard: 'P#us-east-1#01' }, true)).toBeGreaterThan(0)
   expect(await written({ obShard: 'P#us-east-1#01', obDetail: 'edited by hand' })).toBeGreaterThan(0)
   expect(await written(undefined)).toBeGreaterThan(0)
   expect(journeys.find('event')?.steps.at(-1)?.text).toBe('Its row is gone from the table')
 })
 
-it('takes the time at which it heard of what has no time that can be read', async () => {
+it('uses the current time for a step whose stored time is invalid', async () => {
   await written({ obStatus: 'DEAD', obDiedAt: 'never', obPublishedAt: 'sometime' })
   expect(journeys.find('event')?.steps.slice(-2)).toMatchObject([{ at: 0 }, { at: 0 }])
 })
 
-it('keeps little of what a person left in a row: all of it goes to the page with each state', async () => {
+it('truncates huge attributes, because the page receives them with every update', async () => {
   const long = 'x'.repeat(390_000)
   await written({ obType: long, obError: long, obAttempts: 1 })
   expect(JSON.stringify(journeys.find('event')).length).toBeLessThan(2_000)

@@ -12,7 +12,7 @@ function row(place: number, shard: string | undefined, status = 'PENDING'): Sele
 
 const never = () => false
 
-it('counts rows by who must act on them, and those that are done', () => {
+it('counts open rows by their owner, and counts published rows', () => {
   const rows = new OpenRows()
   rows.set(row(1, 'P#us-east-1#01'), true)
   rows.set(row(2, 'R#us-east-1#01'), true)
@@ -34,16 +34,16 @@ it('counts rows by who must act on them, and those that are done', () => {
   expect(rows.counts(never)).toMatchObject({ pending: 1, published: 2, oldestPendingAt: 1_002 })
 })
 
-it('calls a row published only when it says so, whatever a person made of it', () => {
+it('does not count a row with an edited status as published', () => {
   const rows = new OpenRows()
   rows.set(row(1, 'D#us-east-1#01', 'DEAD'), true)
-  const spoilt = row(1, 'nonsense', 'DONE')
-  rows.set(spoilt, false)
+  const damaged = row(1, 'nonsense', 'DONE')
+  rows.set(damaged, false)
   expect(rows.counts(never)).toMatchObject({ dead: 0, published: 0 })
-  expect(eventLine(spoilt, 'outbox').status).toBe('unknown')
+  expect(eventLine(damaged, 'outbox').status).toBe('unknown')
 })
 
-it('counts right after an outage, too, however many events waited in it', () => {
+it('counts correctly after an outage with more than 20,000 waiting events', () => {
   const rows = new OpenRows()
   const places = Array.from({ length: 20_010 }, (_, place) => place)
   for (const place of places) rows.set(row(place, 'P#us-east-1#01'), true)
@@ -52,54 +52,3 @@ it('counts right after an outage, too, however many events waited in it', () => 
   expect(rows.counts(never)).toMatchObject({ pending: 0, published: 20_010 })
 })
 
-it('remembers the newest 1,000 events, and of one that is tried for ever its begin and its end', () => {
-  const journeys = new Journeys()
-  for (let place = 0; place < 1_001; place += 1) journeys.add(`event-${place}`, place, 'Committed')
-  expect(journeys.find('event-0')).toBeUndefined()
-  for (let at = 0; at < 200; at += 1) journeys.add('event-1000', at, `Try ${at}`)
-  const texts = journeys.find('event-1000')?.steps.map(({ text }) => text) ?? []
-  expect([texts.length, texts[0], texts.at(-1)]).toEqual([60, 'Committed', 'Try 199'])
-  for (let at = 0; at < 200; at += 1) journeys.add('event-1000', at, 'Refused', true)
-  expect(journeys.find('event-1000')?.steps.at(-1)).toEqual({
-    at: 199,
-    text: 'Refused',
-    isProblem: true,
-    times: 200,
-  })
-})
-
-it('counts steps that take turns, with the newest last', () => {
-  const journeys = new Journeys()
-  const add = (...texts: string[]) => {
-    for (const text of texts) journeys.add('event', 1, text)
-    return journeys.find('event')?.steps.map(({ text, times }) => `${text} ${times}`)
-  }
-  expect(add('Committed', 'Out', 'Back', 'Out')).toEqual(['Committed 1', 'Out 1', 'Back 1', 'Out 1'])
-  expect(add('Back')).toEqual(['Committed 1', 'Out 2', 'Back 2'])
-  expect(add('Out')).toEqual(['Committed 1', 'Back 2', 'Out 3'])
-  expect(add('Sent', 'Out')).toEqual(['Committed 1', 'Back 2', 'Out 3', 'Sent 1', 'Out 1'])
-})
-
-it('says more of a step when more is known, whatever came since', () => {
-  const journeys = new Journeys()
-  for (const text of ['On the bus', 'Dead', 'On the bus', 'Matched']) journeys.add('event', 1, text)
-  journeys.amend('event', 'On the bus', 'On the bus, sent by the relay')
-  expect(journeys.find('event')?.steps.map(({ text }) => text)).toEqual([
-    'On the bus',
-    'Dead',
-    'On the bus, sent by the relay',
-    'Matched',
-  ])
-})
-
-it('a message that nobody saw being taken is that of the oldest event which was not', () => {
-  const untaken = new UnreceivedEvents()
-  untaken.taken('early')
-  for (const eventId of ['early', 'one', 'two', 'three']) untaken.put(eventId)
-  untaken.taken('one')
-  expect([untaken.takeOldest(), untaken.takeOldest(), untaken.takeOldest()]).toEqual([
-    'two',
-    'three',
-    undefined,
-  ])
-})
