@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { LocalCloud } from '../../../local/cloud/index.js'
 import { AppWatcher, type WatchEvent } from '../../../local/watch/app-watcher.js'
-import { Project } from './project.js'
+import { Project } from '../../support/source-project.js'
 
 const PATIENCE = { timeout: 50_000, interval: 20 }
 const QUEUE = { Type: 'AWS::SQS::Queue' }

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { BuildFolders } from '../../../local/watch/app-watcher.js'
 import { Inputs } from '../../../local/watch/inputs.js'
-import { Project, STARTED } from './project.js'
+import { Project, STARTED } from '../../support/source-project.js'
 
 function watched(name: string, startedAt: number = STARTED.afterTheSaves): [Project, Inputs] {
   const project = new Project({ 'src/a.ts': 'old' })

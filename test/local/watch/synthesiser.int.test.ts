@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import { type Synthesis, Synthesiser } from '../../../local/watch/synthesiser.js'
-import { Project } from './project.js'
+import { Project } from '../../support/source-project.js'
 
 const { signal } = new AbortController()
 

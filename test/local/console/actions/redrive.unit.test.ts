@@ -2,9 +2,9 @@ import { BatchGetItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
-import { stillBroken } from '../../../local/console/actions/redrive.js'
-import { found } from '../../support/delivery/rows.js'
+import type { OutboxResources } from '../../../../lib/cli/aws/find-outbox.js'
+import { stillBroken } from '../../../../local/console/actions/redrive.js'
+import { found } from '../../../support/delivery/rows.js'
 
 const outbox = { tableName: 't', keys: { partitionKey: 'pk', sortKey: 'sk' } } as unknown as OutboxResources
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../lib/cli/aws/clients.js'
-import { findLanes } from '../../../local/console/watch/find-lanes.js'
+import type { AwsClients } from '../../../../lib/cli/aws/clients.js'
+import { findLanes } from '../../../../local/console/watch/find-lanes.js'
 
 const BUS = `arn:aws:events:us-east-1:000000000000:event-busv2/Bus/${'a'.repeat(25)}`
 const QUEUE = 'arn:aws:sqs:us-east-1:000000000000:Mail'

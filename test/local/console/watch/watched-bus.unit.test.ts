@@ -12,13 +12,13 @@ import {
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../lib/cli/aws/clients.js'
-import type { LocalCloud, RecordedCall } from '../../../local/cloud/index.js'
-import { Journeys } from '../../../local/console/watch/journeys.js'
-import { LastTries } from '../../../local/console/watch/lane-counts.js'
-import { MessageTrail } from '../../../local/console/watch/message-trail.js'
-import { FunctionCounts } from '../../../local/console/watch/resource-counts.js'
-import { WatchedBus } from '../../../local/console/watch/watched-bus.js'
+import type { AwsClients } from '../../../../lib/cli/aws/clients.js'
+import type { LocalCloud, RecordedCall } from '../../../../local/cloud/index.js'
+import { Journeys } from '../../../../local/console/watch/journeys.js'
+import { LastTries } from '../../../../local/console/watch/lane-counts.js'
+import { MessageTrail } from '../../../../local/console/watch/message-trail.js'
+import { FunctionCounts } from '../../../../local/console/watch/resource-counts.js'
+import { WatchedBus } from '../../../../local/console/watch/watched-bus.js'
 
 const region = { region: 'us-east-1' }
 const [events, lambda, sqs] = [new EventBridgeClient(region), new LambdaClient(region), new SQSClient(region)]

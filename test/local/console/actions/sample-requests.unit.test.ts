@@ -1,9 +1,9 @@
 import { CloudFormationClient, DescribeStackResourceCommand } from '@aws-sdk/client-cloudformation'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, vi } from 'vitest'
-import type { LocalCloud } from '../../../local/cloud/index.js'
-import { formRequest } from '../../../local/console/actions/invoke.js'
-import { findRequests, RequestSender } from '../../../local/console/actions/sample-requests.js'
+import type { LocalCloud } from '../../../../local/cloud/index.js'
+import { formRequest } from '../../../../local/console/actions/invoke.js'
+import { findRequests, RequestSender } from '../../../../local/console/actions/sample-requests.js'
 
 const RESOURCES: Readonly<Record<string, unknown>> = {
   'AWS::Lambda::Url': { logicalId: 'Url', ref: 'arn', attributes: { FunctionUrl: 'http://127.0.0.1:1/' } },

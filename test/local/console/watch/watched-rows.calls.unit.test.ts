@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { rowsInCall } from '../../../local/console/watch/watched-rows.js'
+import { rowsInCall } from '../../../../local/console/watch/watched-rows.js'
 
 const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
 const key = { pk: { S: 'OUTBOX#Order#1' }, sk: { S: 'event-1' } }

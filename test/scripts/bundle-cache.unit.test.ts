@@ -1,7 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { BundleCache } from '../../../scripts/bundle-cache.js'
-import { Project, STARTED } from './project.js'
+import { BundleCache } from '../../scripts/bundle-cache.js'
+import { Project, STARTED } from '../support/source-project.js'
 
 const INPUTS = ['src/main.ts', 'src/util/index.ts', 'node_modules/tea/index.js']
 const SETTINGS = ['package.json', 'package-lock.json', 'config/base.json', 'node_modules/tea/package.json']

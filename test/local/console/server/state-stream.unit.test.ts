@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { LiveState } from '../../../local/console/server/state-stream.js'
+import { LiveState } from '../../../../local/console/server/state-stream.js'
 
 beforeEach(() => {
   vi.useFakeTimers()

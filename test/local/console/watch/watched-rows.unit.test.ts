@@ -2,11 +2,11 @@ import { BatchGetItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../lib/cli/aws/clients.js'
-import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
-import { Journeys } from '../../../local/console/watch/journeys.js'
-import { OpenRows, WatchedRows } from '../../../local/console/watch/watched-rows.js'
-import { found } from '../../support/delivery/rows.js'
+import type { AwsClients } from '../../../../lib/cli/aws/clients.js'
+import type { OutboxResources } from '../../../../lib/cli/aws/find-outbox.js'
+import { Journeys } from '../../../../local/console/watch/journeys.js'
+import { OpenRows, WatchedRows } from '../../../../local/console/watch/watched-rows.js'
+import { found } from '../../../support/delivery/rows.js'
 
 const key = { partition: 'OUTBOX#Order#1', sort: 'event' }
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))

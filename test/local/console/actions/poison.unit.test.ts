@@ -2,9 +2,9 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, GetCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../lib/cli/aws/clients.js'
-import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
-import { Poison } from '../../../local/console/actions/poison.js'
+import type { AwsClients } from '../../../../lib/cli/aws/clients.js'
+import type { OutboxResources } from '../../../../lib/cli/aws/find-outbox.js'
+import { Poison } from '../../../../local/console/actions/poison.js'
 
 const outbox = { tableName: 't', keys: { partitionKey: 'pk', sortKey: 'sk' }, ttlAttribute: 'ttl' }
 

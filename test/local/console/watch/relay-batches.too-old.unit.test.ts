@@ -1,12 +1,12 @@
 import { GetEventSourceMappingCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
-import { newFence } from '../../../lib/store/row.js'
-import { leftToSweeper } from '../../../local/console/actions/console-actions.js'
-import { relayRecordAge, tooOld } from '../../../local/console/watch/relay-batches.js'
-import type { WatchedOutbox } from '../../../local/console/watch/watched-outbox.js'
-import { OpenRows } from '../../../local/console/watch/watched-rows.js'
+import type { SelectedRow } from '../../../../lib/cli/rows/row-summary.js'
+import { newFence } from '../../../../lib/store/row.js'
+import { leftToSweeper } from '../../../../local/console/actions/console-actions.js'
+import { relayRecordAge, tooOld } from '../../../../local/console/watch/relay-batches.js'
+import type { WatchedOutbox } from '../../../../local/console/watch/watched-outbox.js'
+import { OpenRows } from '../../../../local/console/watch/watched-rows.js'
 
 const HOUR = 3_600_000
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
-import { Journeys } from '../../../local/console/watch/journeys.js'
-import { RelayBatches } from '../../../local/console/watch/relay-batches.js'
+import type { SelectedRow } from '../../../../lib/cli/rows/row-summary.js'
+import { Journeys } from '../../../../local/console/watch/journeys.js'
+import { RelayBatches } from '../../../../local/console/watch/relay-batches.js'
 
 const journeys = new Journeys()
 const batches = new RelayBatches(journeys)

@@ -1,8 +1,8 @@
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../lib/cli/aws/clients.js'
-import { QueueDepths } from '../../../local/console/watch/resource-counts.js'
+import type { AwsClients } from '../../../../lib/cli/aws/clients.js'
+import { QueueDepths } from '../../../../local/console/watch/resource-counts.js'
 
 it('reads the depth of a queue again after a failed read, even without new activity', async () => {
   const sqs = new SQSClient({ region: 'us-east-1' })

@@ -5,9 +5,9 @@ import { defineEvent, Outbox } from 'serverless-outbox'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
-import { type RunningConsole, startConsole } from '../../../local/console/start-console.js'
-import { startBrowser } from '../../support/browser.js'
-import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { type RunningConsole, startConsole } from '../../../../local/console/start-console.js'
+import { startBrowser } from '../../../support/browser.js'
+import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 
 // These tests use the example's console in a browser. Each test continues where the previous one ended.
 

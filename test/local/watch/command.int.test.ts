@@ -8,7 +8,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { readRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import type { ConsoleState } from '../../../local/console/console-state.js'
 import { isRunning } from '../../support/processes.js'
-import { Project } from './project.js'
+import { Project } from '../../support/source-project.js'
 
 const PATIENCE = { timeout: 50_000, interval: 20 }
 

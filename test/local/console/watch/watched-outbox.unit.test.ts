@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import type { OutboxResources } from '../../../lib/cli/aws/find-outbox.js'
-import type { RecordedCall } from '../../../local/cloud/index.js'
-import { Journeys } from '../../../local/console/watch/journeys.js'
-import { FunctionCounts } from '../../../local/console/watch/resource-counts.js'
-import type { WatchedBus } from '../../../local/console/watch/watched-bus.js'
-import { WatchedOutbox, type WatchedOutboxOptions } from '../../../local/console/watch/watched-outbox.js'
+import type { OutboxResources } from '../../../../lib/cli/aws/find-outbox.js'
+import type { RecordedCall } from '../../../../local/cloud/index.js'
+import { Journeys } from '../../../../local/console/watch/journeys.js'
+import { FunctionCounts } from '../../../../local/console/watch/resource-counts.js'
+import type { WatchedBus } from '../../../../local/console/watch/watched-bus.js'
+import { WatchedOutbox, type WatchedOutboxOptions } from '../../../../local/console/watch/watched-outbox.js'
 
 const journeys = new Journeys()
 const bus = { name: 'Bus', step: 'On the bus', accepted: 0, lanes: () => [] } as unknown as WatchedBus

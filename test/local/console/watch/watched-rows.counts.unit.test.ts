@@ -1,8 +1,7 @@
 import { expect, it } from 'vitest'
-import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
-import { eventLine, Journeys } from '../../../local/console/watch/journeys.js'
-import { UnreceivedEvents } from '../../../local/console/watch/lane-counts.js'
-import { OpenRows } from '../../../local/console/watch/watched-rows.js'
+import type { SelectedRow } from '../../../../lib/cli/rows/row-summary.js'
+import { eventLine } from '../../../../local/console/watch/journeys.js'
+import { OpenRows } from '../../../../local/console/watch/watched-rows.js'
 
 function row(place: number, shard: string | undefined, status = 'PENDING'): SelectedRow {
   const identity = { aggregateType: 'Order', aggregateId: String(place), eventId: `event-${place}` }
@@ -51,4 +50,3 @@ it('counts correctly after an outage with more than 20,000 waiting events', () =
   for (const place of places) rows.set(row(place, undefined, 'PUBLISHED'), false)
   expect(rows.counts(never)).toMatchObject({ pending: 0, published: 20_010 })
 })
-

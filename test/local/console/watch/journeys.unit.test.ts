@@ -1,8 +1,5 @@
 import { expect, it } from 'vitest'
-import type { SelectedRow } from '../../../lib/cli/rows/row-summary.js'
-import { eventLine, Journeys } from '../../../local/console/watch/journeys.js'
-import { UnreceivedEvents } from '../../../local/console/watch/lane-counts.js'
-import { OpenRows } from '../../../local/console/watch/watched-rows.js'
+import { Journeys } from '../../../../local/console/watch/journeys.js'
 
 it('keeps the newest 1,000 events, and the first and last steps of a long journey', () => {
   const journeys = new Journeys()
@@ -43,4 +40,3 @@ it('amends the latest matching step, even if other steps followed it', () => {
     'Matched',
   ])
 })
-
