@@ -12,9 +12,9 @@ const RUNNERS: readonly Runner[] = [
   { command: /^npm ci$|^npm run (check|demo)$/, by: '.ci/run' },
   { command: /^npm test$/, by: 'package.json' },
   { command: /^npm run (chaos|try-package|bench|model|format|check:full)\b/, by: 'CONTRIBUTING.md' },
-  { command: /^npm start$|^npx outbox local --watch/, by: 'test/local/watch/watch-command.int.test.ts' },
-  { command: /^npm run accept -- --local$/, by: 'test/accept/local-run.int.test.ts' },
-  { command: /^npm run accept -- --profile /, by: 'test/accept/accept.int.test.ts' },
+  { command: /^npm start$|^npx outbox local --watch/, by: 'test/local/watch/command.int.test.ts' },
+  { command: /^npm run accept -- --local$/, by: 'test/cli/accept/accept.local.int.test.ts' },
+  { command: /^npm run accept -- --profile /, by: 'test/cli/accept/accept.int.test.ts' },
 
   // `cdk` and `curl` are asked whether they have such a command and such options.
   { command: /^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /, by: 'AWS' },
@@ -26,7 +26,7 @@ const RUNNERS: readonly Runner[] = [
   { page: /^examples\/minimal\//, by: 'test/docs/examples-pages.int.test.ts' },
 
   // It takes a replay that was interrupted.
-  { command: /^npx outbox replay --resume /, by: 'test/cli/replay.int.test.ts' },
+  { command: /^npx outbox replay --resume /, by: 'test/cli/replay/replay.int.test.ts' },
   { command: /^npx outbox contracts /, by: 'test/docs/contracts-page.int.test.ts' },
   { command: /^npx outbox (?!local\b)/, by: 'test/docs/operators-pages.int.test.ts' },
   { command: /^npx outbox local\b/, by: 'test/docs/getting-started.int.test.ts' },

@@ -172,7 +172,7 @@ walk(fixture, DEAD_LETTERS, {
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(await step('outbox orphans list --stack <stack>')).toContain(orphan.eventId)
     expect(await step('outbox orphans drop <eventId> --stack <stack>', idOf(unwanted))).toContain('1 dropped')
-    // Its detail is what killed it. test/cli/operate/granted.int.test.ts sends a corrected one.
+    // Its detail is what killed it. test/cli/grant-operate.int.test.ts sends a corrected one.
     expect(
       await step('outbox orphans send <eventId> --stack <stack>', { ...idOf(orphan), code: 1 }),
     ).toContain('--detail <file>')

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Lists the test files of a checkout, as paths such as `test/relay/records.unit.test.ts`. */
+/** Lists the test files of a checkout, as paths such as `test/relay/relay.unit.test.ts`. */
 export function testFiles(root: string): string[] {
   return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))
