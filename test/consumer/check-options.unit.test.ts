@@ -5,7 +5,7 @@ import { thrownBy } from '../support/thrown-by.js'
 
 const events = [on(orderPaid, () => undefined)]
 
-it('a consumer that is created without its variables says how to test it', () => {
+it('explains how to test a consumer if the variables are missing', () => {
   const { message } = thrownBy(() => createConsumer({ events, inbox: { effects: 'transaction' } }))
   expect(message).toMatch(/OUTBOX_CONSUMER_NAME.*got `undefined`\. /)
   expect(message).toMatch(/module of their own.*`recordConsumer`.*docs\/testing\.md#a-consumer/)
@@ -15,7 +15,7 @@ it.each([
   [undefined, 'got `undefined`'],
   [null, 'got `null`'],
   ['5', 'got `5` (string)'],
-])('the options %j are reported as: %s', (options, ending) => {
+])('shows the value in the error if the options are %j', (options, ending) => {
   const { message } = thrownBy(() => createConsumer(options as never))
   expect(message.slice(-ending.length)).toBe(ending)
 })

@@ -17,17 +17,17 @@ const HANDLER = `export async function handler({ Records }) {
     console.log(${JSON.stringify(MARK)} + JSON.stringify({ body, group: attributes.MessageGroupId }))
 }`
 
-/** A message as the handler got it. */
+/** A message as the handler received it. */
 export interface Received {
   readonly body: string
   readonly group?: string
 }
 
-export interface ConsumerCloud {
+export interface Setup {
   readonly cloud: LocalCloud
-  /** Puts events of the source on the bus, and waits until nothing happens any more. */
+  /** Puts events on the bus, and waits until the cloud is idle. */
   readonly publish: (...events: readonly PublishedEvent[]) => Promise<void>
-  /** What the handler of a consumer got so far. */
+  /** The messages that a consumer's handler has received so far. */
   readonly received: (consumer: string) => readonly Received[]
 }
 
@@ -37,10 +37,10 @@ export interface PublishedEvent {
   readonly resources?: readonly string[]
 }
 
-/** A bus, and consumers of it whose handlers say what they got. It ends with the test. */
-export async function startConsumerCloud(
+/** Deploys a bus with consumers that log their messages. The cloud stops after the test. */
+export async function setUp(
   consumers: Readonly<Record<string, Omit<ConsumerProps, 'handler'>>>,
-): Promise<ConsumerCloud> {
+): Promise<Setup> {
   const directory = await mkdtemp(join(tmpdir(), 'outbox-consumers-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const code = join(directory, 'handler')
@@ -56,7 +56,7 @@ export async function startConsumerCloud(
       handler: 'index.handler',
       code: Code.fromAsset(code),
     })
-    // Leaving one member out of a union of intersections is more than the compiler can follow.
+    // The compiler cannot follow `Omit` on a union of intersections.
     const all = { ...props, handler, eventBus, source: SOURCE } as ConstructorParameters<
       typeof OutboxConsumer
     >[2]

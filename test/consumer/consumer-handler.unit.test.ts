@@ -8,7 +8,7 @@ afterEach(() => vi.unstubAllEnvs())
 
 const events = [on(thingHappened, () => undefined)]
 
-it('a consumer without an inbox handles events, and reports failures per message', async () => {
+it('handles events, and reports failures per message', async () => {
   const handled: string[] = []
   const handler = createConsumerWithoutInbox({
     events: [on(thingHappened, ({ data }) => handled.push(data.text))],
@@ -36,13 +36,13 @@ it('a consumer without an inbox handles events, and reports failures per message
   expect(handled).toEqual(['hello'])
 })
 
-it('it refuses an inbox, instead of running without it', () => {
+it('refuses an inbox, instead of running without it', () => {
   const options = { name: 'mailer', events, inbox: { effects: 'outside', tableName: 'inbox' } } as const
   // @ts-expect-error
   expect(thrownBy(() => createConsumerWithoutInbox(options)).details.path).toBe('inbox')
 })
 
-it('it refuses to start if its construct has an inbox', () => {
+it('refuses to start if its construct has an inbox', () => {
   vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
   vi.stubEnv('OUTBOX_INBOX_TTL_SECONDS', '60')
   expect(thrownBy(() => createConsumerWithoutInbox({ events })).details.path).toBe('inbox')

@@ -29,29 +29,33 @@ it.each<[string, unknown, string]>([
   ['a name with a separator', { ...valid, name: 'a#b' }, 'name'],
   ['a long name', { ...valid, name: 'x'.repeat(65) }, 'name'],
   ['no events', { ...valid, events: [] }, 'events'],
-  ['nothing among the events', { ...valid, events: [undefined] }, 'events[0]'],
-  ['an inbox that is none', { ...valid, inbox: null }, 'inbox.effects'],
-  ['a hold that is none', { ...holding, hold: null }, 'hold'],
-  ['something else among the events', { ...valid, events: [orderPaid] }, 'events[0]'],
+  ['`undefined` in `events`', { ...valid, events: [undefined] }, 'events[0]'],
+  ['`inbox: null`', { ...valid, inbox: null }, 'inbox.effects'],
+  ['`hold: null`', { ...holding, hold: null }, 'hold'],
+  ['a definition without a handler', { ...valid, events: [orderPaid] }, 'events[0]'],
   ['two handlers of one type', { ...valid, events: [subscription, subscription] }, 'events[1]'],
-  ['an unknown inbox', { ...valid, inbox: { effects: 'both' } }, 'inbox.effects'],
+  ['an unknown `inbox.effects`', { ...valid, inbox: { effects: 'both' } }, 'inbox.effects'],
   ['an inbox without a table', { ...valid, inbox: { effects: 'transaction' } }, 'inbox.tableName'],
-  ['no time to live', { ...valid, inbox: { ...inbox, ttlSeconds: 0 } }, 'inbox.ttlSeconds'],
-  ['half a second of it', { ...valid, inbox: { ...inbox, ttlSeconds: 0.5 } }, 'inbox.ttlSeconds'],
+  ['`inbox.ttlSeconds: 0`', { ...valid, inbox: { ...inbox, ttlSeconds: 0 } }, 'inbox.ttlSeconds'],
+  [
+    'a fraction as `inbox.ttlSeconds`',
+    { ...valid, inbox: { ...inbox, ttlSeconds: 0.5 } },
+    'inbox.ttlSeconds',
+  ],
   ['an unknown `onUnknown`', { ...valid, onUnknown: 'drop' }, 'onUnknown'],
   [
-    'a function that wants a transaction',
+    'an `onUnknown` that takes `tx` without an inbox',
     { ...valid, onUnknown: (_: unknown, tx: unknown) => tx },
     'onUnknown',
   ],
   ['an unknown `onReplay`', { ...valid, onReplay: 'drop' }, 'onReplay'],
-  ['an `onError` that is none', { ...valid, onError: 'log' }, 'onError'],
-  ['a signer that is none', { ...valid, contextSigner: {} }, 'contextSigner'],
-  ['no concurrency', { ...valid, concurrency: 0 }, 'concurrency'],
-  ['too much of it', { ...valid, concurrency: 101 }, 'concurrency'],
-  ['a history of no name', { ...holding, allEventsOf: '' }, 'events[0]'],
+  ['an `onError` that is not a function', { ...valid, onError: 'log' }, 'onError'],
+  ['a signer without functions', { ...valid, contextSigner: {} }, 'contextSigner'],
+  ['`concurrency: 0`', { ...valid, concurrency: 0 }, 'concurrency'],
+  ['`concurrency: 101`', { ...valid, concurrency: 101 }, 'concurrency'],
+  ['an empty `allEventsOf`', { ...holding, allEventsOf: '' }, 'events[0]'],
   [
-    'a history with another’s events',
+    'an event of another aggregate type than `allEventsOf`',
     { ...holding, events: [on(anythingGoes, () => undefined)] },
     'events[0]',
   ],
@@ -64,7 +68,7 @@ it.each<[string, unknown, string]>([
     'hold.deadLetterQueueUrl',
   ],
   [
-    'a hold without an end',
+    'a hold without a deadline',
     { ...holding, hold: { ...hold, deadlineSeconds: undefined } },
     'hold.deadlineSeconds',
   ],
@@ -73,14 +77,14 @@ it.each<[string, unknown, string]>([
     { ...holding, hold: { ...hold, retrySeconds: 3_601 } },
     'hold.retrySeconds',
   ],
-])('%s is refused', (_, options, path) => {
+])('refuses %s', (_, options, path) => {
   const error = thrownBy(() => create(options))
   expect(error.code).toBe('INVALID_CONFIGURATION')
   expect(error.details).toEqual({ path })
   expect(error.message).toContain(`Expected \`${path}\``)
 })
 
-it('takes from the environment what the construct wrote there', () => {
+it("reads the name, inbox and hold from the construct's variables", () => {
   for (const [name, value] of Object.entries({
     OUTBOX_CONSUMER_NAME: 'c',
     OUTBOX_CONSUMER_QUEUE_URL: 'q',
@@ -101,15 +105,20 @@ it('takes from the environment what the construct wrote there', () => {
 })
 
 it.each<[string, Record<string, string>, unknown, string]>([
-  ['an inbox that the handler leaves out', { OUTBOX_INBOX_EFFECTS: 'transaction' }, valid, 'inbox.effects'],
-  ['another kind of inbox', { OUTBOX_INBOX_EFFECTS: 'outside' }, { ...valid, inbox }, 'inbox.effects'],
+  ['has an inbox and the handler does not', { OUTBOX_INBOX_EFFECTS: 'transaction' }, valid, 'inbox.effects'],
   [
-    'a hold that the handler leaves out',
+    'has another kind of inbox than the handler',
+    { OUTBOX_INBOX_EFFECTS: 'outside' },
+    { ...valid, inbox },
+    'inbox.effects',
+  ],
+  [
+    'has `hold` and the handler does not',
     { OUTBOX_INBOX_EFFECTS: 'transaction', OUTBOX_HOLD_DEADLINE_SECONDS: '900' },
     { ...holding, hold: undefined },
     'hold',
   ],
-])('the construct’s word for %s is not passed over', (_, variables, options, path) => {
+])('refuses to start if the construct %s', (_, variables, options, path) => {
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
   const error = thrownBy(() => create(options))
   expect([error.code, error.details.path]).toEqual(['INVALID_CONFIGURATION', path])

@@ -3,34 +3,34 @@ import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
 import { orderCancelled, orderPaid } from '../support/events.js'
 
-// The compiler checks these lines: where it finds nothing wrong, `@ts-expect-error` itself is the error.
+// The compiler checks these lines. If a line with `@ts-expect-error` compiles, that is an error.
 const inbox = { effects: 'transaction', tableName: 't' } as const
 const outside = { effects: 'outside', tableName: 't' } as const
 const effect = on(orderPaid, (event, tx) => tx.put({ Item: { pk: event.eventId, cents: event.data.cents } }))
 const note = on(orderCancelled, (event) => event.data.reason.trim())
 
-describe('a handler', () => {
-  it('gets the data of its definition’s schema', () => {
+describe('the types of a handler', () => {
+  it("give it the data of its definition's schema", () => {
     // @ts-expect-error -- `total` is not in the schema
     on(orderPaid, (event) => event.data.total)
     // @ts-expect-error -- `total` is not in the schema
     on(orderPaid, (event, tx) => tx.put({ Item: { total: event.data.total } }))
-    // @ts-expect-error -- made for another event
+    // @ts-expect-error -- the handler is for another event
     on(orderPaid, (_: ConsumedEvent<'OrderCancelled', { reason: string }>) => undefined)
     expect([effect.kind, note.kind]).toEqual(['transactional', 'plain'])
   })
 
-  it('that takes a transaction needs an inbox that commits it', () => {
+  it('allow `tx` only with a transactional inbox', () => {
     expect(createConsumer({ name: 'c', events: [note, effect], inbox })).toBeTypeOf('function')
     expect(createConsumer({ name: 'c', events: [note], inbox: outside })).toBeTypeOf('function')
     // @ts-expect-error -- no inbox
     expect(() => createConsumer({ name: 'c', events: [note, effect] })).toThrow('`events[1]`')
-    // @ts-expect-error -- an inbox for effects elsewhere
+    // @ts-expect-error -- the inbox is for outside effects
     expect(() => createConsumer({ name: 'c', events: [effect], inbox: outside })).toThrow('`events[0]`')
   })
 })
 
-describe('holding', () => {
+describe('the types of `hold`', () => {
   const hold = {
     start: 'here',
     deadlineSeconds: 60,
@@ -39,16 +39,16 @@ describe('holding', () => {
     deadLetterQueueUrl: 'd',
   } as const
 
-  it('is for consumers of a whole history, with an inbox that remembers it', () => {
+  it('require `allEventsOf` and a transactional inbox', () => {
     const events = [effect]
     expect(createConsumer({ name: 'c', events, inbox, allEventsOf: 'Order', hold })).toBeTypeOf('function')
-    // @ts-expect-error -- a selection of events
+    // @ts-expect-error -- `allEventsOf` is missing
     expect(() => createConsumer({ name: 'c', events, inbox, hold })).toThrow('`hold`')
-    // @ts-expect-error -- no memory of the history
+    // @ts-expect-error -- no transactional inbox
     expect(() => createConsumer({ name: 'c', events: [note], allEventsOf: 'Order', hold })).toThrow(
       '`allEventsOf`',
     )
-    // @ts-expect-error -- no memory of the history
+    // @ts-expect-error -- no transactional inbox
     expect(() => createConsumer({ name: 'c', events: [note], inbox: outside, allEventsOf: 'Order' })).toThrow(
       '`allEventsOf`',
     )

@@ -9,32 +9,32 @@ import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
 
-/** A consumer without an inbox that notes what it gets, and throws where it is told to. */
-function noting(
+/** Creates a consumer without an inbox that records its events. It throws for those that `fails` selects. */
+function setUp(
   options: Partial<Parameters<typeof createConsumer>[0]> = {},
   fails = (_: ConsumedEvent) => false,
 ) {
-  const got: ConsumedEvent[] = []
-  const note = async (event: ConsumedEvent) => {
+  const handled: ConsumedEvent[] = []
+  const record = async (event: ConsumedEvent) => {
     await Promise.resolve()
     if (fails(event)) throw new Error('the effect failed')
-    got.push(event)
+    handled.push(event)
   }
   const handler = createConsumer({
     name: 'notes',
-    events: [on(orderPaid, note), on(orderCancelled, note)],
+    events: [on(orderPaid, record), on(orderCancelled, record)],
     ...(options as object),
   })
-  return { got, handler }
+  return { handled, handler }
 }
 
 const failures = (...indexes: readonly number[]) => ({
   batchItemFailures: indexes.map((index) => ({ itemIdentifier: `message-${index}` })),
 })
 
-describe('a message', () => {
-  it('is EventBridge’s envelope, or its detail alone', async () => {
-    const { got, handler } = noting()
+describe('reading a message', () => {
+  it("accepts EventBridge's envelope, or only its detail", async () => {
+    const { handled, handler } = setUp()
     const event = payment('o-1', 7)
     const envelope = eventBridgeEvent(event, { correlationId: 'chain', isReplay: true })
     expect(await handler(sqsEvent([envelope, envelope.detail]))).toEqual(failures())
@@ -52,20 +52,20 @@ describe('a message', () => {
       context: {},
       data: event.data,
     }
-    expect(got).toEqual([
+    expect(handled).toEqual([
       { ...facts, isReplay: true },
       { ...facts, isReplay: false },
     ])
   })
 
-  it('says nothing for the consumer: what it claims of its order is not passed on', async () => {
-    const { got, handler } = noting()
-    await handler(sqsEvent([having({ order: 'next', isReplay: true })]))
-    expect(got[0]).not.toHaveProperty('order')
-    expect(got[0]?.isReplay).toBe(false)
+  it('ignores `order` and `isReplay` in the metadata, because the consumer sets them', async () => {
+    const { handled, handler } = setUp()
+    await handler(sqsEvent([detailWith({ order: 'next', isReplay: true })]))
+    expect(handled[0]).not.toHaveProperty('order')
+    expect(handled[0]?.isReplay).toBe(false)
   })
 
-  it('goes to the handler of its type', async () => {
+  it("calls the handler for the event's type", async () => {
     const [paid, cancelled] = [vi.fn(), vi.fn()]
     const handler = createConsumer({
       name: 'c',
@@ -77,28 +77,28 @@ describe('a message', () => {
   })
 
   it.each<[string, unknown]>([
-    ['no JSON', '{'],
-    ['no object', '[]'],
+    ['a body that is not JSON', '{'],
+    ['a body that is not an object', '[]'],
     ['another service’s event', { 'detail-type': 'Object Created', detail: { bucket: 'b' } }],
     ['a detail without metadata', { data: {} }],
-    ['metadata without an id', without('eventId')],
-    ['a version of its shape that is no number', having({ schemaVersion: '1' })],
-    ['a place below zero', having({ eventIndex: -1 })],
-    ['a place beyond its transaction', having({ eventIndex: 1 })],
-    ['an id that fits no key', having({ eventId: 'x'.repeat(513) })],
-    ['a context that is no object of texts', having({ context: { tenant: 1 } })],
-    ['another aggregate type than its definition has', having({ aggregateType: 'Invoice' })],
-    ['data that does not fit', { ...detail(), data: { cents: 'SECRET' } }],
-  ])('that is %s fails, and shows nothing of itself', async (_, body) => {
-    const { got, handler } = noting()
+    ['metadata without an event ID', without('eventId')],
+    ['a `schemaVersion` that is not a number', detailWith({ schemaVersion: '1' })],
+    ['a negative `eventIndex`', detailWith({ eventIndex: -1 })],
+    ['an `eventIndex` beyond `eventCount`', detailWith({ eventIndex: 1 })],
+    ['an event ID that is too long for a key', detailWith({ eventId: 'x'.repeat(513) })],
+    ['a context value that is not a string', detailWith({ context: { tenant: 1 } })],
+    ["an aggregate type that differs from the definition's", detailWith({ aggregateType: 'Invoice' })],
+    ['data that does not fit the schema', { ...detail(), data: { cents: 'SECRET' } }],
+  ])('fails %s, without logging its data', async (_, body) => {
+    const { handled, handler } = setUp()
     expect(await handler(sqsEvent([body, eventBridgeEvent(payment('o-2'))]))).toEqual(failures(0))
-    expect(got).toHaveLength(1)
+    expect(handled).toHaveLength(1)
     expect(output()).toContain('INVALID_EVENT')
     expect(output()).not.toContain('SECRET')
   })
 
-  it('that came through SNS or Pipes fails with the way to fix it', async () => {
-    const { handler } = noting()
+  it('explains the fix if the event came through SNS or Pipes', async () => {
+    const { handler } = setUp()
     const envelope = eventBridgeEvent(payment('a'))
     const notification = { Type: 'Notification', TopicArn: 'topic', Message: JSON.stringify(envelope) }
     expect(await handler(sqsEvent([notification]))).toEqual(failures(0))
@@ -106,45 +106,45 @@ describe('a message', () => {
     await expect(handler(sqsEvent([envelope]).Records)).rejects.toThrow('EventBridge Pipes')
   })
 
-  it('of an unknown type fails, is dropped, or goes to a handler of its own, as is wanted', async () => {
-    const body = having({ eventType: 'OrderShipped' })
-    const strict = noting()
+  it('fails an unknown type by default, and ignores or handles it with `onUnknown`', async () => {
+    const body = detailWith({ eventType: 'OrderShipped' })
+    const strict = setUp()
     expect(await strict.handler(sqsEvent([body]))).toEqual(failures(0))
     expect(output()).toContain('UNKNOWN_EVENT')
-    const lax = noting({ onUnknown: 'ignore' })
-    expect(await lax.handler(sqsEvent([body]))).toEqual(failures())
-    expect(lax.got).toEqual([])
+    const ignoring = setUp({ onUnknown: 'ignore' })
+    expect(await ignoring.handler(sqsEvent([body]))).toEqual(failures())
+    expect(ignoring.handled).toEqual([])
     const seen: ConsumedEvent[] = []
-    const curious = createConsumer({ name: 'c', events: [], onUnknown: (event) => seen.push(event) })
-    expect(await curious(sqsEvent([body]))).toEqual(failures())
+    const withHandler = createConsumer({ name: 'c', events: [], onUnknown: (event) => seen.push(event) })
+    expect(await withHandler(sqsEvent([body]))).toEqual(failures())
     expect(seen).toMatchObject([{ eventType: 'OrderShipped', data: body.data, context: {} }])
   })
 
-  it('that is a replay is dropped where that is wanted', async () => {
+  it("skips replays with `onReplay: 'ignore'`", async () => {
     const replayed = eventBridgeEvent(payment('o-1'), { isReplay: true })
     const native = { ...eventBridgeEvent(payment('o-1')), 'replay-name': 'again' }
-    const { got, handler } = noting({ onReplay: 'ignore' })
+    const { handled, handler } = setUp({ onReplay: 'ignore' })
     expect(await handler(sqsEvent([replayed, native]))).toEqual(failures())
-    expect(got).toEqual([])
+    expect(handled).toEqual([])
   })
 })
 
-describe('the version of an event', () => {
-  it('is brought up, one version at a time', async () => {
-    const { got, handler } = noting()
+describe('schema versions', () => {
+  it('upgrades old data one version at a time', async () => {
+    const { handled, handler } = setUp()
     const v1 = { ...detail(), data: { amount: 12 } }
     v1.metadata['schemaVersion'] = 1
     const v2 = { ...detail(), data: { cents: 5 } }
     v2.metadata['schemaVersion'] = 2
     expect(await handler(sqsEvent([v1, v2]))).toEqual(failures())
-    expect(got.map(({ schemaVersion, data }) => [schemaVersion, data])).toEqual([
+    expect(handled.map(({ schemaVersion, data }) => [schemaVersion, data])).toEqual([
       [1, { cents: 1200, currency: 'EUR' }],
       [2, { cents: 5, currency: 'EUR' }],
     ])
   })
 
-  it('is refused when it is newer, or when nobody can bring it up', async () => {
-    const { handler } = noting()
+  it('refuses a newer version, and an older one without `upcast`', async () => {
+    const { handler } = setUp()
     const newer = detail()
     newer.metadata['schemaVersion'] = 4
     const older = {
@@ -160,38 +160,38 @@ describe('the version of an event', () => {
   })
 })
 
-describe('a batch', () => {
+describe('handling a batch', () => {
   const events = ['a', 'b', 'c', 'd'].map((id) => payment(id))
   const failsAtB = ({ aggregateId }: ConsumedEvent) => aggregateId === 'b'
 
-  it('with one failure keeps the others’ success', async () => {
-    const { got, handler } = noting({}, failsAtB)
+  it('reports only the message that failed', async () => {
+    const { handled, handler } = setUp({}, failsAtB)
     expect(await handler(sqsEvent(events.map((event) => eventBridgeEvent(event))))).toEqual(failures(1))
-    expect(new Set(got.map(({ aggregateId }) => aggregateId))).toEqual(new Set(['a', 'c', 'd']))
+    expect(new Set(handled.map(({ aggregateId }) => aggregateId))).toEqual(new Set(['a', 'c', 'd']))
   })
 
-  it('of a FIFO queue ends at the first failure, and gives back the rest untouched', async () => {
-    const { got, handler } = noting({}, failsAtB)
+  it('stops a FIFO group at its first failure, and returns the rest to the queue', async () => {
+    const { handled, handler } = setUp({}, failsAtB)
     const batch = sqsEvent(
       events.map((event) => eventBridgeEvent(event).detail),
       { queueName: 'orders.fifo' },
     )
     expect(await handler(batch)).toEqual(failures(1, 2, 3))
-    expect(got.map(({ aggregateId }) => aggregateId)).toEqual(['a'])
+    expect(handled.map(({ aggregateId }) => aggregateId)).toEqual(['a'])
   })
 
-  it('of a FIFO queue goes on with the other message groups', async () => {
-    const { got, handler } = noting({}, failsAtB)
+  it('continues with the other FIFO groups after a failure', async () => {
+    const { handled, handler } = setUp({}, failsAtB)
     const more = [...events, payment('b', 2)]
     const batch = sqsEvent(
       more.map((event) => eventBridgeEvent(event).detail),
       { queueName: 'orders.fifo', messageGroupIds: more.map(({ aggregateId }) => aggregateId) },
     )
     expect(await handler(batch)).toEqual(failures(1, 4))
-    expect(new Set(got.map(({ aggregateId }) => aggregateId))).toEqual(new Set(['a', 'c', 'd']))
+    expect(new Set(handled.map(({ aggregateId }) => aggregateId))).toEqual(new Set(['a', 'c', 'd']))
   })
 
-  it('is answered in time although one handler hangs: what is done does not come again', async () => {
+  it('responds before the timeout if a handler hangs, and does not fail the finished messages', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const handler = createConsumer({
       name: 'c',
@@ -203,25 +203,25 @@ describe('a batch', () => {
       getRemainingTimeInMillis: () => 10_000,
     })
     await vi.advanceTimersByTimeAsync(9_000)
-    // The second one of its aggregate has waited behind it for all of the time.
+    // The second event of aggregate `b` waits behind the one that hangs.
     await vi.advanceTimersByTimeAsync(9_000)
     expect(await answer).toEqual(failures(1, 4))
     vi.useRealTimers()
   })
 
-  it('for which no time is left is given back untouched', async () => {
-    const { got, handler } = noting()
+  it('returns the messages to the queue if no time is left', async () => {
+    const { handled, handler } = setUp()
     const context = { getRemainingTimeInMillis: () => 0 }
     expect(await handler(sqsEvent([eventBridgeEvent(payment('a'))]), context)).toEqual(failures(0))
-    expect(got).toEqual([])
+    expect(handled).toEqual([])
     expect(output()).toContain('OutOfTime')
   })
 
-  it('is handled in the order of each aggregate’s history, one event of it after the other', async () => {
+  it("handles each aggregate's events one at a time, sorted by version", async () => {
     const history = [3, 1, 2].map((version) => payment('a', version))
     const others = [2, 1].map((version) => payment('b', version))
     const running = new Map<string, number>()
-    const got: string[] = []
+    const handled: string[] = []
     const handler = createConsumer({
       name: 'c',
       events: [
@@ -230,29 +230,29 @@ describe('a batch', () => {
           expect(running.get(aggregateId)).toBe(1)
           await new Promise(setImmediate)
           running.set(aggregateId, 0)
-          got.push(`${aggregateId}${aggregateVersion}`)
+          handled.push(`${aggregateId}${aggregateVersion}`)
         }),
       ],
     })
     const bodies = [...history, ...others].map((event) => eventBridgeEvent(event))
     expect(await handler(sqsEvent(bodies))).toEqual(failures())
-    expect(got.filter((name) => name.startsWith('a'))).toEqual(['a1', 'a2', 'a3'])
-    expect(got.filter((name) => name.startsWith('b'))).toEqual(['b1', 'b2'])
+    expect(handled.filter((name) => name.startsWith('a'))).toEqual(['a1', 'a2', 'a3'])
+    expect(handled.filter((name) => name.startsWith('b'))).toEqual(['b1', 'b2'])
   })
 })
 
-describe('a failure', () => {
-  it('of a single event that EventBridge brings is thrown, so that Lambda repeats it', async () => {
-    const { handler } = noting({}, () => true)
+describe('failures', () => {
+  it('throws if EventBridge invoked the function directly, so that Lambda retries', async () => {
+    const { handler } = setUp({}, () => true)
     const thrown = await handler(eventBridgeEvent(payment('a'))).catch((error: unknown) => error)
-    // Lambda logs what is thrown, and what a handler says may quote the event.
+    // Lambda logs the thrown error, and a handler's message could contain event data.
     expect(thrown).toMatchObject({ name: 'Error', cause: { message: 'the effect failed' } })
     expect(String(thrown)).not.toContain('the effect failed')
     await expect(handler({ hello: 'SECRET' })).rejects.toMatchObject({ code: 'INVALID_EVENT' })
   })
 
-  it('is that of whoever maps the function to another service’s records', async () => {
-    const { handler } = noting()
+  it('throws if the records come from another service than SQS', async () => {
+    const { handler } = setUp()
     const stream = { Records: [{ eventID: '1', eventSource: 'aws:dynamodb', dynamodb: {} }] }
     await expect(handler(stream)).rejects.toMatchObject({
       code: 'INVALID_EVENT',
@@ -260,7 +260,7 @@ describe('a failure', () => {
     })
   })
 
-  it('in the data shows no key of it: in a record the keys are data, too', async () => {
+  it("logs no key of invalid data, because a record's keys are data too", async () => {
     const shares = defineEvent('Shared', {
       version: 1,
       aggregateType: 'Order',
@@ -275,7 +275,7 @@ describe('a failure', () => {
     expect(output()).not.toContain('SECRET')
   })
 
-  it('whose `onError` rejects later harms nobody', async () => {
+  it('logs a rejected `onError` without its message, and still responds', async () => {
     const handler = createConsumer({
       name: 'c',
       onError: async () => {
@@ -289,10 +289,10 @@ describe('a failure', () => {
     expect(output()).not.toContain('SECRET')
   })
 
-  it('is logged by its name; what it says goes to `onError` alone', async () => {
-    const told: unknown[] = []
+  it("logs only the error's name, and passes the error to `onError`", async () => {
+    const reported: unknown[] = []
     const onError = (error: unknown, event: ConsumedEvent | undefined) => {
-      told.push([error, event?.aggregateId])
+      reported.push([error, event?.aggregateId])
       throw new Error('and this one throws, too')
     }
     const failing = createConsumer({
@@ -306,7 +306,7 @@ describe('a failure', () => {
     })
     const batch = sqsEvent([eventBridgeEvent(payment('a')), 'x'])
     expect(await failing(batch)).toEqual(failures(0, 1))
-    expect(told).toEqual(
+    expect(reported).toEqual(
       [
         [expect.any(RangeError), 'a'],
         [expect.objectContaining({ code: 'INVALID_EVENT' }), undefined],
@@ -318,8 +318,8 @@ describe('a failure', () => {
   })
 })
 
-it('tells its metrics under its name, in the embedded format', async () => {
-  const { handler } = noting({}, ({ aggregateId }) => aggregateId === 'b')
+it('a consumer writes its metrics under its name, in the embedded metric format', async () => {
+  const { handler } = setUp({}, ({ aggregateId }) => aggregateId === 'b')
   await handler(sqsEvent([payment('a'), payment('b')].map((event) => eventBridgeEvent(event))))
   const metrics = output()
     .split('\n')
@@ -340,7 +340,7 @@ function without(name: string): Detail {
   return { metadata, data }
 }
 
-function having(members: Record<string, unknown>): Detail {
+function detailWith(members: Record<string, unknown>): Detail {
   const { metadata, data } = detail()
   return { metadata: { ...metadata, ...members }, data }
 }

@@ -1,3 +1,4 @@
+import { Outbox } from '../../lib/outbox/outbox.js'
 import { describe, expect, it } from 'vitest'
 import { on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
@@ -24,8 +25,8 @@ const paidBy = (context: Record<string, string>): OutboxEvent =>
 const cancelled = (input: object = {}) =>
   orderCancelled.create({ aggregateId: 'o-2', data: { reason: 'r' }, ...input })
 
-describe('what a handler publishes', () => {
-  it('belongs to the chain of what it consumed, without anyone passing it by hand', async () => {
+describe('an event that a handler publishes', () => {
+  it('inherits the IDs, trace and context of the consumed event, unless it sets them itself', async () => {
     const { outbox, events } = recordOutbox({ contextKeys: ['tenant', 'actor'] })
     const publish = async () => {
       await outbox.transact(async () => {
@@ -47,34 +48,33 @@ describe('what a handler publishes', () => {
     expect(events[2]?.metadata['causationId']).toBeUndefined()
   })
 
-  it('by `tx` commits with the effect, and carries the chain, too', async () => {
+  it('commits once with the effect if it is published with `tx`, and inherits the IDs', async () => {
     const table = await engine.table()
-    const { Outbox } = await import('../../lib/outbox/outbox.js')
-    const outbox = new Outbox({ tableName: table.tableName, source: 'desk', client: table.client })
+    const outbox = new Outbox({ tableName: table.tableName, source: 'shop', client: table.client })
     const { tableName, client } = table
-    const desk = setUpOrderConsumer(
+    const setup = setUpOrderConsumer(
       table,
       { inbox: { effects: 'transaction', tableName, client, outbox } },
       (_, tx) => tx.publish(cancelled()),
     )
     const consumed = payment('o-1', 1)
-    for (const _ of [1, 2]) await desk.handler(sqsEvent([eventBridgeEvent(consumed)]))
-    const rows = await desk.items('OUTBOX#')
+    for (const _ of [1, 2]) await setup.handler(sqsEvent([eventBridgeEvent(consumed)]))
+    const rows = await setup.items('OUTBOX#')
     expect(rows).toHaveLength(1)
     expect(JSON.parse(String(rows[0]?.['obDetail'])).metadata).toMatchObject({
       causationId: consumed.eventId,
       correlationId: consumed.eventId,
     })
-    expect(await desk.payments('o-1')).toBe(1)
+    expect(await setup.payments('o-1')).toBe(1)
   })
 })
 
-describe('a context that nobody vouched for', () => {
+describe('passing on the context of a consumed event', () => {
   const KEY = 'k'.repeat(32)
 
   it.each<[string, boolean]>([
-    ['is not vouched for by whoever consumes it', false],
-    ['goes on once it is verified', true],
+    ['drops a context that the consumer has not verified, if the outbox signs', false],
+    ['keeps a context that the consumer has verified', true],
   ])('%s', async (_, isVerified) => {
     const contextSigner = hmacContextSigner(KEY)
     const { outbox, events } = recordOutbox({ contextKeys: ['tenant'], contextSigner })
@@ -91,7 +91,7 @@ describe('a context that nobody vouched for', () => {
     expect(events[0]?.metadata['context']).toEqual(isVerified ? { tenant: 'a' } : undefined)
   })
 
-  it('is not passed on where it is longer than any id', async () => {
+  it('drops a value of more than 256 characters', async () => {
     const { outbox, events } = recordOutbox({ contextKeys: ['tenant'] })
     const handler = createConsumer({
       name: 'c',
@@ -104,7 +104,7 @@ describe('a context that nobody vouched for', () => {
   })
 })
 
-describe('a context that is signed', () => {
+describe('context signatures', () => {
   const KEY = 'k'.repeat(32)
   const OTHER = 'o'.repeat(32)
 
@@ -115,26 +115,30 @@ describe('a context that is signed', () => {
   }
 
   it.each<[string, (detail: Awaited<ReturnType<typeof written>>) => unknown, boolean]>([
-    ['as it was written', () => undefined, true],
+    ['accepts an unchanged event', () => undefined, true],
     [
-      'with its keys in another order',
+      'accepts a context whose keys are in another order',
       ({ metadata }) => Object.assign(metadata, { context: { actor: 'b', tenant: 'a' } }),
       true,
     ],
     [
-      'with another tenant',
+      'refuses a changed tenant',
       ({ metadata }) => Object.assign(metadata, { context: { tenant: 'b', actor: 'b' } }),
       false,
     ],
-    ['at another event', ({ metadata }) => Object.assign(metadata, { eventId: 'other' }), false],
-    ['at another aggregate', ({ metadata }) => Object.assign(metadata, { aggregateId: 'other' }), false],
-    ['without its signature', ({ metadata }) => delete metadata['contextSignature'], false],
+    ['refuses a changed event ID', ({ metadata }) => Object.assign(metadata, { eventId: 'other' }), false],
     [
-      'with a signature that is none',
+      'refuses a changed aggregate ID',
+      ({ metadata }) => Object.assign(metadata, { aggregateId: 'other' }),
+      false,
+    ],
+    ['refuses a missing signature', ({ metadata }) => delete metadata['contextSignature'], false],
+    [
+      'refuses a malformed signature',
       ({ metadata }) => Object.assign(metadata, { contextSignature: '!' }),
       false,
     ],
-  ])('%s', async (_, change, isTaken) => {
+  ])('%s', async (_, change, isAccepted) => {
     const seen: unknown[] = []
     const detail = await written()
     change(detail)
@@ -145,12 +149,12 @@ describe('a context that is signed', () => {
       events: [on(orderPaid, ({ context }) => void seen.push(context))],
     })
     const { batchItemFailures } = await handler(sqsEvent([detail]))
-    expect([batchItemFailures.length, seen.length]).toEqual(isTaken ? [0, 1] : [1, 0])
-    if (!isTaken) expect(output()).toContain('metadata.contextSignature')
+    expect([batchItemFailures.length, seen.length]).toEqual(isAccepted ? [0, 1] : [1, 0])
+    if (!isAccepted) expect(output()).toContain('metadata.contextSignature')
   })
 
   it.each([undefined, '', 5, 'x'.repeat(513)])(
-    'by a signer that gives %j is not written',
+    'writes nothing if the signer returns invalid signature %#',
     async (signature) => {
       const contextSigner = { sign: () => signature as string, verify: () => true }
       const { outbox, events } = recordOutbox({ contextSigner })
@@ -162,10 +166,10 @@ describe('a context that is signed', () => {
     },
   )
 
-  it('that is forged on an unknown type leaves no trace by which the true event would pass for handled', async () => {
+  it('does not let a forged event of an unknown type mark the real event as handled', async () => {
     const table = await engine.table()
     const { tableName, client } = table
-    const desk = setUpOrderConsumer(table, {
+    const setup = setUpOrderConsumer(table, {
       allEventsOf: 'Order',
       contextSigner: hmacContextSigner(KEY),
       inbox: { effects: 'transaction', tableName, client },
@@ -175,18 +179,18 @@ describe('a context that is signed', () => {
       ...detail,
       metadata: { ...detail.metadata, eventType: 'OrderMoved', contextSignature: 'x' },
     }
-    await desk.handler(sqsEvent([forged]))
-    expect(await desk.handler(sqsEvent([detail]))).toEqual({ batchItemFailures: [] })
-    expect(await desk.payments('o-1')).toBe(1)
+    await setup.handler(sqsEvent([forged]))
+    expect(await setup.handler(sqsEvent([detail]))).toEqual({ batchItemFailures: [] })
+    expect(await setup.payments('o-1')).toBe(1)
   })
 
-  it('with a key that is too short, or none, is refused', () => {
+  it('refuses a signing key that is short or missing', () => {
     expect(() => hmacContextSigner('short')).toThrow('`keys[0]`')
     expect(() => hmacContextSigner()).toThrow('`keys`')
   })
 })
 
-describe('a context', () => {
+describe('checking a context', () => {
   it.each([
     'token',
     'accessToken',
@@ -195,17 +199,17 @@ describe('a context', () => {
     'session_cookie',
     'clientSecret',
     'PASSWORD',
-  ])('that holds `%s` is refused by the name', (name) => {
+  ])('refuses the key `%s`, without showing its value', (name) => {
     expect(() => paidBy({ [name]: 'SECRET' })).toThrow(`context.${name}`)
     expect(() => paidBy({ [name]: 'SECRET' })).not.toThrow('SECRET')
   })
 
-  it('that holds something long is refused', () => {
+  it('refuses a value of more than 256 characters', () => {
     expect(() => paidBy({ tenant: 'x'.repeat(256) })).not.toThrow()
     expect(() => paidBy({ tenant: 'x'.repeat(257) })).toThrow('at most 256 characters')
   })
 
-  it('with a key that the outbox does not allow is refused before anything is sent', async () => {
+  it('refuses a key that is not in `contextKeys`, before anything is sent', async () => {
     const { outbox, events } = recordOutbox({ contextKeys: ['tenant'] })
     await expect(
       outbox.transact((tx) => tx.publish(paidBy({ tenant: 'a', mood: 'b' }))),

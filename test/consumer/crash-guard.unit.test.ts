@@ -33,10 +33,10 @@ const consumerOf = (handle: () => unknown, random = () => 0) =>
   createConsumer({ name: 'mail', clock: new FakeClock(), random, events: [on(orderPaid, handle)] })
 const paid = (aggregateId = 'a', version?: number) => eventBridgeEvent(payment(aggregateId, version))
 
-describe('before a further try, in case it crashes the function', () => {
+describe('preparing a redelivered message for a crash', () => {
   const context = { getRemainingTimeInMillis: () => 30_000 }
 
-  /** The calls that SQS had answered when each handler started. */
+  /** Returns the SQS calls that were completed before each handler started. */
   async function callsBefore(records: object, random?: () => number) {
     const seen: string[][] = []
     const calls: string[] = []
@@ -53,7 +53,7 @@ describe('before a further try, in case it crashes the function', () => {
   }
   type Entry = { ReceiptHandle: string; VisibilityTimeout?: number }
 
-  it("each message gets its own backoff, on top of the function's remaining time", async () => {
+  it("hides each message for a separate backoff plus the function's remaining time", async () => {
     const jitters = [0, 0.999]
     const records = batch([paid('a', 1), paid('a', 2)], { attempt: 3, age: 60 })
     expect(await callsBefore(records, () => jitters.shift() ?? 0)).toEqual([
@@ -62,12 +62,12 @@ describe('before a further try, in case it crashes the function', () => {
     ])
   })
 
-  it('a message still gets jitter when its time is up', async () => {
+  it('adds jitter even after `giveUpAfter`', async () => {
     const records = batch([paid()], { attempt: 3, age: DAY })
     expect(await callsBefore(records, () => 0.5)).toEqual([['hide message-0 45']])
   })
 
-  it("a FIFO group's finished messages are deleted, and its followers wait too", async () => {
+  it("deletes a FIFO group's finished messages, and hides the later ones too", async () => {
     stubRetryVariables('queue.fifo')
     const bodies = [1, 2, 3].map((version) => paid('a', version))
     expect(await callsBefore(batch(bodies, { attempt: 2, age: 60, queueName: 'queue.fifo' }))).toEqual([
@@ -78,9 +78,9 @@ describe('before a further try, in case it crashes the function', () => {
   })
 
   it.each([
-    ['together', DAY - 1, 2],
-    ['one at a time, once a crash can make a dead letter of them', DAY, 1],
-  ])('the aggregates of a batch run %s', async (_, age, expected) => {
+    ['in parallel before `giveUpAfter`', DAY - 1, 2],
+    ['one at a time after `giveUpAfter`, when a crash can cause a dead letter', DAY, 1],
+  ])('runs the aggregates of a batch %s', async (_, age, expected) => {
     let [running, most] = [0, 0]
     const handle = async () => {
       most = Math.max(most, ++running)
@@ -97,17 +97,17 @@ describe('before a further try, in case it crashes the function', () => {
     expect(most).toBe(expected)
   })
 
-  it("nothing is done for another queue's message", async () => {
+  it("makes no call for another queue's message", async () => {
     expect(await callsBefore(batch([paid()], { attempt: 2, queueName: 'other' }))).toEqual([[]])
   })
 
-  it('the event still runs if SQS refuses', async () => {
+  it('still handles the event if SQS rejects the call', async () => {
     sqs.onAnyCommand().resolves({ Failed: [{ Code: 'InvalidParameterValue' }] } as object)
     expect(await consumerOf(() => undefined)(batch([paid()], { attempt: 2 }))).toEqual(failures())
     expect(output()).toContain('InvalidParameterValue')
   })
 
-  it('the event still runs if SQS does not respond', async () => {
+  it('still handles the event if SQS does not respond', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const called = new Promise((resolve) => sqs.onAnyCommand().callsFake(() => new Promise(resolve)))
     const response = consumerOf(() => undefined)(batch([paid()], { attempt: 2 }), context)
@@ -118,7 +118,7 @@ describe('before a further try, in case it crashes the function', () => {
 })
 
 describe('after `giveUpAfter`, with `hold`', () => {
-  function holding() {
+  function setUp() {
     const items = new Map<string, object>()
     const client = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
     const table = mockClient(client)
@@ -164,7 +164,7 @@ describe('after `giveUpAfter`, with `hold`', () => {
       .map(({ args }) => args[0].input.MessageAttributes?.['reason']?.StringValue)
 
   it('an event becomes a dead letter after five more crashes', async () => {
-    const { deliver, state } = holding()
+    const { deliver, state } = setUp()
     const event = paid('a', 1)
     await deliver(event, 8, DAY - 1)
     await deliver(event, 6)
@@ -172,7 +172,7 @@ describe('after `giveUpAfter`, with `hold`', () => {
   })
 
   it('an event that only waits, or is a duplicate, loses no try', async () => {
-    const { deliver, state } = holding()
+    const { deliver, state } = setUp()
     state.crashes = false
     const second = paid('a', 2)
     await deliver(second, 8)

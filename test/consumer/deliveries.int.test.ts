@@ -1,7 +1,7 @@
 import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { expect, it, onTestFinished } from 'vitest'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
-import { startConsumerCloud } from './consumer-cloud.js'
+import { setUp } from './consumer-cloud.js'
 
 const detailOf = (eventId: string, aggregateId: string, cents = 100): string =>
   `{"metadata":{"eventId":"${eventId}","aggregateType":"Order","aggregateId":"${aggregateId}"},"data":{"cents":${cents}}}`
@@ -12,8 +12,8 @@ const eventIds = (messages: readonly { readonly body: string }[]): unknown[] =>
     return (message.detail ?? message).metadata.eventId
   })
 
-it('each consumer gets what it asked for, and replays only when it asked for them', async () => {
-  const { publish, received } = await startConsumerCloud({
+it('each consumer receives only the events that match its filter, and replays only with `replays: true`', async () => {
+  const { publish, received } = await setUp({
     Named: { events: ['OrderPaid'] },
     Everything: { allEventsOf: 'Order', replays: true },
     Large: { events: ['OrderPaid'], filter: { data: { cents: [{ numeric: ['>', 100] }] } } },
@@ -31,8 +31,8 @@ it('each consumer gets what it asked for, and replays only when it asked for the
   expect(eventIds(received('Large'))).toEqual(['4'])
 })
 
-it('a FIFO queue gets the same bytes once, aggregate by aggregate', async () => {
-  const { publish, received } = await startConsumerCloud({ Ordered: { events: ['OrderPaid'], fifo: true } })
+it('a FIFO queue drops a duplicate, and groups messages by aggregate', async () => {
+  const { publish, received } = await setUp({ Ordered: { events: ['OrderPaid'], fifo: true } })
   const first = { type: 'OrderPaid', detail: detailOf('1', 'a') }
 
   await publish(first)
@@ -51,8 +51,8 @@ it('a FIFO queue gets the same bytes once, aggregate by aggregate', async () => 
   expect(messages).toHaveLength(3)
 })
 
-it('what has no aggregate, and so no place in a FIFO queue, is in the undelivered queue', async () => {
-  const { cloud, publish, received } = await startConsumerCloud({
+it('an event without an aggregate goes to the undelivered queue of a FIFO consumer', async () => {
+  const { cloud, publish, received } = await setUp({
     Ordered: { events: ['OrderPaid'], fifo: true },
   })
   const detail = '{"metadata":{"eventId":"1"},"data":{}}'

@@ -33,20 +33,20 @@ beforeEach(() => {
 const HOLD = { deadlineSeconds: 600, retrySeconds: 10, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
 const done = { batchItemFailures: [] }
 const waits = { batchItemFailures: [{ itemIdentifier: 'message-0' }] }
-const pass = (seconds: number) => vi.setSystemTime(Date.now() + seconds * 1000)
+const advanceSeconds = (seconds: number) => vi.setSystemTime(Date.now() + seconds * 1000)
 const batch = (...events: readonly OutboxEvent[]) => sqsEvent(events.map((event) => eventBridgeEvent(event)))
 const message = (version: number) => batch(payment('o', version))
 const deadLetters = () => sqs.commandCalls(SendMessageCommand).length
 
-async function holding(before?: Parameters<typeof setUpOrderConsumer>[2]) {
+async function setUp(before?: Parameters<typeof setUpOrderConsumer>[2]) {
   const table = await engine.table()
   const onError = vi.fn()
-  const desk = setUpOrderConsumer(
+  const setup = setUpOrderConsumer(
     table,
     { allEventsOf: 'Order', hold: { start: 'first', ...HOLD }, onError },
     before,
   )
-  /** Makes the table refuse requests that mention this text. */
+  /** Makes the table fail requests that contain this text. Returns a function that undoes it. */
   const refuse = (text: string) => {
     table.client.middlewareStack.add(
       (next) => (args) =>
@@ -57,22 +57,22 @@ async function holding(before?: Parameters<typeof setUpOrderConsumer>[2]) {
     onTestFinished(stop)
     return stop
   }
-  return { ...desk, onError, refuse }
+  return { ...setup, onError, refuse }
 }
 
 describe('held events', () => {
-  it('follow as soon as the missing one arrives, and their messages are then duplicates', async () => {
-    const desk = await holding()
+  it('are handled as soon as the missing event arrives, and their messages are then duplicates', async () => {
+    const setup = await setUp()
     const early = [4, 2, 3].map(message)
-    for (const one of early) expect(await desk.handler(one)).toEqual(waits)
-    expect(await desk.handler(message(1))).toEqual(done)
-    expect(desk.seenOrder).toEqual(['1 first', '2 next', '3 next', '4 next'])
-    for (const one of early) expect(await desk.handler(one)).toEqual(done)
-    expect(await desk.payments('o')).toBe(4)
+    for (const one of early) expect(await setup.handler(one)).toEqual(waits)
+    expect(await setup.handler(message(1))).toEqual(done)
+    expect(setup.seenOrder).toEqual(['1 first', '2 next', '3 next', '4 next'])
+    for (const one of early) expect(await setup.handler(one)).toEqual(done)
+    expect(await setup.payments('o')).toBe(4)
   })
 
-  it('follow within a transaction, with one version or several', async () => {
-    const desk = await holding()
+  it('are handled in order within a transaction that has one version or several', async () => {
+    const setup = await setUp()
     const places = [
       [3, 0, 1],
       [2, 2, 3],
@@ -80,155 +80,158 @@ describe('held events', () => {
       [1, 0, 3],
     ] as const
     for (const [version, eventIndex, eventCount] of places)
-      await desk.handler(sqsEvent([eventBridgeEvent(payment('o', version), { eventIndex, eventCount })]))
-    expect(desk.seenOrder).toEqual(['1.0 first', '1.1 next', '2.2 next', '3 next'])
+      await setup.handler(sqsEvent([eventBridgeEvent(payment('o', version), { eventIndex, eventCount })]))
+    expect(setup.seenOrder).toEqual(['1.0 first', '1.1 next', '2.2 next', '3 next'])
   })
 
-  it('leave the queue at once if their own batch lets them through', async () => {
-    const desk = await holding()
-    await desk.handler(message(2))
-    expect(await desk.handler(batch(payment('o', 3), payment('o', 1)))).toEqual(done)
-    expect(await desk.payments('o')).toBe(3)
+  it('leave the queue immediately if the missing event is in their batch', async () => {
+    const setup = await setUp()
+    await setup.handler(message(2))
+    expect(await setup.handler(batch(payment('o', 3), payment('o', 1)))).toEqual(done)
+    expect(await setup.payments('o')).toBe(3)
   })
 
-  it('stop when time runs short, and any held message continues them', async () => {
+  it('stop being handled when time runs short, and continue when any held message returns', async () => {
     let left = 10_000
-    const desk = await holding(() => {
+    const setup = await setUp(() => {
       left -= 4_000
     })
     const last = message(5)
-    for (const one of [last, message(2), message(3)]) await desk.handler(one)
-    expect(await desk.handler(message(1), { getRemainingTimeInMillis: () => left })).toEqual(done)
-    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
-    expect(await desk.handler(last)).toEqual(waits)
-    expect(desk.seenOrder).toEqual(['1 first', '2 next', '3 next'])
+    for (const one of [last, message(2), message(3)]) await setup.handler(one)
+    expect(await setup.handler(message(1), { getRemainingTimeInMillis: () => left })).toEqual(done)
+    expect(setup.seenOrder).toEqual(['1 first', '2 next'])
+    expect(await setup.handler(last)).toEqual(waits)
+    expect(setup.seenOrder).toEqual(['1 first', '2 next', '3 next'])
   })
 
-  it('do not write their copy again at each check', async () => {
-    const desk = await holding()
+  it('do not get a new copy at every delivery', async () => {
+    const setup = await setUp()
     const early = [eventBridgeEvent(payment('o', 2))]
-    await desk.handler(sqsEvent(early))
-    const stored = await desk.items('INBOX#')
-    pass(10)
-    await desk.handler(sqsEvent(early, { attempt: 2 }))
-    expect(await desk.items('INBOX#')).toEqual(stored)
-    pass(50)
-    await desk.handler(sqsEvent(early, { attempt: 3 }))
-    expect(await desk.items('INBOX#')).toMatchObject([{ obHeldAttempt: 3 }])
+    await setup.handler(sqsEvent(early))
+    const stored = await setup.items('INBOX#')
+    advanceSeconds(10)
+    await setup.handler(sqsEvent(early, { attempt: 2 }))
+    expect(await setup.items('INBOX#')).toEqual(stored)
+    advanceSeconds(50)
+    await setup.handler(sqsEvent(early, { attempt: 3 }))
+    expect(await setup.items('INBOX#')).toMatchObject([{ obHeldAttempt: 3 }])
   })
 })
 
-describe('a copy that fails', () => {
-  it('is left to its own message, and is not tried by the messages behind it', async () => {
-    const desk = await holding(({ aggregateVersion }) => {
+describe("a held event's copy", () => {
+  it('is not tried again after its handler fails, until its message returns', async () => {
+    const setup = await setUp(({ aggregateVersion }) => {
       if (aggregateVersion === 2) throw new Error('secret')
     })
     const [second, third] = [message(2), message(3)]
-    for (const one of [second, third]) await desk.handler(one)
-    expect(await desk.handler(message(1))).toEqual(done)
-    expect(await desk.handler(third)).toEqual(waits)
-    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
-    expect(desk.onError).not.toHaveBeenCalled()
+    for (const one of [second, third]) await setup.handler(one)
+    expect(await setup.handler(message(1))).toEqual(done)
+    expect(await setup.handler(third)).toEqual(waits)
+    expect(setup.seenOrder).toEqual(['1 first', '2 next'])
+    expect(setup.onError).not.toHaveBeenCalled()
     expect(output()).not.toContain('secret')
-    expect(await desk.handler(second)).toEqual(waits)
-    expect(desk.onError).toHaveBeenCalledOnce()
+    expect(await setup.handler(second)).toEqual(waits)
+    expect(setup.onError).toHaveBeenCalledOnce()
   })
 
-  it('to be written or read costs only the wait', async () => {
-    const desk = await holding()
-    desk.refuse('HELD#')
+  it('only delays the event if it cannot be written or read', async () => {
+    const setup = await setUp()
+    setup.refuse('HELD#')
     const second = message(2)
-    expect(await desk.handler(second)).toEqual(waits)
-    expect(await desk.handler(message(1))).toEqual(done)
-    expect(await desk.handler(second)).toEqual(done)
-    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
-    expect(desk.onError).not.toHaveBeenCalled()
+    expect(await setup.handler(second)).toEqual(waits)
+    expect(await setup.handler(message(1))).toEqual(done)
+    expect(await setup.handler(second)).toEqual(done)
+    expect(setup.seenOrder).toEqual(['1 first', '2 next'])
+    expect(setup.onError).not.toHaveBeenCalled()
     expect(output()).toContain('could not be read or written')
   })
 })
 
-describe('the copy of a dead letter never runs', () => {
-  async function overdue() {
-    const desk = await holding()
+describe('a held event that becomes a dead letter', () => {
+  async function setUpOverdue() {
+    const setup = await setUp()
     const second = message(2)
-    pass(595)
-    await desk.handler(second)
-    pass(10)
-    return { desk, second }
+    advanceSeconds(595)
+    await setup.handler(second)
+    advanceSeconds(10)
+    return { setup, second }
   }
 
-  it('if its gap was not filled in time', async () => {
-    const { desk, second } = await overdue()
-    expect(await desk.handler(second)).toEqual(done)
-    await desk.handler(message(1))
-    expect({ dead: deadLetters(), told: desk.seenOrder }).toEqual({ dead: 1, told: ['1 first'] })
+  it('is not handled from its copy after the deadline', async () => {
+    const { setup, second } = await setUpOverdue()
+    expect(await setup.handler(second)).toEqual(done)
+    await setup.handler(message(1))
+    expect({ dead: deadLetters(), handled: setup.seenOrder }).toEqual({ dead: 1, handled: ['1 first'] })
   })
 
-  it('because a message stays in the queue until its copy is withdrawn', async () => {
-    const { desk, second } = await overdue()
-    desk.refuse('TransactItems')
-    expect(await desk.handler(second)).toEqual(waits)
+  it('stays in the queue until its copy is withdrawn', async () => {
+    const { setup, second } = await setUpOverdue()
+    setup.refuse('TransactItems')
+    expect(await setup.handler(second)).toEqual(waits)
     expect(deadLetters()).toBe(0)
   })
 
-  it('if its handler rejected it', async () => {
+  it('is not handled from its copy after a PermanentError', async () => {
     stubRetryVariables()
-    const desk = await holding(({ aggregateVersion }) => {
+    const setup = await setUp(({ aggregateVersion }) => {
       if (aggregateVersion === 2) throw new PermanentError('Rejected')
     })
     const second = payment('o', 2)
-    await desk.handler(batch(second))
-    expect(await desk.handler(batch(payment('o', 1), second))).toEqual(done)
-    await desk.handler(message(3))
-    expect({ dead: deadLetters(), told: desk.seenOrder }).toEqual({ dead: 1, told: ['1 first', '2 next'] })
+    await setup.handler(batch(second))
+    expect(await setup.handler(batch(payment('o', 1), second))).toEqual(done)
+    await setup.handler(message(3))
+    expect({ dead: deadLetters(), handled: setup.seenOrder }).toEqual({
+      dead: 1,
+      handled: ['1 first', '2 next'],
+    })
   })
 
-  it('if SQS has moved it after its last receive', async () => {
-    const desk = await holding()
-    await desk.handler(sqsEvent([eventBridgeEvent(payment('o', 2))], { attempt: 65 }))
-    pass(10)
-    await desk.handler(message(1))
-    expect(desk.seenOrder).toEqual(['1 first'])
+  it('is not handled from its copy after the last receive that SQS allows', async () => {
+    const setup = await setUp()
+    await setup.handler(sqsEvent([eventBridgeEvent(payment('o', 2))], { attempt: 65 }))
+    advanceSeconds(10)
+    await setup.handler(message(1))
+    expect(setup.seenOrder).toEqual(['1 first'])
   })
 })
 
-describe('the deadline', () => {
-  it("starts again when the aggregate advances, and the waits then fit the queue's receives", async () => {
+describe('the hold deadline', () => {
+  it("restarts when the aggregate advances, with waits that fit the queue's remaining receives", async () => {
     const Attributes = { MessageRetentionPeriod: `${4 * DAY}`, RedrivePolicy: '{"maxReceiveCount":65}' }
     sqs.on(GetQueueAttributesCommand).resolves({ Attributes })
-    const desk = await holding()
+    const setup = await setUp()
     const early = sqsEvent([eventBridgeEvent(payment('o', 9))], { attempt: 55 })
-    pass(500)
-    await desk.handler(batch(payment('o', 1), payment('o', 2)))
-    pass(500)
-    expect(await desk.handler(early)).toEqual(waits)
+    advanceSeconds(500)
+    await setup.handler(batch(payment('o', 1), payment('o', 2)))
+    advanceSeconds(500)
+    expect(await setup.handler(early)).toEqual(waits)
     expect(sqs.commandCalls(ChangeMessageVisibilityCommand)[0]?.args[0].input.VisibilityTimeout).toBe(776)
-    pass(100)
-    expect(await desk.handler(early)).toEqual(done)
+    advanceSeconds(100)
+    expect(await setup.handler(early)).toEqual(done)
     expect(deadLetters()).toBe(1)
   })
 
-  it("ends although a later transaction's event has a copy at the missing event's index", async () => {
-    const desk = await holding()
+  it('expires even if an event of a later transaction has a copy at the missing index', async () => {
+    const setup = await setUp()
     const inTransaction = (version: number, eventIndex: number) =>
       sqsEvent([eventBridgeEvent(payment('o', version), { eventIndex, eventCount: 2 + version })])
     const last = message(3)
-    await desk.handler(inTransaction(1, 0))
-    pass(600)
-    await desk.handler(inTransaction(2, 1))
-    expect(await desk.handler(last)).toEqual(done)
-    expect({ dead: deadLetters(), told: desk.seenOrder }).toEqual({ dead: 1, told: ['1.0 first'] })
+    await setup.handler(inTransaction(1, 0))
+    advanceSeconds(600)
+    await setup.handler(inTransaction(2, 1))
+    expect(await setup.handler(last)).toEqual(done)
+    expect({ dead: deadLetters(), handled: setup.seenOrder }).toEqual({ dead: 1, handled: ['1.0 first'] })
   })
 
-  it('does not end while the next event has a copy', async () => {
-    const desk = await holding()
+  it('does not expire while the next event has a copy', async () => {
+    const setup = await setUp()
     const last = message(9)
-    pass(600)
-    await desk.handler(message(2))
-    const stop = desk.refuse('HELD#')
-    await desk.handler(message(1))
+    advanceSeconds(600)
+    await setup.handler(message(2))
+    const stop = setup.refuse('HELD#')
+    await setup.handler(message(1))
     stop()
-    expect(await desk.handler(last)).toEqual(waits)
-    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
+    expect(await setup.handler(last)).toEqual(waits)
+    expect(setup.seenOrder).toEqual(['1 first', '2 next'])
   })
 })

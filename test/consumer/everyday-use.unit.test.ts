@@ -28,7 +28,7 @@ describe('a consumer handles the event', () => {
 it.each([
   ['handler', () => on(orderPaid, undefined as never)],
   ['definition', () => on('OrderPaid' as never, () => undefined)],
-])('`on` names a wrong %s', (path, use) => {
+])('`on` refuses an invalid %s', (path, use) => {
   expect(thrownBy(use)).toMatchObject({ code: 'INVALID_CONFIGURATION', details: { path } })
 })
 

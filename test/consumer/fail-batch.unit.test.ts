@@ -50,7 +50,7 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
     expect(deletions()[0]?.QueueUrl).toBe('https://sqs.us-east-1.amazonaws.com/111122223333/queue')
   })
 
-  it('a batch without failures is left to Lambda', async () => {
+  it('the consumer leaves a batch without failures for Lambda to delete', async () => {
     expect(await consumer()(batchOf(['a', 'b']))).toEqual({ batchItemFailures: [] })
     expect(sqs.calls()).toEqual([])
   })
@@ -69,7 +69,7 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
     expect(deleted()).toEqual(['before', 'other'])
   })
 
-  it('an event that `hold` sends back stays in the queue', async () => {
+  it('a held event stays in the queue', async () => {
     const client = DynamoDBDocumentClient.from(rawClient())
     mockClient(client).resolves({})
     const urls = { queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
@@ -90,7 +90,7 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
     ['call', () => sqs.rejects(Object.assign(new Error('No'), { name: 'AccessDenied' }))],
     ['entry', () => sqs.resolves({ Failed: [{ Id: '0', Code: 'AccessDenied', SenderFault: true }] })],
   ])(
-    'it still throws if SQS rejects the %s, and says that handled messages will come again',
+    'the consumer still throws if SQS rejects the %s, and says that handled messages will come again',
     async (_, deny) => {
       deny()
       await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject({
@@ -105,13 +105,13 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
     expect(output()).toContain('CloudWatchMetrics')
   })
 
-  it("the consumer's name proves nothing, because you can set that variable yourself", async () => {
+  it('the consumer throws even if OUTBOX_CONSUMER_NAME is set, because you can set it yourself', async () => {
     vi.stubEnv('OUTBOX_CONSUMER_NAME', 'Shipping')
     await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
     expect(deleted()).toEqual(['a'])
   })
 
-  it("the construct's mapping proves nothing about a second queue of the function", async () => {
+  it('the consumer throws for a second queue that the construct did not map', async () => {
     vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
     const batch = batchOf(['a', 'bad'], { queueName: 'second' })
     await expect(consumer()(batch)).rejects.toMatchObject(failedInvocation)

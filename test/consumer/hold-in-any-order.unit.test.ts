@@ -3,8 +3,8 @@ import { type RecordedEvent, recordConsumer, recordOutbox } from 'serverless-out
 import { expect, it } from 'vitest'
 import { thingHappened } from '../support/events.js'
 
-/** Commits transactions with events of these versions. Each event's text is its place in the history. */
-async function history(transactions: number[][]): Promise<readonly RecordedEvent[]> {
+/** Commits transactions with events of these versions. Each event's text is its position in the history. */
+async function commitHistory(transactions: number[][]): Promise<readonly RecordedEvent[]> {
   const { outbox, events } = recordOutbox()
   let place = 0
   for (const versions of transactions)
@@ -15,7 +15,7 @@ async function history(transactions: number[][]): Promise<readonly RecordedEvent
   return events
 }
 
-function holdingConsumer() {
+function setUp() {
   const handled: number[] = []
   const { deliver } = recordConsumer({
     allEventsOf: 'Thing',
@@ -35,10 +35,10 @@ const HISTORIES = [
 ]
 
 it.each(HISTORIES.map((versions) => [versions]))(
-  'lets only the next event of %j through',
+  'handles the transactions %j in order, although they arrive reversed',
   async (versions) => {
-    const events = await history(versions)
-    const { deliver, handled } = holdingConsumer()
+    const events = await commitHistory(versions)
+    const { deliver, handled } = setUp()
 
     // At each point of the history, every later event arrives before the one that is due.
     for (const place of events.keys()) await deliver(...events.slice(place).toReversed())
@@ -48,8 +48,8 @@ it.each(HISTORIES.map((versions) => [versions]))(
 )
 
 it('handles the events of a writer that sets no versionIndex', async () => {
-  const events = await history(HISTORIES[2] ?? [])
-  const { deliver, handled } = holdingConsumer()
+  const events = await commitHistory(HISTORIES[2] ?? [])
+  const { deliver, handled } = setUp()
 
   await deliver(
     ...events.map((event) => ({ ...event, metadata: { ...event.metadata, versionIndex: undefined } })),

@@ -12,8 +12,8 @@ const receipt = (attempt: number, age: number) => ({
   secondsSinceSent: age,
 })
 
-/** Follows a message until it is given up, while its aggregate advances every second until `movesUntil`. */
-function follow(movesUntil: number, queue = limits, hasRetry = false) {
+/** Simulates a message's waits until it is given up. Its aggregate advances every second until `movesUntil`. */
+function simulateWaits(movesUntil: number, queue = limits, hasRetry = false) {
   const waits: number[] = []
   for (let age = 0; ; ) {
     const secondsSinceMove = Math.max(1, age - movesUntil)
@@ -25,14 +25,14 @@ function follow(movesUntil: number, queue = limits, hasRetry = false) {
   }
 }
 
-it('checks every `retryAfter` until the deadline if the aggregate stands still', () => {
-  const { age, waits } = follow(Number.NEGATIVE_INFINITY)
+it('a held event is checked every `retryAfter` until the deadline if its aggregate does not advance', () => {
+  const { age, waits } = simulateWaits(Number.NEGATIVE_INFINITY)
   expect(new Set(waits)).toEqual(new Set([10]))
   expect(age).toBe(SCHEDULE.deadlineSeconds)
 })
 
-it('counts the deadline from the last move', () => {
-  const { age } = follow(DAY)
+it("the deadline counts from the aggregate's last advance", () => {
+  const { age } = simulateWaits(DAY)
   expect(age).toBeGreaterThanOrEqual(DAY + SCHEDULE.deadlineSeconds)
   expect(age).toBeLessThan(1.02 * (DAY + SCHEDULE.deadlineSeconds))
 })
@@ -43,16 +43,16 @@ it.each([
   [{ maxReceiveCount: 551, retentionSeconds: DAY }, false],
   [{ maxReceiveCount: 95, retentionSeconds: 4 * DAY }, false],
 ])(
-  'outlasts an advancing aggregate for most of the retention, but gives up before SQS: %j',
+  'a held event waits for an advancing aggregate for most of the retention, but gives up before SQS does: %j, with retry: %s',
   (queue, hasRetry) => {
-    const { age, receives } = follow(Number.POSITIVE_INFINITY, queue, hasRetry)
+    const { age, receives } = simulateWaits(Number.POSITIVE_INFINITY, queue, hasRetry)
     expect(receives).toBeLessThanOrEqual(queue.maxReceiveCount)
     expect(age).toBeGreaterThanOrEqual(0.89 * queue.retentionSeconds)
     expect(age).toBeLessThan(queue.retentionSeconds)
   },
 )
 
-it('ends a copy when its message reappears, if the next receive makes it a dead letter', () => {
+it('a copy expires when its message reappears, if that receive makes it a dead letter', () => {
   const waiting = { receipt: receipt(551, 60), secondsSinceMove: 1, limits, hasRetry: false }
   expect(copyValidity(SCHEDULE, waiting, 10, 0).atMost).toBe(10_000)
 })

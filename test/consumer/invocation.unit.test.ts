@@ -30,7 +30,7 @@ function contextOf(timeout: number) {
   return { getRemainingTimeInMillis: () => end - Date.now() }
 }
 
-/** Runs one invocation, and returns how many messages it gave back and the time that was left at its response. */
+/** Runs one invocation, and returns how many messages failed and how much time was left when it responded. */
 async function invoke(
   timeout: number,
   input: unknown,
@@ -50,7 +50,7 @@ async function invoke(
 }
 
 describe('an invocation', () => {
-  it('starts no further event that cannot finish', async () => {
+  it('does not start an event that has no time to finish', async () => {
     const effect = vi.fn(() => delay(1_600))
     expect(await invoke(10_000, payments(10), effect, { inbox: { effects: 'outside' } })).toEqual({
       failed: 5,
@@ -62,7 +62,7 @@ describe('an invocation', () => {
   it.each([
     [1_000, 800],
     [3_000, 2_200],
-  ])('of %i ms finishes a first event of %i ms', async (timeout, duration) => {
+  ])('with a timeout of %i ms finishes a first event that takes %i ms', async (timeout, duration) => {
     expect(await invoke(timeout, payments(1), () => delay(duration))).toMatchObject({ failed: 0 })
   })
 
@@ -79,7 +79,7 @@ describe('an invocation', () => {
     })
   })
 
-  it('does not start a handler after its message was given back', async () => {
+  it('does not start a handler after its message was reported as failed', async () => {
     const effect = vi.fn()
     const consumer = new Consumer({
       ...consumerParts('c', { events: [on(orderPaid, effect)] }, {}),
@@ -114,7 +114,7 @@ describe('a handler', () => {
     expect(onError.mock.calls).toMatchObject([[{ name: 'OutOfTime' }, { aggregateVersion: 2 }]])
   })
 
-  it('without a queue is signalled, but may still finish', async () => {
+  it('is signalled but may still finish if there is no queue', async () => {
     let delivery: Delivery | undefined
     const handle = (event: ConsumedEvent) => {
       delivery = deliveryOf(event)
@@ -148,7 +148,7 @@ describe('`onError`', () => {
     expect(await invoke(10_000, payments(3), failing, { onError })).toEqual({ failed: 3, left: 8_000 })
   })
 
-  it('is awaited before an event without a queue is thrown', async () => {
+  it('is awaited before the consumer throws, if there is no queue', async () => {
     const single = eventBridgeEvent(payment('a'))
     expect(await invoke(10_000, single, failing, { onError: () => delay(2_000) })).toEqual({
       failed: 'thrown',
@@ -156,7 +156,7 @@ describe('`onError`', () => {
     })
   })
 
-  it('cannot prevent the response', async () => {
+  it('does not block the response if it hangs', async () => {
     expect(await invoke(10_000, payments(1), failing, { onError: never })).toEqual({ failed: 1, left: 250 })
   })
 })

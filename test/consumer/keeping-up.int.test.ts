@@ -8,7 +8,7 @@ import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { orderDeskFunction } from './order-desk-function.js'
 
-it('a reversed backlog needs no wait for each event, and an operator can skip its gap and follow a restart', async () => {
+it('a holding consumer drains a reversed backlog in one go, and `outbox skip` moves it over a gap and back', async () => {
   const {
     cloud,
     queues,
@@ -95,11 +95,11 @@ it('a reversed backlog needs no wait for each event, and an operator can skip it
   expect(await skip('--to 1 --back --yes')).toMatch(/^1 .*with --to 3/s)
   expect(await skip('--to 3 --back --yes')).toMatch(/^0 .*Moved back/s)
   await publish(4)
-  const told = await run('history Thing/a', 'Operator')
-  expect(told.match(/(?<= {2}version )\d+/g)).toEqual(['46', '1', '2', '4'])
-  expect(told).toMatch(/The versions start again here.\n.* version 1 /)
-  expect(told).toMatch(/Desk +waiting +it is held, and waits for version 3\n/)
-  expect(told).toMatch(
+  const printed = await run('history Thing/a', 'Operator')
+  expect(printed.match(/(?<= {2}version )\d+/g)).toEqual(['46', '1', '2', '4'])
+  expect(printed).toMatch(/The versions start again here.\n.* version 1 /)
+  expect(printed).toMatch(/Desk +waiting +it is held, and waits for version 3\n/)
+  expect(printed).toMatch(
     /on to version 44 at .*Skipper.*\n.*back to version 3 .*\nDesk has got as far as version 2\.\n$/,
   )
   await publish(3)

@@ -5,7 +5,7 @@ const at = (version: number, index = 0, count = 1): Position => ({ version, inde
 const here: Start = { kind: 'here' }
 const first: Start = { kind: 'first', version: 1 }
 
-describe('of an aggregate that was seen', () => {
+describe('missingBefore, for a known aggregate', () => {
   it.each<[Position, Position, string[]]>([
     [at(1), at(2), []],
     [at(1), at(3), ['version 2']],
@@ -16,14 +16,14 @@ describe('of an aggregate that was seen', () => {
     [at(2, 1, 2), at(3), []],
     [at(2, 0, 4), at(2, 3, 4), ['events 1 to 2 of version 2']],
     [at(2, 0, 3), at(5, 1, 2), ['events 1 to 2 of version 2', 'versions 3 to 4', 'event 0 of version 5']],
-  ])('%j, then %j: %j', (highest, position, missing) => {
+  ])('after %j, the event %j is missing %j', (highest, position, missing) => {
     expect(missingBefore(highest, position, here)).toEqual(missing)
     expect(missingBefore(highest, position, first)).toEqual(missing)
   })
 })
 
-describe('at the first sight of an aggregate', () => {
-  it('only earlier events of the same transaction are missing when its history begins here', () => {
+describe('missingBefore, for a new aggregate', () => {
+  it("lists only earlier events of the same transaction with `start: 'here'`", () => {
     expect(missingBefore(undefined, at(50, 0, 3), here)).toEqual([])
     expect(missingBefore(undefined, at(50, 2, 3), here)).toEqual(['events 0 to 1 of version 50'])
   })
@@ -35,7 +35,7 @@ describe('at the first sight of an aggregate', () => {
     [at(50), first, ['version 1', 'versions 2 to 49']],
     [at(0), { kind: 'first', version: 0 }, []],
     [at(1), { kind: 'first', version: 0 }, ['version 0']],
-  ])('%j, from %j: %j', (position, start, missing) => {
+  ])('the event %j with the start %j is missing %j', (position, start, missing) => {
     expect(missingBefore(undefined, position, start)).toEqual(missing)
   })
 })

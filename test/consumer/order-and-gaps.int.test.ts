@@ -11,16 +11,16 @@ const engine = useDynamoDbEngine()
 const delivery = (...events: readonly OutboxEvent[]) =>
   sqsEvent(events.map((event) => eventBridgeEvent(event)))
 
-describe('a handler is told', () => {
-  it('how each event stands to those before: each has its effect, whatever the order', async () => {
-    const desk = setUpOrderConsumer(await engine.table())
-    for (const version of [50, 51, 54, 52, 53, 55]) await desk.handler(delivery(payment('o', version)))
-    expect(desk.seenOrder).toEqual(['50 first', '51 next', '54 gap', '52 old', '53 old', '55 next'])
-    expect(await desk.payments('o')).toBe(6)
+describe('`event.order`', () => {
+  it('is first, next, gap or old, and every event has its effect', async () => {
+    const setup = setUpOrderConsumer(await engine.table())
+    for (const version of [50, 51, 54, 52, 53, 55]) await setup.handler(delivery(payment('o', version)))
+    expect(setup.seenOrder).toEqual(['50 first', '51 next', '54 gap', '52 old', '53 old', '55 next'])
+    expect(await setup.payments('o')).toBe(6)
   })
 
-  it('of several events of one version which one is missing', async () => {
-    const desk = setUpOrderConsumer(await engine.table())
+  it('is `gap` if an event of the same version is missing', async () => {
+    const setup = setUpOrderConsumer(await engine.table())
     const part = (version: number, eventIndex: number) =>
       sqsEvent([eventBridgeEvent(payment('o', version), { eventIndex, eventCount: 3 })])
     for (const [version, index] of [
@@ -28,48 +28,48 @@ describe('a handler is told', () => {
       [1, 2],
       [2, 0],
     ] as const)
-      await desk.handler(part(version, index))
-    expect(desk.seenOrder).toEqual(['1.0 first', '1.2 gap', '2.0 next'])
+      await setup.handler(part(version, index))
+    expect(setup.seenOrder).toEqual(['1.0 first', '1.2 gap', '2.0 next'])
   })
 
-  it('that nothing is missing between the versions of one transaction', async () => {
+  it('is `next` between the versions of one transaction', async () => {
     const table = await engine.table()
     const { outbox, events } = recordOutbox()
     await outbox.transact((tx) => tx.publish(payment('o', 1), payment('p'), payment('o', 2)))
     await outbox.transact((tx) => tx.publish(payment('o', 3)))
-    const desk = setUpOrderConsumer(table, {
+    const setup = setUpOrderConsumer(table, {
       allEventsOf: 'Order',
       inbox: { effects: 'transaction', tableName: table.tableName, client: table.client },
       hold: { start: 'first', deadlineSeconds: 1, retrySeconds: 1, queueUrl: 'q', deadLetterQueueUrl: 'd' },
     })
     for (const { metadata, data } of events)
-      expect(await desk.handler(sqsEvent([{ metadata, data }]))).toEqual({ batchItemFailures: [] })
-    expect(desk.seenOrder.filter((told) => !told.startsWith('undefined'))).toEqual([
+      expect(await setup.handler(sqsEvent([{ metadata, data }]))).toEqual({ batchItemFailures: [] })
+    expect(setup.seenOrder.filter((entry) => !entry.startsWith('undefined'))).toEqual([
       '1.0 first',
       '2.1 next',
       '3 next',
     ])
   })
 
-  it('nothing of an event that claims no order', async () => {
-    const desk = setUpOrderConsumer(await engine.table())
-    await desk.handler(delivery(payment('o')))
-    expect(desk.seenOrder).toEqual(['undefined undefined'])
-    expect(await desk.items('INBOX-ORDER#')).toEqual([])
+  it('is undefined for an event without a version', async () => {
+    const setup = setUpOrderConsumer(await engine.table())
+    await setup.handler(delivery(payment('o')))
+    expect(setup.seenOrder).toEqual(['undefined undefined'])
+    expect(await setup.items('INBOX-ORDER#')).toEqual([])
   })
 
-  it('a reversed pair in one batch in the right order', async () => {
-    const desk = setUpOrderConsumer(await engine.table())
-    await desk.handler(delivery(payment('o', 2), payment('o', 1)))
-    expect(desk.seenOrder).toEqual(['1 first', '2 next'])
+  it('has no gap for a reversed pair in one batch, because the batch is sorted', async () => {
+    const setup = setUpOrderConsumer(await engine.table())
+    await setup.handler(delivery(payment('o', 2), payment('o', 1)))
+    expect(setup.seenOrder).toEqual(['1 first', '2 next'])
   })
 })
 
-it('a thousand events of one aggregate, redelivered to two workers at once, have one effect each', async () => {
+it('1,000 events of one aggregate have one effect each if two workers receive all of them concurrently', async () => {
   const table = await engine.table()
   const workers = [1, 2].map(() => setUpOrderConsumer(table, { random: () => 0.5 }))
   const events = Array.from({ length: 1_000 }, (_, index) => payment('o', index + 1))
-  // Each worker gets every event, in batches that begin elsewhere: nearly all meet each other.
+  // Each worker gets every event, starting at a different batch, so that most of their commits compete.
   const batches = Array.from({ length: 100 }, (_, index) => events.slice(index * 10, index * 10 + 10))
   await Promise.all(
     workers.map(async ({ handler }, place) => {
@@ -84,8 +84,8 @@ it('a thousand events of one aggregate, redelivered to two workers at once, have
       }
     }),
   )
-  const [desk] = workers
-  expect(await desk?.payments('o')).toBe(1_000)
-  expect(await desk?.items('INBOX-ORDER#')).toMatchObject([{ obVersion: 1_000 }])
-  expect(await desk?.items('INBOX#')).toHaveLength(1_000)
+  const [setup] = workers
+  expect(await setup?.payments('o')).toBe(1_000)
+  expect(await setup?.items('INBOX-ORDER#')).toMatchObject([{ obVersion: 1_000 }])
+  expect(await setup?.items('INBOX#')).toHaveLength(1_000)
 }, 180_000)

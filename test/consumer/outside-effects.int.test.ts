@@ -21,8 +21,8 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-/** A consumer that sends mails, with a table of its own. */
-async function mailer(
+/** Creates a consumer that sends mails, with a new table for its inbox. `act` runs before each mail. */
+async function setUp(
   act: (event: ConsumedEvent) => unknown = () => undefined,
   layout: Layout = LAYOUTS['default keys'],
 ) {
@@ -45,8 +45,8 @@ async function mailer(
 }
 
 describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
-  it('an effect outside happens once, however often the event comes', async () => {
-    const { handler, sent } = await mailer(undefined, layout)
+  it('an outside effect happens once, however often the event is delivered', async () => {
+    const { handler, sent } = await setUp(undefined, layout)
     const [one, two] = [payment('a'), payment('b')]
     for (let times = 0; times < 20; times += 1)
       expect(await handler(sqsEvent([one, two].map((event) => eventBridgeEvent(event))), context)).toEqual(
@@ -58,7 +58,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
 
 it('an effect that fails is tried again at the next delivery', async () => {
   let isDown = true
-  const { handler, sent } = await mailer(() => {
+  const { handler, sent } = await setUp(() => {
     if (isDown) throw new Error('SECRET: no mail')
   })
   const batch = sqsEvent([eventBridgeEvent(payment('a'))])
@@ -69,8 +69,8 @@ it('an effect that fails is tried again at the next delivery', async () => {
   expect(output()).not.toContain('SECRET')
 })
 
-it('a thrown string reaches `onError` as it is, and has the same reason as without an inbox', async () => {
-  const { handler, onError, stored } = await mailer(() => Promise.reject('SECRET'))
+it('a thrown string reaches `onError` unchanged, and is logged as UnknownError', async () => {
+  const { handler, onError, stored } = await setUp(() => Promise.reject('SECRET'))
   expect(await handler(sqsEvent([eventBridgeEvent(payment('a'))]), context)).toEqual(failed)
   expect(onError).toHaveBeenCalledWith('SECRET', expect.anything())
   expect(output()).toContain('"errorCode":"UnknownError"')
@@ -78,9 +78,9 @@ it('a thrown string reaches `onError` as it is, and has the same reason as witho
   expect(await stored()).toEqual([])
 })
 
-it('of two workers at once one has the effect; the other’s message comes again and finds it done', async () => {
+it("if two workers get an event at the same time, one runs the effect and the other's retry skips it", async () => {
   const second: { handler?: Promise<unknown> } = {}
-  const { handler, sent } = await mailer(async () => {
+  const { handler, sent } = await setUp(async () => {
     second.handler ??= handler(batch, context)
     await second.handler
   })
@@ -91,21 +91,21 @@ it('of two workers at once one has the effect; the other’s message comes again
   expect(sent).toHaveLength(1)
 })
 
-it('after a worker that died in the effect the event waits for the end of its time, then has its effect', async () => {
+it("after a worker crashes in the effect, the event is retried only when that worker's time is up", async () => {
   let isInEffect: () => void = () => undefined
   const inEffect = new Promise<void>((resolve) => {
     isInEffect = resolve
   })
-  let dies = true
-  const { handler, sent } = await mailer(() => {
+  let crashes = true
+  const { handler, sent } = await setUp(() => {
     isInEffect()
-    return dies ? new Promise(() => undefined) : undefined
+    return crashes ? new Promise(() => undefined) : undefined
   })
   const batch = sqsEvent([eventBridgeEvent(payment('a'))])
-  // It never answers: what it noted stays.
+  // This call never returns, so its in-progress record stays.
   void handler(batch, context)
   await inEffect
-  dies = false
+  crashes = false
   expect(await handler(batch, context)).toEqual(failed)
   expect(sent).toEqual([])
   vi.setSystemTime(Date.now() + MINUTE + 1)
@@ -113,8 +113,8 @@ it('after a worker that died in the effect the event waits for the end of its ti
   expect(sent).toHaveLength(1)
 })
 
-it('an event is forgotten when the time to live is over', async () => {
-  const { handler, sent } = await mailer()
+it("the effect runs again after the record's TTL", async () => {
+  const { handler, sent } = await setUp()
   const batch = sqsEvent([eventBridgeEvent(payment('a'))])
   await handler(batch, context)
   vi.setSystemTime(Date.now() + 99_000)
@@ -125,10 +125,10 @@ it('an event is forgotten when the time to live is over', async () => {
   expect(sent).toHaveLength(2)
 })
 
-it('stores a record of format 1, with a token while the effect is in progress', async () => {
+it('the inbox stores a record of format 1, with a token while the effect is in progress', async () => {
   vi.setSystemTime(4_000_000_000_000)
   let during: unknown
-  const { handler, stored } = await mailer(async () => {
+  const { handler, stored } = await setUp(async () => {
     during = await stored()
     vi.setSystemTime(4_000_000_007_000)
   })
@@ -150,8 +150,8 @@ it('stores a record of format 1, with a token while the effect is in progress', 
   expect(await stored()).toEqual([{ ...record, obInboxStatus: 'COMPLETED', expiresAt: 4_000_000_107 }])
 })
 
-it('reads the record of a duplicate if the failed write does not return it', async () => {
-  const { handler, sent, documents } = await mailer()
+it("the inbox reads a duplicate's record if the failed write does not return it", async () => {
+  const { handler, sent, documents } = await setUp()
   documents.middlewareStack.add(
     (next) => (call) => next({ input: { ...call.input, ReturnValuesOnConditionCheckFailure: undefined } }),
     { name: 'withoutOldItem' },
@@ -183,11 +183,11 @@ function repeatFirst(documents: DynamoDBDocumentClient, commandName: string) {
   }
 }
 
-describe('a request that DynamoDB gets more than once', () => {
+describe('if DynamoDB receives a request twice', () => {
   it.each(['PutItemCommand', 'UpdateItemCommand'])(
     '%s neither blocks nor repeats the effect',
     async (name) => {
-      const { handler, sent, documents } = await mailer()
+      const { handler, sent, documents } = await setUp()
       const arriveLate = repeatFirst(documents, name)
       const batch = sqsEvent([eventBridgeEvent(payment('a'))])
       expect(await handler(batch, context)).toEqual(nothingFailed)
@@ -199,7 +199,7 @@ describe('a request that DynamoDB gets more than once', () => {
 
   it('DeleteItemCommand does not delete the record of a later delivery', async () => {
     let isDown = true
-    const { handler, sent, documents } = await mailer(() => {
+    const { handler, sent, documents } = await setUp(() => {
       if (isDown) throw new RangeError('no mail')
     })
     const arriveLate = repeatFirst(documents, 'DeleteItemCommand')

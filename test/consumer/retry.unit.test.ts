@@ -37,8 +37,8 @@ const paid = (aggregateId = 'a', version?: number) => eventBridgeEvent(payment(a
 
 const postponed = () => sqs.commandCalls(ChangeMessageVisibilityCommand).map(({ args }) => args[0].input)
 const waits = () => postponed().map(({ VisibilityTimeout }) => VisibilityTimeout)
-const letters = () => sqs.commandCalls(SendMessageCommand).map(({ args }) => args[0].input)
-const reasons = () => letters().map(({ MessageAttributes }) => MessageAttributes?.['reason']?.StringValue)
+const deadLetters = () => sqs.commandCalls(SendMessageCommand).map(({ args }) => args[0].input)
+const reasons = () => deadLetters().map(({ MessageAttributes }) => MessageAttributes?.['reason']?.StringValue)
 const logLines = () =>
   output()
     .trim()
@@ -55,21 +55,23 @@ describe('a message that fails', () => {
     ['full', () => 0.999_999, [10, 20, 40, 80, 160, 320, 640, 900, 900], 103],
     ['halved', () => 0, [5, 10, 20, 40, 80, 160, 320, 450, 450], 199],
   ])(
-    'gets %s waits that double up to the cap, and its last try after exactly a day',
+    'waits with a %s backoff that doubles up to the cap, and gets its last try after exactly a day',
     async (_, random, first, tries) => {
       const handler = throwing(new RangeError('down'), random)
       let age = 0
-      for (let attempt = 1; letters().length === 0; attempt += 1) {
+      for (let attempt = 1; deadLetters().length === 0; attempt += 1) {
         await handler(batch([paid()], { attempt, age }))
         age = waits().reduce((sum: number, wait) => sum + Number(wait), 0)
       }
       expect(waits().slice(0, first.length)).toEqual(first)
       expect(age).toBe(DAY)
-      expect(letters()).toMatchObject([{ MessageAttributes: { attempts: { StringValue: String(tries) } } }])
+      expect(deadLetters()).toMatchObject([
+        { MessageAttributes: { attempts: { StringValue: String(tries) } } },
+      ])
     },
   )
 
-  it('waits only briefly if it is young, although its count has risen while it waited', async () => {
+  it('gets a short wait if it is young, even with a high receive count', async () => {
     await throwing(new Error())(batch([paid()], { attempt: 9, age: 20 }))
     expect(waits()).toEqual([25])
   })
@@ -95,7 +97,7 @@ describe('a message that fails', () => {
     expect(waits()).toEqual([])
   })
 
-  it('is retried if its type or version is unknown, and dies at once if it is invalid', async () => {
+  it('is retried if its type or version is unknown, and becomes a dead letter immediately if it is invalid', async () => {
     const unknown = eventBridgeEvent(orderCancelled.create({ aggregateId: 'a', data: { reason: 'x' } }))
     const { metadata, data } = paid('b').detail
     const newer = { metadata: { ...(metadata as object), schemaVersion: 9 }, data }
@@ -104,7 +106,7 @@ describe('a message that fails', () => {
     expect(reasons()).toEqual(['INVALID_EVENT', 'INVALID_EVENT'])
   })
 
-  it("is retried if the handler's own new event is invalid", async () => {
+  it('is retried if the handler creates an invalid event', async () => {
     expect(await throwing(new OutboxError('INVALID_EVENT', 'x'))(batch([paid()]))).toEqual(failures(0))
   })
 
@@ -132,13 +134,13 @@ describe('a message that fails', () => {
 })
 
 describe('a PermanentError', () => {
-  it('makes a dead letter at once, with the unchanged body and the reason', async () => {
+  it('makes a dead letter immediately, with the unchanged body and the reason', async () => {
     const event = payment('o-1')
     const body = JSON.stringify(eventBridgeEvent(event), null, 3)
     const error = new PermanentError('AddressRejected', { cause: new Error('SECRET') })
     expect(await throwing(error)(batch([body], { attempt: 2, age: 60 }))).toEqual(failures())
     const text = (StringValue: string) => ({ DataType: 'String', StringValue })
-    expect(letters()).toStrictEqual([
+    expect(deadLetters()).toStrictEqual([
       {
         QueueUrl: 'http://127.0.0.1:9/111122223333/dead',
         MessageBody: body,
@@ -169,13 +171,13 @@ describe('a PermanentError', () => {
       'PermanentError',
     ],
     ['a sentence as its name', Object.assign(new PermanentError(''), { name: 'SECRET x' }), 'UnknownError'],
-  ])('with %s shows none of it', async (_, error, reason) => {
+  ])('with %s gets a generic reason, and its text is not logged', async (_, error, reason) => {
     await throwing(error)(batch([paid()]))
     expect(reasons()).toEqual([reason])
     expect(output()).not.toContain('SECRET')
   })
 
-  it("is not another library's error of that name", async () => {
+  it("is not confused with another library's error of that name", async () => {
     const foreign = Object.assign(new Error(), { name: 'PermanentError', code: 'Rejected' })
     expect(await throwing(foreign)(batch([paid()]))).toEqual(failures(0))
   })
@@ -199,8 +201,8 @@ describe('a RetryLaterError', () => {
   })
 })
 
-describe('both errors', () => {
-  const asking = [new PermanentError('Rejected'), new RetryLaterError('RateLimited', { seconds: 60 })]
+describe('PermanentError and RetryLaterError', () => {
+  const errors = [new PermanentError('Rejected'), new RetryLaterError('RateLimited', { seconds: 60 })]
 
   it('work if they come from another copy of the package', async () => {
     vi.resetModules()
@@ -212,10 +214,10 @@ describe('both errors', () => {
   })
 
   it("are ordinary failures without `retry`, and for another queue's messages", async () => {
-    for (const error of asking)
+    for (const error of errors)
       expect(await throwing(error)(batch([paid()], { queueName: 'other' }))).toEqual(failures(0))
     vi.unstubAllEnvs()
-    for (const error of asking) expect(await throwing(error)(batch([paid()]))).toEqual(failures(0))
+    for (const error of errors) expect(await throwing(error)(batch([paid()]))).toEqual(failures(0))
     expect(sqs.calls()).toEqual([])
   })
 })
@@ -234,7 +236,7 @@ describe('in a FIFO queue', () => {
     return { ran, handler }
   }
 
-  it('the followers of a failed message are not run, and wait as long as it does', async () => {
+  it('the messages behind a failed one are not handled, and wait as long as it does', async () => {
     const { ran, handler } = failingAt(2, new Error())
     expect(await handler(batch(three(), { queueName }))).toEqual(failures(1, 2))
     expect(ran).toEqual([1, 2])
@@ -244,14 +246,14 @@ describe('in a FIFO queue', () => {
     ])
   })
 
-  it('the followers of a dead letter get their try, however long they have waited', async () => {
+  it('the messages behind a dead letter are handled, however long they have waited', async () => {
     const { ran, handler } = failingAt(1, new Error())
     expect(await handler(batch(three(), { queueName, attempt: 200, age: DAY }))).toEqual(failures())
     expect(ran).toEqual([1, 2, 3])
-    expect(letters()).toMatchObject([{ MessageGroupId: 'group', MessageDeduplicationId: 'message-0' }])
+    expect(deadLetters()).toMatchObject([{ MessageGroupId: 'group', MessageDeduplicationId: 'message-0' }])
   })
 
-  it('the followers wait if the dead letter could not be sent', async () => {
+  it('the messages behind it wait if a dead letter could not be sent', async () => {
     sqs.on(SendMessageCommand).rejects(new Error())
     const { ran, handler } = failingAt(1, new PermanentError('Rejected'))
     expect(await handler(batch(three(), { queueName }))).toEqual(failures(0, 1, 2))
@@ -260,13 +262,23 @@ describe('in a FIFO queue', () => {
 
   it.each([
     [
-      'makes way when only its followers have receives left',
+      'becomes a dead letter when the remaining receives are reserved for the messages behind it',
       { attempt: 201, age: DAY },
       [2, 3],
       ['NoTriesLeft'],
     ],
-    ['runs after that, because it may have been a follower', { attempt: 202, age: DAY }, [1, 2, 3], []],
-    ['runs until giveUpAfter, whatever its count', { attempt: 201, age: DAY - 1 }, [1, 2, 3], []],
+    [
+      'is handled at a later receive, because it may have waited behind another',
+      { attempt: 202, age: DAY },
+      [1, 2, 3],
+      [],
+    ],
+    [
+      'is handled until giveUpAfter, whatever its receive count',
+      { attempt: 201, age: DAY - 1 },
+      [1, 2, 3],
+      [],
+    ],
   ])('the first message of a group %s', async (_, receipt, versions, expected) => {
     const { ran, handler } = failingAt(0, new Error())
     expect(await handler(batch(three(), { queueName, ...receipt }))).toEqual(failures())
@@ -274,7 +286,7 @@ describe('in a FIFO queue', () => {
   })
 
   describe('messages for which no time is left', () => {
-    function slow(receipt: object) {
+    function runOutOfTime(receipt: object) {
       let left = 10_000
       const handler = consumerOf(() => {
         left -= 6_000
@@ -282,33 +294,33 @@ describe('in a FIFO queue', () => {
       return handler(batch(three(), { queueName, ...receipt }), { getRemainingTimeInMillis: () => left })
     }
 
-    it('come again at once, and are not given up because of their age', async () => {
-      expect(await slow({ attempt: 150, age: 2 * DAY })).toEqual(failures(1, 2))
+    it('return to the queue immediately, and are not given up because of their age', async () => {
+      expect(await runOutOfTime({ attempt: 150, age: 2 * DAY })).toEqual(failures(1, 2))
       expect(waits()).toEqual([0, 0])
       expect(output()).not.toContain('ConsumerRetryAge')
     })
 
     it('cause one warning that names the fix, on a late delivery without `retry`', async () => {
-      await slow({ attempt: 3 })
+      await runOutOfTime({ attempt: 3 })
       vi.unstubAllEnvs()
-      await slow({ attempt: 2 })
-      expect(await slow({ attempt: 3 })).toEqual(failures(1, 2))
+      await runOutOfTime({ attempt: 2 })
+      expect(await runOutOfTime({ attempt: 3 })).toEqual(failures(1, 2))
       expect(logLines().filter(({ level }) => level === 'WARN')).toMatchObject([
         { messageId: 'message-1', attempt: 3, message: expect.stringMatching(/`retry: true`.*`batchSize`/) },
       ])
     })
 
     it.each([{ attempt: 210 }, { sent: 13 * DAY }])(
-      'get a reason before SQS moves or deletes them: %o',
+      'become dead letters with a reason before SQS moves or deletes them: %o',
       async (receipt) => {
-        expect(await slow(receipt)).toEqual(failures())
+        expect(await runOutOfTime(receipt)).toEqual(failures())
         expect(reasons()).toEqual(['OutOfTime', 'OutOfTime'])
       },
     )
   })
 })
 
-it('a malformed variable stops the function at its start', () => {
+it('a malformed retry variable makes `createConsumer` throw', () => {
   vi.stubEnv('OUTBOX_RETRY_CAP_SECONDS', '15m')
   expect(() => consumerOf(() => undefined)).toThrow('`OUTBOX_RETRY_CAP_SECONDS` to be a positive integer')
 })

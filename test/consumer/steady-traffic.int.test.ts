@@ -14,7 +14,7 @@ const engine = useDynamoDbEngine()
 const EVENTS = 80
 const HOLD = { deadlineSeconds: 600, retrySeconds: 10, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
 
-it('with `hold`, two events a second on one aggregate never wait longer than their shuffle', async () => {
+it('two shuffled events per second on one aggregate are delayed no longer than the shuffle itself', async () => {
   const sqs = mockClient(SQSClient)
   sqs.onAnyCommand().resolves({})
   vi.stubEnv('AWS_REGION', 'us-east-1')
@@ -26,7 +26,7 @@ it('with `hold`, two events a second on one aggregate never wait longer than the
   })
   const start = Date.now()
   const delays: number[] = []
-  const desk = setUpOrderConsumer(
+  const setup = setUpOrderConsumer(
     await engine.table(),
     { allEventsOf: 'Order', hold: { start: 'first', ...HOLD } },
     ({ aggregateVersion = 0 }) => delays.push(Date.now() - start - aggregateVersion * 500),
@@ -44,7 +44,7 @@ it('with `hold`, two events a second on one aggregate never wait longer than the
   for (let message = take(); message !== undefined; message = take()) {
     const { body, visibleAt, attempt } = message
     vi.setSystemTime(visibleAt)
-    const { batchItemFailures } = await desk.handler(sqsEvent([body], { attempt }))
+    const { batchItemFailures } = await setup.handler(sqsEvent([body], { attempt }))
     if (batchItemFailures.length === 0) continue
     held += 1
     expect(attempt, 'a message is a duplicate at its first check').toBe(1)
@@ -52,7 +52,7 @@ it('with `hold`, two events a second on one aggregate never wait longer than the
   }
 
   expect(held).toBeGreaterThan(EVENTS / 4)
-  expect(desk.seenOrder).toEqual([
+  expect(setup.seenOrder).toEqual([
     '1 first',
     ...Array.from({ length: EVENTS - 1 }, (_, at) => `${at + 2} next`),
   ])

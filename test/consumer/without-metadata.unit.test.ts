@@ -8,8 +8,8 @@ const data = { metadata: { eventId: 'theirs', eventType: 'Placed' }, data: { id:
 const placed = (options: object = { shape: 'flat', aggregateIdPath: 'data.id' }, type = 'Placed') =>
   defineEvent(type, { version: 1, aggregateType: 'Order', schema, ...options })
 
-/** What PutEvents and a rule make of a dual write. */
-const sent = (detail: object, envelope: object = {}) => ({
+/** Creates an event as a rule delivers it after a service has called PutEvents directly. */
+const directEvent = (detail: object, envelope: object = {}) => ({
   ...eventBridgeEvent(placed().create({ aggregateId: 'unused', data })),
   id: 'from-eventbridge',
   time: '2026-11-30T09:15:00Z',
@@ -17,69 +17,69 @@ const sent = (detail: object, envelope: object = {}) => ({
   ...envelope,
 })
 
-function consumerOf(definition = placed()) {
-  const seen: ConsumedEvent[] = []
+function setUp(definition = placed()) {
+  const handled: ConsumedEvent[] = []
   const { deliver } = recordConsumer({
     inbox: { effects: 'transaction' },
-    events: [on(definition, (event) => seen.push(event))],
+    events: [on(definition, (event) => handled.push(event))],
   })
-  return { deliver, seen }
+  return { deliver, handled }
 }
 
 describe('an event without metadata', () => {
   it("is handled once, under EventBridge's ID", async () => {
-    const { deliver, seen } = consumerOf()
-    await deliver(sent(data), sent(data))
-    expect(seen).toMatchObject([
+    const { deliver, handled } = setUp()
+    await deliver(directEvent(data), directEvent(data))
+    expect(handled).toMatchObject([
       { eventId: 'from-eventbridge', aggregateId: 'o-1', occurredAt: '2026-11-30T09:15:00.000Z', data },
     ])
   })
 
   it('may have a number as its aggregate ID', async () => {
-    const { deliver, seen } = consumerOf()
-    await deliver(sent({ data: { id: 7 } }))
-    expect(seen).toMatchObject([{ aggregateId: '7' }])
+    const { deliver, handled } = setUp()
+    await deliver(directEvent({ data: { id: 7 } }))
+    expect(handled).toMatchObject([{ aggregateId: '7' }])
   })
 
   it('is upgraded from version 1', async () => {
     const upcast = (old: object) => ({ ...old, upgraded: true })
-    const { deliver, seen } = consumerOf(placed({ version: 2, upcast, aggregateIdPath: 'data.id' }))
-    await deliver(sent(data))
-    expect(seen).toMatchObject([{ schemaVersion: 1, data: { upgraded: true } }])
+    const { deliver, handled } = setUp(placed({ version: 2, upcast, aggregateIdPath: 'data.id' }))
+    await deliver(directEvent(data))
+    expect(handled).toMatchObject([{ schemaVersion: 1, data: { upgraded: true } }])
   })
 
   it('is not mistaken for the flat event whose detail an older service has copied', async () => {
     const { detail } = eventBridgeEvent(placed({ shape: 'flat' }, 'Cause').create({ aggregateId: 'x', data }))
-    const { deliver, seen } = consumerOf()
-    await deliver(sent(detail))
-    expect(seen.map(({ eventId, data }) => [eventId, data])).toEqual([['from-eventbridge', data]])
+    const { deliver, handled } = setUp()
+    await deliver(directEvent(detail))
+    expect(handled.map(({ eventId, data }) => [eventId, data])).toEqual([['from-eventbridge', data]])
   })
 
   it.each([
-    ['detail.data.id', sent({ data: {} })],
-    ['id', sent(data, { id: undefined })],
-    ['time', sent(data, { time: 'soon' })],
-    ['detail', sent(data, { detail: 'text' })],
+    ['detail.data.id', directEvent({ data: {} })],
+    ['id', directEvent(data, { id: undefined })],
+    ['time', directEvent(data, { time: 'soon' })],
+    ['detail', directEvent(data, { detail: 'text' })],
   ])('is refused if its `%s` is wrong', async (path, event) => {
-    await expect(consumerOf().deliver(event)).rejects.toMatchObject({
+    await expect(setUp().deliver(event)).rejects.toMatchObject({
       code: 'INVALID_EVENT',
       details: { path },
     })
   })
 
   it('is refused without `aggregateIdPath`, and the error says so', async () => {
-    await expect(consumerOf(placed({ shape: 'flat' })).deliver(sent(data))).rejects.toThrow(
+    await expect(setUp(placed({ shape: 'flat' })).deliver(directEvent(data))).rejects.toThrow(
       'set `aggregateIdPath`',
     )
   })
 })
 
 it.each([{ shape: 'flat' }, {}])(
-  'an event with metadata keeps its own ID, written with %o',
+  'an event with metadata keeps the ID from its metadata, if it is written with %o',
   async (options) => {
     const event = placed(options).create({ aggregateId: 'from-metadata', data })
-    const { deliver, seen } = consumerOf()
+    const { deliver, handled } = setUp()
     await deliver(event, event)
-    expect(seen).toMatchObject([{ eventId: event.eventId, aggregateId: 'from-metadata', data }])
+    expect(handled).toMatchObject([{ eventId: event.eventId, aggregateId: 'from-metadata', data }])
   },
 )

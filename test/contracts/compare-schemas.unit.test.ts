@@ -15,14 +15,14 @@ const cash = object({ kind: { const: 'cash' } })
 const node = (label: JsonSchema): JsonSchema =>
   object({ label, children: { type: 'array', items: { $ref: '#/$defs/Node' } } })
 
-/** As lines, with a + for what is compatible and a - for what is not. */
+/** Returns one line per change, with + if it is compatible and - if it is not. */
 function compare(published: JsonSchema, current: JsonSchema): readonly string[] {
   return compareSchemas(published, current).map(
     ({ path, what, compatible }) => `${compatible ? '+' : '-'} ${path}: ${what}`,
   )
 }
 
-/** What is said of the property `a`, and of the same change the other way round. */
+/** Changes the property `a` from one schema to the other and back, and returns both results. */
 function bothWays(one: JsonSchema, other: JsonSchema): readonly (readonly string[])[] {
   return [
     compare(object({ a: one }), object({ a: other })),
@@ -33,150 +33,162 @@ function bothWays(one: JsonSchema, other: JsonSchema): readonly (readonly string
 describe('compareSchemas', () => {
   it.each<[string, JsonSchema, JsonSchema, string[], string[]]>([
     [
-      'type',
+      'a changed type',
       STRING,
       INTEGER,
       ['- a: type changed from string to integer'],
       ['- a: type changed from integer to string'],
     ],
     [
-      'numbers become whole',
+      'a number that becomes an integer',
       { type: 'number' },
       INTEGER,
       ['+ a: type narrowed from number to integer'],
       ['- a: type widened from integer to number'],
     ],
     [
-      'anything',
+      'a schema that allows any value',
       {},
       STRING,
       ['+ a: restricted: any value was allowed before'],
       ['- a: type widened from string to any'],
     ],
-    ['null', STRING, { type: ['string', 'null'] }, ['- a: may be null now'], ['+ a: is never null now']],
     [
-      'null by anyOf',
+      'a type that becomes nullable',
+      STRING,
+      { type: ['string', 'null'] },
+      ['- a: may be null now'],
+      ['+ a: is never null now'],
+    ],
+    [
+      'a type that becomes nullable through anyOf',
       STRING,
       { anyOf: [STRING, NULL] },
       ['- a: may be null now'],
       ['+ a: is never null now'],
     ],
     [
-      'enum values',
+      'changed enum values',
       { type: 'string', enum: ['x', 'y'] },
       { type: 'string', enum: ['y', 'z'] },
       ['- a: enum value added: "z"', '+ a: enum value removed: "x"'],
       ['- a: enum value added: "x"', '+ a: enum value removed: "z"'],
     ],
-    ['const', { const: 1 }, { enum: [1, 2] }, ['- a: enum value added: 2'], ['+ a: enum value removed: 2']],
-    ['enum', STRING, { enum: ['x'] }, ['+ a: limited to "x"'], ['- a: enum removed: "x"']],
     [
-      'a bound appears',
+      'a constant that becomes an enum',
+      { const: 1 },
+      { enum: [1, 2] },
+      ['- a: enum value added: 2'],
+      ['+ a: enum value removed: 2'],
+    ],
+    ['a new enum', STRING, { enum: ['x'] }, ['+ a: limited to "x"'], ['- a: enum removed: "x"']],
+    [
+      'a new bound',
       STRING,
       { type: 'string', maxLength: 3 },
       ['+ a: `maxLength` added: 3'],
       ['- a: `maxLength` removed: was 3'],
     ],
     [
-      'a lower bound moves',
+      'a changed lower bound',
       { type: 'number', minimum: 1 },
       { type: 'number', minimum: 2 },
       ['+ a: narrowed: changed from `minimum` 1 to `minimum` 2'],
       ['- a: widened: changed from `minimum` 2 to `minimum` 1'],
     ],
     [
-      'a bound excludes its value',
+      'a bound that becomes exclusive',
       { type: 'number', maximum: 1 },
       { type: 'number', exclusiveMaximum: 1 },
       ['+ a: narrowed: changed from `maximum` 1 to `exclusiveMaximum` 1'],
       ['- a: widened: changed from `exclusiveMaximum` 1 to `maximum` 1'],
     ],
     [
-      'multiples',
+      'a changed `multipleOf`',
       { type: 'number', multipleOf: 5 },
       { type: 'number', multipleOf: 10 },
       ['+ a: `multipleOf` changed from 5 to 10'],
       ['- a: `multipleOf` changed from 10 to 5'],
     ],
     [
-      'uniqueness',
+      'a new `uniqueItems`',
       { type: 'array' },
       { type: 'array', uniqueItems: true },
       ['+ a: `uniqueItems` added'],
       ['- a: `uniqueItems` removed'],
     ],
     [
-      'format appears',
+      'a new format',
       STRING,
       { type: 'string', format: 'uuid' },
       ['+ a: `format` added: uuid'],
       ['- a: `format` removed: was uuid'],
     ],
     [
-      'another pattern',
+      'a changed pattern',
       { type: 'string', pattern: '^a' },
       { type: 'string', pattern: '^b' },
       ['- a: `pattern` changed, cannot be judged: treat as incompatible'],
       ['- a: `pattern` changed, cannot be judged: treat as incompatible'],
     ],
     [
-      'items',
+      'changed array items',
       { type: 'array', items: object({ sku: STRING }) },
       { type: 'array', items: object({}) },
       ['- a[].sku: required property removed'],
       ['+ a[].sku: required property added'],
     ],
     [
-      'fixed items',
+      'changed tuple items',
       { type: 'array', prefixItems: [STRING, INTEGER], items: false },
       { type: 'array', prefixItems: [STRING, STRING] },
       ['- a[1]: type changed from integer to string', '- a: more items are allowed now'],
       ['- a[1]: type changed from string to integer', '+ a: no more items are allowed'],
     ],
     [
-      'records',
+      'changed values of a record',
       object({}, { additionalProperties: INTEGER }),
       object({}, { additionalProperties: STRING }),
       ['- a.*: type changed from integer to string'],
       ['- a.*: type changed from string to integer'],
     ],
     [
-      'names of records',
+      'changed keys of a record',
       { type: 'object', propertyNames: { enum: ['x'] } },
       { type: 'object', propertyNames: STRING },
       ['- a: property names: enum removed: "x"'],
       ['+ a: property names: limited to "x"'],
     ],
     [
-      'alternatives',
+      'changed alternatives',
       { anyOf: [STRING, INTEGER] },
       { anyOf: [STRING, { type: 'boolean' }] },
       ['- a: alternative added: boolean', '+ a: alternative removed: integer'],
       ['- a: alternative added: integer', '+ a: alternative removed: boolean'],
     ],
     [
-      'objects that a property tells apart',
+      'a changed member of a discriminated union',
       { oneOf: [card, cash] },
       { oneOf: [object({ kind: { const: 'card' } }), cash] },
       ['- a[kind="card"].digits: required property removed'],
       ['+ a[kind="card"].digits: required property added'],
     ],
     [
-      'one of such objects',
+      'a new member of a discriminated union',
       { oneOf: [card] },
       { oneOf: [card, cash] },
       ['- a: alternative added: object with kind "cash"'],
       ['+ a: alternative removed: object with kind "cash"'],
     ],
     [
-      'parts of a oneOf that nothing tells apart',
+      'overlapping members of a oneOf',
       { oneOf: [STRING, { type: 'string', maxLength: 3 }] },
       { oneOf: [STRING] },
       ['- a: `oneOf` changed, cannot be judged: treat as incompatible'],
       ['+ a: alternative narrowed: string'],
     ],
     [
-      'allOf, part by part',
+      'each part of an allOf',
       { allOf: [object({ x: STRING }), object({ y: STRING })] },
       { allOf: [object({ x: STRING }), object({ y: INTEGER })] },
       ['- a.y: type changed from string to integer'],
@@ -190,17 +202,17 @@ describe('compareSchemas', () => {
       ['- a: `not` changed, cannot be judged: treat as incompatible'],
     ],
     [
-      'what never is',
+      'a forbidden property that becomes allowed',
       object({ x: false }),
       object({ x: STRING }),
       ['- a.x: is now allowed'],
       ['+ a.x: is no longer allowed'],
     ],
-  ])('judges %s', (_, one, other, there, back) => {
+  ])('classifies %s, in both directions', (_, one, other, there, back) => {
     expect(bothWays(one, other)).toEqual([there, back])
   })
 
-  it('judges the presence of properties', () => {
+  it('classifies added, removed, required and optional properties', () => {
     const optional = object({ a: STRING }, { required: [] })
     expect(compare(object({}), optional)).toEqual(['+ a: optional property added'])
     expect(compare(object({}), object({ a: STRING }))).toEqual(['+ a: required property added'])
@@ -210,7 +222,7 @@ describe('compareSchemas', () => {
     expect(compare(object({ a: STRING }), optional)).toEqual(['- a: required property became optional'])
   })
 
-  it('knows that a closed object was promised to stay as it is', () => {
+  it('treats a new property of a closed object as incompatible', () => {
     const closed = { additionalProperties: false }
     expect(compare(object({}, closed), object({ a: STRING }, closed))).toEqual([
       '- a: required property added, but the published schema allows no unknown properties',
@@ -224,7 +236,7 @@ describe('compareSchemas', () => {
     ])
   })
 
-  it('follows references, which may be replaced by what they mean', () => {
+  it('follows references, and finds no change if one is inlined', () => {
     const shared = {
       ...object({ a: { $ref: '#/$defs/Money' } }),
       $defs: { Money: object({ cents: INTEGER }) },
@@ -235,7 +247,7 @@ describe('compareSchemas', () => {
     ])
   })
 
-  it('sees a changed definition behind words that are the same', () => {
+  it('finds a changed definition behind an unchanged reference', () => {
     const not = (money: JsonSchema): JsonSchema => ({
       not: { $ref: '#/$defs/Money' },
       $defs: { Money: money },
@@ -258,13 +270,13 @@ describe('compareSchemas', () => {
     ])
   })
 
-  it('comes to an end with recursive types', () => {
+  it('terminates on recursive types', () => {
     const tree = (label: JsonSchema): JsonSchema => ({ $ref: '#/$defs/Node', $defs: { Node: node(label) } })
     expect(compare(tree(STRING), tree(STRING))).toEqual([])
     expect(compare(tree(STRING), tree(INTEGER))).toEqual(['- label: type changed from string to integer'])
   })
 
-  it('ignores words, the order of members, alternatives and required properties', () => {
+  it('ignores annotations, and the order of members, alternatives and required properties', () => {
     const one = object({ a: STRING, b: { anyOf: [INTEGER, NULL] } }, { title: 'One', description: 'x' })
     const other = {
       required: ['b', 'a'],
@@ -274,7 +286,7 @@ describe('compareSchemas', () => {
     expect(compare(one, other)).toEqual([])
   })
 
-  it('names properties that are no identifiers', () => {
+  it('quotes property names that are not identifiers', () => {
     expect(
       compare(object({ 'unit price': object({ x: STRING }) }), object({ 'unit price': object({}) })),
     ).toEqual(['- ["unit price"].x: required property removed'])

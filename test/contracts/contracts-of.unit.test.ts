@@ -7,7 +7,7 @@ const text = z.object({ a: z.string() })
 const number = z.object({ a: z.number() })
 
 describe('contractsOf', () => {
-  it('takes a definition once, and each version of its type', () => {
+  it('returns one contract per type and version, sorted', () => {
     const contracts = contractsOf([
       definition('B', text),
       definition('A', text, 2),

@@ -13,7 +13,7 @@ function foreign(jsonSchema?: () => Record<string, unknown>): StandardSchemaV1 {
 }
 
 describe('dataSchema', () => {
-  it('takes any schema that describes itself, by its output', () => {
+  it('uses the output JSON Schema of any library that provides one', () => {
     expect(
       dataSchema(
         definition(
@@ -24,7 +24,7 @@ describe('dataSchema', () => {
     ).toEqual({ type: 'string' })
   })
 
-  it('names the event and the ways out when a schema does not', () => {
+  it('names the event and the fixes if a schema provides no JSON Schema', () => {
     expect(() => dataSchema(definition('OrderPaid', foreign(), 2))).toThrow(
       'Expected the schema of event `OrderPaid` v2 to support JSON Schema, but this valibot schema does not: use zod 4.2 or later, arktype 2.1.28 or later, or wrap a valibot schema in `toStandardJsonSchema` of @valibot/to-json-schema',
     )
@@ -46,7 +46,7 @@ describe('dataSchema', () => {
     )
   })
 
-  it('passes on what another library says of it', () => {
+  it("includes the first line of another library's error", () => {
     const refuses = foreign(() => {
       throw new Error('no date at `when`\nand more')
     })
@@ -55,7 +55,7 @@ describe('dataSchema', () => {
     )
   })
 
-  it('makes arktype, which would call it anything, mark what JSON Schema cannot express', () => {
+  it('reports a type that JSON Schema cannot express, which arktype would describe as any value', () => {
     type Fallback = Readonly<Record<string, () => Record<string, unknown>>>
     const output = ({ libraryOptions }: { readonly libraryOptions: { readonly fallback: Fallback } }) => ({
       properties: { order: { properties: { sent: libraryOptions.fallback['date']?.() } } },

@@ -18,7 +18,7 @@ function dataOf(schema: z.ZodType): unknown {
 }
 
 describe('detailSchema', () => {
-  it('fits what the outbox writes, with all that is optional and without', () => {
+  it('accepts what the outbox writes, with and without the optional metadata', () => {
     const paid = defineEvent('OrderPaid', { ...OPTIONS, schema: z.object({ total: z.int() }) })
     const schema = z.fromJSONSchema({ ...detailSchema(paid, 'x') })
     const position = { eventIndex: 0, eventCount: 1 }
@@ -60,7 +60,7 @@ describe('detailSchema', () => {
     )
   })
 
-  it('describes the data as it is published: defaults are there, transformed types are the result', () => {
+  it('describes the published data, with defaults required and transforms applied', () => {
     const schema = z.object({
       note: z.string().default(''),
       cents: z.string().transform(Number).pipe(z.number()),
@@ -72,7 +72,7 @@ describe('detailSchema', () => {
     })
   })
 
-  it('leaves a plain z.object open, also within others, and keeps what was said to be strict', () => {
+  it('leaves a plain z.object open, even if it is nested, and keeps a strict one closed', () => {
     const inner = z.object({ a: z.string() }).describe('inner')
     const schema = z.object({
       plain: z.array(inner),
@@ -86,7 +86,7 @@ describe('detailSchema', () => {
     expect(data).toHaveProperty('properties.typed.additionalProperties.type', 'integer')
   })
 
-  it('keeps references true after the move', () => {
+  it("keeps references valid when it nests the data's schema", () => {
     const money = z.object({ cents: z.int() }).meta({ id: 'Money' })
     interface Node {
       readonly children: readonly Node[]
@@ -103,11 +103,11 @@ describe('detailSchema', () => {
     })
     expect(dataOf(self)).toHaveProperty('properties.parts.items.$ref', '#/properties/data')
     expect(() => schemaOf(root)).not.toThrow()
-    // A member of that name is no reference.
+    // A property named `$ref` is not a reference.
     expect(dataOf(z.object({ $ref: z.literal('#/x') }))).toHaveProperty('properties.$ref.const', '#/x')
   })
 
-  it('has one text, however its members are ordered', () => {
+  it('gives the same text whatever the order of the members', () => {
     const one = schemaOf(z.object({ b: z.string(), a: z.object({ items: z.int(), default: z.int() }) }))
     const other = schemaOf(z.object({ a: z.object({ default: z.int(), items: z.int() }), b: z.string() }))
     expect(JSON.stringify(one)).toBe(JSON.stringify(other))

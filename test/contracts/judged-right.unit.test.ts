@@ -16,8 +16,8 @@ const cases = schemaPairs.chain(({ published, current }) =>
 const fits = (schema: Readonly<Record<string, unknown>>, value: unknown): boolean =>
   z.fromJSONSchema({ ...schema }).safeParse(value).success
 
-describe('compareSchemas, on drawn schemas', () => {
-  it('calls nothing compatible that gives consumers a value that they were not told of', () => {
+describe('compareSchemas, with random schemas', () => {
+  it('calls a change compatible only if the new values still fit the published schema', () => {
     let changed = 0
     fc.assert(
       fc.property(cases, ({ published, current, value }) => {
@@ -32,7 +32,7 @@ describe('compareSchemas, on drawn schemas', () => {
     expect(changed).toBeGreaterThan(50)
   })
 
-  it('finds no change in a schema that is the same', () => {
+  it('finds no change between equal schemas', () => {
     fc.assert(
       fc.property(schemaPairs, ({ current }) => {
         expect(compareSchemas(current, structuredClone(current))).toEqual([])

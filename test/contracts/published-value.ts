@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import type { JsonSchema } from '../../lib/contracts/schema.js'
 import { isPlainObject } from '../../lib/util/json.js'
 
-/** Values that fit a schema and hold nothing that it does not name, as definitions publish them. */
+/** Generates values that fit a schema and have no extra properties, like published data. */
 export function publishedValue(schema: JsonSchema): fc.Arbitrary<unknown> {
   const { type, items } = schema
   const choice = schema['anyOf'] ?? schema['oneOf']

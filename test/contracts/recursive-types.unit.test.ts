@@ -6,7 +6,7 @@ const TYPES = 30
 const ref = (index: number) => ({ $ref: `#/$defs/T${index % TYPES}` })
 const object = (properties: object) => ({ type: 'object', properties })
 
-/** A document whose types fail the test if a comparison comes back to them for every path. */
+/** Creates a schema that throws if a comparison reads its types again for every path. */
 function document(typeAt: (index: number) => JsonSchema): JsonSchema {
   let reads = 0
   const $defs = {}
@@ -34,18 +34,21 @@ const model = (note?: JsonSchema) =>
     }),
   )
 
-it('types that refer to each other are the same as themselves', () => {
+it('types that refer to each other have no changes when compared with themselves', () => {
   expect(compareSchemas(model(), model())).toEqual([])
 })
 
 it.each([
   [undefined, { type: 'string' }, 'optional property added', true],
   [{ type: 'string' }, { type: 'number' }, 'type changed from string to number', false],
-])('a change to one of them is reported once: %#', (before, now, what, compatible) => {
-  expect(compareSchemas(model(before), model(now))).toEqual([
-    { path: expect.stringMatching(/^root\..*\.note$/), what, compatible },
-  ])
-})
+])(
+  'a change to one of many types that refer to each other is reported once: %#',
+  (before, now, what, compatible) => {
+    expect(compareSchemas(model(before), model(now))).toEqual([
+      { path: expect.stringMatching(/^root\..*\.note$/), what, compatible },
+    ])
+  },
+)
 
 it('a change is reported once if each type uses the next one twice', () => {
   const chain = (type: string) =>
@@ -64,7 +67,7 @@ it('unions that contain each other are flattened', () => {
   )
 })
 
-it('a type is not taken as unchanged because it was first seen inside the type that changed', () => {
+it('a change is reported for a type that was first visited inside the changed type', () => {
   const schema = (type: string): JsonSchema => ({
     // The first comparison of T0 is only a trial, and it is not finished when it reaches T1.
     ...object({

@@ -6,10 +6,10 @@ import { z } from 'zod'
 import { defineEvent } from '../../lib/event/define-event.js'
 import { thrownBy } from '../support/thrown-by.js'
 
-// Long enough that no message holds one by chance.
+// It is long enough that no message contains it by chance.
 const secret = fc.stringMatching(/^[A-Za-z0-9äß ]{12,40}$/)
 
-/** Everything that a logger could print of an error. */
+/** Returns everything that a logger could print of an error. */
 function printed(error: Error): string {
   return `${inspect(error, { depth: 10 })}${JSON.stringify({ ...error })}`
 }
@@ -43,7 +43,7 @@ const definitions = {
   'denied fields': defineEvent('E', { ...options, schema: z.any(), denyFields: ['kind'] }),
 }
 
-it.each(Object.entries(definitions))('no error of %s shows a value of the data', (_, definition) => {
+it.each(Object.entries(definitions))('an error from %s contains no value of the data', (_, definition) => {
   const wrong = fc.constantFrom<(text: string) => unknown>(
     () => undefined,
     () => Number.NaN,

@@ -13,20 +13,25 @@ it.each<[string, unknown, string]>([
   ],
   ['an empty name', '', 'be a string of 1 to 128 characters, got `` (string)'],
   ['no name', undefined, 'be a string of 1 to 128 characters, got `undefined`'],
-])('EventBridge would drop an event with %s without an error, so it is refused', (_, type, rule) => {
+])('refuses %s, because EventBridge would silently drop the event', (_, type, rule) => {
   const error = thrownBy(() => defineEvent(type as string, valid))
   expect(error.code).toBe('INVALID_EVENT')
   expect(error.details.path).toBe('type')
   expect(error.message).toBe(`Expected \`type\` to ${rule}`)
 })
 
-it('a name of 128 characters is accepted', () => {
+it('accepts a name of 128 characters', () => {
   expect(defineEvent('x'.repeat(128), valid).type).toHaveLength(128)
 })
 
 it.each<[string, unknown, string, string]>([
   ['a version of 0', { ...valid, version: 0 }, 'version', 'be a whole number from 1, got `0` (number)'],
-  ['a fraction', { ...valid, version: 1.5 }, 'version', 'be a whole number from 1, got `1.5` (number)'],
+  [
+    'a fraction as the version',
+    { ...valid, version: 1.5 },
+    'version',
+    'be a whole number from 1, got `1.5` (number)',
+  ],
   ['a version as text', { ...valid, version: '1' }, 'version', 'be a whole number from 1, got `1` (string)'],
   [
     'an aggregate type with #',
@@ -64,7 +69,12 @@ it.each<[string, unknown, string, string]>([
     'denyFields',
     'be a list of property names, got a value of type array',
   ],
-  ['an upcast that is none', { ...valid, upcast: {} }, 'upcast', 'be a function, got a value of type object'],
+  [
+    'an `upcast` that is not a function',
+    { ...valid, upcast: {} },
+    'upcast',
+    'be a function, got a value of type object',
+  ],
   [
     'an unknown option',
     { ...valid, denyField: ['password'] },
@@ -77,7 +87,7 @@ it.each<[string, unknown, string, string]>([
     'options',
     'be an object with `version`, `aggregateType` and `schema`, got `undefined`',
   ],
-])('%s is refused', (_, options, path, rule) => {
+])('refuses %s', (_, options, path, rule) => {
   const error = thrownBy(() => defineEvent('OrderPlaced', options as typeof valid))
   expect(error.code).toBe('INVALID_EVENT')
   expect(error.details).toEqual({ path, eventType: 'OrderPlaced' })

@@ -16,21 +16,21 @@ it.each([
   [{ iban: 'hunter2' }, 'data.iban'],
   [{ a: [{ b: {} }, { b: { IBAN: ['hunter2'] } }] }, 'data.a[1].b.IBAN'],
   [{ password: undefined, a: 1 }, 'data.password'],
-])('a denied name is refused at any depth and in any case: %j', (data, path) => {
+])('refuses a denied name at any depth and in any case: %j', (data, path) => {
   const error = thrownBy(() => userSignedUp.create({ aggregateId: '1', data }))
   expect(error.code).toBe('INVALID_EVENT')
   expect(error.details).toEqual({ path, eventType: 'UserSignedUp' })
   expect(error.message).not.toContain('hunter2')
 })
 
-it('the message says which name and what to do', () => {
+it('names the field and the fix in the error', () => {
   const error = thrownBy(() => userSignedUp.create({ aggregateId: '1', data: { card: { IBAN: 'x' } } }))
   expect(error.message).toBe(
     'The event `UserSignedUp` must not contain `data.card.IBAN`: the name is in its `denyFields`. Leave the field out of the event',
   )
 })
 
-it('a name that only contains a denied one, and a value that equals it, pass', () => {
+it('accepts a name that only contains a denied one, and a value that equals one', () => {
   const data = { passwordChangedAt: 'today', kind: 'password' }
   expect(userSignedUp.create({ aggregateId: '1', data }).data).toEqual(data)
 })

@@ -48,7 +48,7 @@ it.each<[string, Record<string, unknown>, string, string]>([
     'availableAt',
     'be a valid Date of the years 0 to 9999, got a value of type Date',
   ],
-  // Its text begins with a sign, so that the index would hold it for the earliest of all.
+  // Its ISO text starts with a sign, so the index would sort it before all other dates.
   [
     'a date after the year 9999',
     { availableAt: new Date(Date.UTC(10_000, 0, 1)) },
@@ -76,27 +76,27 @@ it.each<[string, Record<string, unknown>, string, string]>([
     'be an object whose values are strings, got a value of type object',
   ],
   [
-    'a context value that is no text',
+    'a context value that is not a string',
     { context: { tenant: 'a', depth: 1 } },
     'context.depth',
     'be a string, got a value of type number',
   ],
-])('%s is refused', (_, input, path, rule) => {
+])('refuses %s', (_, input, path, rule) => {
   const error = thrownBy(() => create(input))
   expect(error.code).toBe('INVALID_EVENT')
   expect(error.details).toEqual({ path, eventType: 'AnythingGoes' })
   expect(error.message).toBe(`Expected \`${path}\` of event \`AnythingGoes\` to ${rule}`)
 })
 
-it('an input that is no object is refused, and not shown', () => {
+it('refuses an input that is not an object, without showing it', () => {
   const error = thrownBy(() => anythingGoes.create('4111' as never))
   expect(error.message).toBe(
     'Expected `input` of event `AnythingGoes` to be an object with `aggregateId` and `data`, got a string',
   )
 })
 
-describe('an event', () => {
-  it('carries what was said of it, an id that sorts by time, and the time', () => {
+describe('`create`', () => {
+  it("returns the input's values, the current time, and an ID that sorts by time", () => {
     const before = new Date().toISOString()
     const event = create({
       aggregateId: 'order#1',
@@ -133,7 +133,7 @@ describe('an event', () => {
     '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7',
     'trace',
     7,
-  ])('loses a malformed traceparent, never its life: %j', (traceparent) => {
+  ])('drops the malformed traceparent %j, and still creates the event', (traceparent) => {
     expect(create({ traceparent }).traceparent).toBeUndefined()
   })
 })

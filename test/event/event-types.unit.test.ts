@@ -8,8 +8,8 @@ const orderPlaced = defineEvent('OrderPlaced', { version: 1, aggregateType: 'Ord
 type Input = Parameters<typeof orderPlaced.create>[0]
 type Event = ReturnType<typeof orderPlaced.create>
 
-// The compiler checks these; they have no run time.
-describe('the types', () => {
+// Only the compiler checks these. They do nothing at run time.
+describe('the types of `create`', () => {
   it('take the data from the input side of the schema', () => {
     expectTypeOf<Input['data']>().toEqualTypeOf<{ orderId: string; note?: string | undefined }>()
     expectTypeOf<{ aggregateId: string; data: { orderId: number } }>().not.toExtend<Input>()
@@ -21,7 +21,7 @@ describe('the types', () => {
     expectTypeOf<Event['eventType']>().toEqualTypeOf<'OrderPlaced'>()
   })
 
-  it('let a delay and a version exclude each other', () => {
+  it('do not allow both `availableAt` and `aggregateVersion`', () => {
     type Common = { aggregateId: string; data: unknown }
     expectTypeOf<Common & { availableAt: Date }>().toExtend<EventInput<unknown>>()
     expectTypeOf<Common & { aggregateVersion: number }>().toExtend<EventInput<unknown>>()
@@ -30,7 +30,7 @@ describe('the types', () => {
     >()
   })
 
-  it('demand the aggregate', () => {
+  it('require `aggregateId`', () => {
     expectTypeOf<{ data: { orderId: string } }>().not.toExtend<Input>()
   })
 })

@@ -4,7 +4,7 @@ import { anythingGoes } from '../support/events.js'
 
 const only = { eventIndex: 0, eventCount: 1 }
 
-it('what is changed in the data after `create` does not count', () => {
+it('changing the data after `create` does not change the detail', () => {
   const data = { lines: [{ sku: 'a' }], total: 1 }
   const event = anythingGoes.create({ aggregateId: '1', data })
   const before = detailText(event, only, 'c')
@@ -15,7 +15,7 @@ it('what is changed in the data after `create` does not count', () => {
   expect(JSON.parse(before).data).toEqual({ lines: [{ sku: 'a' }], total: 1 })
 })
 
-it('what is changed in the context or the delay after `create` does not count', () => {
+it('changing the context or the delay after `create` does not change the event', () => {
   const context = { tenant: 'a' }
   const availableAt = new Date(0)
   const event = anythingGoes.create({ aggregateId: '1', data: {}, context, availableAt })
@@ -32,12 +32,12 @@ it('an event cannot be changed', () => {
   }).toThrow(TypeError)
 })
 
-it('the order of the keys is kept', () => {
+it("the detail keeps the order of the data's keys", () => {
   const event = anythingGoes.create({ aggregateId: '1', data: { z: 1, a: { y: 2, b: 3 } } })
   expect(detailText(event, only, 'c')).toContain('"data":{"z":1,"a":{"y":2,"b":3}}}')
 })
 
-it('the detail holds the metadata with these members, in this order, and the data', () => {
+it("the detail has the metadata's members in a fixed order, and then the data", () => {
   const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
   const event = anythingGoes.create({
     aggregateId: '1',
@@ -53,7 +53,7 @@ it('the detail holds the metadata with these members, in this order, and the dat
   )
 })
 
-it('the members that were not given are absent', () => {
+it('the detail leaves out metadata that was not given', () => {
   const event = anythingGoes.create({ aggregateId: '1', data: 1 })
   expect(Object.keys(JSON.parse(detailText(event, only, 'chain')).metadata)).toEqual([
     'eventId',

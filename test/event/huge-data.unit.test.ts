@@ -45,12 +45,12 @@ it.each([
   expect(events).toEqual([])
 })
 
-it('a program can still create such an event, and store its text elsewhere', () => {
+it('`create` still accepts huge data, so that a program can store its text elsewhere', () => {
   const data = { text: 'x'.repeat(5_000_000) }
   expect(create(data).dataText === JSON.stringify(data)).toBe(true)
 })
 
-it('its text is checked like any other before a program gets it', () => {
+it('the text of huge data is checked for denied fields when a program reads it', () => {
   const event = create({ text: 'x'.repeat(5_000_000), iban: 'DE02' })
   expect(thrownBy(() => event.dataText)).toMatchObject({
     code: 'INVALID_EVENT',
@@ -58,7 +58,7 @@ it('its text is checked like any other before a program gets it', () => {
   })
 })
 
-it('only the result of the schema counts', () => {
+it('huge data is fine if the schema removes it', () => {
   const data = { id: 1, attachment: 'x'.repeat(5_000_000) }
   expect(create(data, z.object({ id: z.int() })).dataText).toBe('{"id":1}')
 })

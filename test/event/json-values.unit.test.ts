@@ -37,7 +37,7 @@ delete sparse[1]
 
 const withOwnProperty = Object.assign([1], { toJSON: () => 'changed' })
 
-describe('a value that JSON would drop, change or choke on', () => {
+describe('a value that JSON cannot represent', () => {
   it.each<[string, unknown, string, string]>([
     ['undefined', undefined, 'data', '`undefined`; JSON has no such value'],
     ['undefined in an object', { a: { b: undefined } }, 'data.a.b', '`undefined`; JSON has no such value'],
@@ -74,13 +74,13 @@ describe('a value that JSON would drop, change or choke on', () => {
       'an instance of a class; turn it into a plain value',
     ],
     [
-      'an object that inherits what it holds',
+      'an object with inherited properties',
       { m: Object.create({ a: 1 }) },
       'data.m',
       'an instance of Object; turn it into a plain value',
     ],
     [
-      'an array with a property of its own',
+      'an array with an extra property',
       { a: withOwnProperty },
       'data.a',
       'an array with properties of its own; copy its elements to a new one',
@@ -114,8 +114,8 @@ describe('a value that JSON would drop, change or choke on', () => {
     )
   })
 
-  it('deeper than EventBridge reads is refused, one level less is not', () => {
-    // 1,000 levels, of which the detail itself is one.
+  it('data is refused at 1,000 levels of nesting, and accepted at 999', () => {
+    // EventBridge allows 1,000 levels, and the detail itself is one of them.
     expect(() => create(nested(999))).not.toThrow()
     const error = thrownBy(() => create(nested(1000)))
     expect(error.code).toBe('INVALID_EVENT')
@@ -123,7 +123,7 @@ describe('a value that JSON would drop, change or choke on', () => {
   })
 })
 
-describe('a value that JSON carries', () => {
+describe('a value that JSON can represent', () => {
   it.each<[string, unknown]>([
     ['an empty string', { text: '' }],
     ['null', null],
@@ -132,19 +132,19 @@ describe('a value that JSON carries', () => {
     ['an integer below 64 bits', [2 ** 63 - 1024]],
     ['fractions', [0.1, -1.5e-300]],
     ['text beyond ASCII', { text: 'Grüße 👋 \u0000 "quoted" \\ \u2028' }],
-    ['the same object twice, which is no cycle', Array(2).fill({ a: 1 })],
+    ['the same object twice, which is not a cycle', Array(2).fill({ a: 1 })],
     ['an object without a prototype', Object.assign(Object.create(null), { a: 1 })],
     ['a key named __proto__', JSON.parse('{"__proto__":{"a":1}}')],
-  ])('%s survives', (_, data) => {
+  ])('%s is published unchanged', (_, data) => {
     expect(JSON.parse(create(data).dataText)).toEqual(data)
   })
 
-  it('made in another realm survives (test runners and workers bring such)', () => {
+  it('an object from another realm, such as a worker, is published unchanged', () => {
     expect(create(runInNewContext('({ a: [{ b: 1 }] })')).dataText).toBe('{"a":[{"b":1}]}')
     expect(create(structuredClone({ a: 1 })).dataText).toBe('{"a":1}')
   })
 
-  it('comes back as it was', () => {
+  it('random JSON data is published unchanged', () => {
     fc.assert(
       fc.property(jsonData, (data) => {
         expect(JSON.parse(create(data).dataText)).toEqual(JSON.parse(JSON.stringify(data)))

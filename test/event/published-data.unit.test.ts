@@ -16,8 +16,8 @@ const output = capturedOutput()
 const define = (schema: StandardSchemaV1, upcast?: Upcast) =>
   defineEvent('Paid', { version: upcast === undefined ? 1 : 2, aggregateType: 'Order', schema, upcast })
 const create = (schema: StandardSchemaV1, data: unknown) => define(schema).create({ aggregateId: '1', data })
-/** An event that says nothing about its writer's schema, like those from before format 3. */
-const onTheBus = (data: unknown) => ({ ...create(z.any(), data), eventId: uuidv7() })
+/** Creates an event without information about its writer's schema, like those from before format 3. */
+const unmarkedEvent = (data: unknown) => ({ ...create(z.any(), data), eventId: uuidv7() })
 
 async function handlerGets(definition: ReturnType<typeof define>, event: OutboxEvent, isReplay = false) {
   const got: unknown[] = []
@@ -106,7 +106,7 @@ describe('data whose writer is unknown', () => {
   const schema = z.object({ x: z.number().transform(cents), currency: z.string().default('EUR') })
 
   it('gets new defaults, loses unknown properties, and is not transformed again', async () => {
-    expect(await handlerGets(define(schema), onTheBus({ x: 500, note: 'a' }))).toEqual({
+    expect(await handlerGets(define(schema), unmarkedEvent({ x: 500, note: 'a' }))).toEqual({
       x: 500,
       currency: 'EUR',
     })
@@ -114,12 +114,12 @@ describe('data whose writer is unknown', () => {
 
   it('is not transformed again if the result would cross a bound', async () => {
     const bounded = define(schema.extend({ x: z.number().max(1000).transform(cents) }))
-    expect(await handlerGets(bounded, onTheBus({ x: 500 }))).toEqual({ x: 500, currency: 'EUR' })
+    expect(await handlerGets(bounded, unmarkedEvent({ x: 500 }))).toEqual({ x: 500, currency: 'EUR' })
   })
 
   it('is not transformed after `upcast` either', async () => {
     const definition = define(schema, (data) => ({ x: (data as { old: number }).old }))
-    expect(await handlerGets(definition, onTheBus({ old: 500 }))).toEqual({ x: 500, currency: 'EUR' })
+    expect(await handlerGets(definition, unmarkedEvent({ old: 500 }))).toEqual({ x: 500, currency: 'EUR' })
   })
 
   it.each<[string, z.ZodType, unknown, unknown]>([
@@ -128,7 +128,7 @@ describe('data whose writer is unknown', () => {
     ['replaced by a fallback', z.enum(['a', 'other']).catch('other'), 'new', 'other'],
     ['read as a date', z.string().transform((text) => new Date(text)), NOON, new Date(NOON)],
   ])('is %s, as the type of the handler promises', async (_, field, published, x) => {
-    expect(await handlerGets(define(zod(field)), onTheBus({ x: published }))).toEqual({ x })
+    expect(await handlerGets(define(zod(field)), unmarkedEvent({ x: published }))).toEqual({ x })
   })
 })
 
@@ -138,11 +138,11 @@ describe('a schema that only the consumer has, for data whose writer is unknown'
   const byName = (list: { name: string }[]) => list.toSorted((a, b) => a.name.localeCompare(b.name))
 
   it.each<[string, z.ZodType, unknown, unknown]>([
-    ['trimming beside a date', z.tuple([z.string().trim(), date]), [' a ', NOON], ['a', new Date(NOON)]],
-    ['arithmetic beside a date', z.tuple([euros, z.coerce.date()]), [500, NOON], [5, new Date(NOON)]],
+    ['trimming next to a date', z.tuple([z.string().trim(), date]), [' a ', NOON], ['a', new Date(NOON)]],
+    ['arithmetic next to a date', z.tuple([euros, z.coerce.date()]), [500, NOON], [5, new Date(NOON)]],
     ['codes to words', z.enum(['P']).transform(() => 'paid'), 'P', 'paid'],
   ])('is applied as a whole if no writer could have used it: %s', async (_, schema, published, data) => {
-    expect(await handlerGets(define(schema), onTheBus(published))).toEqual(data)
+    expect(await handlerGets(define(schema), unmarkedEvent(published))).toEqual(data)
   })
 
   it.each<[string, z.ZodType, unknown]>([
@@ -156,7 +156,7 @@ describe('a schema that only the consumer has, for data whose writer is unknown'
     ],
     ['data.tax', z.object({ net: euros }).transform(({ net }) => ({ net, tax: net / 5 })), { net: 500 }],
   ])('never mixes transformed and published values: %s', async (path, schema, published) => {
-    await expect(handlerGets(define(schema), onTheBus(published))).rejects.toMatchObject({
+    await expect(handlerGets(define(schema), unmarkedEvent(published))).rejects.toMatchObject({
       cause: { code: 'INVALID_EVENT', details: { path } },
     })
   })
@@ -164,7 +164,7 @@ describe('a schema that only the consumer has, for data whose writer is unknown'
   it('warns once if its transform is not applied', async () => {
     const got: unknown[] = []
     const handler = createConsumer({ events: [on(define(euros), ({ data }) => got.push(data))] })
-    for (const published of [500, 550]) await handler(eventBridgeEvent(onTheBus(published)))
+    for (const published of [500, 550]) await handler(eventBridgeEvent(unmarkedEvent(published)))
     expect(got).toEqual([500, 550])
     expect(output().match(/"WARN".*the handler gets the published values/g)).toHaveLength(1)
   })
@@ -185,7 +185,7 @@ it.each([
   expect(dataSchema(define(schema))['required']).toContain('currency')
 })
 
-it("a contract describes the input of a consumer's own transforms, because that is what is published", () => {
+it("a contract describes the input of a consumer's transforms, because that is what is published", () => {
   for (const schema of [zod(z.int().transform(String)), type({ x: type('number.integer').pipe(String) })]) {
     const contract = z.fromJSONSchema(dataSchema({ ...define(schema), transforms: 'consumer' }))
     expect([500, '500'].map((x) => contract.safeParse({ x }).success)).toEqual([true, false])
@@ -195,7 +195,7 @@ it("a contract describes the input of a consumer's own transforms, because that 
 it.each([
   zod(z.date().transform(iso).pipe(z.iso.datetime())),
   type({ x: type('Date').pipe(iso).to('string') }),
-])('a contract describes the result of a schema that cannot read it: %#', (schema) => {
+])('a contract describes the result of a schema that rejects its own output: %#', (schema) => {
   const contract = z.fromJSONSchema(dataSchema(define(schema)))
   expect(contract.parse(create(schema, { x: new Date(NOON) }).data)).toEqual({ x: NOON })
   expect(contract.safeParse({ x: 1 }).success).toBe(false)

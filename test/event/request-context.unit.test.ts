@@ -17,7 +17,7 @@ function gate() {
   return { open, opened }
 }
 
-it('reaches the events of `tx.publish`, `enqueue` and `batch`, with one call for each transaction', async () => {
+it('is added to the events of `tx.publish`, `enqueue` and `batch`, and is read once per transaction', async () => {
   const requestContext = vi.fn(() => acme)
   const { outbox, events } = recordOutbox({ requestContext })
   await outbox.transact((tx) => {
@@ -38,7 +38,7 @@ it.each([undefined, {}, { context: {} }])('adds nothing if the function returns 
   expect(events[0]?.metadata['correlationId']).toBe(event.eventId)
 })
 
-it('`create` wins over the consumed event, which wins over the request, key by key', async () => {
+it('has lower priority than the consumed event and `create`, key by key', async () => {
   const { deliver, events } = recordConsumer(
     (outbox) => ({
       inbox: { effects: 'transaction', outbox },
@@ -67,10 +67,10 @@ it('is signed, so a consumer accepts it and refuses a changed one', async () => 
   const contextSigner = hmacContextSigner('k'.repeat(32))
   const { outbox, events } = recordOutbox({ contextSigner, requestContext: () => acme })
   await outbox.transact((tx) => tx.publish(note()))
-  const seen: unknown[] = []
+  const contexts: unknown[] = []
   const { deliver } = recordConsumer({
     contextSigner,
-    events: [on(noted, ({ context }) => seen.push(context))],
+    events: [on(noted, ({ context }) => contexts.push(context))],
   })
   await deliver(...events)
   await expect(deliver(JSON.parse(JSON.stringify(events[0]).replace('acme', 'other')))).rejects.toMatchObject(
@@ -78,7 +78,7 @@ it('is signed, so a consumer accepts it and refuses a changed one', async () => 
       details: { path: 'metadata.contextSignature' },
     },
   )
-  expect(seen).toEqual([acme.context])
+  expect(contexts).toEqual([acme.context])
 })
 
 it.each([
@@ -91,7 +91,7 @@ it.each([
   [{ tenant: 'acme' }, 'INVALID_CONFIGURATION', 'the member `tenant`: put it inside `context`'],
   [Promise.resolve(acme), 'INVALID_CONFIGURATION', 'must not be `async`'],
   [null, 'INVALID_CONFIGURATION', '`{ context, correlationId }` or `undefined`'],
-])('refuses wrong result %#, and writes nothing', async (request, code, message) => {
+])('throws and writes nothing if the function returns %j', async (request, code, message) => {
   const { outbox, events } = recordOutbox({
     contextKeys: ['tenant', 'token'],
     requestContext: () => request as never,
@@ -114,7 +114,7 @@ it('must be a function, and if that throws, the work does not run', async () => 
   expect(work).not.toHaveBeenCalled()
 })
 
-it("overlapping requests keep their tenants, even if one publishes from another's context", async () => {
+it("keeps the tenants of overlapping requests apart, even if one publishes from another's context", async () => {
   const tenants = new AsyncLocalStorage<string>()
   const { outbox, events } = recordOutbox({
     requestContext: () => ({ context: { tenant: tenants.getStore() ?? 'none' } }),

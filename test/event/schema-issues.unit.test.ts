@@ -24,17 +24,17 @@ function create(data: unknown): unknown {
   return orderPlaced.create({ aggregateId: '1', data: data as never })
 }
 
-/** A Standard Schema that answers what it is told to. */
+/** Creates a Standard Schema from a `validate` function. */
 function schemaThat(
   validate: StandardSchemaV1.Props<unknown, unknown>['validate'],
 ): StandardSchemaV1<unknown, unknown> {
   return { '~standard': { version: 1, vendor: 'test', validate } }
 }
 
-const saying = (message: string) => schemaThat(() => ({ issues: [{ message, path: ['x'] }] }))
+const failingWith = (message: string) => schemaThat(() => ({ issues: [{ message, path: ['x'] }] }))
 
 describe('data that does not fit its schema', () => {
-  it('names the path of the fault', () => {
+  it('gets an error with the path of the invalid value', () => {
     const error = thrownBy(() => create({ orderId: '1', lines: [{ sku: 'a', price: 'free' }] }))
     expect(error.code).toBe('INVALID_EVENT')
     expect(error.message).toBe(
@@ -43,7 +43,7 @@ describe('data that does not fit its schema', () => {
     expect(error.details).toEqual({ path: 'data.lines[0].price', eventType: 'OrderPlaced' })
   })
 
-  it('names the paths of all faults, each once', () => {
+  it('gets an error with the paths of all invalid values', () => {
     const error = thrownBy(() => create({ orderId: '', lines: [{ sku: 1, price: -1 }] }))
     expect(error.details.path).toBe('data.orderId')
     expect(error.message).toMatch(
@@ -56,10 +56,10 @@ describe('data that does not fit its schema', () => {
     [v.object({ x: v.pipe(v.string(), v.toLowerCase(), v.email()) }), 'Ann', 'Invalid email'],
     [type({ x: 'number > 50' }), 42, 'must be more than 50'],
     [z.object({ x: z.enum(['paid', 'open']) }), 'PAID', 'Invalid option: expected one of "paid"|"open"'],
-    // As arktype 2 words it.
-    [saying('x must be more than 50 (was 42)'), 42, 'x must be more than 50'],
-    [saying('x must be a number (was a string)'), 'a', 'x must be a number (was a string)'],
-    [saying('x (1) must be...\n  ◦ even\n  ◦ more than 5'), 1, 'x (…) must be... ◦ even ◦ more than 5'],
+    // These are messages in the style of arktype 2.
+    [failingWith('x must be more than 50 (was 42)'), 42, 'x must be more than 50'],
+    [failingWith('x must be a number (was a string)'), 'a', 'x must be a number (was a string)'],
+    [failingWith('x (1) must be...\n  ◦ even\n  ◦ more than 5'), 1, 'x (…) must be... ◦ even ◦ more than 5'],
     [
       z.object({
         x: z
@@ -71,22 +71,22 @@ describe('data that does not fit its schema', () => {
       ' de02 ',
       'no …',
     ],
-  ])('has the words of the schema without the value: %#', (schema, x, words) => {
+  ])("gets the schema's message without the value: %#", (schema, x, expected) => {
     const definition = defineEvent('A', { version: 1, aggregateType: 'Thing', schema })
     const { message } = thrownBy(() => definition.create({ aggregateId: '1', data: { x } }))
-    expect(message).toBe(`Expected \`data.x\` of event \`A\` to fit its schema: ${words}`)
+    expect(message).toBe(`Expected \`data.x\` of event \`A\` to fit its schema: ${expected}`)
   })
 
-  it('stays short when thousands of values are wrong', () => {
+  it('gets a short error even if thousands of values are invalid', () => {
     const { message } = thrownBy(() => create({ orderId: '1', lines: Array(5000).fill(1) }))
     expect(message).toMatch(/^.{0,1000}; and 4990 more in `details.issues`$/)
   })
 
-  it('says `data` where the schema names no path', () => {
+  it('gets the path `data` if the schema gives no path', () => {
     expect(thrownBy(() => create('text')).details.path).toBe('data')
   })
 
-  it('keeps what the schema quotes of the data out of what loggers print', () => {
+  it('is not printed with the error, even if the schema quotes it', () => {
     const quoting = defineEvent('Quoting', {
       version: 1,
       aggregateType: 'Thing',
@@ -110,7 +110,7 @@ describe('data that fits its schema', () => {
     expect(JSON.parse(event.dataText)).toEqual(event.data)
   })
 
-  it('drops what the schema does not know, as the schema says', () => {
+  it('loses the properties that the schema strips', () => {
     const event = orderPlaced.create({
       aggregateId: '1',
       data: { orderId: '1', lines: [], card: '4111' } as never,
@@ -122,8 +122,8 @@ describe('data that fits its schema', () => {
 describe('a schema that validates asynchronously', () => {
   it.each([
     ['resolves', async () => ({ value: {} })],
-    ['rejects', async () => Promise.reject(new Error('nobody may have to handle this'))],
-  ])('is refused, whether it %s or not', (_, validate) => {
+    ['rejects', async () => Promise.reject(new Error('must not become an unhandled rejection'))],
+  ])('is refused if it %s', (_, validate) => {
     const asynchronous = defineEvent('Slow', {
       version: 1,
       aggregateType: 'Thing',

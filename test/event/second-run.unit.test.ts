@@ -15,11 +15,14 @@ const hashesOf = (schema: StandardSchemaV1, data: unknown) =>
 it.each<[string, StandardSchemaV1, unknown]>([
   ['unchanged', z.string().trim(), ' a '],
   ['rejected', z.date().transform(toIso), new Date(0)],
-])('an event whose data a second run has %s says so in its ID, and gains no field', (mark, schema, data) => {
-  const event = create(schema, data)
-  expect(readSecondRun(event, undefined)).toBe(mark)
-  expect(Object.keys(eventBridgeEvent(event).detail)).toEqual(['metadata', 'data'])
-})
+])(
+  "an event's ID records that a second run of the schema has %s the data, and no field is added",
+  (mark, schema, data) => {
+    const event = create(schema, data)
+    expect(readSecondRun(event, undefined)).toBe(mark)
+    expect(Object.keys(eventBridgeEvent(event).detail)).toEqual(['metadata', 'data'])
+  },
+)
 
 it('IDs are still UUIDs of version 7 that sort in the order of their creation', () => {
   const ids = Array.from({ length: 1000 }, (_, index) => create(cents, index % 2).eventId)
@@ -28,7 +31,7 @@ it('IDs are still UUIDs of version 7 that sort in the order of their creation', 
     expect(id).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/)
 })
 
-it("the mark in an ID holds only for the event's own aggregate", () => {
+it('the mark in an ID is not valid for another aggregate', () => {
   expect(readSecondRun({ ...create(z.number(), 1), aggregateId: '2' }, undefined)).toBeUndefined()
 })
 
@@ -40,7 +43,7 @@ it('there is one hash for each field that a second run changes, however long its
   })
 })
 
-it('one hash stands for a record with many keys', () => {
+it('a record with many keys gets only one hash', () => {
   const prices = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`sku${index}`, 1]))
   expect(hashesOf(z.record(z.string(), cents), prices)).toEqual({ data: expect.any(String) })
 })

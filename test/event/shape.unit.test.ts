@@ -18,7 +18,7 @@ const detailOf = (options: object, given: unknown = data) =>
   ).detail
 
 describe('a flat event', () => {
-  it('has its data at the top, with its own `metadata` and `data`, and one more field', () => {
+  it('has its data at the top level, even fields named `metadata` and `data`, plus `_outbox`', () => {
     const { _outbox, ...rest } = detailOf({ shape: 'flat' })
     expect(rest).toEqual(data)
     expect(_outbox).toEqual({
@@ -51,7 +51,7 @@ it('a bare event is exactly its data', () => {
 })
 
 describe.each(['flat', 'bare'])('with the shape %s', (shape) => {
-  it('a recorder shows the event', async () => {
+  it('recordOutbox records the event', async () => {
     const { outbox, events } = recordOutbox()
     const event = placed({ shape }).create({ aggregateId: 'o-1', data })
     await outbox.transact((tx) => tx.publish(event))
@@ -91,6 +91,6 @@ it.each([
   ['version', { shape: 'bare', version: 2 }],
   ['aggregateIdPath', { aggregateIdPath: 'data..id' }],
   ['aggregateIdPath', { aggregateIdPath: () => 'o-1' }],
-])('a definition names a wrong `%s`', (path, options) => {
+])('defineEvent refuses an invalid `%s` (%#)', (path, options) => {
   expect(thrownBy(() => placed(options)).details.path).toBe(path)
 })

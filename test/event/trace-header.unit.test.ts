@@ -23,7 +23,7 @@ it.each([
   `${root};Parent=53995c3f`,
   `${root}\nSampled=1`,
   `${root};Lineage=${'a'.repeat(500)}`,
-])('a malformed one is dropped: %j', (header) => {
+])('a malformed X-Ray header is dropped: %j', (header) => {
   expect(wellFormedTraceHeader(header)).toBeUndefined()
 })
 

@@ -15,7 +15,7 @@ const define = (schema: StandardSchemaV1, options?: Options) =>
   defineEvent('Paid', { version: 1, aggregateType: 'Order', schema, ...options })
 const nextVersion = { version: 2, upcast: (data: unknown) => data }
 
-/** What the handler gets. It must be the same for a delivery, a replay, and a FIFO queue's bare detail. */
+/** Returns the data that the handler gets, and checks that a delivery, a replay and a bare detail all give the same. */
 async function handlerGets(writer: StandardSchemaV1, data: unknown, consumer: EventDefinition) {
   const event = define(writer).create({ aggregateId: '1', data })
   const got: unknown[] = []
@@ -41,7 +41,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       ['HTML escaping', ['string', (text: string) => text.replaceAll('&', '&amp;')], 'a&b', 'a&amp;b'],
       ['base64', ['string', (text: string) => Buffer.from(text, 'base64').toString()], 'aGk=', 'hi'],
       ['a negation', ['boolean', (flag: boolean) => !flag], true, false],
-      ['rounding to nothing', ['number', (cents: number) => Math.round(cents / 100)], 49, 0],
+      ['rounding to zero', ['number', (cents: number) => Math.round(cents / 100)], 49, 0],
       ['rounding', ['number', (cents: number) => Math.round(cents / 100)], 4900, 49],
     ]
 
@@ -51,13 +51,10 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       expect(warnings()).toBe(0)
     })
 
-    it.each(own)(
-      'runs after `upcast`, if the definition says that it is its own: %s',
-      async (_, field, published, x) => {
-        const consumer = define(object({ x: field }), { ...nextVersion, transforms: 'consumer' })
-        expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
-      },
-    )
+    it.each(own)("runs after `upcast` with `transforms: 'consumer'`: %s", async (_, field, published, x) => {
+      const consumer = define(object({ x: field }), { ...nextVersion, transforms: 'consumer' })
+      expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
+    })
 
     it('runs when the writer transforms another field', async () => {
       const consumer = define(object({ total: 'number', at: ['string', (at: string) => `on ${at}`] }))
@@ -71,7 +68,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       expect(output()).toContain('Set `transforms`')
     })
 
-    it("runs on the writer's field if the definition says that it is its own", async () => {
+    it("runs on the writer's field with `transforms: 'consumer'`", async () => {
       expect(await handlerGets(inCents, five, define(inEuros, { transforms: 'consumer' }))).toEqual(five)
       expect(warnings()).toBe(0)
     })
@@ -119,7 +116,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       expect(await handlerGets(schema, { x: 'Y' }, define(schema))).toEqual({ x: 'yes' })
     })
 
-    it("does not run on a plain writer's data, if the definition says that it is the writer's", async () => {
+    it("does not run on a plain writer's data with `transforms: 'writer'`", async () => {
       for (const options of [{}, nextVersion]) {
         const consumer = define(inCentsWithDate, { ...options, transforms: 'writer' })
         expect(await handlerGets(plain, { total: 500, at: NOON }, consumer)).toEqual(withDate)
@@ -138,7 +135,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       { x: 'boolean' },
       { x: true },
     ],
-  ])('a writer whose schema cannot read its own result: %s', (_, writer, x, fields, published) => {
+  ])('a writer whose schema rejects its own output: %s', (_, writer, x, fields, published) => {
     it('commits the result', async () => {
       const { outbox, events } = recordOutbox()
       await outbox.transact((tx) => tx.publish(define(writer).create({ aggregateId: '1', data: { x } })))
@@ -150,7 +147,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
     })
 
     it.each([{}, nextVersion])(
-      'is refused with the fix by a consumer that shares it: %#',
+      'is refused by a consumer with the same schema, and the error has the fix: %#',
       async (options) => {
         await expect(handlerGets(writer, { x }, define(writer, options))).rejects.toMatchObject({
           code: 'INVALID_EVENT',
@@ -161,12 +158,12 @@ describe.each(LIBRARIES)('%s', (_, object) => {
     )
   })
 
-  it("applies the consumer's transform to the result of a schema that cannot read it", async () => {
+  it("a consumer's transform runs on the output of a writer whose schema rejects that output", async () => {
     const writer = object({ total: 'number', at: ['Date', toIso] })
     expect(await handlerGets(writer, { total: 500, at: new Date(NOON) }, define(inEuros))).toEqual(five)
   })
 
-  it('names the fix, and no data, when a shared transform throws on its own result', async () => {
+  it('the error has the fix and no data if a shared transform throws on its own output', async () => {
     const once = (text: string) => {
       if (text.startsWith('#')) throw new Error(text)
       return `#${text}`
@@ -201,7 +198,7 @@ describe("a consumer that builds on the writer's schema", () => {
     expect(await handlerGets(line, { price: 5, at: ' a ' }, consumer)).toEqual({ price: 500, at: 'a' })
   })
 
-  it("is refused, rather than given one item's price with another's date, if it sorts the list", async () => {
+  it("is refused if it sorts the list, because one item's price would get another's date", async () => {
     const sorted = withDates.transform((list) => list.toSorted((a, b) => +a.at - +b.at))
     await expect(handlerGets(lines, given, define(sorted, { transforms: 'writer' }))).rejects.toMatchObject({
       code: 'INVALID_EVENT',
@@ -241,13 +238,13 @@ describe("a consumer that builds on the writer's schema", () => {
 })
 
 describe('the option `transforms`', () => {
-  it("'writer' takes back a recorded transform that settles after two runs, beside a new default", async () => {
+  it("'writer' undoes a repeated transform whose result is stable after two runs, and keeps a new default", async () => {
     const shared = z.object({ status: z.string().transform((code) => (code === 'P' ? 'paid' : 'unknown')) })
     const consumer = define(shared.extend({ note: z.string().default('') }), { transforms: 'writer' })
     expect(await handlerGets(shared, { status: 'P' }, consumer)).toEqual({ status: 'paid', note: '' })
   })
 
-  it("does not let a consumer's definition publish what it has converted", () => {
+  it("'consumer' makes `create` throw, because the definition can only read events", () => {
     const definition = define(z.number().transform(toEuros), { transforms: 'consumer' })
     expect(thrownBy(() => definition.create({ aggregateId: '1', data: 500 }))).toMatchObject({
       code: 'INVALID_EVENT',
@@ -255,14 +252,14 @@ describe('the option `transforms`', () => {
     })
   })
 
-  it('is checked', () => {
+  it('refuses any other value', () => {
     expect(thrownBy(() => define(z.any(), { transforms: true as never })).message).toBe(
       "Expected `transforms` of event `Paid` to be `'writer'` or `'consumer'`, got `true` (boolean)",
     )
   })
 })
 
-it('a recorded event keeps what its writer said about its schema, also if a handler published it', async () => {
+it('a recorded event is not transformed twice, even if a handler published it', async () => {
   const [cause, paid] = [define(z.any()), define(z.unknown().transform((answer) => answer === 'yes'))]
   const { outbox, events } = recordOutbox()
   const publish = () => outbox.transact((tx) => tx.publish(paid.create({ aggregateId: '1', data: 'yes' })))

@@ -36,7 +36,7 @@ function message(aggregateVersion: number) {
   ])
 }
 
-async function holding(before?: Parameters<typeof setUpOrderConsumer>[2]) {
+async function setUp(before?: Parameters<typeof setUpOrderConsumer>[2]) {
   const options = {
     tracing: openTelemetry(),
     allEventsOf: 'Order',
@@ -45,19 +45,19 @@ async function holding(before?: Parameters<typeof setUpOrderConsumer>[2]) {
   return setUpOrderConsumer(await engine.table(), options, before)
 }
 
-const story = () =>
+const spanSummaries = () =>
   sdk.spans().map(({ links, attributes }) => {
     const from = 'messaging.message.id' in attributes ? 'message' : 'copy'
     return `${links[0]?.context.spanId[0]} ${from} ${attributes['error.type'] ?? attributes['outbox.outcome']}`
   })
 
-it('a held event that is handled from its copy links to its own writer', async () => {
-  const { handler } = await holding(({ aggregateVersion }) => {
+it('a held event that is handled from its copy links to the span that wrote it', async () => {
+  const { handler } = await setUp(({ aggregateVersion }) => {
     if (aggregateVersion === 3) throw new TypeError('No')
   })
   const second = message(2)
   for (const batch of [second, message(3), message(1), second]) await handler(batch)
-  expect(story()).toEqual([
+  expect(spanSummaries()).toEqual([
     '2 message held',
     '3 message held',
     '1 message handled',
@@ -69,7 +69,7 @@ it('a held event that is handled from its copy links to its own writer', async (
 })
 
 it("a copy's span ends when time runs out, even if its handler never does", async () => {
-  const { handler } = await holding(async ({ aggregateVersion }) => {
+  const { handler } = await setUp(async ({ aggregateVersion }) => {
     if (aggregateVersion === 1) return
     // A copy's time is up after 59 seconds.
     vi.advanceTimersByTime(59_000)
@@ -78,5 +78,5 @@ it("a copy's span ends when time runs out, even if its handler never does", asyn
   await handler(message(2))
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   await handler(message(1), { getRemainingTimeInMillis: () => 60_000 })
-  expect(story()).toEqual(['2 message held', '1 message handled', '2 copy OutOfTime'])
+  expect(spanSummaries()).toEqual(['2 message held', '1 message handled', '2 copy OutOfTime'])
 })

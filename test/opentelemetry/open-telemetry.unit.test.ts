@@ -76,7 +76,7 @@ describe('a writer', () => {
       { tracing: openTelemetry() },
     )
 
-  it("in a handler writes its own message's span, while a batch runs in parallel", async () => {
+  it("in a handler writes the span of that handler's message, while a batch runs in parallel", async () => {
     const { handler, events } = publishing()
     const consumed = ['a', 'b', 'c'].map((aggregateId) => thing({ aggregateId, traceparent: TRACEPARENT }))
     await handler(sqsEvent(consumed.map((event) => eventBridgeEvent(event))))
@@ -175,7 +175,7 @@ describe("a message's span", () => {
     ['a thrown error', new TypeError('private text'), eventBridgeEvent(thing()), 'failed', 'TypeError'],
     ['a thrown text', 'private text', eventBridgeEvent(thing()), 'failed', expect.any(String)],
     ['a permanent error', new PermanentError('Rejected'), eventBridgeEvent(thing()), 'failed', 'Rejected'],
-    ['no event', undefined, { text: 'private text' }, 'refused', 'INVALID_EVENT'],
+    ['a body that is not an event', undefined, { text: 'private text' }, 'refused', 'INVALID_EVENT'],
     [
       'an unknown type',
       undefined,
@@ -186,7 +186,7 @@ describe("a message's span", () => {
   ] as const
 
   it.each(FAILURES)(
-    'for %s has only its name, with and without a queue',
+    'records only the error type for %s, with and without a queue',
     async (_, error, body, outcome, type) => {
       const handler = createConsumerWithoutInbox({
         tracing: openTelemetry(),

@@ -9,9 +9,9 @@ import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 const paid = defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({}) })
-const overtaken = () => canceled('ConditionalCheckFailed', 'None')
+const conditionFailed = () => canceled('ConditionalCheckFailed', 'None')
 
-function paying() {
+function makeWork() {
   let run = 0
   return vi.fn((tx: Transaction) => {
     run += 1
@@ -21,11 +21,15 @@ function paying() {
   })
 }
 
-describe('with `attempts`, work runs again', () => {
-  it('after a failed condition, with a new transaction and a growing, random wait', async () => {
+describe('`transact` with `attempts`', () => {
+  it('runs the work again after a failed condition, with a new transaction and a growing, random wait', async () => {
     const { outbox, dynamodb, requests, waits } = setUpOutbox()
-    dynamodb.on(TransactWriteCommand).rejectsOnce(overtaken()).rejectsOnce(overtaken()).resolves({})
-    const work = paying()
+    dynamodb
+      .on(TransactWriteCommand)
+      .rejectsOnce(conditionFailed())
+      .rejectsOnce(conditionFailed())
+      .resolves({})
+    const work = makeWork()
     expect(await outbox.transact(work, { attempts: 3 })).toBe(3)
     expect(requests().map(({ items }) => [items.length, items[0]?.Put?.Item?.['run']])).toEqual([
       [2, 1],
@@ -38,12 +42,12 @@ describe('with `attempts`, work runs again', () => {
   })
 
   it.each([
-    ['CONDITION_FAILED', overtaken],
+    ['CONDITION_FAILED', conditionFailed],
     ['CONFLICT', () => canceled('TransactionConflict', 'None')],
-  ])('until the last attempt, whose %s is thrown', async (code, error) => {
+  ])("throws the last attempt's %s", async (code, error) => {
     const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(error())
-    const work = paying()
+    const work = makeWork()
     await expect(outbox.transact(work, { attempts: 4 })).rejects.toMatchObject({
       code,
       details: { action: 0 },
@@ -51,30 +55,30 @@ describe('with `attempts`, work runs again', () => {
     expect(work).toHaveBeenCalledTimes(4)
   })
 
-  it('and may then decide to throw', async () => {
+  it('stops if the work throws in a later attempt', async () => {
     const { outbox, dynamodb } = setUpOutbox()
-    dynamodb.on(TransactWriteCommand).rejects(overtaken())
+    dynamodb.on(TransactWriteCommand).rejects(conditionFailed())
     const refusal = new Error('already paid')
-    const work = vi.fn().mockImplementationOnce(paying()).mockRejectedValue(refusal)
+    const work = vi.fn().mockImplementationOnce(makeWork()).mockRejectedValue(refusal)
     await expect(outbox.transact(work, { attempts: 5 })).rejects.toBe(refusal)
     expect(work).toHaveBeenCalledTimes(2)
   })
 
-  it("and a repeat gets the last run's result", async () => {
+  it("stores the last attempt's result for a repeated request", async () => {
     const { outbox, failNext, events } = recordOutbox({ clock: new FakeClock() })
     failNext(new OutboxError('CONDITION_FAILED', 'Someone was faster'))
-    const [work, options] = [paying(), { attempts: 2, idempotency: { key: 'a', input: 1 } }]
+    const [work, options] = [makeWork(), { attempts: 2, idempotency: { key: 'a', input: 1 } }]
     expect([await outbox.transact(work, options), await outbox.transact(work, options)]).toEqual([2, 2])
     expect(events).toHaveLength(1)
   })
 })
 
-describe('work does not run again', () => {
+describe('`transact` does not run the work again', () => {
   it('after a commit that may have happened, even if a condition then fails', async () => {
     const { outbox, dynamodb } = setUpOutbox()
     const inProgress = Object.assign(new Error('still running'), { name: 'TransactionInProgressException' })
-    dynamodb.on(TransactWriteCommand).rejectsOnce(inProgress).rejectsOnce(overtaken()).resolves({})
-    const work = paying()
+    dynamodb.on(TransactWriteCommand).rejectsOnce(inProgress).rejectsOnce(conditionFailed()).resolves({})
+    const work = makeWork()
     const error = await outbox.transact(work, { attempts: 5 }).catch((thrown) => thrown)
     expect([error.code, mayHaveCommitted(error), work.mock.calls.length]).toEqual([
       'CONDITION_FAILED',
@@ -90,39 +94,39 @@ describe('work does not run again', () => {
   ])('after %s', async (_, error) => {
     const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(error)
-    const work = paying()
+    const work = makeWork()
     await expect(outbox.transact(work, { attempts: 5 })).rejects.toThrow()
     expect(work).toHaveBeenCalledOnce()
   })
 
-  it('after a failed condition in a transaction of its own', async () => {
+  it('after a failed condition in a nested transaction', async () => {
     const { outbox, dynamodb } = setUpOutbox()
-    dynamodb.on(TransactWriteCommand).rejects(overtaken())
-    const work = vi.fn(() => outbox.transact(paying()))
+    dynamodb.on(TransactWriteCommand).rejects(conditionFailed())
+    const work = vi.fn(() => outbox.transact(makeWork()))
     await expect(outbox.transact(work, { attempts: 5 })).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
     expect(work).toHaveBeenCalledOnce()
   })
 
-  it('by default, and the commit is the only call', async () => {
+  it('without `attempts`, and makes only one call', async () => {
     const { outbox, dynamodb } = setUpOutbox()
-    dynamodb.on(TransactWriteCommand).rejects(overtaken())
-    await expect(outbox.transact(paying())).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
+    dynamodb.on(TransactWriteCommand).rejects(conditionFailed())
+    await expect(outbox.transact(makeWork())).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
     expect(dynamodb.calls()).toHaveLength(1)
   })
 })
 
-describe('the second argument', () => {
-  it('may be the index that `map` passes', async () => {
+describe('the options of `transact`', () => {
+  it('accepts the index that `map` passes, without a warning', async () => {
     const { outbox, events } = recordOutbox()
-    await Promise.all([paying(), paying()].map(outbox.transact.bind(outbox)))
+    await Promise.all([makeWork(), makeWork()].map(outbox.transact.bind(outbox)))
     expect([events.length, warnings()]).toEqual([2, []])
   })
 
   it.each([{ idempotencyKey: 'a' }, 'a key', Promise.resolve({})])(
-    'gets a warning for %o',
+    'warns about %o, and still commits',
     async (options) => {
       const { outbox, events } = recordOutbox()
-      await outbox.transact(paying(), options as object)
+      await outbox.transact(makeWork(), options as object)
       expect([events.length, warnings()]).toEqual([1, [expect.stringContaining('OUTBOX_UNKNOWN_OPTION')]])
     },
   )
@@ -136,8 +140,8 @@ describe('the second argument', () => {
     ['idempotency.input', { idempotency: { key: 'secret' } }],
     ['idempotency.payload', { idempotency: { key: 'secret', payload: 1 } }],
     ['idempotency.ttlSeconds', { idempotency: { key: 'secret', input: 1, ttlSeconds: Date.now() } }],
-  ])('is refused for a wrong `%s`, before work runs', async (path, options) => {
-    const work = paying()
+  ])('refuses an invalid `%s` before the work runs (%#)', async (path, options) => {
+    const work = makeWork()
     await expect(recordOutbox().outbox.transact(work, options)).rejects.toMatchObject({
       code: 'INVALID_CONFIGURATION',
       details: { path },

@@ -5,7 +5,7 @@ import type { Transaction } from '../../lib/outbox/transaction.js'
 import { anythingGoes } from '../support/events.js'
 import { canceled, type OutboxSetup, rawClient, setUpOutbox } from '../support/mocked-outbox.js'
 
-/** Four actions, then an event: reasons come in this order. */
+/** Adds four actions, then an event. DynamoDB lists its cancellation reasons in this order. */
 function work(tx: Transaction): string {
   tx.check({ Key: { pk: 'a', sk: '1' }, ConditionExpression: 'attribute_exists(pk)' })
   tx.update({ TableName: 'users', Key: { id: 1 }, UpdateExpression: 'REMOVE x' })
@@ -15,14 +15,14 @@ function work(tx: Transaction): string {
   return 'done'
 }
 
-function failing(error: unknown, options?: Parameters<typeof setUpOutbox>[0]): OutboxSetup {
-  const mocked = setUpOutbox(options)
-  mocked.dynamodb.rejects(error as Error)
-  return mocked
+function setUpFailing(error: unknown, options?: Parameters<typeof setUpOutbox>[0]): OutboxSetup {
+  const setup = setUpOutbox(options)
+  setup.dynamodb.rejects(error as Error)
+  return setup
 }
 
-describe('a failed condition', () => {
-  it('says which action failed and carries the item as it was', async () => {
+describe('CONDITION_FAILED', () => {
+  it('names the action, includes the current item, and is not retried', async () => {
     const item = { id: 1, name: 'Ann', tags: new Set(['x']), version: 7 }
     const cause = canceled(
       'None',
@@ -31,7 +31,7 @@ describe('a failed condition', () => {
       'None',
       'None',
     )
-    const { outbox, requests, waits } = failing(cause)
+    const { outbox, requests, waits } = setUpFailing(cause)
     await expect(outbox.transact(work)).rejects.toMatchObject({
       name: 'OutboxError',
       code: 'CONDITION_FAILED',
@@ -40,7 +40,6 @@ describe('a failed condition', () => {
       details: { path: 'actions[1]', action: 1, item },
       cause,
     })
-    // To try again would not change it.
     expect(requests()).toHaveLength(1)
     expect(waits).toEqual([])
   })
@@ -50,8 +49,8 @@ describe('a failed condition', () => {
     [1, 'action 1 (Update in table `users`)'],
     [2, 'action 2 (Put in table `orders`)'],
     [3, 'action 3 (Delete in table `orders`)'],
-  ])('of action %i says so where there is no such item', async (action, named) => {
-    const { outbox } = failing(
+  ])('says that the item of action %i does not exist', async (action, named) => {
+    const { outbox } = setUpFailing(
       canceled(
         ...Array.from({ length: 5 }, (_, index) => (index === action ? 'ConditionalCheckFailed' : 'None')),
       ),
@@ -64,7 +63,7 @@ describe('a failed condition', () => {
     })
   })
 
-  it('asks for the old item in every action', async () => {
+  it('can include the item, because every action asks for it', async () => {
     const { outbox, requests } = setUpOutbox()
     await outbox.transact(work)
     const actions =
@@ -76,8 +75,8 @@ describe('a failed condition', () => {
     )
   })
 
-  it('does not claim that there is no item where the caller did not want it', async () => {
-    const { outbox } = failing(canceled('ConditionalCheckFailed'))
+  it('does not say that the item is missing if the caller did not ask for it', async () => {
+    const { outbox } = setUpFailing(canceled('ConditionalCheckFailed'))
     const write = outbox.transact((tx) =>
       tx.delete({ Key: { pk: 'a', sk: 'b' }, ReturnValuesOnConditionCheckFailure: 'NONE' }),
     )
@@ -86,7 +85,7 @@ describe('a failed condition', () => {
     })
   })
 
-  it('reads the item as the client reads items', async () => {
+  it("unmarshalls the item with the client's options", async () => {
     const client = DynamoDBDocumentClient.from(rawClient(), { unmarshallOptions: { wrapNumbers: String } })
     client.middlewareStack.addRelativeTo(
       () => async () => {
@@ -100,8 +99,8 @@ describe('a failed condition', () => {
     })
   })
 
-  it('is not hidden by a number that JavaScript cannot hold', async () => {
-    const { outbox } = failing(
+  it('is still thrown if the item has a number that JavaScript cannot represent', async () => {
+    const { outbox } = setUpFailing(
       canceled({
         Code: 'ConditionalCheckFailed',
         Item: { n: { N: '12345678901234567890.5' }, text: { S: 'x' } },
@@ -114,8 +113,8 @@ describe('a failed condition', () => {
     })
   })
 
-  it('decides where another action met a conflict', async () => {
-    const { outbox, requests } = failing(
+  it('takes priority over a conflict in another action', async () => {
+    const { outbox, requests } = setUpFailing(
       canceled('TransactionConflict', 'None', 'ConditionalCheckFailed', 'None', 'None'),
     )
     await expect(outbox.transact(work)).rejects.toMatchObject({
@@ -126,17 +125,17 @@ describe('a failed condition', () => {
   })
 })
 
-describe('another reason', () => {
+describe('other failures of a commit', () => {
   it.each([
     ['ValidationError', 1],
     ['ItemCollectionSizeLimitExceeded', 1],
     ['AccessDenied', 1],
-    // These pass with time; when they do not, they are what they are.
+    // These are temporary, so they are retried.
     ['ThrottlingError', 6],
     ['ProvisionedThroughputExceeded', 6],
-  ])('%s keeps the error of the SDK, in words that a person can read', async (code, tries) => {
+  ])("throws the SDK's error for %s, and adds the action to its message", async (code, tries) => {
     const cause = canceled('None', 'None', 'None', code, 'None')
-    const { outbox, requests } = failing(cause)
+    const { outbox, requests } = setUpFailing(cause)
     const error = await outbox.transact(work).catch((thrown: unknown) => thrown)
     expect(error).toBe(cause)
     expect(cause.message).toBe(
@@ -145,8 +144,8 @@ describe('another reason', () => {
     expect(requests()).toHaveLength(tries)
   })
 
-  it('that no time mends stops the tries, also beside one that time would repair', async () => {
-    const { outbox, requests } = failing(
+  it('does not retry if one reason is permanent and another is temporary', async () => {
+    const { outbox, requests } = setUpFailing(
       canceled('ThrottlingError', 'ValidationError', 'None', 'None', 'None'),
     )
     await expect(outbox.transact(work)).rejects.toMatchObject({ name: 'TransactionCanceledException' })
@@ -158,18 +157,18 @@ describe('another reason', () => {
     'ResourceNotFoundException',
     'IdempotentParameterMismatchException',
     'TimeoutError',
-  ])('no cancellation at all: %s passes through as it is', async (name) => {
+  ])('throws %s unchanged, without a retry', async (name) => {
     const cause = Object.assign(new Error('as AWS says it'), { name })
-    const { outbox, requests } = failing(cause)
+    const { outbox, requests } = setUpFailing(cause)
     const error = await outbox.transact(work).catch((thrown: unknown) => thrown)
     expect(error).toBe(cause)
     expect(cause.message).toBe('as AWS says it')
     expect(requests()).toHaveLength(1)
   })
 
-  it('that is missing altogether passes through', async () => {
+  it("throws the SDK's error for a cancellation without reasons", async () => {
     const cause = canceled()
-    const { outbox } = failing(cause)
+    const { outbox } = setUpFailing(cause)
     await expect(outbox.transact(work)).rejects.toBe(cause)
   })
 })

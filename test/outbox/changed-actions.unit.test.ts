@@ -94,7 +94,7 @@ it('a change after the callback has returned is not sent, even in a retry', asyn
   expect(requests()[1]?.items[0]?.Update?.ExpressionAttributeValues).toEqual({ ':cents': -30 })
 })
 
-describe('there is no error and no warning if', () => {
+describe('a transaction commits without a warning if', () => {
   it('an object is shared but not changed, or is changed between transactions', async () => {
     const { outbox, writes } = recordOutbox()
     const values = { ':cents': 0 }

@@ -29,7 +29,7 @@ afterEach(() => {
   vi.unstubAllEnvs()
 })
 
-describe('the Region of a row is that of the endpoint to which the client writes', () => {
+describe("a row gets the Region of the client's endpoint", () => {
   it.each<[string, DynamoDBClientConfig, string]>([
     ['the usual endpoint', { region: 'eu-west-1' }, 'eu-west-1'],
     [
@@ -60,12 +60,12 @@ describe('the Region of a row is that of the endpoint to which the client writes
       'eu-west-1',
     ],
     [
-      'a local engine, which names none',
+      'a local engine, whose address has no Region',
       { region: 'eu-north-1', endpoint: 'http://127.0.0.1:8000' },
       'eu-north-1',
     ],
     [
-      'a host that only looks like one of AWS',
+      'a host that only looks like AWS',
       { region: 'eu-north-1', endpoint: 'https://dynamodb.us-east-1.amazonaws.com.example.org' },
       'eu-north-1',
     ],
@@ -73,21 +73,21 @@ describe('the Region of a row is that of the endpoint to which the client writes
     expect(await regionOf(config)).toBe(region)
   })
 
-  it('an endpoint of the environment counts', async () => {
+  it('uses an endpoint from the environment', async () => {
     vi.stubEnv('AWS_ENDPOINT_URL', 'https://dynamodb.sa-east-1.amazonaws.com')
     expect(await regionOf({ region: 'eu-west-1' })).toBe('sa-east-1')
     vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', 'https://dynamodb.ca-central-1.amazonaws.com')
     expect(await regionOf({ region: 'eu-west-1' })).toBe('ca-central-1')
   })
 
-  it("the environment's Region does not, where the client has its own", async () => {
+  it("prefers the client's Region to the environment's", async () => {
     vi.stubEnv('AWS_REGION', 'us-east-1')
     vi.stubEnv('AWS_DEFAULT_REGION', 'us-east-1')
     expect(await regionOf({ region: 'eu-west-1' })).toBe('eu-west-1')
     expect(await regionOf({})).toBe('us-east-1')
   })
 
-  it('the client goes on to write where it did before', async () => {
+  it("does not change the client's settings", async () => {
     const client = new DynamoDBClient({ credentials, region: 'eu-west-1' })
     vi.stubEnv('AWS_ENDPOINT_URL', 'https://dynamodb.sa-east-1.amazonaws.com')
     expect(await shardOfRow(client)).toBe('P#sa-east-1#11')
@@ -96,14 +96,14 @@ describe('the Region of a row is that of the endpoint to which the client writes
   })
 })
 
-describe('a client', () => {
-  it('may be of either kind', async () => {
+describe('the `client` option', () => {
+  it('accepts a plain client and a DocumentClient', async () => {
     const client = new DynamoDBClient({ credentials, region: 'eu-west-1' })
     expect(await shardOfRow(client)).toBe('P#eu-west-1#11')
     expect(await shardOfRow(DynamoDBDocumentClient.from(client))).toBe('P#eu-west-1#11')
   })
 
-  it('that could not tell its Region once is asked again', async () => {
+  it('asks the client for its Region again after a failure', async () => {
     let configured = false
     const client = new DynamoDBClient({
       credentials,

@@ -12,12 +12,12 @@ function outboxOf({ tableName, keys, client }: EngineTable): Outbox {
   return new Outbox({ tableName, keys, client, source: 'shop', traceHeader: () => undefined })
 }
 
-/** The key of an item of the caller's. */
+/** Returns the key of a user's item. */
 function keyOf({ keys }: EngineTable, name: string): Record<string, string> {
   return { [keys.partitionKey]: name, ...(keys.sortKey === undefined ? {} : { [keys.sortKey]: 'item' }) }
 }
 
-async function all({ client, tableName }: EngineTable): Promise<Row[]> {
+async function scanAll({ client, tableName }: EngineTable): Promise<Row[]> {
   const { Items = [] } = await client.send(new ScanCommand({ TableName: tableName, ConsistentRead: true }))
   return Items
 }
@@ -60,7 +60,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
       sortKey === undefined
         ? { [partitionKey]: `OUTBOX#Thing#a#1#${eventId}` }
         : { [partitionKey]: 'OUTBOX#Thing#a#1', [sortKey]: eventId }
-    const rows = await all(table)
+    const rows = await scanAll(table)
     expect(rows).toHaveLength(3)
     expect(rows).toContainEqual(item)
     // printf %s 'Thing#a#1' | sha256sum begins with ca; 0xca mod 32 = 10.
@@ -90,7 +90,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
     })
   })
 
-  it('a failing condition leaves neither the change nor the event, and tells the item that failed it', async () => {
+  it('a failed condition writes neither the change nor the event, and the error includes the item', async () => {
     const table = await engine.table(layout)
     const existing = { ...keyOf(table, 'order'), version: 2, tags: new Set(['a']) }
     await table.client.send(new PutCommand({ TableName: table.tableName, Item: existing }))
@@ -108,10 +108,10 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
       code: 'CONDITION_FAILED',
       details: { action: 1, path: 'actions[1]', item: existing },
     })
-    expect(await all(table)).toEqual([existing])
+    expect(await scanAll(table)).toEqual([existing])
   })
 
-  it('a failing condition on an item that does not exist says so', async () => {
+  it('a failed condition on a missing item says that the item does not exist', async () => {
     const table = await engine.table(layout)
     const write = outboxOf(table).transact((tx) => {
       tx.check({
@@ -125,15 +125,15 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
       code: 'CONDITION_FAILED',
       message: `The condition of action 0 (ConditionCheck in table \`${table.tableName}\`) failed and there is no such item; nothing was written`,
     })
-    expect(await all(table)).toEqual([])
+    expect(await scanAll(table)).toEqual([])
   })
 
-  it('an event that is in the table already is refused, and its row stays as it is', async () => {
+  it('an event that is already in the table is refused, and its row is unchanged', async () => {
     const table = await engine.table(layout)
     const outbox = outboxOf(table)
     const event = anythingGoes.create({ aggregateId: '1', data: { a: 1 } })
     await outbox.transact((tx) => tx.publish(event))
-    const committed = await all(table)
+    const committed = await scanAll(table)
     const again = outbox.transact((tx) => {
       tx.put({ Item: keyOf(table, 'order') })
       tx.publish(event)
@@ -142,11 +142,11 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
       code: 'DUPLICATE_EVENT',
       details: { eventId: event.eventId },
     })
-    expect(await all(table)).toEqual(committed)
+    expect(await scanAll(table)).toEqual(committed)
   })
 })
 
-it("in a user's table the events are in none of the user's indexes, and the user's items are", async () => {
+it("events stay out of the user's indexes, and the user's items appear in them", async () => {
   const table = await engine.table(LAYOUTS["a user's table"])
   const item = { ...keyOf(table, 'order'), status: 1, time: 2, source: new Uint8Array([3]) }
   await outboxOf(table).transact((tx) => {
@@ -161,7 +161,7 @@ it("in a user's table the events are in none of the user's indexes, and the user
   }
 })
 
-it('of writers that change one item at once, one wins; the others leave nothing', async () => {
+it('if several writers change one item concurrently, one commits and the others write nothing', async () => {
   const table = await engine.table()
   const outbox = outboxOf(table)
   await table.client.send(
@@ -184,12 +184,12 @@ it('of writers that change one item at once, one wins; the others leave nothing'
   expect(won).toHaveLength(1)
   for (const result of results)
     if (result.status === 'rejected') expect(['CONDITION_FAILED', 'CONFLICT']).toContain(result.reason.code)
-  const rows = await all(table)
+  const rows = await scanAll(table)
   expect(rows.map((row) => row['pk']).sort()).toEqual([`OUTBOX#Thing#${won[0]}`, 'order'].sort())
 })
 
-it('a lost answer is not a lost transaction: the same token finds it committed, once', async () => {
-  // AWS behaviour relied on: a ClientRequestToken that was committed answers success again, for ten minutes.
+it('a transaction commits once if its response is lost, because the retry has the same token', async () => {
+  // For ten minutes, DynamoDB returns success for a ClientRequestToken that has already committed.
   // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_TransactWriteItems.html
   const table = await engine.table()
   const event = anythingGoes.create({ aggregateId: '1', data: {} })
@@ -205,10 +205,10 @@ it('a lost answer is not a lost transaction: the same token finds it committed, 
   })
   expect(table.sent).toEqual(['TransactWriteItems', 'TransactWriteItems'])
   expect(await get(table, keyOf(table, 'counter'))).toMatchObject({ n: 1 })
-  expect(await all(table)).toHaveLength(2)
+  expect(await scanAll(table)).toHaveLength(2)
 })
 
-it('an aggregate has its events in one partition, in the order in which they were made', async () => {
+it("an aggregate's events share one partition, sorted in the order of their creation", async () => {
   const table = await engine.table()
   const outbox = outboxOf(table)
   const events = Array.from({ length: 5 }, () => anythingGoes.create({ aggregateId: '1', data: {} }))
@@ -224,7 +224,7 @@ it('an aggregate has its events in one partition, in the order in which they wer
   expect(Items.map(({ sk }) => sk)).toEqual(events.map(({ eventId }) => eventId))
 })
 
-it('leaves out an attribute that is undefined, as the DocumentClient does', async () => {
+it('an undefined attribute is left out, as the DocumentClient does', async () => {
   const table = await engine.table()
   const key = keyOf(table, 'book')
   await outboxOf(table).transact((tx) => tx.put({ Item: { ...key, tags: ['new'], lentTo: undefined } }))

@@ -24,7 +24,7 @@ describe('a conflict with another transaction', () => {
     ['TransactionConflict', conflict],
     ['TransactionInProgressException', inProgress],
     ['a conflict and throttling together', canceled('ThrottlingError', 'TransactionConflict')],
-  ])('passes: the same request is sent again under the same token (%s)', async (_, error) => {
+  ])('is retried with the same request and token: %s', async (_, error) => {
     const { outbox, dynamodb, requests, waits } = setUpOutbox()
     dynamodb.rejectsOnce(error).rejectsOnce(error).resolves({})
     let runs = 0
@@ -37,11 +37,11 @@ describe('a conflict with another transaction', () => {
     expect(sent).toHaveLength(3)
     expect(sent[0]?.token).toMatch(/^[0-9a-f-]{36}$/)
     expect(sent.map((request) => JSON.stringify(request))).toEqual(Array(3).fill(JSON.stringify(sent[0])))
-    // Half of 25 ms and 50 ms is fixed; half of the other half is what the randomness of 0.5 gives.
+    // The backoffs are 25 ms and 50 ms. Half of each is fixed, and the other half is multiplied by 0.5.
     expect(waits).toEqual([18.75, 37.5])
   })
 
-  it('that does not pass ends as CONFLICT after six tries', async () => {
+  it('throws CONFLICT after six tries', async () => {
     const { outbox, dynamodb, requests, waits } = setUpOutbox({ random: () => 0 })
     dynamodb.rejects(conflict)
     await expect(write(outbox)).rejects.toMatchObject({
@@ -56,14 +56,14 @@ describe('a conflict with another transaction', () => {
     expect(waits).toEqual([12.5, 25, 50, 100, 200])
   })
 
-  it('an unfinished transaction of the same token keeps the error of the SDK in the end', async () => {
+  it("throws the SDK's error if a transaction with the same token is still in progress after six tries", async () => {
     const { outbox, dynamodb, requests } = setUpOutbox()
     dynamodb.rejects(inProgress)
     await expect(write(outbox)).rejects.toBe(inProgress)
     expect(requests()).toHaveLength(6)
   })
 
-  it('each operation has a token of its own', async () => {
+  it('cannot be confused with another call, because each call gets a new token', async () => {
     const { outbox, requests } = setUpOutbox()
     await write(outbox)
     await write(outbox)
@@ -71,7 +71,7 @@ describe('a conflict with another transaction', () => {
     expect(one?.token).not.toBe(other?.token)
   })
 
-  it('the waits are spread at random between half and the whole', async () => {
+  it('waits a random time between half and all of the backoff', async () => {
     await fc.assert(
       fc.asyncProperty(fc.double({ min: 0, max: 0.999, noNaN: true }), async (random) => {
         const { outbox, dynamodb, waits } = setUpOutbox({ random: () => random })

@@ -72,7 +72,7 @@ describe('two actions on one item', () => {
     expect(requests()).toEqual([])
   })
 
-  it('are told from actions on items that only look alike', async () => {
+  it('are not confused with actions on items that only look alike', async () => {
     const { outbox, requests } = setUpOutbox()
     await outbox.transact((tx) => {
       tx.put({ Item: { pk: 'a', sk: 'b' } })
@@ -86,8 +86,8 @@ describe('two actions on one item', () => {
   })
 })
 
-describe('an event', () => {
-  it('that is published twice in a transaction is refused before anything is sent', async () => {
+describe('publishing an event', () => {
+  it('refuses the same event twice in one transaction, before anything is sent', async () => {
     const { outbox, requests } = setUpOutbox()
     const event = anythingGoes.create({ aggregateId: '1', data: {} })
     const other = anythingGoes.create({ aggregateId: '1', data: {} })
@@ -99,7 +99,7 @@ describe('an event', () => {
     expect(requests()).toEqual([])
   })
 
-  it('that was committed before is refused by its condition', async () => {
+  it("refuses an event that was already committed, through the row's condition", async () => {
     const { outbox, dynamodb, requests } = setUpOutbox()
     const event = anythingGoes.create({ aggregateId: '1', data: {} })
     const cause = canceled('None', 'ConditionalCheckFailed')
@@ -131,9 +131,9 @@ describe('an event', () => {
       JSON.parse(JSON.stringify(anythingGoes.create({ aggregateId: '1', data: {} }))),
     ],
     ['text', 'secret'],
-    ['nothing', undefined],
+    ['undefined', undefined],
     ['null', null],
-  ])('that `create` did not make is refused: %s', async (_, event) => {
+  ])('refuses %s, because `create` did not return it', async (_, event) => {
     const { outbox, requests } = setUpOutbox()
     const write = outbox.transact((tx) => tx.publish(event as never))
     await expect(write).rejects.toMatchObject({

@@ -41,7 +41,7 @@ const numbered = [
 ]
 
 describe('the events of a transaction', () => {
-  it('are numbered per aggregate over the whole transaction, whoever adds them', async () => {
+  it('are numbered per aggregate, whether `publish` or `enqueue` adds them', async () => {
     const { outbox, requests } = setUpOutbox()
     const [first, ...others] = interleaved()
     await outbox.transact((tx) => {
@@ -50,7 +50,7 @@ describe('the events of a transaction', () => {
       for (const event of others) outbox.enqueue(event)
     })
     const items = requests()[0]?.items ?? []
-    // The caller's actions come first, in their order: `details.action` counts by them.
+    // The caller's actions come first and keep their order, because `details.action` is an index into them.
     expect(items[0]?.Put?.Item).toEqual({ pk: 'a', sk: 'b' })
     expect(positions(items.slice(1))).toEqual(numbered)
   })
@@ -62,7 +62,7 @@ describe('the events of a transaction', () => {
     expect(positions(await batch.items())).toEqual(numbered)
   })
 
-  it('share the correlation id of the first event, unless they have their own', async () => {
+  it("use the first event's ID as their correlation ID, unless they set one", async () => {
     const { outbox } = setUpOutbox()
     const first = anythingGoes.create({ aggregateId: '1', data: {} })
     const second = anythingGoes.create({ aggregateId: '2', data: {} })
@@ -75,7 +75,7 @@ describe('the events of a transaction', () => {
     ])
   })
 
-  it('continue the chain of the first event', async () => {
+  it("share the first event's correlation ID if it has one", async () => {
     const { outbox } = setUpOutbox()
     const first = anythingGoes.create({ aggregateId: '1', data: {}, correlationId: 'chain' })
     const second = anythingGoes.create({ aggregateId: '2', data: {} })
@@ -83,7 +83,7 @@ describe('the events of a transaction', () => {
     expect(items.map((item) => metadata(item)['correlationId'])).toEqual(['chain', 'chain'])
   })
 
-  it('carry the time of writing as their fence, by the clock that was given', async () => {
+  it("are due at the time of writing, by the outbox's clock", async () => {
     const { outbox } = setUpOutbox()
     const [put] = await outbox
       .batch()
@@ -93,7 +93,7 @@ describe('the events of a transaction', () => {
   })
 })
 
-describe('the X-Ray header of the writer', () => {
+describe("the writer's X-Ray header", () => {
   const header = 'Root=1-5759e988-bd862e3fe1be46a994272793;Parent=53995c3f42cd8ad8;Sampled=1'
 
   async function traceOf(traceHeader?: () => string | undefined): Promise<unknown> {
@@ -109,14 +109,14 @@ describe('the X-Ray header of the writer', () => {
     vi.unstubAllEnvs()
   })
 
-  it('travels with the row: from the variable that Lambda sets, or from where the caller says', async () => {
+  it("is stored in the row, from Lambda's variable or from `traceHeader`", async () => {
     vi.stubEnv('_X_AMZN_TRACE_ID', header)
     expect(await traceOf()).toBe(header)
     const unsampled = header.replace('Sampled=1', 'Sampled=0')
     expect(await traceOf(() => `${unsampled};Lineage=1:a87bd80c:0`)).toBe(unsampled)
   })
 
-  it('is left out where it is malformed or absent, and the event goes on', async () => {
+  it('is left out if it is malformed or missing', async () => {
     vi.stubEnv('_X_AMZN_TRACE_ID', 'Root=broken')
     expect(await traceOf()).toBeUndefined()
     expect(await traceOf(() => undefined)).toBeUndefined()

@@ -15,8 +15,8 @@ function outboxOf({ tableName, keys, client }: EngineTable): Outbox {
   return new Outbox({ tableName, keys, client, source: 'shop' })
 }
 
-/** Several pages: a page of a Scan ends at 1 MB. */
-async function rows({ client, tableName }: EngineTable): Promise<Row[]> {
+/** Reads all pages, because a Scan returns at most 1 MB at a time. */
+async function scanAll({ client, tableName }: EngineTable): Promise<Row[]> {
   const found: Row[] = []
   for (
     let start: Record<string, unknown> | undefined, first = true;
@@ -32,53 +32,56 @@ async function rows({ client, tableName }: EngineTable): Promise<Row[]> {
   return found
 }
 
-function entry(row: Row | undefined): number {
+function entrySize(row: Row | undefined): number {
   const { obSource = '', obType = '', obDetail = '', obTime } = row ?? {}
   return entryBytes({ source: obSource, type: obType, detail: obDetail, time: obTime })
 }
 
-/** Bytes that the entry of an empty text has. */
+/** Returns the size of the EventBridge entry for an event with an empty text. */
 async function overhead(outbox: Outbox): Promise<number> {
   const [put] = await outbox
     .batch()
     .add(anythingGoes.create({ aggregateId: '1', data: '' }))
     .items()
-  return entry(put?.Put.Item as Row)
+  return entrySize(put?.Put.Item as Row)
 }
 
 describe.each([
   ['one byte', () => 'x'],
-  ['nothing', () => ''],
+  ['zero bytes', () => ''],
   ['1 KB', () => 'x'.repeat(1024)],
   ['multi-byte text', () => '€👋ü'.repeat(10_000)],
   ['text that JSON escapes', () => '"\\\n\u0000'.repeat(10_000)],
-  ['the largest allowed event', (room: number) => 'x'.repeat(room)],
-  ['the largest allowed event of four-byte characters', (room: number) => '👋'.repeat(room / 4)],
+  ['the maximum size', (room: number) => 'x'.repeat(room)],
+  ['the maximum size in four-byte characters', (room: number) => '👋'.repeat(room / 4)],
 ])('an event of %s', (_, textFor) => {
   it.each([
     ['default keys', LAYOUTS['default keys']],
     ['no sort key', LAYOUTS['no sort key']],
-  ])('is kept byte for byte in a table with %s, and can still be marked', async (__, layout) => {
-    const table = await engine.table(layout)
-    const outbox = outboxOf(table)
-    const text = textFor(390_000 - (await overhead(outbox)))
-    const event = anythingGoes.create({ aggregateId: '1', data: text })
-    await outbox.transact((tx) => tx.publish(event))
-    const [row] = await rows(table)
-    expect(JSON.parse(row?.['obDetail'] ?? '{}').data).toBe(text)
-    expect(row?.['obDetail']?.endsWith(`,"data":${JSON.stringify(text)}}`)).toBe(true)
-    expect(entry(row)).toBeLessThanOrEqual(390_000)
+  ])(
+    'is stored byte for byte in a table with %s, and can still be marked as published',
+    async (__, layout) => {
+      const table = await engine.table(layout)
+      const outbox = outboxOf(table)
+      const text = textFor(390_000 - (await overhead(outbox)))
+      const event = anythingGoes.create({ aggregateId: '1', data: text })
+      await outbox.transact((tx) => tx.publish(event))
+      const [row] = await scanAll(table)
+      expect(JSON.parse(row?.['obDetail'] ?? '{}').data).toBe(text)
+      expect(row?.['obDetail']?.endsWith(`,"data":${JSON.stringify(text)}}`)).toBe(true)
+      expect(entrySize(row)).toBeLessThanOrEqual(390_000)
 
-    const { aggregateType, aggregateId, eventId } = event
-    const results = await new OutboxStore(table.client, table).apply([
-      {
-        key: rowKey({ aggregateType, aggregateId, eventId }, table.keys),
-        transition: 'publish',
-        values: { publishedAt: '2026-11-30T12:00:00.000Z', expiresAt: 1_796_040_001 },
-      },
-    ])
-    expect(results).toEqual([{ kind: 'done' }])
-  })
+      const { aggregateType, aggregateId, eventId } = event
+      const results = await new OutboxStore(table.client, table).apply([
+        {
+          key: rowKey({ aggregateType, aggregateId, eventId }, table.keys),
+          transition: 'publish',
+          values: { publishedAt: '2026-11-30T12:00:00.000Z', expiresAt: 1_796_040_001 },
+        },
+      ])
+      expect(results).toEqual([{ kind: 'done' }])
+    },
+  )
 })
 
 it('the largest event with the longest key and the largest failure still fits into an item', async () => {
@@ -92,7 +95,7 @@ it('the largest event with the longest key and the largest failure still fits in
   const aggregateId = 'x'.repeat(2048 - 'OUTBOX#Thing#'.length)
   const create = (length: number): ReturnType<typeof anythingGoes.create> =>
     anythingGoes.create({ aggregateId, aggregateVersion: 1, data: 'x'.repeat(length) })
-  // What the library says of a too large one tells how large the largest is.
+  // The error for an event that is too large gives the maximum size.
   const tooLarge = await outbox
     .batch()
     .add(create(409_000))
@@ -102,7 +105,7 @@ it('the largest event with the longest key and the largest failure still fits in
   const event = create(409_000 - (tooLarge.details.actual - tooLarge.details.maximum))
   await outbox.transact((tx) => tx.publish(event))
 
-  const [row] = await rows(table)
+  const [row] = await scanAll(table)
   const key = { partition: row?.['pk'] ?? '', sort: row?.['sk'] }
   const diedAt = '2026-11-30T12:00:00.000Z#00000001'
   const store = new OutboxStore(table.client, table)
@@ -141,12 +144,12 @@ it('ten events of 99 KB commit in one transaction', async () => {
       tx.publish(anythingGoes.create({ aggregateId: String(index % 3), data: text }))
   })
   expect(table.sent).toEqual(['TransactWriteItems'])
-  const committed = await rows(table)
+  const committed = await scanAll(table)
   expect(committed).toHaveLength(10)
   for (const row of committed) expect(JSON.parse(row['obDetail'] ?? '{}').data).toBe(text)
 })
 
-it('one byte too many is refused before anything is sent', async () => {
+it('an event that is one byte too large is refused before anything is sent', async () => {
   const table = await engine.table()
   const outbox = outboxOf(table)
   const text = 'x'.repeat(390_001 - (await overhead(outbox)))

@@ -1,4 +1,4 @@
-import { PutCommand, ScanCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
+import { ScanCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
 import { Outbox } from '../../lib/outbox/outbox.js'
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
@@ -11,7 +11,7 @@ async function count({ client, tableName }: EngineTable): Promise<number | undef
 }
 
 describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
-  it("the items of a batch go into somebody else's transaction, all or nothing", async () => {
+  it("a batch's items commit or fail together with the caller's transaction", async () => {
     const table = await engine.table(layout)
     const { tableName: TableName, keys, client } = table
     const outbox = new Outbox({ tableName: TableName, keys, client, source: 'shop' })
@@ -35,7 +35,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
     )
     expect(await count(table)).toBe(3)
 
-    // The condition that comes with each item guards the event as it does in `transact`.
+    // Each item has a condition that refuses a duplicate event, as in `transact`.
     const again = new TransactWriteCommand({
       TransactItems: [{ Delete: { TableName, Key: Item } }, ...(await outbox.batch().add(event).items())],
     })
@@ -47,10 +47,9 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
   })
 })
 
-it('a batch of its own numbers the events; the other actions need not be known to it', async () => {
+it('a batch numbers its events per aggregate', async () => {
   const table = await engine.table()
   const outbox = new Outbox({ tableName: table.tableName, client: table.client, source: 'shop' })
-  await table.client.send(new PutCommand({ TableName: table.tableName, Item: { pk: 'a', sk: 'b' } }))
   const batch = outbox.batch()
   for (const aggregateId of ['1', '2', '1']) batch.add(anythingGoes.create({ aggregateId, data: {} }))
   await table.client.send(new TransactWriteCommand({ TransactItems: await batch.items() }))

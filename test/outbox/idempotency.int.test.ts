@@ -18,7 +18,7 @@ const booked = defineEvent('Booked', { version: 1, aggregateType: 'Account', sch
 const once = { idempotency: { key: 'alice:request-1', input: { book: 'a secret amount' } } }
 const DAY = 86_400_000
 
-async function bank(layout?: Layout, options: Partial<OutboxOptions> = {}) {
+async function setUp(layout?: Layout, options: Partial<OutboxOptions> = {}) {
   const table = await engine.table(layout)
   const { tableName: TableName, client, keys, ttlAttribute } = table
   const clock = new FakeClock()
@@ -43,8 +43,8 @@ async function bank(layout?: Layout, options: Partial<OutboxOptions> = {}) {
 }
 
 describe.each(Object.entries(LAYOUTS))('on a table with %s', (_, layout) => {
-  it('a repeat gets the first result from one read, and the record stays out of sight', async () => {
-    const { outbox, book, sent, items, client, tableName, Key } = await bank(layout)
+  it('a repeat gets the first result from one read, and the record has no input and is filtered from scans', async () => {
+    const { outbox, book, sent, items, client, tableName, Key } = await setUp(layout)
     const first = await outbox.transact(book, once)
     sent.length = 0
     expect(await outbox.transact(book, once)).toStrictEqual(first)
@@ -60,8 +60,8 @@ describe.each(Object.entries(LAYOUTS))('on a table with %s', (_, layout) => {
   })
 })
 
-it('twenty repeats at once have one effect and one result', async () => {
-  const { outbox, book, items, version } = await bank()
+it('twenty concurrent repeats have one effect and one result', async () => {
+  const { outbox, book, items, version } = await setUp()
   const results = await Promise.all(Array.from({ length: 20 }, () => outbox.transact(book, once)))
   const [row, ...others] = await items('obDetail')
   expect(results).toEqual(Array(20).fill({ version: 1, eventId: row?.['sk'] }))
@@ -69,7 +69,7 @@ it('twenty repeats at once have one effect and one result', async () => {
 })
 
 it('an expired record that TTL has not deleted is replaced, even with other input', async () => {
-  const { outbox, book, clock, items } = await bank()
+  const { outbox, book, clock, items } = await setUp()
   await outbox.transact(book, once)
   clock.advance(DAY - 1)
   expect(await outbox.transact(book, once)).toMatchObject({ version: 1 })
@@ -81,21 +81,21 @@ it('an expired record that TTL has not deleted is replaced, even with other inpu
 })
 
 it('two services that share a table do not share their keys', async () => {
-  const { outbox, settings, book } = await bank()
+  const { outbox, settings, book } = await setUp()
   await outbox.transact(book, once)
   expect(await new Outbox({ ...settings, source: 'shop' }).transact(book, once)).toMatchObject({ version: 2 })
 })
 
 it("the record is in the outbox's table when the data is in another", async () => {
-  const [{ outbox, items }, data] = [await bank(), await bank()]
+  const [{ outbox, items }, data] = [await setUp(), await setUp()]
   const work = vi.fn((tx: Transaction) => tx.put({ TableName: data.tableName, Item: data.Key }))
   for (const _ of [1, 2]) await outbox.transact(work, once)
   expect(work).toHaveBeenCalledOnce()
   expect([await items('outboxItem'), await data.items('pk')]).toEqual([[expect.anything()], [data.Key]])
 })
 
-it("a failed condition has the caller's number, and leaves no record", async () => {
-  const { outbox, book, items } = await bank()
+it("a failed condition reports the index of the caller's action, and leaves no record", async () => {
+  const { outbox, book, items } = await setUp()
   const failing = outbox.transact(async (tx) => {
     await book(tx)
     tx.check({ Key: { pk: 'LIMIT', sk: 'LIMIT' }, ConditionExpression: 'attribute_exists(pk)' })
@@ -106,30 +106,30 @@ it("a failed condition has the caller's number, and leaves no record", async () 
 })
 
 describe('a commit that times out', () => {
-  /** The next commit fails for its caller. `deliver` lets it reach the table. */
-  async function withSlowCommit(options: { readonly arrives: 'at once' | 'later' }) {
-    const world = await bank()
+  /** Makes the next commit time out for its caller. `deliver` sends the delayed request to the table. */
+  async function setUpSlowCommit(options: { readonly arrives: 'immediately' | 'later' }) {
+    const setup = await setUp()
     let deliver: (() => Promise<unknown>) | undefined
-    world.client.middlewareStack.add(
+    setup.client.middlewareStack.add(
       (next, { commandName }) =>
         async (request) => {
           if (commandName !== 'TransactWriteItemsCommand' || deliver !== undefined) return next(request)
           deliver = () => next(request)
-          if (options.arrives === 'at once') await deliver()
+          if (options.arrives === 'immediately') await deliver()
           throw Object.assign(new Error('no response'), { name: 'TimeoutError' })
         },
       { step: 'build' },
     )
-    return { ...world, deliver: async () => deliver?.() }
+    return { ...setup, deliver: async () => deliver?.() }
   }
 
   it('returns its result if it has committed', async () => {
-    const { outbox, book } = await withSlowCommit({ arrives: 'at once' })
+    const { outbox, book } = await setUpSlowCommit({ arrives: 'immediately' })
     expect(await outbox.transact(book, once)).toMatchObject({ version: 1 })
   })
 
-  it('cannot commit after its repeat has, even without a condition of its own', async () => {
-    const { outbox, deliver, items } = await withSlowCommit({ arrives: 'later' })
+  it('cannot commit after its repeat has, even if it has no condition', async () => {
+    const { outbox, deliver, items } = await setUpSlowCommit({ arrives: 'later' })
     const work = (tx: Transaction) => tx.publish(booked.create({ aggregateId: '1', data: {} }))
     expect(await outbox.transact(work, once).catch(mayHaveCommitted)).toBe(true)
     await outbox.transact(work, once)
@@ -137,8 +137,8 @@ describe('a commit that times out', () => {
     expect(await items('obDetail')).toHaveLength(1)
   })
 
-  it('gives its result to a repeat that it overtakes', async () => {
-    const { outbox, book, deliver, items } = await withSlowCommit({ arrives: 'later' })
+  it('provides the result if it arrives while its repeat is running', async () => {
+    const { outbox, book, deliver, items } = await setUpSlowCommit({ arrives: 'later' })
     await expect(outbox.transact(book, once)).rejects.toThrow('no response')
     const result = await outbox.transact((tx) => deliver().then(() => book(tx)), once)
     expect((await items('obDetail')).map(({ sk }) => ({ version: 1, eventId: sk }))).toEqual([result])
@@ -147,7 +147,7 @@ describe('a commit that times out', () => {
 
 it('fifty concurrent writers on one aggregate give fifty consecutive versions', async () => {
   // The waits are real here, because they are what spreads the writers out.
-  const { outbox, book, items } = await bank(undefined, { clock: undefined })
+  const { outbox, book, items } = await setUp(undefined, { clock: undefined })
   const results = await Promise.all(Array.from({ length: 50 }, () => outbox.transact(book, { attempts: 50 })))
   const published = (await items('obDetail')).map(
     ({ obDetail }) => JSON.parse(obDetail).metadata.aggregateVersion,

@@ -25,7 +25,7 @@ function alreadyPaid(): never {
   throw new Error('already paid')
 }
 
-describe('a repeat', () => {
+describe('a repeated request', () => {
   it('returns the first result, and writes nothing, even if work would now throw', async () => {
     const { outbox, events, writes } = recordOutbox()
     const first = await outbox.transact(pay, once)
@@ -38,16 +38,19 @@ describe('a repeat', () => {
     ['throws', alreadyPaid],
     ['writes', pay],
     ['writes nothing', () => 'nothing to do'],
-  ])('returns the result of a first call that commits while its work runs, and then %s', async (_, work) => {
-    const { outbox, events } = recordOutbox()
-    let release = (): void => undefined
-    const released = new Promise<void>((resolve) => (release = resolve))
-    const repeat = outbox.transact<unknown>((tx) => released.then(() => work(tx)), once)
-    const first = await outbox.transact(pay, once)
-    release()
-    expect(await repeat).toEqual(first)
-    expect(events).toHaveLength(1)
-  })
+  ])(
+    "returns the first call's result if that commits while the repeat's work runs and %s",
+    async (_, work) => {
+      const { outbox, events } = recordOutbox()
+      let release = (): void => undefined
+      const released = new Promise<void>((resolve) => (release = resolve))
+      const repeat = outbox.transact<unknown>((tx) => released.then(() => work(tx)), once)
+      const first = await outbox.transact(pay, once)
+      release()
+      expect(await repeat).toEqual(first)
+      expect(events).toHaveLength(1)
+    },
+  )
 
   it('gets the result of a call that added no writes', async () => {
     const { outbox } = recordOutbox()
@@ -73,8 +76,8 @@ describe('a repeat', () => {
   })
 })
 
-describe('the input', () => {
-  it('is the same whatever the order of its properties, and with undefined ones', async () => {
+describe('the idempotency input', () => {
+  it('ignores the order of properties, and undefined ones', async () => {
     const { outbox } = recordOutbox()
     await outbox.transact(() => 1, withInput({ a: [{ x: 1, y: 2 }], b: null }))
     expect(await outbox.transact(() => 2, withInput({ c: undefined, b: null, a: [{ y: 2, x: 1 }] }))).toBe(1)
@@ -91,7 +94,7 @@ describe('the input', () => {
     ['\ud800', '\ud801'],
     [JSON.parse('{"__proto__":1}'), {}],
     [{ 'a":1,"b': 2 }, { a: 1, b: 2 }],
-  ])('%j differs from %j', async (first, second) => {
+  ])('is refused if it changes from %j to %j', async (first, second) => {
     const { outbox, events } = recordOutbox()
     await outbox.transact(pay, withInput(first))
     await expect(outbox.transact(pay, withInput(second))).rejects.toMatchObject({
@@ -100,7 +103,7 @@ describe('the input', () => {
     expect(events).toHaveLength(1)
   })
 
-  it('decides between two calls at once: one commits, and the other is refused', async () => {
+  it('lets one of two concurrent calls commit, and refuses the one with other input', async () => {
     const { outbox } = recordOutbox()
     const calls = await Promise.allSettled([1, 2].map((input) => outbox.transact(pay, withInput(input))))
     expect(calls).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'IDEMPOTENCY_KEY_REUSED' } }])
@@ -125,7 +128,7 @@ describe('the input', () => {
   })
 })
 
-describe('the result', () => {
+describe('the result of an idempotent request', () => {
   it.each([
     [undefined],
     [null],
@@ -193,14 +196,14 @@ describe("the record counts towards a transaction's limits", () => {
 })
 
 describe('after a failed commit', () => {
-  function failing(error: Error) {
-    const mocked = setUpOutbox()
-    mocked.dynamodb.on(GetCommand).resolves({})
-    mocked.dynamodb.on(TransactWriteCommand).rejects(error)
-    const look = mocked.dynamodb.on(TransactGetCommand)
-    look.resolves({ Responses: [{}] })
-    const record = () => ({ ...mocked.requests()[0]?.items.at(-1)?.Put?.Item, obResult: '"first"' })
-    return { ...mocked, look, found: () => ({ Responses: [{ Item: record() }] }) }
+  function setUpFailing(error: Error) {
+    const setup = setUpOutbox()
+    setup.dynamodb.on(GetCommand).resolves({})
+    setup.dynamodb.on(TransactWriteCommand).rejects(error)
+    const recordRead = setup.dynamodb.on(TransactGetCommand)
+    recordRead.resolves({ Responses: [{}] })
+    const record = () => ({ ...setup.requests()[0]?.items.at(-1)?.Put?.Item, obResult: '"first"' })
+    return { ...setup, recordRead, found: () => ({ Responses: [{ Item: record() }] }) }
   }
   const [FAILED, CONFLICT] = ['ConditionalCheckFailed', 'TransactionConflict']
 
@@ -210,56 +213,59 @@ describe('after a failed commit', () => {
     ['None', FAILED, FAILED],
     [CONFLICT, 'None', FAILED],
     ['ThrottlingError', 'None', FAILED],
-  ])("another call's record counts, whatever the reasons: %s, %s, %s", async (...reasons) => {
-    const { outbox, look, found } = failing(canceled(...reasons))
-    look.callsFake(found)
+  ])("another call's stored result is returned if the reasons are %s, %s, %s", async (...reasons) => {
+    const { outbox, recordRead, found } = setUpFailing(canceled(...reasons))
+    recordRead.callsFake(found)
     expect(await outbox.transact(pay, once)).toBe('first')
   })
 
-  it('the call waits for a transaction that is still writing the record', async () => {
-    const { outbox, look, found } = failing(canceled(FAILED, 'None', CONFLICT))
-    look.rejectsOnce(canceled(CONFLICT)).callsFake(found)
+  it('the call waits for a transaction that is still writing the record, and returns its result', async () => {
+    const { outbox, recordRead, found } = setUpFailing(canceled(FAILED, 'None', CONFLICT))
+    recordRead.rejectsOnce(canceled(CONFLICT)).callsFake(found)
     expect(await outbox.transact(pay, once)).toBe('first')
   })
 
-  it.each([FAILED, CONFLICT])("the record's own %s is a conflict that names no action", async (reason) => {
-    const error = await failing(canceled('None', 'None', reason))
-      .outbox.transact(pay, once)
-      .catch((thrown) => thrown)
-    expect([error.code, error.details]).toEqual(['CONFLICT', { path: 'idempotency.key' }])
-  })
+  it.each([FAILED, CONFLICT])(
+    '%s on the record itself is a CONFLICT that names no action',
+    async (reason) => {
+      const error = await setUpFailing(canceled('None', 'None', reason))
+        .outbox.transact(pay, once)
+        .catch((thrown) => thrown)
+      expect([error.code, error.details]).toEqual(['CONFLICT', { path: 'idempotency.key' }])
+    },
+  )
 
-  it('an error is not reported if the record cannot be read, because it may be wrong', async () => {
-    const { outbox, look } = failing(canceled(FAILED, 'None', 'None'))
-    look.rejects(new Error('unreadable'))
+  it("the read's error is thrown if the record cannot be read, because the first error may be wrong", async () => {
+    const { outbox, recordRead } = setUpFailing(canceled(FAILED, 'None', 'None'))
+    recordRead.rejects(new Error('unreadable'))
     await expect(outbox.transact(pay, once)).rejects.toThrow('unreadable')
     await expect(outbox.transact(alreadyPaid, once)).rejects.toThrow('unreadable')
   })
 
   it('the remaining attempts run although the record cannot be read', async () => {
-    const { outbox, dynamodb, look } = failing(new Error('unused'))
+    const { outbox, dynamodb, recordRead } = setUpFailing(new Error('unused'))
     dynamodb
       .on(TransactWriteCommand)
       .rejectsOnce(canceled(FAILED, 'None', 'None'))
       .resolves({})
-    look.rejects(new Error('unreadable'))
+    recordRead.rejects(new Error('unreadable'))
     expect(await outbox.transact(pay, { ...once, attempts: 2 })).toHaveProperty('eventId')
   })
 
   it('an unknown outcome stays unknown if the key has meanwhile been used with other input', async () => {
-    const { outbox, look } = failing(new Error('no response'))
-    look.resolves({ Responses: [{ Item: { obValidUntil: '2099', obInputHash: 'other' } }] })
+    const { outbox, recordRead } = setUpFailing(new Error('no response'))
+    recordRead.resolves({ Responses: [{ Item: { obValidUntil: '2099', obInputHash: 'other' } }] })
     expect(await outbox.transact(pay, once).catch(mayHaveCommitted)).toBe(true)
   })
 
   it('an unknown outcome stays unknown if the record cannot be read', async () => {
-    const { outbox, look } = failing(new Error('no response'))
-    look.rejects(new Error('unreadable'))
+    const { outbox, recordRead } = setUpFailing(new Error('no response'))
+    recordRead.rejects(new Error('unreadable'))
     expect(await outbox.transact(pay, once).catch(mayHaveCommitted)).toBe(true)
   })
 })
 
-it("works with `enqueue` in a consumer's handler, whose event stays the cause", async () => {
+it("an idempotent request in a consumer's handler enqueues once, with the consumed event as the cause", async () => {
   const { outbox, events } = recordOutbox()
   const cause = payment()
   const handler = createConsumer({
@@ -270,7 +276,7 @@ it("works with `enqueue` in a consumer's handler, whose event stays the cause", 
   expect(events).toMatchObject([{ metadata: { causationId: cause.eventId } }])
 })
 
-it('a nested call has its own record, so it commits once although the outer one fails', async () => {
+it('a nested idempotent request commits once, although the outer transaction fails', async () => {
   const { outbox, events } = recordOutbox()
   const outer = () => outbox.transact(() => outbox.transact(pay, once).then(alreadyPaid))
   for (const _ of [1, 2]) await expect(outer()).rejects.toThrow('already paid')

@@ -12,7 +12,7 @@ it('outboxes share one AsyncLocalStorage, because each storage slows down every 
   expect(new Set(run.mock.contexts).size).toBe(1)
 })
 
-it('`enqueue` finds the transaction of its own outbox', async () => {
+it("`enqueue` finds the right outbox's transaction if two are nested", async () => {
   const [outer, inner] = [recordOutbox(), recordOutbox()]
   await outer.outbox.transact(async () => {
     await inner.outbox.transact(() => {

@@ -43,7 +43,7 @@ const RETRY_ONCE: DynamoDBClientConfig['retryStrategy'] = {
   recordSuccess: () => undefined,
 }
 
-/** The real SDK with its retries. Returns a function that commits, while the requests fare as listed. The last repeats. */
+/** Returns a function that commits through the real SDK. It takes one outcome per request, and repeats the last one. */
 function scriptedOutbox(config: DynamoDBClientConfig = {}) {
   let script: Attempt[] = []
   const client = new DynamoDBClient({
@@ -96,13 +96,13 @@ describe('a transaction', () => {
   )
 })
 
-it("the SDK's error keeps its class, and can be wrapped", async () => {
+it("the SDK's error keeps its class, and mayHaveCommitted finds it as a cause", async () => {
   const error = await scriptedOutbox()('lost', 'throttled')
   expect(error).toBeInstanceOf(DynamoDBServiceException)
   expect(mayHaveCommitted(new Error('Could not pay', { cause: error }))).toBe(true)
 })
 
-it('each commit is judged by its own attempts', async () => {
+it('mayHaveCommitted ignores the attempts of earlier commits', async () => {
   const commit = scriptedOutbox()
   expect(await commit('lost', 'committed')).toBeUndefined()
   expect(mayHaveCommitted(await commit('denied'))).toBe(false)

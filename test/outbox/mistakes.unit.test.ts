@@ -19,7 +19,7 @@ describe('an action that DynamoDB would reject', () => {
     ['Item.pk', (tx) => tx.put({ Item: { ...Key, pk: '' } })],
     ['Key.sk', (tx) => tx.delete({ Key: { ...Key, sk: 7 } })],
     ['Key.total', (tx) => tx.delete({ Key: { ...Key, total: 7 } })],
-  ])('names %s, and nothing is recorded', async (path, work) => {
+  ])('is refused with the path %s, and nothing is written (%#)', async (path, work) => {
     const { outbox, writes } = recordOutbox({ keys })
     const done = outbox.transact((tx) => {
       tx.put({ Item: { pk: 'first', sk: 'first' } })
@@ -32,7 +32,7 @@ describe('an action that DynamoDB would reject', () => {
     expect(writes).toEqual([])
   })
 
-  it('is not assumed for another table, whose keys are unknown', async () => {
+  it('is not refused for another table, whose keys are unknown', async () => {
     const { outbox, writes } = recordOutbox({ keys })
     await outbox.transact((tx) => tx.put({ TableName: 'other', Item: { id: 7 } }))
     expect(writes).toHaveLength(1)
@@ -54,7 +54,7 @@ describe('half an emoji', () => {
   })
 })
 
-it('the test kit names a wrong argument', () => {
+it('eventBridgeEvent and sqsEvent name an invalid argument', () => {
   expect(() => eventBridgeEvent(orderPaid as never)).toThrow('Expected `event` to be what `create`')
   expect(() => sqsEvent(eventBridgeEvent(payment('o-1')) as never)).toThrow(
     'Expected `bodies` to be an array',

@@ -8,7 +8,7 @@ const warnings = emittedWarnings()
 const nested = [expect.stringMatching(/^OUTBOX_NESTED_TRANSACTION: .*`tx\.publish`/)]
 const publish = (outbox: Outbox) => outbox.transact((tx) => tx.publish(payment('o-2')))
 
-it('a `transact` inside another one commits alone, and warns once', async () => {
+it('an inner `transact` commits even if the outer one fails, and warns once', async () => {
   const { outbox, events } = recordOutbox()
   const done = outbox.transact(async () => {
     await publish(outbox)
@@ -20,14 +20,17 @@ it('a `transact` inside another one commits alone, and warns once', async () => 
   expect(warnings()).toEqual(nested)
 })
 
-it.each([true, false])('it warns in a transactional inbox (with an outbox: %s)', async (hasOutbox) => {
-  const { deliver } = recordConsumer((outbox) => ({
-    inbox: { effects: 'transaction', outbox: hasOutbox ? outbox : undefined },
-    events: [on(orderPaid, () => publish(outbox))],
-  }))
-  await deliver(payment('o-1'))
-  expect(warnings()).toEqual(nested)
-})
+it.each([true, false])(
+  '`transact` warns inside a transactional inbox (with an outbox: %s)',
+  async (hasOutbox) => {
+    const { deliver } = recordConsumer((outbox) => ({
+      inbox: { effects: 'transaction', outbox: hasOutbox ? outbox : undefined },
+      events: [on(orderPaid, () => publish(outbox))],
+    }))
+    await deliver(payment('o-1'))
+    expect(warnings()).toEqual(nested)
+  },
+)
 
 it('`tx.publish` in a transactional inbox publishes once despite a retry, without a warning', async () => {
   const { deliver, events, failNext } = recordConsumer((outbox) => ({
@@ -42,7 +45,7 @@ it('`tx.publish` in a transactional inbox publishes once despite a retry, withou
   expect(warnings()).toEqual([])
 })
 
-it('it does not warn beside another transaction, or after the outer one has ended', async () => {
+it('`transact` does not warn in parallel with another one, or after the outer one has ended', async () => {
   const { outbox, events } = recordOutbox()
   let later: Promise<void> | undefined
   const outer: Promise<void> = outbox.transact(async () => {

@@ -11,14 +11,14 @@ const ended = {
     'The transaction has ended: await everything that writes or publishes before the function given to `transact` returns',
 }
 
-async function deepInTheCode(outbox: Outbox, levels: number): Promise<void> {
+async function enqueueAtDepth(outbox: Outbox, levels: number): Promise<void> {
   await Promise.resolve()
   if (levels === 0) outbox.enqueue(event)
-  else await Promise.all([deepInTheCode(outbox, levels - 1)])
+  else await Promise.all([enqueueAtDepth(outbox, levels - 1)])
 }
 
 describe('enqueue', () => {
-  it('outside a transaction is refused, for nothing would commit the event', () => {
+  it('throws outside a transaction, because nothing would commit the event', () => {
     const { outbox } = setUpOutbox()
     expect(() => outbox.enqueue(event)).toThrow(
       expect.objectContaining({
@@ -31,11 +31,11 @@ describe('enqueue', () => {
 
   it('finds the transaction around it, however deep in asynchronous calls', async () => {
     const { outbox, requests } = setUpOutbox()
-    await outbox.transact(() => deepInTheCode(outbox, 5))
+    await outbox.transact(() => enqueueAtDepth(outbox, 5))
     expect(requests()[0]?.items.map(({ Put }) => Put?.Item?.['sk'])).toEqual([event.eventId])
   })
 
-  it('finds its own transaction where several run at once', async () => {
+  it('finds the right transaction if several run concurrently', async () => {
     const { outbox, requests } = setUpOutbox()
     const ids = ['a', 'b', 'c']
     await Promise.all(
@@ -61,33 +61,33 @@ describe('enqueue', () => {
   })
 })
 
-describe('a transaction that has ended', () => {
+describe('the end of a transaction', () => {
   it.each<[string, (tx: Transaction) => void]>([
     ['put', (tx) => tx.put({ Item: { pk: 'a', sk: 'b' } })],
     ['update', (tx) => tx.update({ Key: { pk: 'a', sk: 'b' }, UpdateExpression: 'REMOVE x' })],
     ['delete', (tx) => tx.delete({ Key: { pk: 'a', sk: 'b' } })],
     ['check', (tx) => tx.check({ Key: { pk: 'a', sk: 'b' }, ConditionExpression: 'attribute_exists(pk)' })],
     ['publish', (tx) => tx.publish(event)],
-  ])('takes nothing more, for it would be lost: %s', async (_, use) => {
+  ])('makes a later `tx.%s` throw, because the write would be lost', async (_, use) => {
     const { outbox, requests } = setUpOutbox()
     const tx = await outbox.transact((transaction) => transaction)
     expect(() => use(tx)).toThrow(expect.objectContaining(ended))
     expect(requests()).toEqual([])
   })
 
-  it('tells work that nobody awaited', async () => {
+  it('makes `enqueue` throw in work that was not awaited', async () => {
     const { outbox } = setUpOutbox()
     const gate = deferred()
     let late: Promise<unknown> = Promise.resolve()
     await outbox.transact(() => {
       late = gate.promise.then(() => outbox.enqueue(event))
     })
-    const told = expect(late).rejects.toMatchObject(ended)
+    const rejected = expect(late).rejects.toMatchObject(ended)
     gate.resolve()
-    await told
+    await rejected
   })
 
-  it('by an error of the work sends nothing, and the error comes through', async () => {
+  it('sends nothing if the work throws, and passes the error on', async () => {
     const { outbox, requests } = setUpOutbox()
     const wrong = new Error('the domain says no')
     const write = outbox.transact((tx) => {
@@ -99,15 +99,15 @@ describe('a transaction that has ended', () => {
     expect(requests()).toEqual([])
   })
 
-  it('without any action sends nothing', async () => {
+  it('sends nothing if there are no actions', async () => {
     const { outbox, requests } = setUpOutbox()
     expect(await outbox.transact(async () => 7)).toBe(7)
     expect(requests()).toEqual([])
   })
 })
 
-describe('a batch whose items were taken', () => {
-  it('takes no further events, for they would be in no transaction', async () => {
+describe('a batch', () => {
+  it('refuses events after `items()`, because they would be in no transaction', async () => {
     const { outbox } = setUpOutbox()
     const batch = outbox.batch().add(event)
     await batch.items()

@@ -39,7 +39,7 @@ it.each<[string, unknown, string, string]>([
     'Expected `source` to be a string of 1 to 256 characters, got `` (string)',
   ],
   [
-    'a source of AWS',
+    'a source that starts with `aws.`',
     { ...valid, source: 'aws.orders' },
     'source',
     'Expected `source` to not begin with `aws.`, which EventBridge reserves for AWS, got `aws.orders` (string)',
@@ -87,7 +87,7 @@ it.each<[string, unknown, string, string]>([
     'Expected `maxEventBytes` to be a whole number from 1 to 999999, got `1000` (string)',
   ],
   [
-    'a client that is none',
+    'a client that is not an SDK client',
     { ...valid, client: {} },
     'client',
     'Expected `client` to be a DynamoDBClient or a DynamoDBDocumentClient of the AWS SDK version 3, got `[object Object]` (object)',
@@ -99,7 +99,7 @@ it.each<[string, unknown, string, string]>([
     'Expected `traceHeader` to be a function, got `Root=1` (string)',
   ],
   [
-    'randomness as a number',
+    'a number as `random`',
     { ...valid, random: 0.5 },
     'random',
     'Expected `random` to be a function, got `0.5` (number)',
@@ -117,19 +117,19 @@ it.each<[string, unknown, string, string]>([
     'Expected `table` to be absent: there is no such option. The options are tableName, source, client, keys, ttlAttribute, maxEventBytes, traceHeader, tracing, requestContext, contextKeys, contextSigner, clock, random',
   ],
   [
-    'an option that every object has',
+    'an unknown option named `toString`',
     { ...valid, toString: () => 'x' },
     'toString',
     'Expected `toString` to be absent: there is no such option. The options are tableName, source, client, keys, ttlAttribute, maxEventBytes, traceHeader, tracing, requestContext, contextKeys, contextSigner, clock, random',
   ],
-])('%s is refused', (_, options, path, message) => {
+])('`new Outbox` refuses %s', (_, options, path, message) => {
   const error = thrownBy(() => new Outbox(options as never))
   expect(error.code).toBe('INVALID_CONFIGURATION')
   expect(error.message).toBe(message)
   expect(error.details).toEqual({ path })
 })
 
-it('a source of 256 characters is accepted, of 257 not', () => {
+it('`new Outbox` accepts a source of 256 characters, and refuses 257', () => {
   expect(new Outbox({ ...valid, source: 'x'.repeat(256) })).toBeInstanceOf(Outbox)
   expect(thrownBy(() => new Outbox({ ...valid, source: 'x'.repeat(257) })).details.path).toBe('source')
 })
@@ -145,8 +145,8 @@ const relay = {
   [ENVIRONMENT.strictOrder]: 'false',
 }
 
-describe('the environment of a function that writes', () => {
-  it('needs a table and a source; the rest has defaults', () => {
+describe('parseWriterEnvironment', () => {
+  it('needs only a table and a source, and has defaults for the rest', () => {
     expect(parseWriterEnvironment(writer)).toEqual({
       ttlAttribute: 'expiresAt',
       tableName: 'orders',
@@ -156,7 +156,7 @@ describe('the environment of a function that writes', () => {
     })
   })
 
-  it('names the keys of the table; an empty sort key means none', () => {
+  it('reads the key names, and takes an empty sort key as none', () => {
     const keys = { [ENVIRONMENT.partitionKey]: 'id', [ENVIRONMENT.sortKey]: '' }
     expect(parseWriterEnvironment({ ...writer, ...keys }).keys).toEqual({ partitionKey: 'id' })
   })
@@ -167,7 +167,7 @@ describe('the environment of a function that writes', () => {
     [ENVIRONMENT.source, undefined, 'be set, got nothing'],
     [ENVIRONMENT.maxEventBytes, '0', "be a positive integer, got '0'"],
     [ENVIRONMENT.maxEventBytes, '1e3', "be a positive integer, got '1e3'"],
-  ])('is refused where %s is %j', (variable, value, rule) => {
+  ])('throws if %s is %j', (variable, value, rule) => {
     const error = thrownBy(() => parseWriterEnvironment({ ...writer, [variable]: value }))
     expect(error.code).toBe('INVALID_CONFIGURATION')
     expect(error.details).toEqual({ path: variable })
@@ -177,8 +177,8 @@ describe('the environment of a function that writes', () => {
   })
 })
 
-describe('the environment of the relay', () => {
-  it('is read as it was written', () => {
+describe('parseRelayEnvironment', () => {
+  it('parses strings, numbers and booleans', () => {
     expect(parseRelayEnvironment(relay)).toMatchObject({
       name: 'Orders',
       ttlAttribute: 'expiresAt',
@@ -187,7 +187,7 @@ describe('the environment of the relay', () => {
     })
   })
 
-  it.each([...Object.keys(relay)])('is refused without %s', (variable) => {
+  it.each([...Object.keys(relay)])('throws if %s is missing', (variable) => {
     const error = thrownBy(() => parseRelayEnvironment({ ...relay, [variable]: undefined }))
     expect(error.code).toBe('INVALID_CONFIGURATION')
     expect(error.details.path).toBe(variable)
@@ -196,13 +196,13 @@ describe('the environment of the relay', () => {
   it.each([
     [ENVIRONMENT.strictOrder, 'yes', "be 'true' or 'false', got 'yes'"],
     [ENVIRONMENT.retentionSeconds, '-1', "be a positive integer, got '-1'"],
-  ])('is refused where %s is %j', (variable, value, rule) => {
+  ])('throws if %s is %j', (variable, value, rule) => {
     const error = thrownBy(() => parseRelayEnvironment({ ...relay, [variable]: value }))
     expect(error.message).toContain(`Expected the environment variable ${variable} to ${rule}`)
   })
 })
 
-describe('an outbox from the environment', () => {
+describe('Outbox.fromEnvironment', () => {
   beforeEach(() => {
     for (const variable of Object.values(ENVIRONMENT)) vi.stubEnv(variable, undefined)
   })
@@ -210,7 +210,7 @@ describe('an outbox from the environment', () => {
     vi.unstubAllEnvs()
   })
 
-  it('is that which the function was told of, and options win', async () => {
+  it('reads the variables, and lets options override them', async () => {
     vi.stubEnv(ENVIRONMENT.tableName, 'orders')
     vi.stubEnv(ENVIRONMENT.source, 'shop')
     vi.stubEnv(ENVIRONMENT.partitionKey, 'id')
@@ -223,7 +223,7 @@ describe('an outbox from the environment', () => {
     expect(put?.Put.Item).not.toHaveProperty('sk')
   })
 
-  it('is refused where the function was told of none', () => {
+  it('throws if the variables are missing, and suggests `lazy`', () => {
     const error = thrownBy(() => Outbox.fromEnvironment({ client: rawClient() }))
     expect(error.code).toBe('INVALID_CONFIGURATION')
     expect(error.details.path).toBe('OUTBOX_TABLE_NAME')
@@ -260,7 +260,7 @@ describe('an outbox from the environment', () => {
   })
 
   it.each([{ source: 'aws.shop' }, { tableName: '' }, { maxEventBytes: 0 }, { table: 'x' }, { lazy: 'yes' }])(
-    'with `lazy`, the invalid option %j still fails at once',
+    'with `lazy`, still refuses the option %j immediately',
     (option) => {
       const error = thrownBy(() => Outbox.fromEnvironment({ lazy: true, ...option } as never))
       expect(error.details.path).toBe(Object.keys(option)[0])

@@ -18,8 +18,8 @@ import { thingHappened } from '../support/events.js'
 
 const engine = useDynamoDbEngine()
 
-/** A mail app, whose keys and attributes come close to ours. */
-const OWN = [
+/** Items of a mail app, whose keys and attributes look like the outbox's. */
+const USER_ITEMS = [
   { key: 'INBOX#alice', price: 1 },
   { key: 'INBOX#alice#MESSAGE#7', price: 2, obVersion: 3 },
   { key: 'OUTBOX#alice', price: 3, obStatus: 'sent' },
@@ -30,14 +30,14 @@ async function put({ client, tableName }: EngineTable, items: readonly object[])
   for (const Item of items) await client.send(new PutCommand({ TableName: tableName, Item }))
 }
 
-/** Fills a table with the user's items, and with every kind of ours, each from the code that writes it. */
-async function sharedTable(name: keyof typeof LAYOUTS = 'default keys') {
+/** Fills a table with the user's items, and with every kind of outbox item, written by the real code. */
+async function setUp(name: keyof typeof LAYOUTS = 'default keys') {
   const table = await engine.table(LAYOUTS[name])
   const { client, tableName, keys } = table
   const sort = keys.sortKey === undefined ? {} : { [keys.sortKey]: 'ORDER' }
   await put(
     table,
-    OWN.map(({ key, ...rest }) => ({ [keys.partitionKey]: key, ...sort, ...rest })),
+    USER_ITEMS.map(({ key, ...rest }) => ({ [keys.partitionKey]: key, ...sort, ...rest })),
   )
 
   const event = thingHappened.create({ aggregateId: 'a', data: { text: 'x' } })
@@ -74,31 +74,31 @@ async function sharedTable(name: keyof typeof LAYOUTS = 'default keys') {
   return table
 }
 
-async function scanned({ client, tableName, keys }: EngineTable, input = {}) {
+async function scanKeys({ client, tableName, keys }: EngineTable, input = {}) {
   const { Items = [] } = await client.send(new ScanCommand({ TableName: tableName, ...input }))
   return Items.map((item): string => item[keys.partitionKey]).sort()
 }
 
-const OWN_KEYS = OWN.map(({ key }) => key)
+const USER_KEYS = USER_ITEMS.map(({ key }) => key)
 
 describe.each(['default keys', 'other key names', 'no sort key'] as const)(
   'a shared table with %s',
   (name) => {
-    it("shows the user's items, and none of ours", async () => {
-      const table = await sharedTable(name)
-      const all = await scanned(table)
+    it("withoutOutboxItems and isOutboxKey separate the user's items from the outbox's", async () => {
+      const table = await setUp(name)
+      const all = await scanKeys(table)
       const prefixes = Object.entries(layout).filter(([id]) => id.endsWith('_PREFIX') && id !== 'KEPT_PREFIX')
       const withoutSample = prefixes.filter(
         ([, prefix]) => !all.some((key) => key.startsWith(String(prefix))),
       )
-      expect(withoutSample, 'add the new kind of item to sharedTable').toEqual([])
-      expect(await scanned(table, withoutOutboxItems({}))).toEqual(OWN_KEYS)
-      expect(all.filter((key) => !isOutboxKey(key))).toEqual(OWN_KEYS)
+      expect(withoutSample, 'add the new kind of item to setUp').toEqual([])
+      expect(await scanKeys(table, withoutOutboxItems({}))).toEqual(USER_KEYS)
+      expect(all.filter((key) => !isOutboxKey(key))).toEqual(USER_KEYS)
     })
   },
 )
 
-it('leaves out what every format and release has stored', async () => {
+it('withoutOutboxItems and isOutboxKey recognise the items of every format and release', async () => {
   const folder = 'test/upgrade/formats'
   const ofFormats = readdirSync(folder)
     .filter((file) => file.endsWith('.json'))
@@ -115,13 +115,13 @@ it('leaves out what every format and release has stored', async () => {
   const items = [...ofFormats, ...ofReleases].map((item, place) => ({ ...item, sk: String(place) }))
   const table = await engine.table()
   await put(table, [...items, { pk: 'OUTBOX-LATER#1', sk: 'x', outboxItem: 'a kind that is added later' }])
-  expect((await scanned(table)).length).toBeGreaterThan(40)
-  expect(await scanned(table, withoutOutboxItems({}))).toEqual([])
-  expect((await scanned(table)).filter((key) => !isOutboxKey(key))).toEqual([])
+  expect((await scanKeys(table)).length).toBeGreaterThan(40)
+  expect(await scanKeys(table, withoutOutboxItems({}))).toEqual([])
+  expect((await scanKeys(table)).filter((key) => !isOutboxKey(key))).toEqual([])
 })
 
-it("keeps the user's own filter, names, values and projection", async () => {
-  const table = await sharedTable()
+it("withoutOutboxItems keeps the user's filter, names, values and projection", async () => {
+  const table = await setUp()
   for (const FilterExpression of [
     'attribute_not_exists(#price) OR #price > :least',
     ' (attribute_not_exists(#price) OR #price > :least) ',
@@ -134,13 +134,13 @@ it("keeps the user's own filter, names, values and projection", async () => {
       ProjectionExpression: 'pk',
     })
     const filtered = withoutOutboxItems(input)
-    expect(await scanned(table, filtered)).toEqual(['OUTBOX#alice', 'product-1'])
+    expect(await scanKeys(table, filtered)).toEqual(['OUTBOX#alice', 'product-1'])
     expect(filtered.FilterExpression).not.toMatch(/^\(\s*\(attribute_not_exists\(#price\) OR/)
   }
 })
 
-it('works with the plain client', async () => {
-  const { client, tableName } = await sharedTable()
+it('withoutOutboxItems works with the plain client', async () => {
+  const { client, tableName } = await setUp()
   const { Items = [] } = await client.send(
     new PlainScanCommand(
       withoutOutboxItems({
@@ -154,8 +154,8 @@ it('works with the plain client', async () => {
   expect(Items.map((item) => item['pk']?.S).sort()).toEqual(['INBOX#alice', 'product-1'])
 })
 
-it('works in a Query on an inverted index, whose filter may not name either key', async () => {
-  const { client, tableName: TableName } = await sharedTable()
+it('withoutOutboxItems works in a Query on an inverted index, whose filter may not name either key', async () => {
+  const { client, tableName: TableName } = await setUp()
   const KeySchema = [
     { AttributeName: 'sk', KeyType: 'HASH' as const },
     { AttributeName: 'pk', KeyType: 'RANGE' as const },
@@ -177,9 +177,9 @@ it('works in a Query on an inverted index, whose filter may not name either key'
   }
   // An aggregate's position has the sort key ORDER too.
   await vi.waitFor(
-    async () => expect((await client.send(new QueryCommand(query))).Count).toBe(OWN.length + 1),
+    async () => expect((await client.send(new QueryCommand(query))).Count).toBe(USER_ITEMS.length + 1),
     20_000,
   )
   const { Items = [] } = await client.send(new QueryCommand(withoutOutboxItems(query)))
-  expect(Items.map(({ pk }) => pk)).toEqual(OWN_KEYS)
+  expect(Items.map(({ pk }) => pk)).toEqual(USER_KEYS)
 })

@@ -42,7 +42,7 @@ it.each([
     }),
     'SECRET',
   ],
-])('INVALID_EVENT: %s is in no message', (_, schema, data) => {
+])('the printed INVALID_EVENT error contains no data for %s', (_, schema, data) => {
   const definition = defineEvent('Happened', { version: 1, aggregateType: 'Thing', schema })
   let error: unknown
   try {

@@ -40,7 +40,7 @@ async function publishedThroughWorker(prepare: (job: Job) => Job, { firstThrows 
 }
 
 it.each([false, true])(
-  'an event inherits nothing from a handler that has ended, and a warning says so (it threw: %s)',
+  'an event from a shared worker inherits nothing from a finished handler, and warns (the handler threw: %s)',
   async (firstThrows) => {
     const { inherited, ofCauses } = await publishedThroughWorker((job) => job, { firstThrows })
     expect(inherited).toEqual([ofCauses[0], [undefined, undefined]])
@@ -48,13 +48,13 @@ it.each([false, true])(
   },
 )
 
-it('a bound job inherits from its own handler', async () => {
+it('a job that is wrapped in AsyncResource.bind inherits from the handler that submitted it', async () => {
   const { inherited, ofCauses } = await publishedThroughWorker((job) => AsyncResource.bind(job))
   expect(inherited).toEqual(ofCauses)
   expect(warnings()).toEqual([])
 })
 
-it("a bound job's `enqueue` stays in its own transaction", async () => {
+it("a bound job's `enqueue` uses the transaction that submitted the job", async () => {
   const run = sharedWorker()
   const { outbox, events } = recordOutbox()
   const enqueue = (id: string) => run(AsyncResource.bind(() => outbox.enqueue(payment(id))))

@@ -4,23 +4,23 @@ import { describe, expect, it } from 'vitest'
 import { anythingGoes } from '../support/events.js'
 import { rawClient, setUpOutbox } from '../support/mocked-outbox.js'
 
-/** Bytes that EventBridge counts besides the text: https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html#eb-putevent-size */
-async function bytesBesideText(): Promise<number> {
+/** The bytes that EventBridge counts in addition to the text: https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html#eb-putevent-size */
+async function overheadBytes(): Promise<number> {
   const event = anythingGoes.create({ aggregateId: '1', data: { text: '' } })
   const [put] = await setUpOutbox().outbox.batch().add(event).items()
   const row = put?.Put.Item ?? {}
   return 14 + Buffer.byteLength(`${row['obSource']}${row['obType']}${row['obDetail']}`)
 }
 
-describe('an event', () => {
+describe('the size of an event', () => {
   it.each([
     ['ASCII', 'x', 1],
     ['two bytes a character', 'ü', 2],
     ['three bytes a character', '€', 3],
     ['four bytes a character', '👋', 4],
-  ])('of exactly the limit is sent, of one byte more refused before: %s', async (_, character, bytes) => {
+  ])('may be exactly the limit, but not one byte more: %s', async (_, character, bytes) => {
     const { outbox, requests } = setUpOutbox()
-    const room = 390_000 - (await bytesBesideText())
+    const room = 390_000 - (await overheadBytes())
     const text = character.repeat(Math.floor(room / bytes)) + 'x'.repeat(room % bytes)
     await outbox.transact((tx) => tx.publish(anythingGoes.create({ aggregateId: '1', data: { text } })))
     expect(requests()).toHaveLength(1)
@@ -41,7 +41,7 @@ describe('an event', () => {
     expect(requests()).toHaveLength(1)
   })
 
-  it('has the limit that was configured', async () => {
+  it('is limited by `maxEventBytes`', async () => {
     const { outbox } = setUpOutbox({ maxEventBytes: 1000 })
     const event = anythingGoes.create({ aggregateId: '1', data: 'x'.repeat(1000) })
     await expect(outbox.batch().add(event).items()).rejects.toMatchObject({
@@ -50,7 +50,7 @@ describe('an event', () => {
     })
   })
 
-  it('must fit into an item that still has room for its marks, whatever was configured', async () => {
+  it('must leave room in the item for the delivery status, whatever `maxEventBytes` is', async () => {
     const { outbox } = setUpOutbox({ maxEventBytes: 999_999 })
     const event = anythingGoes.create({ aggregateId: '1', data: 'x'.repeat(408_500) })
     await expect(outbox.batch().add(event).items()).rejects.toMatchObject({
@@ -62,7 +62,7 @@ describe('an event', () => {
     })
   })
 
-  it('must have a partition key that DynamoDB takes: at most 2,048 bytes', async () => {
+  it('is refused if its partition key has more than 2,048 bytes', async () => {
     const { outbox, requests } = setUpOutbox()
     const room = 2048 - Buffer.byteLength('OUTBOX#Thing#')
     const publish = (aggregateId: string): Promise<void> =>
@@ -78,8 +78,8 @@ describe('an event', () => {
   })
 })
 
-describe('an item of the caller', () => {
-  it('of exactly 400 KB is sent, of one byte more refused', async () => {
+describe("the size of a caller's item", () => {
+  it('may be exactly 400 KB, but not one byte more', async () => {
     const { outbox, requests } = setUpOutbox()
     const put = (bytes: number): Promise<void> =>
       outbox.transact((tx) => {
@@ -97,7 +97,7 @@ describe('an item of the caller', () => {
   })
 })
 
-it('an item is counted as the client marshalls it', async () => {
+it("an item's size is counted after the client's `marshallOptions` are applied", async () => {
   const client = DynamoDBDocumentClient.from(rawClient(), {
     marshallOptions: { convertTopLevelContainer: true, removeUndefinedValues: true },
   })
@@ -112,8 +112,8 @@ it('an item is counted as the client marshalls it', async () => {
   expect(dynamodb.calls()).toHaveLength(1)
 })
 
-describe('a transaction', () => {
-  it('of more than 4 MB is refused, events included', async () => {
+describe('the size of a transaction', () => {
+  it('may not exceed 4 MB, including its events', async () => {
     const { outbox, requests } = setUpOutbox()
     const write = (items: number): Promise<void> =>
       outbox.transact((tx) => {
@@ -133,7 +133,7 @@ describe('a transaction', () => {
     expect(requests()).toHaveLength(1)
   })
 
-  it('of more than 100 actions is refused, events included', async () => {
+  it('may not exceed 100 actions, including its events', async () => {
     const { outbox, requests } = setUpOutbox()
     const write = (actions: number): Promise<void> =>
       outbox.transact((tx) => {

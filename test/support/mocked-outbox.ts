@@ -11,7 +11,7 @@ import type { TransactItem } from '../../lib/outbox/transaction.js'
 
 export const REGION = 'eu-west-1'
 
-/** A client that resolves its endpoint for real and asks nobody for credentials. */
+/** Creates a client with fixed credentials, so that it never looks any up. */
 export function rawClient(): DynamoDBClient {
   return new DynamoDBClient({
     region: REGION,
@@ -22,13 +22,13 @@ export function rawClient(): DynamoDBClient {
 export interface OutboxSetup {
   readonly outbox: Outbox
   readonly dynamodb: AwsClientStub<DynamoDBDocumentClient>
-  /** The waits between the tries. Milliseconds. */
+  /** How long the outbox waited before each retry, in milliseconds. */
   readonly waits: number[]
   /** The actions of each request that was sent. */
   readonly requests: () => { readonly items: TransactItem[]; readonly token: string | undefined }[]
 }
 
-/** An outbox whose requests go to a mock, with a clock that does not wait and the given randomness. */
+/** Creates an outbox that sends its requests to a mock. Its clock is fixed, and records waits instead of sleeping. */
 export function setUpOutbox(options: Partial<OutboxOptions> = {}): OutboxSetup {
   const client = DynamoDBDocumentClient.from(rawClient())
   const dynamodb = mockClient(client)
@@ -56,7 +56,7 @@ export function setUpOutbox(options: Partial<OutboxOptions> = {}): OutboxSetup {
   return { outbox, dynamodb, waits, requests }
 }
 
-/** What DynamoDB throws for a transaction that it cancelled: a reason for each action, `None` where it was none. */
+/** Creates DynamoDB's error for a cancelled transaction. Pass one reason per action, and `None` if the action was fine. */
 export function canceled(...reasons: readonly (CancellationReason | string)[]): TransactionCanceledException {
   const CancellationReasons = reasons.map((reason) =>
     typeof reason === 'string'

@@ -9,7 +9,7 @@ import {
 } from '@opentelemetry/sdk-trace-base'
 
 export interface Sdk {
-  /** The consumers' spans that have ended, in that order. */
+  /** The consumers' finished spans, in the order in which they ended. */
   readonly spans: () => ReadableSpan[]
   readonly stop: () => void
 }
@@ -31,7 +31,7 @@ export function startSdk(config: TracerConfig = {}): Sdk {
   }
 }
 
-/** Runs `work` in a span of the app's own, and returns that span's IDs. */
+/** Runs `work` in a span that the app has started, and returns that span's IDs. */
 export function inSpan(work: () => Promise<unknown>): Promise<{ traceId: string; spanId: string }> {
   return trace.getTracer('app').startActiveSpan('request', async (span: Span) => {
     await work().finally(() => span.end())

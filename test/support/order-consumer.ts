@@ -11,17 +11,17 @@ import { orderCancelled, orderPaid } from './events.js'
 
 export interface OrderConsumerSetup {
   readonly handler: ConsumerHandler
-  /** How often the effect of a payment was committed, by aggregate. */
+  /** How many payments were committed for an aggregate. */
   readonly payments: (aggregateId: string) => Promise<number>
-  /** How often the handler was run. */
+  /** How often the handler has run. */
   readonly runs: () => number
-  /** What the handler was seenOrder of the order, in the order of its runs. */
+  /** The version and `order` of each event that the handler got, such as `2 next`, or `2.1 next` for an event with an index. */
   readonly seenOrder: string[]
-  /** Items whose partition key begins with the prefix. */
+  /** Returns the items whose partition key starts with the prefix. */
   readonly items: (prefix: string) => Promise<Record<string, unknown>[]>
 }
 
-/** A consumer that counts payments in its own table, with a transactional inbox in the same table. */
+/** Creates a consumer that counts payments in the table of its transactional inbox. `before` runs before each count. */
 export function setUpOrderConsumer(
   table: EngineTable,
   options: Partial<TransactionalConsumerOptions> = {},
@@ -32,8 +32,8 @@ export function setUpOrderConsumer(
   const { tableName, keys, ttlAttribute, client } = table
   const key = (id: string) =>
     keys.sortKey === undefined
-      ? { [keys.partitionKey]: `DESK#${id}` }
-      : { [keys.partitionKey]: `DESK#${id}`, [keys.sortKey]: 'DESK' }
+      ? { [keys.partitionKey]: `PAYMENTS#${id}` }
+      : { [keys.partitionKey]: `PAYMENTS#${id}`, [keys.sortKey]: 'PAYMENTS' }
   const count = async (event: ConsumedEvent, tx: Transaction) => {
     runs += 1
     seenOrder.push(
@@ -49,7 +49,7 @@ export function setUpOrderConsumer(
   }
   const inbox = { effects: 'transaction', tableName, keys, ttlAttribute, client } as const
   const settings = {
-    name: 'desk',
+    name: 'payments',
     inbox,
     events: [on(orderPaid, count), on(orderCancelled, count)],
     ...options,

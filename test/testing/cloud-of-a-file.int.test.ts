@@ -16,7 +16,7 @@ afterAll(() => assembly.remove())
 const test = localCloudTest({ assembly: assembly.directory, authoriser: simulatedAuthoriser() })
 const endpoints: string[] = []
 
-test('the cloud runs the stacks of the assembly', async ({ cloud }) => {
+test('localCloudTest deploys the stacks of the assembly', async ({ cloud }) => {
   const client = new SQSClient(cloud.clientConfig)
   const { QueueUrl } = await client.send(new GetQueueUrlCommand({ QueueName: 'jobs' }))
   client.destroy()
@@ -24,11 +24,11 @@ test('the cloud runs the stacks of the assembly', async ({ cloud }) => {
   endpoints.push(cloud.endpoint)
 })
 
-test('the tests of a file share it', async ({ cloud }) => {
+test('localCloudTest shares one cloud between the tests of a file', async ({ cloud }) => {
   expect(endpoints).toEqual([cloud.endpoint])
 })
 
-test('time of its own', async ({ cloud }) => {
+test('localCloudTest provides a clock that a test can advance', async ({ cloud }) => {
   const before = cloud.clock.now()
   await cloud.clock.advance('2h')
   expect(cloud.clock.now() - before).toBeGreaterThanOrEqual(2 * 60 * 60_000)

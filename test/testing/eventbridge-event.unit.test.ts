@@ -2,7 +2,7 @@ import { eventBridgeEvent, recordOutbox } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
 import { thingHappened } from '../support/events.js'
 
-it('can give the second event of a version the metadata that a real transaction gives it', async () => {
+it('eventBridgeEvent can give the second event of a version the same metadata as a real transaction', async () => {
   const input = { aggregateId: 'a', aggregateVersion: 2, correlationId: 'c', data: { text: '' } }
   const [first, second] = [thingHappened.create(input), thingHappened.create(input)]
   const { outbox, events } = recordOutbox()

@@ -11,8 +11,8 @@ const shipping = {
 } satisfies TransactionalConsumerOptions
 const put = (sk: string) => ({ Put: { Item: { pk: 'o-1', sk } } })
 
-describe('a recorded consumer', () => {
-  it('shows the writes of the handler only, skips duplicates and tracks the order', async () => {
+describe('recordConsumer', () => {
+  it("records only the handler's writes, skips duplicates and tracks the order", async () => {
     const { deliver, writes } = recordConsumer(shipping)
     const first = payment('o-1', 1)
     await Promise.all([deliver(first), deliver(first)])
@@ -31,7 +31,7 @@ describe('a recorded consumer', () => {
     expect(onError).toHaveBeenCalledOnce()
   })
 
-  it('takes batches as Lambda brings them', async () => {
+  it("provides a handler for Lambda's batches", async () => {
     const { handler, writes } = recordConsumer(shipping)
     const response = await handler(sqsEvent(['no JSON', eventBridgeEvent(payment('o-1'))]))
     expect(response).toEqual({ batchItemFailures: [{ itemIdentifier: 'message-0' }] })
@@ -64,7 +64,7 @@ describe('a recorded consumer', () => {
     expect(writes).toMatchObject([{ Put: { TableName: 'shipments', Item: { id: 'a' } } }])
   })
 
-  it('takes what a recorded writer published, and shows writes whose key resembles the inbox', async () => {
+  it("accepts events from recordOutbox, and records writes whose key looks like the inbox's", async () => {
     const writer = recordOutbox()
     await writer.outbox.transact((tx) => tx.publish(payment('INBOX#ann')))
     const { deliver, writes } = recordConsumer(shipping)

@@ -6,7 +6,7 @@ import { anythingGoes } from '../support/events.js'
 
 const thing = (aggregateId: string, data: unknown = { n: 1 }) => anythingGoes.create({ aggregateId, data })
 
-it('tells which events a command would commit, and what else it would write', async () => {
+it('records the events and the other writes of a transaction', async () => {
   const { outbox, events, writes } = recordOutbox({ keys: { partitionKey: 'pk' } })
   const result = await outbox.transact((tx) => {
     tx.put({ Item: { pk: 'a', tags: ['x'] } })
@@ -35,7 +35,7 @@ it('tells which events a command would commit, and what else it would write', as
   ])
 })
 
-it('records nothing of a command that throws, or that the outbox refuses', async () => {
+it('records nothing if the work throws or the outbox refuses the transaction', async () => {
   const { outbox, events, writes } = recordOutbox()
   const publishing = (work: () => void) =>
     outbox.transact((tx) => {
@@ -54,7 +54,7 @@ it('records nothing of a command that throws, or that the outbox refuses', async
   expect([events, writes]).toEqual([[], []])
 })
 
-it('lets a commit fail as it is told, once', async () => {
+it('fails only the next commit after `failNext`', async () => {
   const { outbox, events, failNext } = recordOutbox()
   failNext(new OutboxError('CONFLICT', 'busy'))
   await expect(outbox.transact((tx) => tx.publish(thing('1')))).rejects.toMatchObject({ code: 'CONFLICT' })
@@ -63,7 +63,7 @@ it('lets a commit fail as it is told, once', async () => {
   expect(events).toMatchObject([{ aggregateId: '2' }])
 })
 
-it('knows tables with other keys', async () => {
+it('supports other key names', async () => {
   const { outbox, events, writes } = recordOutbox({ keys: { partitionKey: 'Id' } })
   await outbox.transact((tx) => {
     tx.put({ Item: { Id: 'a' } })
@@ -93,7 +93,7 @@ it('rejects an item that lacks one of the `keys` you passed', async () => {
   })
 })
 
-it('takes the `marshallOptions` that an error suggests', async () => {
+it('accepts the `marshallOptions` that an error suggests', async () => {
   const Item = { pk: 'a', sk: 'a', address: { city: 'Oslo', floor: undefined } }
   await expect(recordOutbox().outbox.transact((tx) => tx.put({ Item }))).rejects.toThrow('`recordOutbox`')
 

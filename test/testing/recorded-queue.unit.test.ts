@@ -18,7 +18,7 @@ describe.each(['transaction', 'outside'] as const)("a recorded consumer with the
     expect([deadLetters, retries]).toEqual([[{ eventId, reason: 'AddressRejected' }], []])
   })
 
-  it('lists a later try, and gives up after a day', async () => {
+  it('lists a retry, and a dead letter after a day', async () => {
     const { handler, deadLetters, retries } = throwing(new RetryLaterError('RateLimited', { seconds: 120 }))
     for (const hours of [23, 24])
       await handler(sqsEvent([eventBridgeEvent(event)], { sentAt: new Date(Date.now() - hours * 3_600_000) }))
@@ -26,7 +26,7 @@ describe.each(['transaction', 'outside'] as const)("a recorded consumer with the
     expect(deadLetters).toEqual([{ eventId, reason: 'RateLimited' }])
   })
 
-  it('lists neither without `retry`', async () => {
+  it('lists no dead letters or retries without `retry`', async () => {
     const { deliver, deadLetters, retries } = throwing(new PermanentError('AddressRejected'), false)
     await expect(deliver(event)).rejects.toThrow(PermanentError)
     expect([deadLetters, retries]).toEqual([[], []])
