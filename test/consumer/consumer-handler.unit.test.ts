@@ -2,8 +2,10 @@ import { createConsumerWithoutInbox, on } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterEach, expect, it, vi } from 'vitest'
 import { thingHappened } from '../support/events.js'
+import { capturedOutput } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
 
+capturedOutput()
 afterEach(() => vi.unstubAllEnvs())
 
 const events = [on(thingHappened, () => undefined)]

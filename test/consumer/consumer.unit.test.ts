@@ -6,6 +6,7 @@ import { defineEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { orderCancelled, orderPaid, payment } from '../support/events.js'
 import { capturedOutput } from '../support/output.js'
+import { failures } from './set-up.js'
 
 const output = capturedOutput()
 
@@ -27,10 +28,6 @@ function setUp(
   })
   return { handled, handler }
 }
-
-const failures = (...indexes: readonly number[]) => ({
-  batchItemFailures: indexes.map((index) => ({ itemIdentifier: `message-${index}` })),
-})
 
 describe('reading a message', () => {
   it("accepts EventBridge's envelope, or only its detail", async () => {

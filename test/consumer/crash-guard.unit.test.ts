@@ -7,31 +7,17 @@ import {
 } from '@aws-sdk/client-sqs'
 import { BatchGetCommand, DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { createConsumer, on } from '../../lib/index.js'
-import { eventBridgeEvent } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../support/events.js'
+import { orderPaid } from '../support/events.js'
 import { FakeClock } from '../support/fake-clock.js'
+import { setUpSqs } from '../support/mocked-sqs.js'
 import { capturedOutput } from '../support/output.js'
-import { batch, failures } from './received-batch.js'
-import { DAY, stubRetryVariables } from './retry-variables.js'
+import { consumerOf, DAY, failures, paid, receivedBatch, stubRetryVariables } from './set-up.js'
 
 const output = capturedOutput()
-const sqs = mockClient(SQSClient)
-afterAll(() => sqs.restore())
-afterEach(() => {
-  vi.unstubAllEnvs()
-  vi.useRealTimers()
-})
-beforeEach(() => {
-  sqs.reset()
-  sqs.onAnyCommand().resolves({})
-  stubRetryVariables()
-})
-
-const consumerOf = (handle: () => unknown, random = () => 0) =>
-  createConsumer({ name: 'mail', clock: new FakeClock(), random, events: [on(orderPaid, handle)] })
-const paid = (aggregateId = 'a', version?: number) => eventBridgeEvent(payment(aggregateId, version))
+const sqs = setUpSqs(mockClient(SQSClient))
+beforeEach(() => stubRetryVariables())
 
 describe('preparing a redelivered message for a crash', () => {
   const context = { getRemainingTimeInMillis: () => 30_000 }
@@ -55,7 +41,7 @@ describe('preparing a redelivered message for a crash', () => {
 
   it("hides each message for a separate backoff plus the function's remaining time", async () => {
     const jitters = [0, 0.999]
-    const records = batch([paid('a', 1), paid('a', 2)], { attempt: 3, age: 60 })
+    const records = receivedBatch([paid('a', 1), paid('a', 2)], { attempt: 3, age: 60 })
     expect(await callsBefore(records, () => jitters.shift() ?? 0)).toEqual([
       ['hide message-0 50'],
       ['hide message-1 70'],
@@ -63,14 +49,16 @@ describe('preparing a redelivered message for a crash', () => {
   })
 
   it('adds jitter even after `giveUpAfter`', async () => {
-    const records = batch([paid()], { attempt: 3, age: DAY })
+    const records = receivedBatch([paid()], { attempt: 3, age: DAY })
     expect(await callsBefore(records, () => 0.5)).toEqual([['hide message-0 45']])
   })
 
   it("deletes a FIFO group's finished messages, and hides the later ones too", async () => {
     stubRetryVariables('queue.fifo')
     const bodies = [1, 2, 3].map((version) => paid('a', version))
-    expect(await callsBefore(batch(bodies, { attempt: 2, age: 60, queueName: 'queue.fifo' }))).toEqual([
+    expect(
+      await callsBefore(receivedBatch(bodies, { attempt: 2, age: 60, queueName: 'queue.fifo' })),
+    ).toEqual([
       ['hide message-0 40', 'hide message-1 40', 'hide message-2 40'],
       ['delete message-0', 'hide message-1 40', 'hide message-2 40'],
       ['delete message-1', 'hide message-2 40'],
@@ -93,24 +81,24 @@ describe('preparing a redelivered message for a crash', () => {
       concurrency: 2,
       events: [on(orderPaid, handle)],
     })
-    await handler(batch([paid('a'), paid('b')], { attempt: 3, age }), context)
+    await handler(receivedBatch([paid('a'), paid('b')], { attempt: 3, age }), context)
     expect(most).toBe(expected)
   })
 
   it("makes no call for another queue's message", async () => {
-    expect(await callsBefore(batch([paid()], { attempt: 2, queueName: 'other' }))).toEqual([[]])
+    expect(await callsBefore(receivedBatch([paid()], { attempt: 2, queueName: 'other' }))).toEqual([[]])
   })
 
   it('still handles the event if SQS rejects the call', async () => {
     sqs.onAnyCommand().resolves({ Failed: [{ Code: 'InvalidParameterValue' }] } as object)
-    expect(await consumerOf(() => undefined)(batch([paid()], { attempt: 2 }))).toEqual(failures())
+    expect(await consumerOf(() => undefined)(receivedBatch([paid()], { attempt: 2 }))).toEqual(failures())
     expect(output()).toContain('InvalidParameterValue')
   })
 
   it('still handles the event if SQS does not respond', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const called = new Promise((resolve) => sqs.onAnyCommand().callsFake(() => new Promise(resolve)))
-    const response = consumerOf(() => undefined)(batch([paid()], { attempt: 2 }), context)
+    const response = consumerOf(() => undefined)(receivedBatch([paid()], { attempt: 2 }), context)
     await called
     await vi.advanceTimersByTimeAsync(15_000)
     expect(await response).toEqual(failures())
@@ -153,7 +141,7 @@ describe('after `giveUpAfter`, with `hold`', () => {
       for (let attempt = 2; attempt < 2 + times; attempt += 1)
         await new Promise<unknown>((resolve, reject) => {
           state.crash = () => resolve(undefined)
-          handler(batch([body], { attempt, age })).then(resolve, reject)
+          handler(receivedBatch([body], { attempt, age })).then(resolve, reject)
         })
     }
     return { deliver, state }

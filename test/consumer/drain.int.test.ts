@@ -5,37 +5,26 @@ import {
   SQSClient,
 } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { OutboxEvent } from '../../lib/event/define-event.js'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { PermanentError } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
+import { setUpSqs } from '../support/mocked-sqs.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
-import { DAY, stubRetryVariables } from './retry-variables.js'
+import { DAY, eventBatch, failures, stubRetryVariables } from './set-up.js'
 
 const output = capturedOutput()
 const engine = useDynamoDbEngine()
-const sqs = mockClient(SQSClient)
-afterAll(() => sqs.restore())
-afterEach(() => {
-  vi.unstubAllEnvs()
-  vi.useRealTimers()
-})
-beforeEach(() => {
-  sqs.reset()
-  sqs.onAnyCommand().resolves({})
-  vi.stubEnv('AWS_REGION', 'us-east-1')
-  vi.useFakeTimers({ toFake: ['Date'] })
-})
+const sqs = setUpSqs(mockClient(SQSClient))
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }))
 
 const HOLD = { deadlineSeconds: 600, retrySeconds: 10, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
-const done = { batchItemFailures: [] }
-const waits = { batchItemFailures: [{ itemIdentifier: 'message-0' }] }
+const done = failures()
+const waits = failures(0)
 const advanceSeconds = (seconds: number) => vi.setSystemTime(Date.now() + seconds * 1000)
-const batch = (...events: readonly OutboxEvent[]) => sqsEvent(events.map((event) => eventBridgeEvent(event)))
-const message = (version: number) => batch(payment('o', version))
+const message = (version: number) => eventBatch(payment('o', version))
 const deadLetters = () => sqs.commandCalls(SendMessageCommand).length
 
 async function setUp(before?: Parameters<typeof setUpOrderConsumer>[2]) {
@@ -87,7 +76,7 @@ describe('held events', () => {
   it('leave the queue immediately if the missing event is in their batch', async () => {
     const setup = await setUp()
     await setup.handler(message(2))
-    expect(await setup.handler(batch(payment('o', 3), payment('o', 1)))).toEqual(done)
+    expect(await setup.handler(eventBatch(payment('o', 3), payment('o', 1)))).toEqual(done)
     expect(await setup.payments('o')).toBe(3)
   })
 
@@ -177,8 +166,8 @@ describe('a held event that becomes a dead letter', () => {
       if (aggregateVersion === 2) throw new PermanentError('Rejected')
     })
     const second = payment('o', 2)
-    await setup.handler(batch(second))
-    expect(await setup.handler(batch(payment('o', 1), second))).toEqual(done)
+    await setup.handler(eventBatch(second))
+    expect(await setup.handler(eventBatch(payment('o', 1), second))).toEqual(done)
     await setup.handler(message(3))
     expect({ dead: deadLetters(), handled: setup.seenOrder }).toEqual({
       dead: 1,
@@ -202,7 +191,7 @@ describe('the hold deadline', () => {
     const setup = await setUp()
     const early = sqsEvent([eventBridgeEvent(payment('o', 9))], { attempt: 55 })
     advanceSeconds(500)
-    await setup.handler(batch(payment('o', 1), payment('o', 2)))
+    await setup.handler(eventBatch(payment('o', 1), payment('o', 2)))
     advanceSeconds(500)
     expect(await setup.handler(early)).toEqual(waits)
     expect(sqs.commandCalls(ChangeMessageVisibilityCommand)[0]?.args[0].input.VisibilityTimeout).toBe(776)

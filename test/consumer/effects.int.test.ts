@@ -1,74 +1,28 @@
 import { ReceiveMessageCommand, SendMessageCommand, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
-import { GetCommand } from '@aws-sdk/lib-dynamodb'
-import { Duration, RemovalPolicy, type Stack } from 'aws-cdk-lib'
-import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
-import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
-import { type OutboxCloudSetup, setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
-import { thingHappened } from '../support/events.js'
-import { orderDeskFunction } from './order-desk-function.js'
+import { type ConsumerCloudSetup, type ConsumerKind, happened, setUpConsumerCloud } from './set-up-cloud.js'
 
-// The whole way: the writer's transaction, the relay, EventBridge's rule, the queue, the mapping, the function, its inbox.
+// These tests run the real template, from the writer's transaction to the consumer's inbox.
 
-/** Three consumers with a desk and a table each: one that takes what comes, one by a FIFO queue, one that holds. */
-function desks(stack: Stack, outbox: TransactionalOutbox): void {
-  for (const id of ['Desk', 'FifoDesk', 'HoldingDesk'] as const) {
-    const table = new TableV2(stack, `${id}Table`, {
-      partitionKey: { name: 'pk', type: AttributeType.STRING },
-      timeToLiveAttribute: 'expiresAt',
-      removalPolicy: RemovalPolicy.DESTROY,
-    })
-    const handler = orderDeskFunction(stack, `${id}Function`, id === 'HoldingDesk' ? { HOLDS: 'true' } : {})
-    table.grant(handler, 'dynamodb:UpdateItem')
-    const inbox = { table, keys: { partitionKey: 'pk' } } as const
-    if (id === 'HoldingDesk')
-      outbox.addConsumer(id, {
-        scope: stack,
-        allEventsOf: 'Thing',
-        handler,
-        inbox,
-        hold: { deadline: Duration.minutes(15) },
-      })
-    else if (id === 'FifoDesk')
-      outbox.addConsumer(id, { scope: stack, events: [thingHappened], handler, inbox, fifo: true })
-    else outbox.addConsumer(id, { scope: stack, events: [thingHappened], handler, inbox })
-  }
-}
-
-type Desk = 'Desk' | 'FifoDesk' | 'HoldingDesk'
-
-const start = () => setUpOutboxCloud(undefined, {}, {}, desks)
-
-const happened = (aggregateId: string, aggregateVersion: number, text = 'x'): OutboxEvent =>
-  thingHappened.create({ aggregateId, aggregateVersion, data: { text } })
-
-async function historyOf(
-  { cloud, documents }: OutboxCloudSetup,
-  desk: Desk,
-  aggregateId: string,
-): Promise<string[]> {
-  const TableName = cloud.physicalId(`Shop/${desk}Table`)
-  const { Item } = await documents.send(
-    new GetCommand({ TableName, Key: { pk: `HISTORY#${aggregateId}` }, ConsistentRead: true }),
-  )
-  return Item?.['history'] ?? []
-}
-
-/** As EventBridge would put it into the queue. */
-async function deliver({ cloud, queues }: OutboxCloudSetup, desk: Desk, event: OutboxEvent): Promise<void> {
+/** Puts an event into one of a consumer's queues, as EventBridge would. */
+async function deliver(
+  { cloud, queues }: ConsumerCloudSetup,
+  kind: ConsumerKind,
+  event: OutboxEvent,
+  queue = 'Queue',
+) {
+  const QueueUrl = cloud.physicalId(`Shop/${kind}/${queue}`)
   await queues.send(
-    new SendMessageCommand({
-      QueueUrl: cloud.physicalId(`Shop/${desk}/Queue`),
-      MessageBody: JSON.stringify(eventBridgeEvent(event)),
-    }),
+    new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(eventBridgeEvent(event)) }),
   )
 }
 
-async function deadLetters({ cloud, queues }: OutboxCloudSetup, desk: Desk) {
-  const QueueUrl = cloud.physicalId(`Shop/${desk}/DeadLetterQueue`)
+async function peekDeadLetters({ cloud, queues }: ConsumerCloudSetup, kind: ConsumerKind) {
+  const QueueUrl = cloud.physicalId(`Shop/${kind}/DeadLetterQueue`)
   const { Messages = [] } = await queues.send(
     new ReceiveMessageCommand({
       QueueUrl,
@@ -77,122 +31,109 @@ async function deadLetters({ cloud, queues }: OutboxCloudSetup, desk: Desk) {
       VisibilityTimeout: 0,
     }),
   )
-  return { messages: Messages }
+  return Messages
 }
 
-describe('a consumer whose process ends', () => {
-  it.each(['before', 'after'] as const)('right %s its commit has each effect once', async (moment) => {
-    const fixture = await start()
-    const { cloud, outbox } = fixture
-    const kills = new Set<Desk>()
+/** Does what "Start DLQ redrive" in the SQS console does, with the consumer's queue as the custom destination. */
+async function moveBack({ cloud, queues }: ConsumerCloudSetup, kind: ConsumerKind, from: string) {
+  const arn = (queue: string) => cloud.attribute(`Shop/${kind}/${queue}`, 'Arn')
+  await queues.send(new StartMessageMoveTaskCommand({ SourceArn: arn(from), DestinationArn: arn('Queue') }))
+}
+
+it.each(['before', 'after'] as const)(
+  'a consumer that is killed right %s its commit has each effect once',
+  async (moment) => {
+    const kinds = ['Standard', 'Fifo', 'Holding'] as const
+    const { cloud, publish, history } = await setUpConsumerCloud(kinds)
+    const killed = new Set<ConsumerKind>()
     cloud.intercept(async (call, next) => {
-      const desk = (['Desk', 'FifoDesk', 'HoldingDesk'] as const).find(
-        (id) => call.caller.name === cloud.logicalId(`Shop/${id}Function`),
-      )
-      if (desk === undefined || call.operation !== 'TransactWriteItems' || kills.has(desk)) return next()
-      kills.add(desk)
+      const kind = kinds.find((id) => call.caller.name === cloud.logicalId(`Shop/${id}Function`))
+      if (kind === undefined || call.operation !== 'TransactWriteItems' || killed.has(kind)) return next()
+      killed.add(kind)
       if (moment === 'after') await next()
-      await cloud.kill(`Shop/${desk}Function`)
-      // Nobody is there any more to hear it.
+      await cloud.kill(`Shop/${kind}Function`)
       throw new AwsError('InternalServerError', 'The caller is gone', 500)
     })
-    await outbox.transact((tx) => tx.publish(happened('a', 1), happened('b', 1)))
-    // The messages show again when the visibility time-out is over.
+    await publish(happened('a', 1), happened('b', 1))
+    // The messages reappear after the visibility timeout.
     await cloud.clock.advance('10m')
-    expect(kills.size).toBe(3)
-    for (const desk of ['Desk', 'FifoDesk', 'HoldingDesk'] as const)
-      for (const id of ['a', 'b']) expect(await historyOf(fixture, desk, id)).toEqual(['1 first'])
+    expect(killed.size).toBe(3)
+    for (const kind of kinds)
+      for (const id of ['a', 'b']) expect(await history(kind, id)).toEqual(['1 first'])
+  },
+)
+
+it('100 concurrent deliveries of one event have one effect', async () => {
+  const setup = await setUpConsumerCloud(['Standard'])
+  const event = happened('a', 1)
+  await Promise.all(Array.from({ length: 100 }, () => deliver(setup, 'Standard', event)))
+  await setup.cloud.clock.advance('10m')
+  expect(await setup.history('Standard', 'a')).toEqual(['1 first'])
+  expect(await peekDeadLetters(setup, 'Standard')).toEqual([])
+  const skipped = await setup.cloud.metrics({
+    name: 'DuplicatesSkipped',
+    dimensions: { service: 'Standard' },
   })
+  expect(skipped.reduce((sum, { value, count }) => sum + value * count, 0)).toBe(99)
 })
 
-describe('deliveries', () => {
-  it('of one event, a hundred times, to whatever runs at once, have one effect', async () => {
-    const fixture = await start()
-    const event = happened('a', 1)
-    await Promise.all(Array.from({ length: 100 }, () => deliver(fixture, 'Desk', event)))
-    await fixture.cloud.clock.advance('10m')
-    expect(await historyOf(fixture, 'Desk', 'a')).toEqual(['1 first'])
-    expect((await deadLetters(fixture, 'Desk')).messages).toEqual([])
-    const skipped = await fixture.cloud.metrics({
-      name: 'DuplicatesSkipped',
-      dimensions: { service: 'Desk' },
-    })
-    expect(skipped.reduce((sum, { value, count }) => sum + value * count, 0)).toBe(99)
-  })
-
-  it('with one failure in the middle keep the others’ success; the failure ends as a dead letter', async () => {
-    const fixture = await start()
-    const { cloud, outbox } = fixture
-    await outbox.transact((tx) => tx.publish(happened('a', 1), happened('b', 1, 'fails'), happened('c', 1)))
-    await cloud.clock.advance('45m')
-    for (const desk of ['Desk', 'FifoDesk'] as const) {
-      const histories = await Promise.all(['a', 'b', 'c'].map((id) => historyOf(fixture, desk, id)))
-      expect([desk, histories]).toEqual([desk, [['1 first'], [], ['1 first']]])
-      expect((await deadLetters(fixture, desk)).messages).toHaveLength(1)
-    }
-  })
+it('an event that always fails becomes a dead letter, and the others of its transaction take effect', async () => {
+  const kinds = ['Standard', 'Fifo'] as const
+  const setup = await setUpConsumerCloud(kinds)
+  await setup.publish(happened('a', 1), happened('b', 1, 'fails'), happened('c', 1))
+  await setup.cloud.clock.advance('45m')
+  for (const kind of kinds) {
+    const histories = await Promise.all(['a', 'b', 'c'].map((id) => setup.history(kind, id)))
+    expect(histories, kind).toEqual([['1 first'], [], ['1 first']])
+    expect(await peekDeadLetters(setup, kind)).toHaveLength(1)
+  }
 })
 
-it('what EventBridge could not put into the queue is moved there in the console, and handled', async () => {
-  const fixture = await start()
-  const { cloud, queues } = fixture
-  const arn = (path: string) => cloud.attribute(path, 'Arn')
-  await queues.send(
-    new SendMessageCommand({
-      QueueUrl: cloud.physicalId('Shop/Desk/UndeliveredQueue'),
-      MessageBody: JSON.stringify(eventBridgeEvent(happened('a', 1))),
-    }),
-  )
-  await queues.send(
-    new StartMessageMoveTaskCommand({
-      SourceArn: arn('Shop/Desk/UndeliveredQueue'),
-      DestinationArn: arn('Shop/Desk/Queue'),
-    }),
-  )
-  await cloud.clock.advance('2m')
-  expect(await historyOf(fixture, 'Desk', 'a')).toEqual(['1 first'])
+it("an event in the undelivered queue is handled after it is moved to the consumer's queue", async () => {
+  const setup = await setUpConsumerCloud(['Standard'])
+  await deliver(setup, 'Standard', happened('a', 1), 'UndeliveredQueue')
+  await moveBack(setup, 'Standard', 'UndeliveredQueue')
+  await setup.cloud.clock.advance('2m')
+  expect(await setup.history('Standard', 'a')).toEqual(['1 first'])
 })
 
-describe('an early event', () => {
-  it('waits for what is missing, and then has its effect in its place', async () => {
-    const fixture = await start()
-    const { cloud } = fixture
-    const [first, second, third] = [1, 2, 3].map((version) => happened('a', version))
-    if (first === undefined || second === undefined || third === undefined) throw new TypeError('Three')
-    await deliver(fixture, 'HoldingDesk', third)
+describe('with `hold`, an early event', () => {
+  const setUp = () => setUpConsumerCloud(['Holding'], { holdDeadline: Duration.minutes(15) })
+
+  it('waits for the missing events, and is then handled in order', async () => {
+    const setup = await setUp()
+    const { cloud, history } = setup
+    await deliver(setup, 'Holding', happened('a', 3))
     await cloud.clock.advance('1m')
-    await deliver(fixture, 'HoldingDesk', second)
+    await deliver(setup, 'Holding', happened('a', 2))
     await cloud.clock.advance('1m')
-    expect(await historyOf(fixture, 'HoldingDesk', 'a')).toEqual([])
-    await deliver(fixture, 'HoldingDesk', first)
+    expect(await history('Holding', 'a')).toEqual([])
+    await deliver(setup, 'Holding', happened('a', 1))
     await cloud.clock.advance('1m')
-    expect(await historyOf(fixture, 'HoldingDesk', 'a')).toEqual(['1 first', '2 next', '3 next'])
+    expect(await history('Holding', 'a')).toEqual(['1 first', '2 next', '3 next'])
   })
 
-  it('whose gap is never filled is a dead letter that says what is missing; sent back, it waits again', async () => {
-    const fixture = await start()
-    const { cloud, queues } = fixture
-    await deliver(fixture, 'HoldingDesk', happened('a', 1))
-    await deliver(fixture, 'HoldingDesk', happened('a', 5))
+  it('becomes a dead letter that names the missing versions, and is handled if it is redriven after they arrive', async () => {
+    const setup = await setUp()
+    const { cloud, history } = setup
+    await deliver(setup, 'Holding', happened('a', 1))
+    await deliver(setup, 'Holding', happened('a', 5))
     await cloud.clock.advance('14m')
-    expect((await deadLetters(fixture, 'HoldingDesk')).messages).toEqual([])
+    expect(await peekDeadLetters(setup, 'Holding')).toEqual([])
     await cloud.clock.advance('2m')
-    const { messages } = await deadLetters(fixture, 'HoldingDesk')
-    expect(messages.map(({ MessageAttributes = {} }) => MessageAttributes)).toMatchObject([
-      { reason: { StringValue: 'GapNotFilled' }, missing: { StringValue: 'versions 2 to 4' } },
+    expect(await peekDeadLetters(setup, 'Holding')).toMatchObject([
+      {
+        MessageAttributes: {
+          reason: { StringValue: 'GapNotFilled' },
+          missing: { StringValue: 'versions 2 to 4' },
+        },
+      },
     ])
-    expect(await historyOf(fixture, 'HoldingDesk', 'a')).toEqual(['1 first'])
+    expect(await history('Holding', 'a')).toEqual(['1 first'])
 
-    for (const version of [2, 3, 4]) await deliver(fixture, 'HoldingDesk', happened('a', version))
-    // "Start DLQ redrive" with the consumer's queue as custom destination.
-    const arn = (path: string) => cloud.attribute(path, 'Arn')
-    await queues.send(
-      new StartMessageMoveTaskCommand({
-        SourceArn: arn('Shop/HoldingDesk/DeadLetterQueue'),
-        DestinationArn: arn('Shop/HoldingDesk/Queue'),
-      }),
-    )
+    for (const version of [2, 3, 4]) await deliver(setup, 'Holding', happened('a', version))
+    await moveBack(setup, 'Holding', 'DeadLetterQueue')
     await cloud.clock.advance('2m')
-    expect((await historyOf(fixture, 'HoldingDesk', 'a')).at(-1)).toBe('5 next')
+    expect((await history('Holding', 'a')).at(-1)).toBe('5 next')
   })
 })

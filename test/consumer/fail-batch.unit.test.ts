@@ -6,19 +6,18 @@ import { createConsumer, on, type PlainConsumerOptions } from '../../lib/index.j
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { rawClient } from '../support/mocked-outbox.js'
+import { setUpSqs } from '../support/mocked-sqs.js'
 import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
-const sqs = mockClient(SQSClient)
+const sqs = setUpSqs(mockClient(SQSClient))
 const QUEUE_ARN = 'arn:aws:sqs:us-east-1:111122223333:queue'
 const failedInvocation = { code: 'INVALID_CONFIGURATION', details: { path: 'reportBatchItemFailures' } }
 const secondFailed = { batchItemFailures: [{ itemIdentifier: 'message-1' }] }
 
 beforeEach(() => {
-  sqs.reset().resolves({})
   vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
 })
-afterEach(() => vi.unstubAllEnvs())
 
 const consumer = (options: Partial<PlainConsumerOptions> = {}) =>
   createConsumer({

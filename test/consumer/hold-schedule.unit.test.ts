@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { copyValidity, holdWait } from '../../lib/consumer/hold-schedule.js'
-import { DAY } from './retry-variables.js'
+import { DAY } from './set-up.js'
 
 const SCHEDULE = { deadlineSeconds: 91 * 60, retrySeconds: 10 }
 const limits = { maxReceiveCount: 551, retentionSeconds: 14 * DAY }

@@ -1,28 +1,20 @@
 import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type HoldSettings, on } from '../../lib/consumer/consumer-options.js'
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderMoved, orderPaid, payment } from '../support/events.js'
+import { setUpSqs } from '../support/mocked-sqs.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
-import { DAY, stubRetryVariables } from './retry-variables.js'
+import { DAY, eventBatch, failures, stubRetryVariables } from './set-up.js'
 
 // SQS is mocked here. effects.int.test.ts tests `hold` with the local cloud's queues.
 const output = capturedOutput()
 const engine = useDynamoDbEngine()
-const sqs = mockClient(SQSClient)
-afterAll(() => sqs.restore())
-afterEach(() => {
-  vi.unstubAllEnvs()
-})
-beforeEach(() => {
-  sqs.reset()
-  sqs.onAnyCommand().resolves({})
-  vi.stubEnv('AWS_REGION', 'us-east-1')
-})
+const sqs = setUpSqs(mockClient(SQSClient))
 
 const HOLD = { deadlineSeconds: 60, retrySeconds: 5, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
 
@@ -36,30 +28,29 @@ async function setUp(hold: Partial<HoldSettings> = {}) {
   })
 }
 
-const batch = (...events: readonly OutboxEvent[]) => sqsEvent(events.map((event) => eventBridgeEvent(event)))
 const late = (event: OutboxEvent) =>
   sqsEvent([eventBridgeEvent(event)], { sentAt: new Date(Date.now() - 60_000) })
-const nothingFailed = { batchItemFailures: [] }
-const failed = { batchItemFailures: [{ itemIdentifier: 'message-0' }] }
+const nothingFailed = failures()
+const failed = failures(0)
 
 describe('an early event', () => {
   it('waits in the queue, without an effect, until the missing event arrives', async () => {
     const setup = await setUp()
-    await setup.handler(batch(payment('o', 1)))
+    await setup.handler(eventBatch(payment('o', 1)))
     const early = payment('o', 3)
-    const message = batch(early)
+    const message = eventBatch(early)
     expect(await setup.handler(message)).toEqual(failed)
     expect(sqs.commandCalls(ChangeMessageVisibilityCommand).map(({ args }) => args[0].input)).toEqual([
       { QueueUrl: 'queue', ReceiptHandle: message.Records[0]?.receiptHandle, VisibilityTimeout: 5 },
     ])
-    expect(await setup.handler(batch(payment('o', 2)))).toEqual(nothingFailed)
+    expect(await setup.handler(eventBatch(payment('o', 2)))).toEqual(nothingFailed)
     expect(await setup.handler(message)).toEqual(nothingFailed)
     expect(setup.seenOrder).toEqual(['1 first', '2 next', '3 next'])
   })
 
   it('becomes a dead letter at its deadline, which names the missing versions', async () => {
     const setup = await setUp()
-    await setup.handler(batch(payment('o', 1)))
+    await setup.handler(eventBatch(payment('o', 1)))
     const early = payment('o', 5)
     const message = late(early)
     expect(await setup.handler(message)).toEqual(nothingFailed)
@@ -114,15 +105,15 @@ describe('an early event', () => {
 
   it('stays in the queue when the dead-letter queue is down', async () => {
     const setup = await setUp()
-    await setup.handler(batch(payment('o', 1)))
+    await setup.handler(eventBatch(payment('o', 1)))
     sqs.on(SendMessageCommand).rejects(new Error('down'))
     expect(await setup.handler(late(payment('o', 5)))).toEqual(failed)
   })
 
   it("does not block another aggregate's event", async () => {
     const setup = await setUp()
-    await setup.handler(batch(payment('o', 1)))
-    expect(await setup.handler(batch(payment('o', 3), payment('p', 1)))).toEqual(failed)
+    await setup.handler(eventBatch(payment('o', 1)))
+    expect(await setup.handler(eventBatch(payment('o', 3), payment('p', 1)))).toEqual(failed)
     expect(await setup.payments('p')).toBe(1)
   })
 
@@ -159,14 +150,14 @@ describe('an early event with `retry`', () => {
 describe('the first event that the consumer sees of an aggregate', () => {
   it("is handled at any version with `start: 'here'`", async () => {
     const setup = await setUp({ start: 'here' })
-    expect(await setup.handler(batch(payment('o', 50)))).toEqual(nothingFailed)
+    expect(await setup.handler(eventBatch(payment('o', 50)))).toEqual(nothingFailed)
   })
 
   it("waits for version 1 with `start: 'first'`", async () => {
     const setup = await setUp({ start: 'first' })
-    const second = batch(payment('o', 2))
+    const second = eventBatch(payment('o', 2))
     expect(await setup.handler(second)).toEqual(failed)
-    expect(await setup.handler(batch(payment('o', 1)))).toEqual(nothingFailed)
+    expect(await setup.handler(eventBatch(payment('o', 1)))).toEqual(nothingFailed)
     expect(await setup.handler(second)).toEqual(nothingFailed)
     expect(setup.seenOrder).toEqual(['1 first', '2 next'])
   })
@@ -175,9 +166,9 @@ describe('the first event that the consumer sees of an aggregate', () => {
 it('an event without a handler has no effect, and leaves no gap', async () => {
   const setup = await setUp()
   const moved = orderMoved.create({ aggregateId: 'o', aggregateVersion: 2, data: { to: 'x' } })
-  await setup.handler(batch(payment('o', 1)))
-  expect(await setup.handler(batch(moved))).toEqual(nothingFailed)
-  expect(await setup.handler(batch(payment('o', 3)))).toEqual(nothingFailed)
+  await setup.handler(eventBatch(payment('o', 1)))
+  expect(await setup.handler(eventBatch(moved))).toEqual(nothingFailed)
+  expect(await setup.handler(eventBatch(payment('o', 3)))).toEqual(nothingFailed)
   expect(setup.seenOrder).toEqual(['1 first', '3 next'])
 })
 
@@ -193,9 +184,9 @@ it.each([
     const moved = (aggregateVersion: number) =>
       orderMoved.create({ aggregateId: 'o', aggregateVersion, data: { to: 'x' } })
     const unknown = payment('o', 2)
-    expect(await before.handler(batch(unknown))).toEqual(failed)
+    expect(await before.handler(eventBatch(unknown))).toEqual(failed)
     for (const event of [moved(1), unknown, unknown, moved(3), payment('o')])
-      expect(await before.handler(batch(event))).toEqual(nothingFailed)
+      expect(await before.handler(eventBatch(event))).toEqual(nothingFailed)
 
     const later = setUpOrderConsumer(table, common)
     const replay = sqsEvent([eventBridgeEvent(unknown, { isReplay: true })])
@@ -207,5 +198,5 @@ it.each([
 it('an event without a version is handled immediately', async () => {
   const setup = await setUp({ start: 'first' })
   const event = orderPaid.create({ aggregateId: 'o', data: { cents: 1, currency: 'EUR' } })
-  expect(await setup.handler(batch(event))).toEqual(nothingFailed)
+  expect(await setup.handler(eventBatch(event))).toEqual(nothingFailed)
 })

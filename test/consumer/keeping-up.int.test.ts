@@ -5,8 +5,7 @@ import { eventBridgeEvent } from '../../lib/testing/index.js'
 import { chunk } from '../../lib/util/collections.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
-import { thingHappened } from '../support/events.js'
-import { orderDeskFunction } from './order-desk-function.js'
+import { happened, historyFunction } from './set-up-cloud.js'
 
 it('a holding consumer drains a reversed backlog in one go, and `outbox skip` moves it over a gap and back', async () => {
   const {
@@ -19,11 +18,11 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
     {},
     {},
     (stack, outbox) => {
-      const handler = orderDeskFunction(stack, 'Handler', { HOLDS: 'true' })
-      const consumer = outbox.addConsumer('Desk', { handler, allEventsOf: 'Thing', inbox: true, hold: {} })
+      const handler = historyFunction(stack, 'Handler', { HOLDS: 'true' })
+      const consumer = outbox.addConsumer('Orders', { handler, allEventsOf: 'Thing', inbox: true, hold: {} })
       consumer.inboxTable?.grant(handler, 'dynamodb:UpdateItem')
       for (const id of ['Skipper', 'Operator']) {
-        const role = orderDeskFunction(stack, id, {})
+        const role = historyFunction(stack, id, {})
         outbox.grantOperate(role)
         consumer.grantOperate(role)
         if (id === 'Skipper') consumer.grantSkip(role)
@@ -34,17 +33,17 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
   async function send(versions: readonly number[]): Promise<void> {
     for (const part of chunk(versions, 10)) {
       const Entries = part.map((aggregateVersion) => {
-        const event = thingHappened.create({ aggregateId: 'a', aggregateVersion, data: { text: 'x' } })
+        const event = happened('a', aggregateVersion)
         return { Id: `${aggregateVersion}`, MessageBody: JSON.stringify(eventBridgeEvent(event)) }
       })
       await queues.send(
-        new SendMessageBatchCommand({ QueueUrl: cloud.physicalId('Shop/Outbox/Desk/Queue'), Entries }),
+        new SendMessageBatchCommand({ QueueUrl: cloud.physicalId('Shop/Outbox/Orders/Queue'), Entries }),
       )
     }
     await cloud.clock.advance('12s')
   }
   async function history(): Promise<string[]> {
-    const TableName = cloud.physicalId('Shop/Outbox/Desk/Inbox')
+    const TableName = cloud.physicalId('Shop/Outbox/Orders/Inbox')
     return (await documents.send(new GetCommand({ TableName, Key: { pk: 'HISTORY#a' } }))).Item?.['history']
   }
   async function run(command: string, role = 'Skipper', ask?: () => Promise<string>) {
@@ -56,10 +55,10 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
     return `${code} ${error}${out}`
   }
   const skip = (flags: string, role?: string, ask?: () => Promise<string>) =>
-    run(`skip Thing/a --consumer Desk ${flags}`, role, ask)
+    run(`skip Thing/a --consumer Orders ${flags}`, role, ask)
   async function publish(...versions: readonly number[]): Promise<void> {
     for (const aggregateVersion of versions) {
-      const event = thingHappened.create({ aggregateId: 'a', aggregateVersion, data: { text: 'x' } })
+      const event = happened('a', aggregateVersion)
       await writer.transact((tx) => tx.publish(event))
       await cloud.quiet()
       await cloud.clock.advance('2s')
@@ -76,7 +75,7 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
   expect(await skip('--to x')).toMatch(/^2 .*Expected an aggregateVersion/)
   for (const to of [3, 41]) expect(await skip(`--to ${to} --yes`)).toMatch(/^1 .*Nothing is missing/s)
   expect(await skip('--to 45 --yes')).toMatch(/^1 .*Version 44 is held.*Use --to 44/s)
-  expect(await run('skip Thing/A --consumer Desk --to 44 --yes')).toMatch(/^1 .*never seen/s)
+  expect(await run('skip Thing/A --consumer Orders --to 44 --yes')).toMatch(/^1 .*never seen/s)
   expect(await skip('--to 44 --dry-run')).toMatch(/^0 .*up to version 40.*Would skip versions 41 to 43/s)
   expect(await skip('--to 44', 'Skipper', async () => 'n')).toMatch(/^1 .*Nothing was done/s)
   const meanwhile = () => send([41]).then(() => 'y')
@@ -98,9 +97,9 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
   const printed = await run('history Thing/a', 'Operator')
   expect(printed.match(/(?<= {2}version )\d+/g)).toEqual(['46', '1', '2', '4'])
   expect(printed).toMatch(/The versions start again here.\n.* version 1 /)
-  expect(printed).toMatch(/Desk +waiting +it is held, and waits for version 3\n/)
+  expect(printed).toMatch(/Orders +waiting +it is held, and waits for version 3\n/)
   expect(printed).toMatch(
-    /on to version 44 at .*Skipper.*\n.*back to version 3 .*\nDesk has got as far as version 2\.\n$/,
+    /on to version 44 at .*Skipper.*\n.*back to version 3 .*\nOrders has got as far as version 2\.\n$/,
   )
   await publish(3)
   expect((await history()).slice(44)).toEqual(['46 next', '1 old', '2 old', '3 next', '4 next'])

@@ -1,16 +1,15 @@
-import { Outbox } from '../../lib/outbox/outbox.js'
 import { describe, expect, it } from 'vitest'
-import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
+import { Outbox } from '../../lib/outbox/outbox.js'
 import { LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
+import { eventBatch, failures } from './set-up.js'
 
 capturedOutput()
 const engine = useDynamoDbEngine()
-const delivery = (event: Parameters<typeof eventBridgeEvent>[0]) => sqsEvent([eventBridgeEvent(event)])
-const nothingFailed = { batchItemFailures: [] }
-const failed = { batchItemFailures: [{ itemIdentifier: 'message-0' }] }
+const nothingFailed = failures()
+const failed = failures(0)
 
 describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
   it('an event that is delivered 100 times has one effect, and one record that expires after 35 days', async () => {
@@ -18,7 +17,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
     const event = payment('o-1', 1)
     const before = Math.floor(Date.now() / 1000)
     for (let times = 0; times < 100; times += 1)
-      expect(await setup.handler(delivery(event))).toEqual(nothingFailed)
+      expect(await setup.handler(eventBatch(event))).toEqual(nothingFailed)
     expect([await setup.payments('o-1'), setup.runs()]).toEqual([1, 1])
     const records = await setup.items(`INBOX#payments#${event.eventId}`)
     const days = 24 * 60 * 60
@@ -48,7 +47,7 @@ describe('a transactional inbox', () => {
       setUpOrderConsumer(table, {}, waitForBoth),
     ]
     const event = payment('o-1', 1)
-    expect(await Promise.all([one.handler(delivery(event)), two.handler(delivery(event))])).toEqual([
+    expect(await Promise.all([one.handler(eventBatch(event)), two.handler(eventBatch(event))])).toEqual([
       nothingFailed,
       nothingFailed,
     ])
@@ -61,10 +60,10 @@ describe('a transactional inbox', () => {
       throw new Error('no')
     })
     const event = payment('o-1', 1)
-    expect(await failing.handler(delivery(event))).toEqual(failed)
+    expect(await failing.handler(eventBatch(event))).toEqual(failed)
     expect(await failing.items('')).toEqual([])
     const setup = setUpOrderConsumer(table)
-    await setup.handler(delivery(event))
+    await setup.handler(eventBatch(event))
     expect(await setup.payments('o-1')).toBe(1)
   })
 
@@ -73,9 +72,9 @@ describe('a transactional inbox', () => {
     // The inbox has finished its read when the handler runs, so the next response is the commit's.
     const setup = setUpOrderConsumer(table, {}, () => table.loseNextAnswer())
     const event = payment('o-1', 1)
-    await setup.handler(delivery(event))
+    await setup.handler(eventBatch(event))
     expect(await setup.payments('o-1')).toBe(1)
-    expect(await setUpOrderConsumer(table).handler(delivery(event))).toEqual(nothingFailed)
+    expect(await setUpOrderConsumer(table).handler(eventBatch(event))).toEqual(nothingFailed)
     expect(await setup.payments('o-1')).toBe(1)
   })
 
@@ -88,7 +87,7 @@ describe('a transactional inbox', () => {
       ),
     )
     const event = payment('o-1', 1)
-    expect(await setup.handler(delivery(event))).toEqual(failed)
+    expect(await setup.handler(eventBatch(event))).toEqual(failed)
     expect(await setup.items('')).toEqual([])
   })
 
@@ -97,37 +96,37 @@ describe('a transactional inbox', () => {
     const setup = setUpOrderConsumer(table, {}, (_, tx) =>
       tx.check({ Key: { pk: 'no', sk: 'no' }, ConditionExpression: 'attribute_exists(pk)' }),
     )
-    expect(await setup.handler(delivery(payment('o-1', 1)))).toEqual(failed)
+    expect(await setup.handler(eventBatch(payment('o-1', 1)))).toEqual(failed)
     expect(await setup.items('')).toEqual([])
   })
 
   it('lets each consumer that shares the table handle the same event', async () => {
     const table = await engine.table()
     const event = payment('o-1', 1)
-    await setUpOrderConsumer(table).handler(delivery(event))
+    await setUpOrderConsumer(table).handler(eventBatch(event))
     const other = setUpOrderConsumer(table, { name: 'other' })
-    await other.handler(delivery(event))
+    await other.handler(eventBatch(event))
     expect([await other.payments('o-1'), (await other.items('INBOX#')).length]).toEqual([2, 2])
   })
 
   it('tracks the order of an aggregate whose ID is almost as long as a key', async () => {
     const setup = setUpOrderConsumer(await engine.table())
     const id = 'x'.repeat(2030)
-    expect(await setup.handler(delivery(payment(id, 1)))).toEqual(nothingFailed)
-    expect(await setup.handler(delivery(payment(id, 2)))).toEqual(nothingFailed)
+    expect(await setup.handler(eventBatch(payment(id, 1)))).toEqual(nothingFailed)
+    expect(await setup.handler(eventBatch(payment(id, 2)))).toEqual(nothingFailed)
     expect(setup.seenOrder).toEqual(['1 first', '2 next'])
   })
 })
 
 it('a consumer without an outbox fails if its handler publishes, and writes nothing', async () => {
   const setup = setUpOrderConsumer(await engine.table(), {}, (_, tx) => tx.publish(payment('o-2')))
-  expect(await setup.handler(delivery(payment('o-1', 1)))).toEqual(failed)
+  expect(await setup.handler(eventBatch(payment('o-1', 1)))).toEqual(failed)
   expect(await setup.items('')).toEqual([])
 })
 
 it('a message costs one batch read and one transaction', async () => {
   const table = await engine.table()
   const setup = setUpOrderConsumer(table)
-  await setup.handler(delivery(payment('o-1', 1)))
+  await setup.handler(eventBatch(payment('o-1', 1)))
   expect(table.sent).toEqual(['BatchGetItem', 'TransactWriteItems'])
 })

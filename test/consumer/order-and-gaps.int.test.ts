@@ -1,20 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
+import { eventBatch } from './set-up.js'
 
 capturedOutput()
 const engine = useDynamoDbEngine()
-const delivery = (...events: readonly OutboxEvent[]) =>
-  sqsEvent(events.map((event) => eventBridgeEvent(event)))
 
 describe('`event.order`', () => {
   it('is first, next, gap or old, and every event has its effect', async () => {
     const setup = setUpOrderConsumer(await engine.table())
-    for (const version of [50, 51, 54, 52, 53, 55]) await setup.handler(delivery(payment('o', version)))
+    for (const version of [50, 51, 54, 52, 53, 55]) await setup.handler(eventBatch(payment('o', version)))
     expect(setup.seenOrder).toEqual(['50 first', '51 next', '54 gap', '52 old', '53 old', '55 next'])
     expect(await setup.payments('o')).toBe(6)
   })
@@ -53,14 +51,14 @@ describe('`event.order`', () => {
 
   it('is undefined for an event without a version', async () => {
     const setup = setUpOrderConsumer(await engine.table())
-    await setup.handler(delivery(payment('o')))
+    await setup.handler(eventBatch(payment('o')))
     expect(setup.seenOrder).toEqual(['undefined undefined'])
     expect(await setup.items('INBOX-ORDER#')).toEqual([])
   })
 
   it('has no gap for a reversed pair in one batch, because the batch is sorted', async () => {
     const setup = setUpOrderConsumer(await engine.table())
-    await setup.handler(delivery(payment('o', 2), payment('o', 1)))
+    await setup.handler(eventBatch(payment('o', 2), payment('o', 1)))
     expect(setup.seenOrder).toEqual(['1 first', '2 next'])
   })
 })
@@ -77,7 +75,7 @@ it('1,000 events of one aggregate have one effect each if two workers receive al
       for (const batch of rest) {
         let again = batch
         while (again.length > 0) {
-          const { batchItemFailures } = await handler(delivery(...again))
+          const { batchItemFailures } = await handler(eventBatch(...again))
           const failed = new Set(batchItemFailures.map(({ itemIdentifier }) => itemIdentifier))
           again = again.filter((_, index) => failed.has(`message-${index}`))
         }

@@ -6,11 +6,12 @@ import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { LAYOUTS, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderPaid, payment } from '../support/events.js'
 import { capturedOutput } from '../support/output.js'
+import { failures } from './set-up.js'
 
 const output = capturedOutput()
 const engine = useDynamoDbEngine()
-const nothingFailed = { batchItemFailures: [] }
-const failed = { batchItemFailures: [{ itemIdentifier: 'message-0' }] }
+const nothingFailed = failures()
+const failed = failures(0)
 const MINUTE = 60_000
 const context = { getRemainingTimeInMillis: () => MINUTE }
 

@@ -1,39 +1,18 @@
 import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import {
-  type ConsumedEvent,
-  createConsumer,
-  OutboxError,
-  on,
-  PermanentError,
-  RetryLaterError,
-} from '../../lib/index.js'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { OutboxError, PermanentError, RetryLaterError } from '../../lib/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
-import { orderCancelled, orderPaid, payment } from '../support/events.js'
-import { FakeClock } from '../support/fake-clock.js'
+import { orderCancelled, payment } from '../support/events.js'
+import { setUpSqs } from '../support/mocked-sqs.js'
 import { capturedOutput } from '../support/output.js'
-import { batch, failures } from './received-batch.js'
-import { DAY, stubRetryVariables } from './retry-variables.js'
+import { consumerOf, DAY, failures, paid, receivedBatch, stubRetryVariables } from './set-up.js'
 
 const output = capturedOutput()
-const sqs = mockClient(SQSClient)
-afterAll(() => sqs.restore())
-afterEach(() => {
-  vi.unstubAllEnvs()
-  vi.useRealTimers()
-})
-beforeEach(() => {
-  sqs.reset()
-  sqs.onAnyCommand().resolves({})
-  stubRetryVariables()
-})
+const sqs = setUpSqs(mockClient(SQSClient))
+beforeEach(() => stubRetryVariables())
 
-/** Without jitter, each wait is the shortest: half of the full one. */
-const consumerOf = (handle: (event: ConsumedEvent) => unknown, random = () => 0) =>
-  createConsumer({ name: 'mail', clock: new FakeClock(), random, events: [on(orderPaid, handle)] })
 const throwing = (error: unknown, random?: () => number) => consumerOf(() => Promise.reject(error), random)
-const paid = (aggregateId = 'a', version?: number) => eventBridgeEvent(payment(aggregateId, version))
 
 const postponed = () => sqs.commandCalls(ChangeMessageVisibilityCommand).map(({ args }) => args[0].input)
 const waits = () => postponed().map(({ VisibilityTimeout }) => VisibilityTimeout)
@@ -46,7 +25,7 @@ const logLines = () =>
     .map((line) => JSON.parse(line))
 
 it('a message that succeeds makes no call to SQS', async () => {
-  expect(await consumerOf(() => undefined)(batch([paid()]))).toEqual(failures())
+  expect(await consumerOf(() => undefined)(receivedBatch([paid()]))).toEqual(failures())
   expect(sqs.calls()).toEqual([])
 })
 
@@ -60,7 +39,7 @@ describe('a message that fails', () => {
       const handler = throwing(new RangeError('down'), random)
       let age = 0
       for (let attempt = 1; deadLetters().length === 0; attempt += 1) {
-        await handler(batch([paid()], { attempt, age }))
+        await handler(receivedBatch([paid()], { attempt, age }))
         age = waits().reduce((sum: number, wait) => sum + Number(wait), 0)
       }
       expect(waits().slice(0, first.length)).toEqual(first)
@@ -72,13 +51,13 @@ describe('a message that fails', () => {
   )
 
   it('gets a short wait if it is young, even with a high receive count', async () => {
-    await throwing(new Error())(batch([paid()], { attempt: 9, age: 20 }))
+    await throwing(new Error())(receivedBatch([paid()], { attempt: 9, age: 20 }))
     expect(waits()).toEqual([25])
   })
 
   it('reports its age under the name of its queue, and logs its attempt and correlation ID', async () => {
     const body = eventBridgeEvent(payment('a'), { correlationId: 'chain' })
-    await throwing(new Error())(batch([body], { attempt: 7, age: 600 }))
+    await throwing(new Error())(receivedBatch([body], { attempt: 7, age: 600 }))
     expect(logLines()).toMatchObject([
       { correlationId: 'chain', attempt: 7, message: 'Trying an event again' },
       { correlationId: 'chain', attempt: 7, message: expect.stringContaining('will be retried') },
@@ -92,7 +71,7 @@ describe('a message that fails', () => {
     ["at half of the queue's retention", { sent: 7 * DAY }],
     ['at the last receive that SQS allows', { attempt: 210 }],
   ])('becomes a dead letter %s', async (_, receipt) => {
-    expect(await throwing(new RangeError())(batch([paid()], receipt))).toEqual(failures())
+    expect(await throwing(new RangeError())(receivedBatch([paid()], receipt))).toEqual(failures())
     expect(reasons()).toEqual(['RangeError'])
     expect(waits()).toEqual([])
   })
@@ -102,12 +81,14 @@ describe('a message that fails', () => {
     const { metadata, data } = paid('b').detail
     const newer = { metadata: { ...(metadata as object), schemaVersion: 9 }, data }
     const bodies = [unknown, newer, 'no JSON', { metadata, data: {} }]
-    expect(await consumerOf(() => undefined)(batch(bodies))).toEqual(failures(0, 1))
+    expect(await consumerOf(() => undefined)(receivedBatch(bodies))).toEqual(failures(0, 1))
     expect(reasons()).toEqual(['INVALID_EVENT', 'INVALID_EVENT'])
   })
 
   it('is retried if the handler creates an invalid event', async () => {
-    expect(await throwing(new OutboxError('INVALID_EVENT', 'x'))(batch([paid()]))).toEqual(failures(0))
+    expect(await throwing(new OutboxError('INVALID_EVENT', 'x'))(receivedBatch([paid()]))).toEqual(
+      failures(0),
+    )
   })
 
   it.each([
@@ -115,7 +96,7 @@ describe('a message that fails', () => {
     ['sending its dead letter', new PermanentError('Rejected')],
   ])('stays in the queue if %s fails', async (_, error) => {
     sqs.onAnyCommand().rejects(Object.assign(new Error('SECRET'), { name: 'AccessDenied' }))
-    expect(await throwing(error)(batch([paid()]))).toEqual(failures(0))
+    expect(await throwing(error)(receivedBatch([paid()]))).toEqual(failures(0))
     expect(output()).toContain('AccessDenied')
     expect(output()).toContain('ConsumerRetryAge')
     expect(output()).not.toMatch(/SECRET|ConsumerDeadLetters/)
@@ -124,7 +105,7 @@ describe('a message that fails', () => {
   it('stays in the queue if SQS does not respond in time', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const called = new Promise((resolve) => sqs.onAnyCommand().callsFake(() => new Promise(resolve)))
-    const response = throwing(new PermanentError('Rejected'))(batch([paid()]), {
+    const response = throwing(new PermanentError('Rejected'))(receivedBatch([paid()]), {
       getRemainingTimeInMillis: () => 10_000,
     })
     await called
@@ -138,7 +119,7 @@ describe('a PermanentError', () => {
     const event = payment('o-1')
     const body = JSON.stringify(eventBridgeEvent(event), null, 3)
     const error = new PermanentError('AddressRejected', { cause: new Error('SECRET') })
-    expect(await throwing(error)(batch([body], { attempt: 2, age: 60 }))).toEqual(failures())
+    expect(await throwing(error)(receivedBatch([body], { attempt: 2, age: 60 }))).toEqual(failures())
     const text = (StringValue: string) => ({ DataType: 'String', StringValue })
     expect(deadLetters()).toStrictEqual([
       {
@@ -172,14 +153,14 @@ describe('a PermanentError', () => {
     ],
     ['a sentence as its name', Object.assign(new PermanentError(''), { name: 'SECRET x' }), 'UnknownError'],
   ])('with %s gets a generic reason, and its text is not logged', async (_, error, reason) => {
-    await throwing(error)(batch([paid()]))
+    await throwing(error)(receivedBatch([paid()]))
     expect(reasons()).toEqual([reason])
     expect(output()).not.toContain('SECRET')
   })
 
   it("is not confused with another library's error of that name", async () => {
     const foreign = Object.assign(new Error(), { name: 'PermanentError', code: 'Rejected' })
-    expect(await throwing(foreign)(batch([paid()]))).toEqual(failures(0))
+    expect(await throwing(foreign)(receivedBatch([paid()]))).toEqual(failures(0))
   })
 })
 
@@ -192,7 +173,7 @@ describe('a RetryLaterError', () => {
     ['no longer than the retention allows', 3600, { sent: 7 * DAY - 30 }, 30],
   ])('waits %s', async (_, seconds, receipt, wait) => {
     const handler = throwing(new RetryLaterError('RateLimited', { seconds }))
-    expect(await handler(batch([paid()], receipt))).toEqual(failures(0))
+    expect(await handler(receivedBatch([paid()], receipt))).toEqual(failures(0))
     expect(waits()).toEqual([wait])
   })
 
@@ -208,16 +189,16 @@ describe('PermanentError and RetryLaterError', () => {
     vi.resetModules()
     const copy = await import('../../lib/consumer/handler-errors.js')
     expect(copy.PermanentError).not.toBe(PermanentError)
-    await throwing(new copy.PermanentError('Rejected'))(batch([paid()]))
-    await throwing(new copy.RetryLaterError('RateLimited', { seconds: 60 }))(batch([paid()]))
+    await throwing(new copy.PermanentError('Rejected'))(receivedBatch([paid()]))
+    await throwing(new copy.RetryLaterError('RateLimited', { seconds: 60 }))(receivedBatch([paid()]))
     expect([reasons(), waits()]).toEqual([['Rejected'], [60]])
   })
 
   it("are ordinary failures without `retry`, and for another queue's messages", async () => {
     for (const error of errors)
-      expect(await throwing(error)(batch([paid()], { queueName: 'other' }))).toEqual(failures(0))
+      expect(await throwing(error)(receivedBatch([paid()], { queueName: 'other' }))).toEqual(failures(0))
     vi.unstubAllEnvs()
-    for (const error of errors) expect(await throwing(error)(batch([paid()]))).toEqual(failures(0))
+    for (const error of errors) expect(await throwing(error)(receivedBatch([paid()]))).toEqual(failures(0))
     expect(sqs.calls()).toEqual([])
   })
 })
@@ -238,7 +219,7 @@ describe('in a FIFO queue', () => {
 
   it('the messages behind a failed one are not handled, and wait as long as it does', async () => {
     const { ran, handler } = failingAt(2, new Error())
-    expect(await handler(batch(three(), { queueName }))).toEqual(failures(1, 2))
+    expect(await handler(receivedBatch(three(), { queueName }))).toEqual(failures(1, 2))
     expect(ran).toEqual([1, 2])
     expect(postponed()).toMatchObject([
       { ReceiptHandle: 'message-1', VisibilityTimeout: 5 },
@@ -248,7 +229,7 @@ describe('in a FIFO queue', () => {
 
   it('the messages behind a dead letter are handled, however long they have waited', async () => {
     const { ran, handler } = failingAt(1, new Error())
-    expect(await handler(batch(three(), { queueName, attempt: 200, age: DAY }))).toEqual(failures())
+    expect(await handler(receivedBatch(three(), { queueName, attempt: 200, age: DAY }))).toEqual(failures())
     expect(ran).toEqual([1, 2, 3])
     expect(deadLetters()).toMatchObject([{ MessageGroupId: 'group', MessageDeduplicationId: 'message-0' }])
   })
@@ -256,7 +237,7 @@ describe('in a FIFO queue', () => {
   it('the messages behind it wait if a dead letter could not be sent', async () => {
     sqs.on(SendMessageCommand).rejects(new Error())
     const { ran, handler } = failingAt(1, new PermanentError('Rejected'))
-    expect(await handler(batch(three(), { queueName }))).toEqual(failures(0, 1, 2))
+    expect(await handler(receivedBatch(three(), { queueName }))).toEqual(failures(0, 1, 2))
     expect(ran).toEqual([1])
   })
 
@@ -281,7 +262,7 @@ describe('in a FIFO queue', () => {
     ],
   ])('the first message of a group %s', async (_, receipt, versions, expected) => {
     const { ran, handler } = failingAt(0, new Error())
-    expect(await handler(batch(three(), { queueName, ...receipt }))).toEqual(failures())
+    expect(await handler(receivedBatch(three(), { queueName, ...receipt }))).toEqual(failures())
     expect([ran, reasons()]).toEqual([versions, expected])
   })
 
@@ -291,7 +272,9 @@ describe('in a FIFO queue', () => {
       const handler = consumerOf(() => {
         left -= 6_000
       })
-      return handler(batch(three(), { queueName, ...receipt }), { getRemainingTimeInMillis: () => left })
+      return handler(receivedBatch(three(), { queueName, ...receipt }), {
+        getRemainingTimeInMillis: () => left,
+      })
     }
 
     it('return to the queue immediately, and are not given up because of their age', async () => {

@@ -14,8 +14,11 @@ import { inSpan, startSdk } from '../support/opentelemetry.js'
 afterAll(startSdk().stop)
 
 // The folder is removed with the other temporary files of the test run.
-const folder = await mkdtemp(join(tmpdir(), 'outbox-traced-desk-'))
-const { code } = await handlerBundle(process.cwd(), join(process.cwd(), 'test/opentelemetry/traced-desk.ts'))
+const folder = await mkdtemp(join(tmpdir(), 'outbox-traced-consumer-'))
+const { code } = await handlerBundle(
+  process.cwd(),
+  join(process.cwd(), 'test/opentelemetry/traced-consumer.ts'),
+)
 await writeFile(join(folder, 'index.mjs'), code)
 
 it.each([
@@ -27,13 +30,13 @@ it.each([
     { tracing: openTelemetry() },
     {},
     (stack, construct) => {
-      const handler = new LambdaFunction(stack, 'DeskFunction', {
+      const handler = new LambdaFunction(stack, 'ShippingFunction', {
         code: Code.fromAsset(folder),
         handler: 'index.handler',
         runtime: Runtime.NODEJS_24_X,
         timeout: Duration.minutes(1),
       })
-      construct.addConsumer('Desk', { events: [thingHappened], handler, retry: true, replays: true })
+      construct.addConsumer('Shipping', { events: [thingHappened], handler, retry: true, replays: true })
     },
   )
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
@@ -49,11 +52,11 @@ it.each([
   const event = thingHappened.create({ aggregateId: 'a', data: { text: 'x' } })
   const request = await inSpan(() => outbox.transact((tx) => tx.publish(event)))
   await cloud.clock.advance('2m')
-  await run('redrive --consumer Desk --all')
+  await run('redrive --consumer Shipping --all')
   await run('replay --aggregate Thing/a')
 
   const spans = cloud
-    .logLines('Shop/DeskFunction')
+    .logLines('Shop/ShippingFunction')
     .flatMap((line) => /span (\{.*)/.exec(line)?.[1] ?? [])
     .map((text) => JSON.parse(text))
   expect(spans).toMatchObject(
@@ -63,7 +66,7 @@ it.each([
       { 'outbox.outcome': 'handled', 'outbox.replay': false },
       { 'outbox.outcome': 'handled', 'outbox.replay': true },
     ].map((attributes) => ({
-      name: `process ${cloud.physicalId('Shop/Outbox/Desk/Queue').split('/').at(-1)}`,
+      name: `process ${cloud.physicalId('Shop/Outbox/Shipping/Queue').split('/').at(-1)}`,
       attributes: { ...attributes, 'outbox.event.id': event.eventId },
       links: [{ context: request }],
     })),

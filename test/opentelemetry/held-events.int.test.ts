@@ -1,29 +1,23 @@
 import { SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderPaid } from '../support/events.js'
+import { setUpSqs } from '../support/mocked-sqs.js'
 import { type Sdk, startSdk } from '../support/opentelemetry.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
 const engine = useDynamoDbEngine()
-const sqs = mockClient(SQSClient)
-sqs.onAnyCommand().resolves({})
-afterAll(() => sqs.restore())
+setUpSqs(mockClient(SQSClient))
 let sdk: Sdk
 beforeEach(() => {
   sdk = startSdk()
-  vi.stubEnv('AWS_REGION', 'us-east-1')
 })
-afterEach(() => {
-  sdk.stop()
-  vi.unstubAllEnvs()
-  vi.useRealTimers()
-})
+afterEach(() => sdk.stop())
 
 const HOLD = { deadlineSeconds: 600, retrySeconds: 10, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
 

@@ -3,7 +3,7 @@ import { thingHappened } from '../support/events.js'
 
 type Transaction = Parameters<NonNullable<Parameters<typeof on>[1]>>[1]
 
-/** Appends to the history of each thing what it was told, in one transaction with the inbox. */
+/** Appends the event's version and `order` to its aggregate's history. Some texts make it fail instead. */
 const append = (
   { aggregateId, aggregateVersion = 0, data, order = 'first' }: ConsumedEvent,
   tx: Transaction,

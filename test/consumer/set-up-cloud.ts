@@ -1,0 +1,98 @@
+import { mkdtemp, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { GetCommand } from '@aws-sdk/lib-dynamodb'
+import { Duration, type Stack } from 'aws-cdk-lib'
+import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import type { OutboxEvent } from 'serverless-outbox'
+import type { ConsumerRetryProps } from 'serverless-outbox/cdk'
+import { handlerBundle } from '../../scripts/handler-bundle.js'
+import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { thingHappened } from '../support/events.js'
+
+// Bundled once for all stacks. The folder is removed with the other temporary files of the test run.
+const folder = await mkdtemp(join(tmpdir(), 'outbox-history-'))
+const { code } = await handlerBundle(
+  fileURLToPath(new URL('../..', import.meta.url)),
+  fileURLToPath(new URL('history-handler.ts', import.meta.url)),
+)
+await writeFile(join(folder, 'index.mjs'), code)
+
+/** Adds a function that runs `history-handler.ts`. */
+export function historyFunction(
+  stack: Stack,
+  id: string,
+  environment: Readonly<Record<string, string>>,
+): LambdaFunction {
+  return new LambdaFunction(stack, id, {
+    code: Code.fromAsset(folder),
+    handler: 'index.handler',
+    environment,
+    runtime: Runtime.NODEJS_24_X,
+    // The timeout also applies in real time, and a cold start is slow on a busy machine.
+    timeout: Duration.minutes(1),
+  })
+}
+
+const KINDS = {
+  Standard: { events: [thingHappened] },
+  Fifo: { events: [thingHappened], fifo: true },
+  Holding: { allEventsOf: 'Thing' },
+} as const
+export type ConsumerKind = keyof typeof KINDS
+
+interface Options {
+  readonly customEventBus?: boolean
+  readonly retry?: ConsumerRetryProps
+  readonly holdDeadline?: Duration
+}
+
+export const happened = (aggregateId: string, aggregateVersion: number, text = 'x') =>
+  thingHappened.create({ aggregateId, aggregateVersion, data: { text } })
+
+/** Deploys an outbox and one consumer of each given kind, each with a separate table. The cloud stops after the test. */
+export async function setUpConsumerCloud(
+  kinds: readonly ConsumerKind[],
+  { customEventBus, retry, holdDeadline }: Options = {},
+) {
+  const { cloud, outbox, documents, queues } = await setUpOutboxCloud(
+    // These tests let a lot of time pass, and a sweep and the alarms would cost CPU for every minute of it.
+    () => ({
+      ...(customEventBus && { customEventBus }),
+      sweeper: { interval: Duration.hours(1) },
+      monitoring: false,
+    }),
+    {},
+    {},
+    (stack, construct) => {
+      for (const kind of kinds) {
+        const keys = { partitionKey: 'pk' }
+        const table = new TableV2(stack, `${kind}Table`, {
+          partitionKey: { name: keys.partitionKey, type: AttributeType.STRING },
+          timeToLiveAttribute: 'expiresAt',
+        })
+        const handler = historyFunction(stack, `${kind}Function`, { HOLDS: String(kind === 'Holding') })
+        table.grant(handler, 'dynamodb:UpdateItem')
+        const props = kind === 'Holding' ? { ...KINDS[kind], hold: { deadline: holdDeadline } } : KINDS[kind]
+        construct.addConsumer(kind, { scope: stack, handler, inbox: { table, keys }, retry, ...props })
+      }
+    },
+  )
+  return {
+    cloud,
+    queues,
+    publish: (...events: readonly OutboxEvent[]) => outbox.transact((tx) => tx.publish(...events)),
+    /** Returns the effects that a consumer has committed for an aggregate, such as `['1 first', '2 next']`. */
+    async history(kind: ConsumerKind, aggregateId: string): Promise<string[]> {
+      const TableName = cloud.physicalId(`Shop/${kind}Table`)
+      const { Item } = await documents.send(
+        new GetCommand({ TableName, Key: { pk: `HISTORY#${aggregateId}` }, ConsistentRead: true }),
+      )
+      return Item?.['history'] ?? []
+    },
+  }
+}
+
+export type ConsumerCloudSetup = Awaited<ReturnType<typeof setUpConsumerCloud>>
