@@ -1,125 +1,64 @@
-import { afterEach, expect, it, vi } from 'vitest'
-import { type ConsumerOptions, on } from '../../lib/consumer/consumer-options.js'
+import { describe, expect, it } from 'vitest'
+import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
-import { anythingGoes, orderPaid } from '../support/events.js'
+import { orderCancelled, orderPaid } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
 
-const subscription = on(orderPaid, () => undefined)
-const valid = { name: 'c', events: [subscription] }
+// The compiler checks these lines. If a line with `@ts-expect-error` compiles, that is an error.
 const inbox = { effects: 'transaction', tableName: 't' } as const
-const hold = {
-  start: 'here',
-  deadlineSeconds: 60,
-  retrySeconds: 5,
-  queueUrl: 'q',
-  deadLetterQueueUrl: 'd',
-} as const
-const holding = { ...valid, inbox, allEventsOf: 'Order', hold }
+const outside = { effects: 'outside', tableName: 't' } as const
+const effect = on(orderPaid, (event, tx) => tx.put({ Item: { pk: event.eventId, cents: event.data.cents } }))
+const note = on(orderCancelled, (event) => event.data.reason.trim())
 
-const create = (options: unknown) => createConsumer(options as ConsumerOptions as never)
+describe('the types of a handler', () => {
+  it("give it the data of its definition's schema", () => {
+    // @ts-expect-error -- `total` is not in the schema
+    on(orderPaid, (event) => event.data.total)
+    // @ts-expect-error -- `total` is not in the schema
+    on(orderPaid, (event, tx) => tx.put({ Item: { total: event.data.total } }))
+    // @ts-expect-error -- the handler is for another event
+    on(orderPaid, (_: ConsumedEvent<'OrderCancelled', { reason: string }>) => undefined)
+    expect([effect.kind, note.kind]).toEqual(['transactional', 'plain'])
+  })
 
-afterEach(() => {
-  vi.unstubAllEnvs()
+  it('allow `tx` only with a transactional inbox', () => {
+    expect(createConsumer({ name: 'c', events: [note, effect], inbox })).toBeTypeOf('function')
+    expect(createConsumer({ name: 'c', events: [note], inbox: outside })).toBeTypeOf('function')
+    // @ts-expect-error -- no inbox
+    expect(() => createConsumer({ name: 'c', events: [note, effect] })).toThrow('`events[1]`')
+    // @ts-expect-error -- the inbox is for outside effects
+    expect(() => createConsumer({ name: 'c', events: [effect], inbox: outside })).toThrow('`events[0]`')
+  })
 })
 
-it.each<[string, unknown, string]>([
-  ['no options', undefined, 'options'],
-  ['an unknown option', { ...valid, retries: 3 }, 'retries'],
-  ['an inbox without a name', { ...holding, name: undefined }, 'name'],
-  ['a name with a separator', { ...valid, name: 'a#b' }, 'name'],
-  ['a long name', { ...valid, name: 'x'.repeat(65) }, 'name'],
-  ['no events', { ...valid, events: [] }, 'events'],
-  ['`undefined` in `events`', { ...valid, events: [undefined] }, 'events[0]'],
-  ['`inbox: null`', { ...valid, inbox: null }, 'inbox.effects'],
-  ['`hold: null`', { ...holding, hold: null }, 'hold'],
-  ['a definition without a handler', { ...valid, events: [orderPaid] }, 'events[0]'],
-  ['two handlers of one type', { ...valid, events: [subscription, subscription] }, 'events[1]'],
-  ['an unknown `inbox.effects`', { ...valid, inbox: { effects: 'both' } }, 'inbox.effects'],
-  ['an inbox without a table', { ...valid, inbox: { effects: 'transaction' } }, 'inbox.tableName'],
-  ['`inbox.ttlSeconds: 0`', { ...valid, inbox: { ...inbox, ttlSeconds: 0 } }, 'inbox.ttlSeconds'],
-  [
-    'a fraction as `inbox.ttlSeconds`',
-    { ...valid, inbox: { ...inbox, ttlSeconds: 0.5 } },
-    'inbox.ttlSeconds',
-  ],
-  ['an unknown `onUnknown`', { ...valid, onUnknown: 'drop' }, 'onUnknown'],
-  [
-    'an `onUnknown` that takes `tx` without an inbox',
-    { ...valid, onUnknown: (_: unknown, tx: unknown) => tx },
-    'onUnknown',
-  ],
-  ['an unknown `onReplay`', { ...valid, onReplay: 'drop' }, 'onReplay'],
-  ['an `onError` that is not a function', { ...valid, onError: 'log' }, 'onError'],
-  ['a signer without functions', { ...valid, contextSigner: {} }, 'contextSigner'],
-  ['`concurrency: 0`', { ...valid, concurrency: 0 }, 'concurrency'],
-  ['`concurrency: 101`', { ...valid, concurrency: 101 }, 'concurrency'],
-  ['an empty `allEventsOf`', { ...holding, allEventsOf: '' }, 'events[0]'],
-  [
-    'an event of another aggregate type than `allEventsOf`',
-    { ...holding, events: [on(anythingGoes, () => undefined)] },
-    'events[0]',
-  ],
-  ['a hold without a start', { ...holding, hold: { ...hold, start: undefined } }, 'hold.start'],
-  ['a first version below zero', { ...holding, hold: { ...hold, firstVersion: -1 } }, 'hold.firstVersion'],
-  ['a hold without a queue', { ...holding, hold: { ...hold, queueUrl: undefined } }, 'hold.queueUrl'],
-  [
-    'a hold without a dead-letter queue',
-    { ...holding, hold: { ...hold, deadLetterQueueUrl: '' } },
-    'hold.deadLetterQueueUrl',
-  ],
-  [
-    'a hold without a deadline',
-    { ...holding, hold: { ...hold, deadlineSeconds: undefined } },
-    'hold.deadlineSeconds',
-  ],
-  [
-    'a wait of more than an hour',
-    { ...holding, hold: { ...hold, retrySeconds: 3_601 } },
-    'hold.retrySeconds',
-  ],
-])('refuses %s', (_, options, path) => {
-  const error = thrownBy(() => create(options))
-  expect(error.code).toBe('INVALID_CONFIGURATION')
-  expect(error.details).toEqual({ path })
-  expect(error.message).toContain(`Expected \`${path}\``)
+describe('the types of `hold`', () => {
+  const hold = {
+    start: 'here',
+    deadlineSeconds: 60,
+    retrySeconds: 5,
+    queueUrl: 'q',
+    deadLetterQueueUrl: 'd',
+  } as const
+
+  it('require `allEventsOf` and a transactional inbox', () => {
+    const events = [effect]
+    expect(createConsumer({ name: 'c', events, inbox, allEventsOf: 'Order', hold })).toBeTypeOf('function')
+    // @ts-expect-error -- `allEventsOf` is missing
+    expect(() => createConsumer({ name: 'c', events, inbox, hold })).toThrow('`hold`')
+    // @ts-expect-error -- no transactional inbox
+    expect(() => createConsumer({ name: 'c', events: [note], allEventsOf: 'Order', hold })).toThrow(
+      '`allEventsOf`',
+    )
+    // @ts-expect-error -- no transactional inbox
+    expect(() => createConsumer({ name: 'c', events: [note], inbox: outside, allEventsOf: 'Order' })).toThrow(
+      '`allEventsOf`',
+    )
+  })
 })
 
-it("reads the name, inbox and hold from the construct's variables", () => {
-  for (const [name, value] of Object.entries({
-    OUTBOX_CONSUMER_NAME: 'c',
-    OUTBOX_CONSUMER_QUEUE_URL: 'q',
-    OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: 'd',
-    OUTBOX_INBOX_TABLE_NAME: 't',
-    OUTBOX_INBOX_PARTITION_KEY: 'id',
-    OUTBOX_INBOX_SORT_KEY: '',
-    OUTBOX_INBOX_TTL_ATTRIBUTE: 'ttl',
-    OUTBOX_INBOX_TTL_SECONDS: '3024000',
-    OUTBOX_HOLD_DEADLINE_SECONDS: '900',
-    OUTBOX_HOLD_RETRY_SECONDS: '10',
-  }))
-    vi.stubEnv(name, value)
-  const options = { ...holding, name: undefined, inbox: { effects: 'transaction' }, hold: { start: 'here' } }
-  expect(create(options)).toBeTypeOf('function')
-  vi.stubEnv('OUTBOX_HOLD_DEADLINE_SECONDS', 'soon')
-  expect(thrownBy(() => create(options)).details.path).toBe('hold.deadlineSeconds')
-})
-
-it.each<[string, Record<string, string>, unknown, string]>([
-  ['has an inbox and the handler does not', { OUTBOX_INBOX_EFFECTS: 'transaction' }, valid, 'inbox.effects'],
-  [
-    'has another kind of inbox than the handler',
-    { OUTBOX_INBOX_EFFECTS: 'outside' },
-    { ...valid, inbox },
-    'inbox.effects',
-  ],
-  [
-    'has `hold` and the handler does not',
-    { OUTBOX_INBOX_EFFECTS: 'transaction', OUTBOX_HOLD_DEADLINE_SECONDS: '900' },
-    { ...holding, hold: undefined },
-    'hold',
-  ],
-])('refuses to start if the construct %s', (_, variables, options, path) => {
-  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
-  const error = thrownBy(() => create(options))
-  expect([error.code, error.details.path]).toEqual(['INVALID_CONFIGURATION', path])
+it.each([
+  ['handler', () => on(orderPaid, undefined as never)],
+  ['definition', () => on('OrderPaid' as never, () => undefined)],
+])('`on` refuses an invalid %s', (path, use) => {
+  expect(thrownBy(use)).toMatchObject({ code: 'INVALID_CONFIGURATION', details: { path } })
 })

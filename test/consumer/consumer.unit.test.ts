@@ -126,6 +126,22 @@ describe('reading a message', () => {
   })
 })
 
+describe('a consumer handles the event', () => {
+  const batch = () => sqsEvent([eventBridgeEvent(payment('o-1'))])
+  const parsed = { Records: batch().Records.map((record) => ({ ...record, body: JSON.parse(record.body) })) }
+
+  it.each([
+    ['without a name, when it has no inbox', undefined, batch(), undefined],
+    ['when a middleware has parsed the body', 'c', parsed, undefined],
+    ['with `{}` as the context', 'c', batch(), {}],
+  ])('%s', async (_, name, event, context) => {
+    const handle = vi.fn()
+    const handler = createConsumer({ name, events: [on(orderPaid, () => handle())] })
+    expect(await handler(event, context as never)).toEqual({ batchItemFailures: [] })
+    expect(handle).toHaveBeenCalledOnce()
+  })
+})
+
 describe('schema versions', () => {
   it('upgrades old data one version at a time', async () => {
     const { handled, handler } = setUp()

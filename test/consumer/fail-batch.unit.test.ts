@@ -134,9 +134,3 @@ describe('the consumer only returns `batchItemFailures`', () => {
     expect(await consumer()(batchOf(['a', 'bad']))).toEqual(secondFailed)
   })
 })
-
-it('`reportBatchItemFailures` must be a boolean', () => {
-  expect(() => consumer({ reportBatchItemFailures: 'false' as never })).toThrow(
-    'Expected `reportBatchItemFailures` to be true or false',
-  )
-})

@@ -2,7 +2,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { dataSchema } from '../../lib/contracts/data-schema.js'
-import { definition } from './definitions.js'
+import { definition } from './set-up.js'
 
 /** A Standard Schema of another library, with or without JSON Schema. */
 function foreign(jsonSchema?: () => Record<string, unknown>): StandardSchemaV1 {

@@ -4,7 +4,7 @@ import { detailSchema } from '../../lib/contracts/detail-schema.js'
 import { defineEvent } from '../../lib/event/define-event.js'
 import { detailText } from '../../lib/event/detail.js'
 import { isPlainObject } from '../../lib/util/json.js'
-import { definition } from './definitions.js'
+import { definition } from './set-up.js'
 
 const OPTIONS = { version: 3, aggregateType: 'Order' }
 

@@ -2,8 +2,9 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, type OutboxEvent } from '../../lib/event/define-event.js'
 import type { TransactItem } from '../../lib/outbox/transaction.js'
-import { anythingGoes } from '../support/events.js'
-import { setUpOutbox } from '../support/mocked-outbox.js'
+import { recordOutbox } from '../../lib/testing/index.js'
+import { anythingGoes, payment } from '../support/events.js'
+import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 
 const orderPlaced = defineEvent('OrderPlaced', { version: 1, aggregateType: 'Order', schema: z.any() })
 
@@ -122,4 +123,79 @@ describe("the writer's X-Ray header", () => {
     expect(await traceOf(() => undefined)).toBeUndefined()
     expect(await traceOf(() => 'nonsense')).toBeUndefined()
   })
+})
+
+describe('publishing an event', () => {
+  it('refuses the same event twice in one transaction, before anything is sent', async () => {
+    const { outbox, requests } = setUpOutbox()
+    const event = anythingGoes.create({ aggregateId: '1', data: {} })
+    const other = anythingGoes.create({ aggregateId: '1', data: {} })
+    await expect(outbox.transact((tx) => tx.publish(event, other, event))).rejects.toMatchObject({
+      code: 'DUPLICATE_EVENT',
+      message: `The event \`${event.eventId}\` (\`AnythingGoes\`) is published twice in one transaction: create one event for each fact`,
+      details: { path: 'events[2]', eventId: event.eventId, eventType: 'AnythingGoes' },
+    })
+    expect(requests()).toEqual([])
+  })
+
+  it("refuses an event that was already committed, through the row's condition", async () => {
+    const { outbox, dynamodb, requests } = setUpOutbox()
+    const event = anythingGoes.create({ aggregateId: '1', data: {} })
+    const cause = canceled('None', 'ConditionalCheckFailed')
+    dynamodb.rejects(cause)
+    const write = outbox.transact((tx) => {
+      tx.put({ Item: { pk: 'a', sk: 'b' } })
+      tx.publish(event)
+    })
+    await expect(write).rejects.toMatchObject({
+      code: 'DUPLICATE_EVENT',
+      message: `The event \`${event.eventId}\` (\`AnythingGoes\`) was already committed; nothing was written. Create a new event for a new fact`,
+      details: { path: 'actions[1]', action: 1, eventId: event.eventId, eventType: 'AnythingGoes' },
+      cause,
+    })
+    expect(requests()[0]?.items[1]?.Put).toMatchObject({
+      ConditionExpression: 'attribute_not_exists(#pk)',
+      ExpressionAttributeNames: { '#pk': 'pk' },
+    })
+  })
+
+  it.each<[string, unknown]>([
+    ['an object of the right shape', { eventId: 'e', dataText: '{}', aggregateType: 'T', aggregateId: '1' }],
+    [
+      'a changed copy',
+      { ...anythingGoes.create({ aggregateId: '1', data: {} }), eventType: 'x'.repeat(129) },
+    ],
+    [
+      'an event that went through JSON',
+      JSON.parse(JSON.stringify(anythingGoes.create({ aggregateId: '1', data: {} }))),
+    ],
+    ['text', 'secret'],
+    ['undefined', undefined],
+    ['null', null],
+  ])('refuses %s, because `create` did not return it', async (_, event) => {
+    const { outbox, requests } = setUpOutbox()
+    const write = outbox.transact((tx) => tx.publish(event as never))
+    await expect(write).rejects.toMatchObject({
+      code: 'INVALID_EVENT',
+      message: `Expected \`events[0]\` to be an event returned by a definition's \`create\`, not a copy, got a value of type ${typeof event}`,
+      details: { path: 'events[0]' },
+    })
+    expect(requests()).toEqual([])
+  })
+})
+
+it.each<[string, (number | undefined)[], string[]]>([
+  ['a reminder after an event with a version', [1, undefined], ['0 of 1', '0 of 1']],
+  [
+    'reminders around them',
+    [undefined, 1, undefined, 1, 2],
+    ['0 of 2', '0 of 3', '1 of 2', '1 of 3', '2 of 3'],
+  ],
+  ['versions that are published out of order', [2, 1, 1], ['2 of 3', '0 of 3', '1 of 3']],
+])('events with a version are numbered among themselves: %s', async (_, versions, positions) => {
+  const { outbox, events } = recordOutbox()
+  await outbox.transact((tx) => tx.publish(...versions.map((version) => payment('o-1', version))))
+  expect(events.map(({ metadata }) => `${metadata['eventIndex']} of ${metadata['eventCount']}`)).toEqual(
+    positions,
+  )
 })

@@ -1,110 +1,112 @@
 import { NumberValue } from '@aws-sdk/lib-dynamodb'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { OutboxError } from '../../lib/errors.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { anythingGoes } from '../support/events.js'
 
 const thing = (aggregateId: string, data: unknown = { n: 1 }) => anythingGoes.create({ aggregateId, data })
 
-it('records the events and the other writes of a transaction', async () => {
-  const { outbox, events, writes } = recordOutbox({ keys: { partitionKey: 'pk' } })
-  const result = await outbox.transact((tx) => {
-    tx.put({ Item: { pk: 'a', tags: ['x'] } })
-    tx.update({
-      Key: { pk: 'b' },
-      UpdateExpression: 'ADD n :one',
-      ExpressionAttributeValues: { ':one': 1 },
+describe('recordOutbox', () => {
+  it('records the events and the other writes of a transaction', async () => {
+    const { outbox, events, writes } = recordOutbox({ keys: { partitionKey: 'pk' } })
+    const result = await outbox.transact((tx) => {
+      tx.put({ Item: { pk: 'a', tags: ['x'] } })
+      tx.update({
+        Key: { pk: 'b' },
+        UpdateExpression: 'ADD n :one',
+        ExpressionAttributeValues: { ':one': 1 },
+      })
+      tx.publish(thing('1'), thing('1', { n: 2 }))
+      return 'done'
     })
-    tx.publish(thing('1'), thing('1', { n: 2 }))
-    return 'done'
+    expect(result).toBe('done')
+    expect(events).toMatchObject([
+      {
+        eventType: 'AnythingGoes',
+        aggregateType: 'Thing',
+        aggregateId: '1',
+        data: { n: 1 },
+        metadata: { eventIndex: 0 },
+      },
+      { data: { n: 2 }, metadata: { eventIndex: 1, eventCount: 2 } },
+    ])
+    expect(writes).toMatchObject([
+      { Put: { TableName: 'recorded', Item: { pk: 'a', tags: ['x'] } } },
+      { Update: { Key: { pk: 'b' }, ExpressionAttributeValues: { ':one': 1 } } },
+    ])
   })
-  expect(result).toBe('done')
-  expect(events).toMatchObject([
-    {
-      eventType: 'AnythingGoes',
-      aggregateType: 'Thing',
-      aggregateId: '1',
-      data: { n: 1 },
-      metadata: { eventIndex: 0 },
-    },
-    { data: { n: 2 }, metadata: { eventIndex: 1, eventCount: 2 } },
-  ])
-  expect(writes).toMatchObject([
-    { Put: { TableName: 'recorded', Item: { pk: 'a', tags: ['x'] } } },
-    { Update: { Key: { pk: 'b' }, ExpressionAttributeValues: { ':one': 1 } } },
-  ])
-})
 
-it('records nothing if the work throws or the outbox refuses the transaction', async () => {
-  const { outbox, events, writes } = recordOutbox()
-  const publishing = (work: () => void) =>
-    outbox.transact((tx) => {
-      tx.put({ Item: { pk: 'a' } })
-      tx.publish(thing('1'))
-      work()
-    })
-  await expect(
-    publishing(() => {
-      throw new Error('no')
-    }),
-  ).rejects.toThrow('no')
-  await expect(outbox.transact((tx) => tx.publish(thing('1', 'x'.repeat(400_000))))).rejects.toMatchObject({
-    code: 'EVENT_TOO_LARGE',
-  })
-  expect([events, writes]).toEqual([[], []])
-})
-
-it('fails only the next commit after `failNext`', async () => {
-  const { outbox, events, failNext } = recordOutbox()
-  failNext(new OutboxError('CONFLICT', 'busy'))
-  await expect(outbox.transact((tx) => tx.publish(thing('1')))).rejects.toMatchObject({ code: 'CONFLICT' })
-  expect(events).toEqual([])
-  await outbox.transact((tx) => tx.publish(thing('2')))
-  expect(events).toMatchObject([{ aggregateId: '2' }])
-})
-
-it('supports other key names', async () => {
-  const { outbox, events, writes } = recordOutbox({ keys: { partitionKey: 'Id' } })
-  await outbox.transact((tx) => {
-    tx.put({ Item: { Id: 'a' } })
-    tx.publish(thing('1'))
-  })
-  expect([events.length, writes.length]).toEqual([1, 1])
-})
-
-it.each([{ PK: 'ORDER#1', SK: 'ORDER' }, { pk: 'ORDER#1' }, { id: 7 }])(
-  'accepts any key names if you pass no `keys`: %o',
-  async (Key) => {
+  it('records nothing if the work throws or the outbox refuses the transaction', async () => {
     const { outbox, events, writes } = recordOutbox()
-    await outbox.transact((tx) => tx.put({ Item: { ...Key, total: 5 } }))
+    const publishing = (work: () => void) =>
+      outbox.transact((tx) => {
+        tx.put({ Item: { pk: 'a' } })
+        tx.publish(thing('1'))
+        work()
+      })
+    await expect(
+      publishing(() => {
+        throw new Error('no')
+      }),
+    ).rejects.toThrow('no')
+    await expect(outbox.transact((tx) => tx.publish(thing('1', 'x'.repeat(400_000))))).rejects.toMatchObject({
+      code: 'EVENT_TOO_LARGE',
+    })
+    expect([events, writes]).toEqual([[], []])
+  })
+
+  it('fails only the next commit after `failNext`', async () => {
+    const { outbox, events, failNext } = recordOutbox()
+    failNext(new OutboxError('CONFLICT', 'busy'))
+    await expect(outbox.transact((tx) => tx.publish(thing('1')))).rejects.toMatchObject({ code: 'CONFLICT' })
+    expect(events).toEqual([])
+    await outbox.transact((tx) => tx.publish(thing('2')))
+    expect(events).toMatchObject([{ aggregateId: '2' }])
+  })
+
+  it('supports other key names', async () => {
+    const { outbox, events, writes } = recordOutbox({ keys: { partitionKey: 'Id' } })
     await outbox.transact((tx) => {
-      tx.delete({ Key })
+      tx.put({ Item: { Id: 'a' } })
       tx.publish(thing('1'))
     })
-    expect(writes).toMatchObject([{ Put: { Item: Key } }, { Delete: { Key } }])
-    expect(events).toHaveLength(1)
-  },
-)
-
-it('rejects an item that lacks one of the `keys` you passed', async () => {
-  const { outbox } = recordOutbox({ keys: { partitionKey: 'PK', sortKey: 'SK' } })
-  await expect(outbox.transact((tx) => tx.put({ Item: { PK: 'ORDER#1' } }))).rejects.toMatchObject({
-    details: { path: 'actions[0].Item.SK' },
+    expect([events.length, writes.length]).toEqual([1, 1])
   })
-})
 
-it('accepts the `marshallOptions` that an error suggests', async () => {
-  const Item = { pk: 'a', sk: 'a', address: { city: 'Oslo', floor: undefined } }
-  await expect(recordOutbox().outbox.transact((tx) => tx.put({ Item }))).rejects.toThrow('`recordOutbox`')
+  it.each([{ PK: 'ORDER#1', SK: 'ORDER' }, { pk: 'ORDER#1' }, { id: 7 }])(
+    'accepts any key names if you pass no `keys`: %o',
+    async (Key) => {
+      const { outbox, events, writes } = recordOutbox()
+      await outbox.transact((tx) => tx.put({ Item: { ...Key, total: 5 } }))
+      await outbox.transact((tx) => {
+        tx.delete({ Key })
+        tx.publish(thing('1'))
+      })
+      expect(writes).toMatchObject([{ Put: { Item: Key } }, { Delete: { Key } }])
+      expect(events).toHaveLength(1)
+    },
+  )
 
-  const { outbox, writes } = recordOutbox({ marshallOptions: { removeUndefinedValues: true } })
-  await outbox.transact((tx) => tx.put({ Item }))
-  expect(writes).toMatchObject([{ Put: { Item: { address: { city: 'Oslo' } } } }])
-})
+  it('rejects an item that lacks one of the `keys` you passed', async () => {
+    const { outbox } = recordOutbox({ keys: { partitionKey: 'PK', sortKey: 'SK' } })
+    await expect(outbox.transact((tx) => tx.put({ Item: { PK: 'ORDER#1' } }))).rejects.toMatchObject({
+      details: { path: 'actions[0].Item.SK' },
+    })
+  })
 
-it('records a number that neither `number` nor `bigint` can hold', async () => {
-  const { outbox, writes } = recordOutbox()
-  const Item = { pk: 'a', exact: NumberValue.from('12345678901234567890.5'), big: 10n ** 30n, small: 0.1 }
-  await outbox.transact((tx) => tx.put({ Item }))
-  expect(writes).toMatchObject([{ Put: { Item } }])
+  it('accepts the `marshallOptions` that an error suggests', async () => {
+    const Item = { pk: 'a', sk: 'a', address: { city: 'Oslo', floor: undefined } }
+    await expect(recordOutbox().outbox.transact((tx) => tx.put({ Item }))).rejects.toThrow('`recordOutbox`')
+
+    const { outbox, writes } = recordOutbox({ marshallOptions: { removeUndefinedValues: true } })
+    await outbox.transact((tx) => tx.put({ Item }))
+    expect(writes).toMatchObject([{ Put: { Item: { address: { city: 'Oslo' } } } }])
+  })
+
+  it('records a number that neither `number` nor `bigint` can hold', async () => {
+    const { outbox, writes } = recordOutbox()
+    const Item = { pk: 'a', exact: NumberValue.from('12345678901234567890.5'), big: 10n ** 30n, small: 0.1 }
+    await outbox.transact((tx) => tx.put({ Item }))
+    expect(writes).toMatchObject([{ Put: { Item } }])
+  })
 })

@@ -1,8 +1,8 @@
 import { GetQueueUrlCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { afterAll, expect } from 'vitest'
-import { localCloudTest } from '../../lib/testing/vitest/index.js'
-import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
-import { writeAssembly } from '../support/local/write-assembly.js'
+import { localCloudTest } from '../../../lib/testing/vitest/index.js'
+import { simulatedAuthoriser } from '../../../local/cloud/iam/simulator/simulated-authoriser.js'
+import { writeAssembly } from '../../support/local/write-assembly.js'
 
 const assembly = await writeAssembly({
   stacks: {

@@ -67,3 +67,19 @@ it.each(Object.entries(definitions))('an error from %s contains no value of the 
     }),
   )
 })
+
+it.each([
+  ['a value of a record', z.record(z.string(), z.number()), { count: 'SECRET' }],
+  [
+    'a schema that throws',
+    z.string().transform((text) => {
+      throw new Error(`cannot read ${text}`)
+    }),
+    'SECRET',
+  ],
+])('the printed INVALID_EVENT error contains no data for %s', (_, schema, data) => {
+  const definition = defineEvent('Happened', { version: 1, aggregateType: 'Thing', schema })
+  const error = thrownBy(() => definition.create({ aggregateId: '1', data: data as never }))
+  expect(error).toMatchObject({ code: 'INVALID_EVENT' })
+  expect(printed(error) + JSON.stringify(error)).not.toContain('SECRET')
+})

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { compareSchemas } from '../../lib/contracts/compare/schemas.js'
-import type { JsonSchema } from '../../lib/contracts/schema.js'
+import { compareSchemas } from '../../../lib/contracts/compare/schemas.js'
+import type { JsonSchema } from '../../../lib/contracts/schema.js'
 
 const TYPES = 30
 const ref = (index: number) => ({ $ref: `#/$defs/T${index % TYPES}` })

@@ -1,6 +1,9 @@
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
+import type { KeyNames } from '../../lib/environment.js'
+import { toAttributeValues } from '../../lib/outbox/preflight.js'
+import type { Transaction } from '../../lib/outbox/transaction.js'
 import { anythingGoes } from '../support/events.js'
 import { rawClient, setUpOutbox } from '../support/mocked-outbox.js'
 
@@ -149,5 +152,136 @@ describe('the size of a transaction', () => {
       details: { actual: 101, maximum: 100 },
     })
     expect(requests()).toHaveLength(1)
+  })
+})
+
+class Money {
+  readonly cents = 1
+}
+
+describe('an attribute that DynamoDB does not accept', () => {
+  it.each([
+    ['undefined', { a: 1, deep: { note: undefined } }, 'deep'],
+    ['a Date', { at: new Date(0) }, 'at'],
+    ['a class instance', { a: 1, price: new Money() }, 'price'],
+  ])('is named in the error, with its action, if it is %s', (_, attributes, name) => {
+    expect(() => toAttributeValues(attributes, 3, undefined)).toThrow(
+      `Expected \`${name}\` of action 3 to be a value that DynamoDB accepts: `,
+    )
+  })
+
+  it("gets an error that says where to set the SDK's option", () => {
+    expect(() => toAttributeValues({ deep: { note: undefined } }, 0, undefined)).toThrow(
+      /removeUndefinedValues.* `marshallOptions` of a DocumentClient/,
+    )
+  })
+
+  it("gets an error that says how to store a Date, because the SDK's option would erase it", () => {
+    expect(() => toAttributeValues({ deep: { at: new Date(0) } }, 0, undefined)).toThrow(
+      'If the value is a Date, convert it to a string or a number',
+    )
+  })
+
+  it("is accepted if the client's `marshallOptions` allow it", () => {
+    const options = { removeUndefinedValues: true, convertClassInstanceToMap: true }
+    expect(toAttributeValues({ a: undefined, price: new Money() }, 0, options)).toEqual({
+      price: { M: { cents: { N: '1' } } },
+    })
+  })
+})
+
+it('toAttributeValues skips undefined and function attributes, as the DocumentClient does', () => {
+  class Book {
+    readonly tags = new Set(['new'])
+    readonly lentTo = undefined
+    readonly lend = (): void => undefined
+  }
+  expect(toAttributeValues({ ...new Book() }, 0, undefined)).toEqual({ tags: { SS: ['new'] } })
+  expect(toAttributeValues(new Book() as never, 0, undefined)).toEqual({ tags: { SS: ['new'] } })
+})
+
+it('toAttributeValues accepts an attribute named `constructor`', () => {
+  expect(toAttributeValues({ constructor: 'Lotus' }, 0, undefined)).toEqual({ constructor: { S: 'Lotus' } })
+})
+
+const noSortKey: KeyNames = { partitionKey: 'id' }
+const condition = { ConditionExpression: 'attribute_exists(pk)' }
+
+describe('two actions on one item', () => {
+  it.each<[string, KeyNames | undefined, (tx: Transaction) => void]>([
+    [
+      'two puts',
+      undefined,
+      (tx) => {
+        tx.put({ Item: { pk: 'a', sk: 'b', n: 1 } })
+        tx.put({ Item: { pk: 'a', sk: 'b', n: 2 } })
+      },
+    ],
+    [
+      'an update and a check',
+      undefined,
+      (tx) => {
+        tx.update({
+          Key: { pk: 'a', sk: 'b' },
+          UpdateExpression: 'SET n = :n',
+          ExpressionAttributeValues: { ':n': 1 },
+        })
+        tx.check({ Key: { sk: 'b', pk: 'a' }, ...condition })
+      },
+    ],
+    [
+      'the same table, named and by default',
+      undefined,
+      (tx) => {
+        tx.delete({ Key: { pk: 'a', sk: 'b' } })
+        tx.put({ TableName: 'orders', Item: { pk: 'a', sk: 'b' } })
+      },
+    ],
+    [
+      'a table without a sort key',
+      noSortKey,
+      (tx) => {
+        tx.put({ Item: { id: 'a', sk: '1' } })
+        tx.put({ Item: { id: 'a', sk: '2' } })
+      },
+    ],
+    [
+      "another table, whose keys show in an action's Key",
+      undefined,
+      (tx) => {
+        tx.put({ TableName: 'users', Item: { email: 'a', name: 'b' } })
+        tx.check({ TableName: 'users', Key: { email: 'a' }, ...condition })
+      },
+    ],
+    [
+      'bytes as a key',
+      undefined,
+      (tx) => {
+        tx.delete({ TableName: 'users', Key: { id: new Uint8Array([1, 2]) } })
+        tx.delete({ TableName: 'users', Key: { id: Buffer.from([1, 2]) } })
+      },
+    ],
+  ])('are refused before anything is sent: %s', async (_, keys, work) => {
+    const { outbox, requests } = setUpOutbox({ keys })
+    await expect(outbox.transact(work)).rejects.toMatchObject({
+      code: 'DUPLICATE_KEY',
+      message:
+        'Actions 0 and 1 of the transaction target the same item; DynamoDB allows one action per item. Merge them into one',
+      details: { path: 'actions[1]', action: 1 },
+    })
+    expect(requests()).toEqual([])
+  })
+
+  it('are not confused with actions on items that only look alike', async () => {
+    const { outbox, requests } = setUpOutbox()
+    await outbox.transact((tx) => {
+      tx.put({ Item: { pk: 'a', sk: 'b' } })
+      tx.put({ Item: { pk: 'a', sk: 'c' } })
+      tx.put({ TableName: 'users', Item: { pk: 'a', sk: 'b' } })
+      tx.delete({ TableName: 'counters', Key: { id: 1 } })
+      tx.delete({ TableName: 'counters', Key: { id: '1' } })
+      tx.delete({ TableName: 'counters', Key: { id: new Uint8Array([49]) } })
+    })
+    expect(requests()[0]?.items).toHaveLength(6)
   })
 })

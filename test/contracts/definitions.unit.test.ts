@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { contractsOf } from '../../lib/contracts/definitions.js'
-import { definition } from './definitions.js'
+import { definition } from './set-up.js'
 
 const text = z.object({ a: z.string() })
 const number = z.object({ a: z.number() })

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { compareSchemas } from '../../lib/contracts/compare/schemas.js'
-import type { JsonSchema } from '../../lib/contracts/schema.js'
+import { compareSchemas } from '../../../lib/contracts/compare/schemas.js'
+import type { JsonSchema } from '../../../lib/contracts/schema.js'
 
 const STRING = { type: 'string' }
 const INTEGER = { type: 'integer' }

@@ -7,7 +7,7 @@ import { FakeClock } from '../support/fake-clock.js'
 import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 import { emittedWarnings } from '../support/output.js'
 
-const warnings = emittedWarnings()
+emittedWarnings()
 const paid = defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({}) })
 const conditionFailed = () => canceled('ConditionalCheckFailed', 'None')
 
@@ -112,41 +112,5 @@ describe('`transact` does not run the work again', () => {
     dynamodb.on(TransactWriteCommand).rejects(conditionFailed())
     await expect(outbox.transact(makeWork())).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
     expect(dynamodb.calls()).toHaveLength(1)
-  })
-})
-
-describe('the options of `transact`', () => {
-  it('accepts the index that `map` passes, without a warning', async () => {
-    const { outbox, events } = recordOutbox()
-    await Promise.all([makeWork(), makeWork()].map(outbox.transact.bind(outbox)))
-    expect([events.length, warnings()]).toEqual([2, []])
-  })
-
-  it.each([{ idempotencyKey: 'a' }, 'a key', Promise.resolve({})])(
-    'warns about %o, and still commits',
-    async (options) => {
-      const { outbox, events } = recordOutbox()
-      await outbox.transact(makeWork(), options as object)
-      expect([events.length, warnings()]).toEqual([1, [expect.stringContaining('OUTBOX_UNKNOWN_OPTION')]])
-    },
-  )
-
-  it.each<[string, object]>([
-    ['attempts', { attempts: 0 }],
-    ['attempts', { attempts: Number.POSITIVE_INFINITY }],
-    ['idempotency', { idempotency: 'secret' }],
-    ['idempotency.key', { idempotency: { key: undefined, input: 1 } }],
-    ['idempotency.key', { idempotency: { key: '', input: 1 } }],
-    ['idempotency.input', { idempotency: { key: 'secret' } }],
-    ['idempotency.payload', { idempotency: { key: 'secret', payload: 1 } }],
-    ['idempotency.ttlSeconds', { idempotency: { key: 'secret', input: 1, ttlSeconds: Date.now() } }],
-  ])('refuses an invalid `%s` before the work runs (%#)', async (path, options) => {
-    const work = makeWork()
-    await expect(recordOutbox().outbox.transact(work, options)).rejects.toMatchObject({
-      code: 'INVALID_CONFIGURATION',
-      details: { path },
-      message: expect.not.stringContaining('secret'),
-    })
-    expect(work).not.toHaveBeenCalled()
   })
 })

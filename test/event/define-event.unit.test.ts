@@ -1,0 +1,84 @@
+import { describe, expect, expectTypeOf, it } from 'vitest'
+import { z } from 'zod'
+import { defineEvent, type EventInput } from '../../lib/event/define-event.js'
+import { anythingGoes } from '../support/events.js'
+
+const schema = z.object({ orderId: z.string(), note: z.string().default('none') })
+const orderPlaced = defineEvent('OrderPlaced', { version: 1, aggregateType: 'Order', schema })
+
+type Input = Parameters<typeof orderPlaced.create>[0]
+type Event = ReturnType<typeof orderPlaced.create>
+
+// Only the compiler checks these. They do nothing at run time.
+describe('the types of `create`', () => {
+  it('take the data from the input side of the schema', () => {
+    expectTypeOf<Input['data']>().toEqualTypeOf<{ orderId: string; note?: string | undefined }>()
+    expectTypeOf<{ aggregateId: string; data: { orderId: number } }>().not.toExtend<Input>()
+    expectTypeOf<{ aggregateId: string; data: { orderId: string } }>().toExtend<Input>()
+  })
+
+  it('give the event the output side of the schema and the literal name', () => {
+    expectTypeOf<Event['data']>().toEqualTypeOf<{ orderId: string; note: string }>()
+    expectTypeOf<Event['eventType']>().toEqualTypeOf<'OrderPlaced'>()
+  })
+
+  it('do not allow both `availableAt` and `aggregateVersion`', () => {
+    type Common = { aggregateId: string; data: unknown }
+    expectTypeOf<Common & { availableAt: Date }>().toExtend<EventInput<unknown>>()
+    expectTypeOf<Common & { aggregateVersion: number }>().toExtend<EventInput<unknown>>()
+    expectTypeOf<Common & { availableAt: Date; aggregateVersion: number }>().not.toExtend<
+      EventInput<unknown>
+    >()
+  })
+
+  it('require `aggregateId`', () => {
+    expectTypeOf<{ data: { orderId: string } }>().not.toExtend<Input>()
+  })
+})
+
+function create(input: Record<string, unknown>): ReturnType<typeof anythingGoes.create> {
+  return anythingGoes.create({ aggregateId: '1', data: {}, ...input } as never)
+}
+
+describe('`create`', () => {
+  it("returns the input's values, the current time, and an ID that sorts by time", () => {
+    const before = new Date().toISOString()
+    const event = create({
+      aggregateId: 'order#1',
+      aggregateVersion: 0,
+      correlationId: 'c',
+      causationId: 'k',
+      context: { tenant: 'a' },
+      traceparent: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01',
+    })
+    expect(event).toEqual({
+      eventId: expect.stringMatching(/^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/),
+      eventType: 'AnythingGoes',
+      schemaVersion: 3,
+      aggregateType: 'Thing',
+      aggregateId: 'order#1',
+      aggregateVersion: 0,
+      occurredAt: expect.stringMatching(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/),
+      correlationId: 'c',
+      causationId: 'k',
+      context: { tenant: 'a' },
+      traceparent: '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01',
+      data: {},
+      dataText: '{}',
+    })
+    expect(event.occurredAt >= before).toBe(true)
+    expect(create({}).eventId > event.eventId).toBe(true)
+  })
+
+  it.each([
+    '00-4BF92F3577B34DA6A3CE929D0E0E4736-00f067aa0ba902b7-01',
+    '00-00000000000000000000000000000000-00f067aa0ba902b7-01',
+    '00-4bf92f3577b34da6a3ce929d0e0e4736-0000000000000000-01',
+    'ff-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01',
+    '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7',
+    'trace',
+    7,
+  ])('drops the malformed traceparent %j, and still creates the event', (traceparent) => {
+    expect(create({ traceparent }).traceparent).toBeUndefined()
+  })
+})
