@@ -212,13 +212,13 @@ describe('handling a batch', () => {
         on(orderPaid, ({ aggregateId }) => (aggregateId === 'b' ? new Promise(() => undefined) : undefined)),
       ],
     })
-    const answer = handler(sqsEvent([...events, payment('b')].map((event) => eventBridgeEvent(event))), {
+    const response = handler(sqsEvent([...events, payment('b')].map((event) => eventBridgeEvent(event))), {
       getRemainingTimeInMillis: () => 10_000,
     })
     await vi.advanceTimersByTimeAsync(9_000)
     // The second event of aggregate `b` waits behind the one that hangs.
     await vi.advanceTimersByTimeAsync(9_000)
-    expect(await answer).toEqual(failures(1, 4))
+    expect(await response).toEqual(failures(1, 4))
     vi.useRealTimers()
   })
 

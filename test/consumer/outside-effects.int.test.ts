@@ -98,13 +98,14 @@ it("after a worker crashes in the effect, the event is retried only when that wo
     isInEffect = resolve
   })
   let crashes = true
+  let unblock: (value?: unknown) => void = () => undefined
   const { handler, sent } = await setUp(() => {
     isInEffect()
-    return crashes ? new Promise(() => undefined) : undefined
+    return crashes ? new Promise((resolve) => (unblock = resolve)) : undefined
   })
   const batch = sqsEvent([eventBridgeEvent(payment('a'))])
-  // This call never returns, so its in-progress record stays.
-  void handler(batch, context)
+  // This call hangs in the effect, so its in-progress record stays.
+  const crashed = handler(batch, context)
   await inEffect
   crashes = false
   expect(await handler(batch, context)).toEqual(failed)
@@ -112,6 +113,9 @@ it("after a worker crashes in the effect, the event is retried only when that wo
   vi.setSystemTime(Date.now() + MINUTE + 1)
   expect(await handler(batch, context)).toEqual(nothingFailed)
   expect(sent).toHaveLength(1)
+  // Otherwise the call would time out a minute later, and log that during another file's test.
+  unblock()
+  await crashed
 })
 
 it("the effect runs again after the record's TTL", async () => {

@@ -122,7 +122,7 @@ describe('the idempotency input', () => {
       [{ at: new Date() }, 'idempotency.input.at'],
       [JSON.parse(`${'['.repeat(50_000)}${']'.repeat(50_000)}`), 'idempotency.input'],
     ].map(([input, path]) => ({ input: () => input, path })),
-  )('must be JSON: $path', async ({ input, path }) => {
+  )('must be JSON: $path (%#)', async ({ input, path }) => {
     const call = recordOutbox().outbox.transact(alreadyPaid, withInput(input()))
     await expect(call).rejects.toMatchObject({ code: 'INVALID_CONFIGURATION', details: { path } })
   })
@@ -158,7 +158,7 @@ describe('the result of an idempotent request', () => {
     ['result.self', cycle],
     ['result', 'é'.repeat(200_000)],
   ])(
-    'is refused before anything is written if JSON would change it, or it is too large: %s',
+    'is refused before anything is written if JSON would change it, or it is too large: %s (%#)',
     async (path, result) => {
       const { outbox, events } = recordOutbox()
       const call = outbox.transact((tx) => pay(tx) && result, once)
