@@ -1,13 +1,7 @@
 import { Duration, type Stack } from 'aws-cdk-lib'
 import { Table } from 'aws-cdk-lib/aws-dynamodb'
 import { describe, expect, it } from 'vitest'
-import {
-  assertAsDeployed,
-  consumerName,
-  holdSettings,
-  inboxTable,
-  reportsItemFailures,
-} from '../../../lib/consumer/read-environment.js'
+import { assertAsDeployed, consumerName, holdSettings, inboxTable, reportsItemFailures } from '../../../lib/consumer/read-environment.js'
 import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 

@@ -2,7 +2,7 @@ import * as firstCdk from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { OUTBOX_INDEX, OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, warningsOf } from '../support/cdk/outbox-stack.js'
+import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { secondCdk } from './second-cdk.js'
 
 type Cdk = typeof secondCdk

@@ -2,7 +2,7 @@ import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, ProjectionType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const STRING = AttributeType.STRING
 const pk = { name: 'pk', type: STRING }

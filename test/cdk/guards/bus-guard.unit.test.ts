@@ -2,19 +2,10 @@ import { App, Stack, type StackProps } from 'aws-cdk-lib'
 import { Annotations as Found, Match, Template } from 'aws-cdk-lib/assertions'
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus } from 'aws-cdk-lib/aws-events'
-import {
-  AccountRootPrincipal,
-  ArnPrincipal,
-  Group,
-  type IGrantable,
-  ManagedPolicy,
-  PolicyStatement,
-  Role,
-  User,
-} from 'aws-cdk-lib/aws-iam'
+import { AccountRootPrincipal, ArnPrincipal, Group, type IGrantable, ManagedPolicy, PolicyStatement, Role, User } from 'aws-cdk-lib/aws-iam'
 import { OUTBOX_INDEX, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const policiesOf = (template: ReturnType<ReturnType<typeof setUpOutboxStack>['template']>) =>
   Object.values(template.findResources('AWS::Events::EventBusPolicy')).map(({ Properties }) => Properties)

@@ -2,7 +2,7 @@ import type { Stack } from 'aws-cdk-lib'
 import { Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { TableFeatures } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const ALL: TableFeatures = { ownerIndex: true, timeToLive: true, newImages: true }
 const ARN = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'

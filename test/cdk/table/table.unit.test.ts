@@ -1,6 +1,6 @@
 import { RemovalPolicies } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
-import { resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 describe('the table that the outbox makes', () => {
   it.each([

@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
-import { METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
-import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../../lib/telemetry/names.js'
+import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const { outbox } = setUpOutboxStack()
 

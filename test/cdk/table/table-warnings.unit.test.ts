@@ -1,21 +1,10 @@
 import { CfnParameter, Stack } from 'aws-cdk-lib'
-import {
-  AttributeType,
-  Billing,
-  BillingMode,
-  Capacity,
-  type ITable,
-  StreamViewType,
-  Table,
-  type TableProps,
-  type TablePropsV2,
-  TableV2,
-} from 'aws-cdk-lib/aws-dynamodb'
+import { AttributeType, Billing, BillingMode, Capacity, type ITable, StreamViewType, Table, type TableProps, type TablePropsV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { setUpConsumerStack } from '../support/cdk/consumer-stack.js'
-import { override, setUpOutboxStack, warningsOf } from '../support/cdk/outbox-stack.js'
+import { setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { override, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const { STRING, NUMBER } = AttributeType
 const pk = { name: 'pk', type: STRING }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { grantKey } from '../../scripts/grants/grant-key.js'
+import { grantKey } from '../../../scripts/grants/grant-key.js'
 
 it('the grant to look at a mapping has the same name in each cloud, whatever the id of its mapping is', () => {
   const key = (stackName: string, uuid: string): string | undefined =>

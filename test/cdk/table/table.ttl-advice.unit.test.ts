@@ -2,8 +2,8 @@ import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
-import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const appTable = (stack: Stack, timeToLiveAttribute?: string) =>
   new TableV2(stack, 'Orders', {

@@ -65,7 +65,7 @@ describe("what a service's function gets with the package", () => {
       .map(([input]) => input)
 
   it('that writes events holds nothing of the CDK, the local cloud, the relay, the consumers or their libraries', async () => {
-    const bundle = await handlerBundle(ROOT, 'test/cdk/writer-only.ts')
+    const bundle = await handlerBundle(ROOT, 'test/deployment/writer-only.ts')
     expect(taken(bundle, 'lib/outbox/outbox.ts')).toHaveLength(1)
     expect(
       taken(

@@ -1,7 +1,7 @@
 import { App, Stack, type StackProps, Stage } from 'aws-cdk-lib'
 import { AttributeType, type ITable, Table } from 'aws-cdk-lib/aws-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { isSameTable } from '../../lib/cdk/synth/same-resource.js'
+import { isSameTable } from '../../../lib/cdk/synth/same-resource.js'
 
 const ARN = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'
 const HERE = { env: { account: '111122223333', region: 'eu-west-1' } }
