@@ -1,19 +1,24 @@
-import { Duration } from 'aws-cdk-lib'
+import { Duration, type Stack } from 'aws-cdk-lib'
 import { Match } from 'aws-cdk-lib/assertions'
+import { EventBus } from 'aws-cdk-lib/aws-events'
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
+import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { compilePattern } from '../../local/cloud/events/pattern/event-pattern.js'
 import { messageOf, resource, setUpOutboxStack, variables } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator } from './simulated-iam.js'
+import { outboxErrors } from './synth-errors.js'
 
-const EVENT = 'OUTBOX#Order#1'
 const ARCHIVE = 'arn:aws:s3:::archive'
+const EVENT = 'OUTBOX#Order#1'
+const HERE = { account: '111122223333', region: 'eu-west-1' }
+const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }
 
-describe('an archive of the outbox’s own', () => {
+describe('`archive: true`', () => {
   const { outbox, template: synth } = setUpOutboxStack({ archive: true })
   const template = synth()
   const prefix = `${ARCHIVE}/${outbox.outboxName}/`
@@ -23,7 +28,7 @@ describe('an archive of the outbox’s own', () => {
     'OutboxArchive',
   )
 
-  it('is private, encrypted and kept', () => {
+  it('creates a private, encrypted bucket that outlives the stack', () => {
     expect([DeletionPolicy, UpdateReplacePolicy]).toEqual(['Retain', 'Retain'])
     expect(Properties).toMatchObject({
       PublicAccessBlockConfiguration: {
@@ -38,7 +43,7 @@ describe('an archive of the outbox’s own', () => {
     })
   })
 
-  it('deletes nothing by itself, and becomes cheaper', () => {
+  it('moves objects to Glacier after 90 days, and never expires them', () => {
     expect(Properties['LifecycleConfiguration']).toEqual({
       Rules: [
         {
@@ -50,7 +55,7 @@ describe('an archive of the outbox’s own', () => {
     })
   })
 
-  it('takes nothing but TLS', () => {
+  it('denies requests without TLS', () => {
     expect(
       resource(template, 'AWS::S3::BucketPolicy', 'OutboxArchive').Properties['PolicyDocument'],
     ).toMatchObject({
@@ -64,44 +69,44 @@ describe('an archive of the outbox’s own', () => {
     })
   })
 
-  it('is named to relay and sweeper, who keep rows for it', () => {
-    const { LogicalId } = { LogicalId: Object.keys(template.findResources('AWS::S3::Bucket'))[0] ?? '' }
+  it("gives the bucket's name to the relay and the sweeper", () => {
+    const [bucketId = ''] = Object.keys(template.findResources('AWS::S3::Bucket'))
     for (const role of ['OutboxRelay', 'OutboxSweeper'])
-      expect(variables(template, role)[ENVIRONMENT.archiveBucket]).toContain(LogicalId)
+      expect(variables(template, role)[ENVIRONMENT.archiveBucket]).toContain(bucketId)
   })
 
   it.each<[string, Attempt, string]>([
     [
-      'write its objects',
+      "writing under the outbox's prefix",
       { action: 's3:PutObject', resource: `${prefix}date=2026-11-30/1.ndjson.gz` },
       'Allowed',
     ],
-    ['delete a row', { action: 'dynamodb:PartiQLDelete', keys: [EVENT] }, 'Allowed'],
-    ['delete an aggregate', { action: 'dynamodb:PartiQLDelete', keys: ['ORDER#1'] }, 'ImplicitlyDenied'],
+    ['deleting an outbox row', { action: 'dynamodb:PartiQLDelete', keys: [EVENT] }, 'Allowed'],
+    ['deleting an aggregate', { action: 'dynamodb:PartiQLDelete', keys: ['ORDER#1'] }, 'ImplicitlyDenied'],
     [
-      'delete them together',
+      'deleting an outbox row together with an aggregate',
       { action: 'dynamodb:PartiQLDelete', keys: [EVENT, 'ORDER#1'] },
       'ImplicitlyDenied',
     ],
     [
-      'write beside its objects',
+      "writing outside the outbox's prefix",
       { action: 's3:PutObject', resource: `${ARCHIVE}/other/1` },
       'ImplicitlyDenied',
     ],
-    ['read an object', { action: 's3:GetObject', resource: `${prefix}1` }, 'ImplicitlyDenied'],
-    ['delete an object', { action: 's3:DeleteObject', resource: `${prefix}1` }, 'ImplicitlyDenied'],
-  ])('the sweeper and %s', async (_, attempt, expected) => {
+    ['reading an object', { action: 's3:GetObject', resource: `${prefix}1` }, 'ImplicitlyDenied'],
+    ['deleting an object', { action: 's3:DeleteObject', resource: `${prefix}1` }, 'ImplicitlyDenied'],
+  ])('for the sweeper, %s is %s', async (_, attempt, expected) => {
     const sweeper = simulator(template, 'OutboxSweeperRoleDefaultPolicy')
     expect(await sweeper(attempt)).toBe(expected)
   })
 
-  it('is not for the relay to write', async () => {
+  it('does not let the relay write objects or delete rows', async () => {
     const relay = simulator(template, 'OutboxRelayRoleDefaultPolicy')
     expect(await relay({ action: 's3:PutObject', resource: `${prefix}1` })).toBe('ImplicitlyDenied')
     expect(await relay({ action: 'dynamodb:PartiQLDelete', keys: [EVENT] })).toBe('ImplicitlyDenied')
   })
 
-  it('needs time in each sweep', () => {
+  it('needs a sweeper timeout with 8 seconds for archiving', () => {
     const run = () => setUpOutboxStack({ archive: true, sweeper: { timeout: Duration.seconds(45) } })
     expect(messageOf(run)).toContain('8 s for the archive')
     expect(() =>
@@ -110,8 +115,8 @@ describe('an archive of the outbox’s own', () => {
   })
 })
 
-describe('a bucket of yours', () => {
-  it('gets the grants, those on its key included', () => {
+describe('`archive` with an existing bucket', () => {
+  it('lets the sweeper write to the bucket and use its key', () => {
     const { template } = setUpOutboxStack((stack) => ({
       archive: new Bucket(stack, 'Mine', { encryptionKey: new Key(stack, 'Key') }),
     }))
@@ -121,7 +126,7 @@ describe('a bucket of yours', () => {
     for (const action of ['kms:GenerateDataKey', 's3:PutObject']) expect(text).toContain(action)
   })
 
-  it('of another account is told to the sweeper with its account', () => {
+  it('tells the sweeper which account owns the bucket', () => {
     const { template } = setUpOutboxStack((stack) => ({
       archive: Bucket.fromBucketAttributes(stack, 'Mine', { bucketName: 'mine', account: '444455556666' }),
     }))
@@ -133,7 +138,7 @@ describe('a bucket of yours', () => {
 })
 
 it.each([{}, { archive: false }])(
-  'without an archive there is no bucket, and no right to delete: %j',
+  'with %j, there is no bucket and the sweeper cannot delete rows',
   async (props) => {
     const template = setUpOutboxStack(props).template()
     template.resourceCountIs('AWS::S3::Bucket', 0)
@@ -143,7 +148,7 @@ it.each([{}, { archive: false }])(
   },
 )
 
-describe('EventBridge’s own archive', () => {
+describe('`eventArchive`', () => {
   const { outbox, template } = setUpOutboxStack({
     source: 'orders',
     eventArchive: { retention: Duration.days(30) },
@@ -152,22 +157,22 @@ describe('EventBridge’s own archive', () => {
   const matches = compilePattern(Properties['EventPattern']).matches
   const event = { source: 'orders', 'detail-type': 'OrderPaid', resources: [], detail: {} }
 
-  it('keeps the events of the outbox, as long as it is told', () => {
+  it("archives only the outbox's events, for the given retention", () => {
     expect(Properties['RetentionDays']).toBe(30)
     expect(outbox.eventArchive?.archiveName).toBeDefined()
     expect(matches(event)).toBe(true)
     expect(matches({ ...event, source: 'carts' })).toBe(false)
   })
 
-  it('keeps none twice: what is replayed is there already', () => {
+  it('does not archive replayed events again', () => {
     expect(matches({ ...event, resources: [REPLAY_MARK] })).toBe(false)
   })
 
-  it('leaves the clause against its own replays to EventBridge', () => {
+  it('leaves the `replay-name` clause out of its pattern, because EventBridge adds it', () => {
     expect(Properties['EventPattern']).not.toHaveProperty('replay-name')
   })
 
-  it('can be replayed by an operator, which needs a permission on the bus, too', () => {
+  it('lets an operator start a replay on the bus', () => {
     const { stack, outbox, template } = setUpOutboxStack({ eventArchive: {} })
     outbox.grantOperate(new Role(stack, 'Operator', { assumedBy: new AccountRootPrincipal() }))
     const Resource = { 'Fn::GetAtt': [Match.stringLikeRegexp('^OutboxEventBus'), 'Arn'] }
@@ -181,19 +186,19 @@ describe('EventBridge’s own archive', () => {
   it.each([
     [Duration.hours(36), 'to be whole days, got `129600` seconds'],
     [Duration.days(0), 'to be at least 86400 seconds'],
-  ])('is kept for whole days: %s', (retention, message) => {
+  ])('rejects a retention of %s', (retention, message) => {
     expect(messageOf(() => setUpOutboxStack({ eventArchive: { retention } }))).toContain(message)
   })
 
-  it('is not there unless asked for, and keeps for ever unless told', () => {
+  it('is off by default, and keeps events forever unless `retention` is set', () => {
     setUpOutboxStack().template().resourceCountIs('AWS::Events::Archive', 0)
-    const { Properties: ofDefault } = resource(
+    const { Properties: defaults } = resource(
       setUpOutboxStack({ eventArchive: {} }).template(),
       'AWS::Events::Archive',
       'OutboxEventArchive',
     )
     // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/aws-resource-events-archive.html
-    expect(ofDefault['RetentionDays']).toBe(0)
+    expect(defaults['RetentionDays']).toBe(0)
   })
 })
 
@@ -220,5 +225,42 @@ describe('`keepArchiveFor`', () => {
     expect(() => setUpOutboxStack({ keepArchiveFor })).toThrow(
       'Expected `archive: true` with `keepArchiveFor`',
     )
+  })
+})
+
+type Place = typeof HERE
+
+const arn = (service: string, { account, region }: Place, name: string): string =>
+  `arn:aws:${service}:${region}:${account}:${name}`
+
+describe("the archives' account and Region", () => {
+  it.each<[string, (stack: Stack) => TransactionalOutboxProps, string]>([
+    [
+      'an archive bucket in another Region',
+      (stack) => ({
+        archive: Bucket.fromBucketAttributes(stack, 'Archive', {
+          bucketName: 'archive',
+          region: 'us-east-1',
+        }),
+      }),
+      '`archive` to be in eu-west-1, the Region of the outbox, got one in us-east-1. ',
+    ],
+    [
+      '`eventArchive` for a bus in another account',
+      (stack) => ({
+        eventArchive: {},
+        eventBus: EventBus.fromEventBusArn(stack, 'Bus', arn('events', OTHER_ACCOUNT, 'event-bus/company')),
+      }),
+      '`eventBus` to be in 111122223333, the account of the outbox, got one in 444455556666. An archive must be in the same account as its bus',
+    ],
+  ])('rejects %s', (_, props, error) => {
+    const [first] = outboxErrors(props, { env: HERE, crossRegionReferences: true })
+    expect(first).toContain(`Expected ${error}`)
+  })
+
+  it('accepts an archive bucket in another account in the same Region', () => {
+    const archive = (stack: Stack) =>
+      Bucket.fromBucketAttributes(stack, 'Archive', { bucketName: 'archive', ...OTHER_ACCOUNT })
+    expect(setUpOutboxStack((stack) => ({ archive: archive(stack) }), { env: HERE }).template).not.toThrow()
   })
 })

@@ -7,11 +7,8 @@ import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { messageOf, resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
-const env = { account: '111122223333', region: 'eu-west-1' }
-const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
-
 describe('a migration', () => {
-  function step(props: TransactionalOutboxProps) {
+  function setUpStep(props: TransactionalOutboxProps) {
     const { stack, outbox, template } = setUpOutboxStack(props)
     outbox.addConsumer('Plain', { events: ['OrderPaid'], handler: handlerFunction(stack, 'One') })
     outbox.addConsumer('Ordered', {
@@ -19,28 +16,31 @@ describe('a migration', () => {
       handler: handlerFunction(stack, 'Two'),
       fifo: true,
     })
-    const made = template()
-    const resources: Record<string, unknown> = made.toJSON()['Resources']
-    return { outbox, template: made, resources }
+    const synthesised = template()
+    const resources: Record<string, unknown> = synthesised.toJSON()['Resources']
+    return { outbox, template: synthesised, resources }
   }
-  const classic = step({})
-  const listen = step({ customEventBus: true, migration: 'listen' })
-  const publish = step({ customEventBus: true, migration: 'publish' })
-  const custom = step({ customEventBus: true })
+  const classic = setUpStep({})
+  const listen = setUpStep({ customEventBus: true, migration: 'listen' })
+  const publish = setUpStep({ customEventBus: true, migration: 'publish' })
+  const custom = setUpStep({ customEventBus: true })
 
   it.each([
     ['classic', classic, 'OutboxEventBus', 'false', '390000'],
     ['listen', listen, 'OutboxEventBus', 'false', '250000'],
     ['publish', publish, 'OutboxCustomEventBus', 'true', '250000'],
     ['custom', custom, 'OutboxCustomEventBus', 'true', '250000'],
-  ])('%s: has the bus, order and size limit of that step', (_, { outbox, template }, bus, strict, bytes) => {
-    for (const fn of ['OutboxRelay', 'OutboxSweeper'])
-      expect(variables(template, fn)).toMatchObject({
-        OUTBOX_EVENT_BUS_ARN: expect.stringContaining(bus),
-        OUTBOX_STRICT_ORDER: strict,
-      })
-    expect(outbox.writerEnvironment['OUTBOX_MAX_EVENT_BYTES']).toBe(bytes)
-  })
+  ])(
+    'the step "%s" sets the right bus, ordering and size limit',
+    (_, { outbox, template }, bus, strict, bytes) => {
+      for (const fn of ['OutboxRelay', 'OutboxSweeper'])
+        expect(variables(template, fn)).toMatchObject({
+          OUTBOX_EVENT_BUS_ARN: expect.stringContaining(bus),
+          OUTBOX_STRICT_ORDER: strict,
+        })
+      expect(outbox.writerEnvironment['OUTBOX_MAX_EVENT_BYTES']).toBe(bytes)
+    },
+  )
 
   it('removes nothing in the first step, and adds nothing in the last', () => {
     expect(Object.keys(classic.resources).filter((id) => !(id in listen.resources))).toEqual([])
@@ -64,11 +64,14 @@ describe('a migration', () => {
     )
   })
 
-  it.each(['AWS::SQS::Queue', 'AWS::Events::Rule', 'AWS::EventsV2::Subscriber'])('changes no %s', (type) => {
-    for (const { template } of [classic, custom])
-      for (const [id, found] of Object.entries(template.findResources(type)))
-        expect(listen.resources[id]).toEqual(found)
-  })
+  it.each(['AWS::SQS::Queue', 'AWS::Events::Rule', 'AWS::EventsV2::Subscriber'])(
+    'changes no %s between the steps',
+    (type) => {
+      for (const { template } of [classic, custom])
+        for (const [id, found] of Object.entries(template.findResources(type)))
+          expect(listen.resources[id]).toEqual(found)
+    },
+  )
 
   it('watches both undelivered queues and both kinds of heartbeat', () => {
     const alarm = (id: string): string =>
@@ -77,21 +80,23 @@ describe('a migration', () => {
     expect(alarm('OutboxMonitoringNoHeartbeat')).toMatch(/"MatchedEvents".*"HeartbeatsAccepted"/)
   })
 
-  it('leaves nothing of the classic bus', () => {
+  it('removes everything of the classic bus in the last step', () => {
     expect(JSON.stringify(custom.resources)).not.toMatch(/AWS::Events::|DescribeEventBus/)
     expect(() => custom.outbox.eventBus).toThrow('Use `customEventBus`')
   })
 })
+
+const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 
 it('uses an existing bus with its key, and leaves its policy alone', () => {
   const { outbox, template } = setUpOutboxStack((stack) => ({
     customEventBus: { eventBusArn, encryptionKey: new Key(stack, 'BusKey') },
   }))
   expect(() => outbox.guardEventBus()).toThrow("would replace its owner's")
-  const made = template()
-  expect(JSON.stringify(made)).not.toContain('AWS::EventsV2::')
-  expect(variables(made, 'OutboxRelay')['OUTBOX_EVENT_BUS_ARN']).toBe(eventBusArn)
-  expect(JSON.stringify(resource(made, 'AWS::IAM::Policy', 'OutboxRelayRole'))).toMatch(
+  const synthesised = template()
+  expect(JSON.stringify(synthesised)).not.toContain('AWS::EventsV2::')
+  expect(variables(synthesised, 'OutboxRelay')['OUTBOX_EVENT_BUS_ARN']).toBe(eventBusArn)
+  expect(JSON.stringify(resource(synthesised, 'AWS::IAM::Policy', 'OutboxRelayRole'))).toMatch(
     /kms:Decrypt[^}]*BusKey/,
   )
 })
@@ -122,31 +127,60 @@ describe('two outboxes on one bus', () => {
   })
 })
 
-it('calls the plain host name from a VPC', () => {
-  const made = setUpOutboxStack((stack) => ({ customEventBus: true, vpc: new Vpc(stack, 'Vpc') })).template()
+it('functions in a VPC call the custom bus without the account in the host name', () => {
+  const synthesised = setUpOutboxStack((stack) => ({
+    customEventBus: true,
+    vpc: new Vpc(stack, 'Vpc'),
+  })).template()
   for (const fn of ['OutboxRelay', 'OutboxSweeper'])
-    expect(variables(made, fn)['AWS_ACCOUNT_ID_ENDPOINT_MODE']).toBe('disabled')
+    expect(variables(synthesised, fn)['AWS_ACCOUNT_ID_ENDPOINT_MODE']).toBe('disabled')
 })
 
-it.each<[object, string]>([
-  [{ migration: 'listen' }, '`customEventBus` together with `migration`'],
-  [{ customEventBus: true, migration: 'both' }, "be 'listen' or 'publish'"],
-  [{ customEventBus: true, eventArchive: {} }, 'only a classic bus has archives'],
-  [{ customEventBus: true, maxEventBytes: 250_001 }, 'from 1024 to 250000'],
-  [{ customEventBus: { retention: Duration.hours(36) } }, '1 to 365 whole days'],
-  [{ customEventBus: { retention: Duration.days(366) } }, '1 to 365 whole days'],
-  [{ customEventBus: { retention: 7 } }, 'a Duration'],
-  [{ customEventBus: { eventBusArn, retention: Duration.days(2) } }, 'got both'],
-  [{ customEventBus: eventBusArn }, 'or `{ eventBusArn }`'],
-  [{ customEventBus: { arn: eventBusArn } }, 'or `{ eventBusArn }`'],
-  [{ customEventBus: { eventBusArn: undefined } }, 'or `{ eventBusArn }`'],
-  [{ customEventBus: { eventBusArn: 'shop' } }, 'event-busv2/NAME/ID'],
-  [{ customEventBus: { eventBusArn: eventBusArn.replace('eu-west', 'us-east') } }, 'got one in us-east-1'],
-])('rejects %j', (props, message) => {
+const env = { account: '111122223333', region: 'eu-west-1' }
+
+it.each<[string, object, string]>([
+  ['`migration` without a custom bus', { migration: 'listen' }, '`customEventBus` together with `migration`'],
+  ['an unknown step in `migration`', { customEventBus: true, migration: 'both' }, "be 'listen' or 'publish'"],
+  [
+    '`eventArchive` with a custom bus',
+    { customEventBus: true, eventArchive: {} },
+    'only a classic bus has archives',
+  ],
+  [
+    'a `maxEventBytes` above 250,000',
+    { customEventBus: true, maxEventBytes: 250_001 },
+    'from 1024 to 250000',
+  ],
+  [
+    'a retention that is not whole days',
+    { customEventBus: { retention: Duration.hours(36) } },
+    '1 to 365 whole days',
+  ],
+  [
+    'a retention above 365 days',
+    { customEventBus: { retention: Duration.days(366) } },
+    '1 to 365 whole days',
+  ],
+  ['a number as the retention', { customEventBus: { retention: 7 } }, 'a Duration'],
+  [
+    'a retention for an existing bus',
+    { customEventBus: { eventBusArn, retention: Duration.days(2) } },
+    'got both',
+  ],
+  ['a bare ARN', { customEventBus: eventBusArn }, 'or `{ eventBusArn }`'],
+  ['`arn` instead of `eventBusArn`', { customEventBus: { arn: eventBusArn } }, 'or `{ eventBusArn }`'],
+  ['an undefined `eventBusArn`', { customEventBus: { eventBusArn: undefined } }, 'or `{ eventBusArn }`'],
+  ['a name as `eventBusArn`', { customEventBus: { eventBusArn: 'shop' } }, 'event-busv2/NAME/ID'],
+  [
+    'a bus in another Region',
+    { customEventBus: { eventBusArn: eventBusArn.replace('eu-west', 'us-east') } },
+    'got one in us-east-1',
+  ],
+])('rejects %s', (_, props, message) => {
   expect(messageOf(() => setUpOutboxStack(props, { env }))).toContain(message)
 })
 
-it('rejects one kind of bus in the place of the other, and both without a migration', () => {
+it('rejects a classic bus as a custom bus, the reverse, and both without `migration`', () => {
   expect(() => setUpOutboxStack((stack) => ({ customEventBus: new EventBus(stack, 'Bus') }))).toThrow(
     'Pass it as `eventBus`',
   )
@@ -161,8 +195,8 @@ it('rejects one kind of bus in the place of the other, and both without a migrat
 it.each([
   ['customBusRegion', true, { ...env, region: 'eu-west-2' }],
   ['foreignBus', { eventBusArn }, { ...env, account: '444455556666' }],
-])('warns: %s', (id, customEventBus, place) => {
-  expect(warningsOf(setUpOutboxStack({ customEventBus }, { env: place }).stack)).toEqual([
+])('gives the warning %s', (id, customEventBus, stackEnv) => {
+  expect(warningsOf(setUpOutboxStack({ customEventBus }, { env: stackEnv }).stack)).toEqual([
     expect.stringContaining(id),
   ])
 })

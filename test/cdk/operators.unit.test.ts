@@ -1,15 +1,56 @@
-import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { expect, it } from 'vitest'
-import { resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import type { Stack } from 'aws-cdk-lib'
+import { Annotations, Match } from 'aws-cdk-lib/assertions'
+import {
+  AccountRootPrincipal,
+  ArnPrincipal,
+  Group,
+  type IGrantable,
+  ManagedPolicy,
+  Role,
+  User,
+} from 'aws-cdk-lib/aws-iam'
+import { describe, expect, it } from 'vitest'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { messageOf, resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
-it("lets an operator read the function behind a consumer's alias, which is how a stack lists it", () => {
-  const { stack, outbox, template } = setUpOutboxStack({ customEventBus: true })
-  const fn = new LambdaFunction(stack, 'Handler', {
-    runtime: Runtime.NODEJS_24_X,
-    handler: 'index.handler',
-    code: Code.fromInline('exports.handler = () => {}'),
+describe('grantOperate', () => {
+  const warnings = (grantee: (stack: Stack) => IGrantable): string[] => {
+    const { stack, outbox } = setUpOutboxStack()
+    outbox.grantOperate(grantee(stack))
+    return Annotations.fromStack(stack)
+      .findWarning('*', Match.stringLikeRegexp('tagOperator'))
+      .map(({ id }) => id)
+  }
+
+  it.each<[string, (stack: Stack) => IGrantable, string]>([
+    ['a managed policy', (stack) => new ManagedPolicy(stack, 'Operators'), '/Shop/Outbox'],
+    [
+      'an imported role',
+      (stack) => Role.fromRoleArn(stack, 'Operator', 'arn:aws:iam::111122223333:role/Operator'),
+      '/Shop/Operator',
+    ],
+  ])('warns that %s must be tagged by hand', (_, grantee, where) => {
+    expect(warnings(grantee)).toEqual([where])
   })
+
+  it.each<[string, (stack: Stack) => IGrantable]>([
+    ['a user', (stack) => new User(stack, 'Operator')],
+    ['a group', (stack) => new Group(stack, 'Operators')],
+    ['a role', (stack) => new Role(stack, 'Operator', { assumedBy: new AccountRootPrincipal() })],
+  ])('gives no warning for %s', (_, grantee) => {
+    expect(warnings(grantee)).toEqual([])
+  })
+
+  it('throws for a grantee without a policy', () => {
+    const { outbox } = setUpOutboxStack()
+    const role = new ArnPrincipal('arn:aws:iam::111122223333:role/Operator')
+    expect(messageOf(() => outbox.grantOperate(role))).toContain('could not be added')
+  })
+})
+
+it("grantReplay lets an operator read both a handler's alias and its function", () => {
+  const { stack, outbox, template } = setUpOutboxStack({ customEventBus: true })
+  const fn = handlerFunction(stack)
   const handler = fn.addAlias('live')
   const role = new Role(stack, 'Operator', { assumedBy: new AccountRootPrincipal() })
   outbox.addConsumer('Mail', { events: ['OrderPlaced'], handler }).grantReplay(role)

@@ -19,7 +19,7 @@ const ARNS: Readonly<Record<string, string>> = {
   OutboxSweeper: `arn:aws:lambda:eu-west-1:${ACCOUNT}:function:sweeper`,
 }
 
-/** What `Ref` gives. */
+/** The value of `Ref` for each logical ID. */
 const REFERENCES: Readonly<Record<string, string>> = {
   'AWS::AccountId': ACCOUNT,
   'AWS::Partition': 'aws',
@@ -32,9 +32,9 @@ export const TABLE: string = ARNS['OutboxTable'] ?? ''
 export interface Attempt {
   readonly action: string
   readonly resource?: string
-  /** Partition keys of all items of the request: what DynamoDB gives as `dynamodb:LeadingKeys`. */
+  /** The partition keys of all items in the request. DynamoDB passes them as `dynamodb:LeadingKeys`. */
   readonly keys?: readonly string[]
-  /** Set by DynamoDB for an action of a transaction only. */
+  /** `dynamodb:EnclosingOperation`, which DynamoDB only sets inside a transaction. */
   readonly enclosing?: string
 }
 
@@ -68,7 +68,7 @@ export function simulator(
   }
 }
 
-/** The ARNs that the deployment would put in. */
+/** Replaces references with the ARNs that a deployment would fill in. */
 function concrete(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(concrete)
   if (typeof value !== 'object' || value === null) return value
@@ -86,6 +86,6 @@ function arnOf(logicalId: string, attribute: string): string {
 
 function byPrefix(values: Readonly<Record<string, string>>, logicalId: string): string {
   const value = Object.entries(values).find(([prefix]) => logicalId.startsWith(prefix))?.[1]
-  if (value === undefined) throw new Error(`Nothing is known of ${logicalId}`)
+  if (value === undefined) throw new Error(`Expected a known logical ID, got ${logicalId}`)
   return value
 }

@@ -1,8 +1,45 @@
+import { Duration } from 'aws-cdk-lib'
+import { isOutboxError } from 'serverless-outbox'
+import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { setUpConsumerStack } from '../support/cdk/consumer-stack.js'
 import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { outboxErrors } from './synth-errors.js'
 
-const refusal = (text: string): Error =>
+it.each<[string, TransactionalOutboxProps, string]>([
+  [
+    'a `retention` that does not outlast the stream record',
+    { retention: Duration.hours(24) },
+    'Expected `retention` to be at least 90000 seconds (a day plus `relay.maxRecordAge`: an event must outlive its stream record), got `86400` seconds',
+  ],
+  [
+    'a `maxEventBytes` of 1,000,000',
+    { maxEventBytes: 1_000_000 },
+    'Expected `maxEventBytes` to be a whole number from 1024 to 999999, got `1000000` (number)',
+  ],
+])('rejects %s', (_, props, error) => {
+  expect(outboxErrors(props)).toEqual([error])
+})
+
+it.each<[string, TransactionalOutboxProps]>([
+  ['the shortest `retention`', { retention: Duration.hours(25) }],
+  ['the lowest `maxEventBytes`', { maxEventBytes: 1024 }],
+  ['the highest `maxEventBytes`', { maxEventBytes: 999_999 }],
+])('accepts %s', (_, props) => {
+  expect(setUpOutboxStack(props).template).not.toThrow()
+})
+
+it('reports all errors in one INVALID_CONFIGURATION error', () => {
+  let caught: unknown
+  try {
+    setUpOutboxStack({ source: '', maxEventBytes: 0, relay: { batchSize: -1 } })
+  } catch (error) {
+    caught = error
+  }
+  expect(isOutboxError(caught, 'INVALID_CONFIGURATION')).toBe(true)
+  expect(String(caught).split('\n- ')).toHaveLength(4)
+})
+
+const configurationError = (text: string): Error =>
   expect.objectContaining({ code: 'INVALID_CONFIGURATION', message: expect.stringContaining(text) })
 
 it.each<[object, string]>([
@@ -16,21 +53,6 @@ it.each<[object, string]>([
   [{ archive: 'bucket' }, '`archive` to be `true` or a construct'],
   [{ metricsByEventType: 'OrderPaid' }, '`metricsByEventType` to be an array'],
   [{ source: 'shop\ud83d' }, '`source` to be valid Unicode'],
-])('an outbox with %j names the prop', (props, text) => {
-  expect(() => setUpOutboxStack(props)).toThrow(refusal(text))
-})
-
-it.each<[Record<string, unknown>, string]>([
-  [{ visibilityTimeout: 30 }, '`visibilityTimeout` to be a Duration'],
-  [{ hold: { deadline: 900 } }, '`hold.deadline` to be a Duration'],
-  [{ inbox: { table: 'orders' } }, '`inbox.table` to be a construct'],
-  [{ handler: 'index.handler' }, '`handler` to be a construct'],
-  [{ events: 'OrderPaid' }, '`events` to be an array'],
-  [{ events: [undefined] }, '`events[0]` to be an event type or a definition'],
-])('a consumer with %j names the prop', (props, text) => {
-  expect(() => setUpConsumerStack(props)).toThrow(refusal(text))
-})
-
-it('a source may contain a whole emoji', () => {
-  expect(setUpOutboxStack({ source: 'shop🛒' }).outbox.source).toBe('shop🛒')
+])('names the prop whose type is wrong in %j', (props, text) => {
+  expect(() => setUpOutboxStack(props)).toThrow(configurationError(text))
 })

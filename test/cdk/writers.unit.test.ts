@@ -3,38 +3,75 @@ import { Match } from 'aws-cdk-lib/assertions'
 import { AttributeType, StreamViewType, TableEncryptionV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { AccountPrincipal, PolicyStatement, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import type { Construct } from 'constructs'
+import { Alias, Code, Function as LambdaFunction, Runtime, SingletonFunction } from 'aws-cdk-lib/aws-lambda'
 import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { parseWriterEnvironment } from '../../lib/environment.js'
-import { messageOf, setUpOutboxStack, variables } from '../support/cdk/outbox-stack.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { messageOf, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator, TABLE } from './simulated-iam.js'
 
 const EVENT = 'OUTBOX#Order#1'
-const REQUEST = 'OUTBOX-REQUEST#0a'
-const OWN = 'ORDER#1'
 const TRANSACTION = 'TransactWriteItems'
+const AGGREGATE = 'ORDER#1'
+const REQUEST = 'OUTBOX-REQUEST#0a'
+const HERE = { account: '111122223333', region: 'eu-west-1' }
+const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }
+const OTHER_REGION = { ...HERE, region: 'us-east-1' }
 
-function writerFunction(scope: Construct, id = 'Writer'): LambdaFunction {
-  return new LambdaFunction(scope, id, {
-    runtime: Runtime.NODEJS_24_X,
-    handler: 'index.handler',
-    code: Code.fromInline('exports.handler = async () => {}'),
-  })
-}
+const put = (attempt: Omit<Attempt, 'action'>): Attempt => ({ action: 'dynamodb:PutItem', ...attempt })
 
-/** Only grantWrite. */
-const granted = (() => {
+/** A writer that only has `grantWrite`. */
+const plainWriter = (() => {
   const { stack, outbox, template } = setUpOutboxStack()
-  outbox.grantWrite(writerFunction(stack))
+  outbox.grantWrite(handlerFunction(stack, 'Writer'))
   return simulator(template(), 'WriterServiceRoleDefaultPolicy')
 })()
 
-/** A service that was given all rights on its table, before or after: the denials must hold against them. */
-const powerful = (() => {
+describe('grantWrite allows a writer', () => {
+  it.each<[string, Attempt]>([
+    ['put an event in a transaction', put({ keys: [EVENT], enclosing: TRANSACTION })],
+    ['put an aggregate in a transaction', put({ keys: [AGGREGATE], enclosing: TRANSACTION })],
+    [
+      'put an aggregate and an event in one request of a transaction',
+      put({ keys: [AGGREGATE, EVENT], enclosing: TRANSACTION }),
+    ],
+    [
+      'update an aggregate in a transaction',
+      { action: 'dynamodb:UpdateItem', keys: [AGGREGATE], enclosing: TRANSACTION },
+    ],
+    [
+      'delete an aggregate in a transaction',
+      { action: 'dynamodb:DeleteItem', keys: [AGGREGATE], enclosing: TRANSACTION },
+    ],
+    ['check an item in a transaction', { action: 'dynamodb:ConditionCheckItem', keys: [AGGREGATE] }],
+    ['put the record of an idempotency key', put({ keys: [REQUEST], enclosing: TRANSACTION })],
+    ['read the record of an idempotency key', { action: 'dynamodb:GetItem', keys: [REQUEST] }],
+  ])('to %s', async (_, attempt) => {
+    expect(await plainWriter(attempt)).toBe('Allowed')
+  })
+})
+
+describe('grantWrite alone does not allow a writer', () => {
+  it.each<[string, Attempt]>([
+    ['put an aggregate outside of a transaction', put({ keys: [AGGREGATE] })],
+    ['update an aggregate outside of a transaction', { action: 'dynamodb:UpdateItem', keys: [AGGREGATE] }],
+    ['read an aggregate', { action: 'dynamodb:GetItem', keys: [AGGREGATE] }],
+    ['read an event', { action: 'dynamodb:GetItem', keys: [EVENT] }],
+    ['read an aggregate together with a record', { action: 'dynamodb:GetItem', keys: [REQUEST, AGGREGATE] }],
+    [
+      'write to another table',
+      put({ keys: [AGGREGATE], enclosing: TRANSACTION, resource: `${TABLE}-other` }),
+    ],
+  ])('to %s', async (_, attempt) => {
+    expect(await plainWriter(attempt)).toBe('ImplicitlyDenied')
+  })
+})
+
+/** A writer that also has full access to the table. The denials must still hold. */
+const fullAccessWriter = (() => {
   const { stack, outbox, template } = setUpOutboxStack()
-  const fn = writerFunction(stack)
+  const fn = handlerFunction(stack, 'Writer')
   outbox.table.grantFullAccess(fn)
   outbox.grantWrite(fn)
   fn.addToRolePolicy(
@@ -46,51 +83,15 @@ const powerful = (() => {
   return simulator(template(), 'WriterServiceRoleDefaultPolicy')
 })()
 
-const put = (attempt: Omit<Attempt, 'action'>): Attempt => ({ action: 'dynamodb:PutItem', ...attempt })
-
-describe('a writer may', () => {
-  it.each<[string, Attempt]>([
-    ['put an event in a transaction', put({ keys: [EVENT], enclosing: TRANSACTION })],
-    ['put an aggregate in a transaction', put({ keys: [OWN], enclosing: TRANSACTION })],
-    [
-      'put an aggregate and an event in a transaction, judged together',
-      put({ keys: [OWN, EVENT], enclosing: TRANSACTION }),
-    ],
-    [
-      'update an aggregate in a transaction',
-      { action: 'dynamodb:UpdateItem', keys: [OWN], enclosing: TRANSACTION },
-    ],
-    [
-      'delete an aggregate in a transaction',
-      { action: 'dynamodb:DeleteItem', keys: [OWN], enclosing: TRANSACTION },
-    ],
-    ['check an item in a transaction', { action: 'dynamodb:ConditionCheckItem', keys: [OWN] }],
-    ['put the record of an idempotency key', put({ keys: [REQUEST], enclosing: TRANSACTION })],
-    ['read the record of an idempotency key', { action: 'dynamodb:GetItem', keys: [REQUEST] }],
-  ])('%s', async (_, attempt) => {
-    expect(await granted(attempt)).toBe('Allowed')
-  })
-})
-
-describe('the grant alone does not let a writer', () => {
-  it.each<[string, Attempt]>([
-    ['put an aggregate outside of a transaction', put({ keys: [OWN] })],
-    ['update an aggregate outside of a transaction', { action: 'dynamodb:UpdateItem', keys: [OWN] }],
-    ['read', { action: 'dynamodb:GetItem', keys: [OWN] }],
-    ['read an event', { action: 'dynamodb:GetItem', keys: [EVENT] }],
-    ['read an aggregate together with a record', { action: 'dynamodb:GetItem', keys: [REQUEST, OWN] }],
-    ['write to another table', put({ keys: [OWN], enclosing: TRANSACTION, resource: `${TABLE}-other` })],
-  ])('%s', async (_, attempt) => {
-    expect(await granted(attempt)).toBe('ImplicitlyDenied')
-  })
-})
-
-describe('not even with all rights on the table can a writer', () => {
+describe('a writer with full access to the table', () => {
   it.each<[string, Attempt]>([
     ['put an event outside of a transaction', put({ keys: [EVENT] })],
-    ['put an event in a transaction of reads', put({ keys: [EVENT], enclosing: 'TransactGetItems' })],
+    ['put an event in a read transaction', put({ keys: [EVENT], enclosing: 'TransactGetItems' })],
     ['put events by BatchWriteItem', { action: 'dynamodb:BatchWriteItem', keys: [EVENT] }],
-    ['hide an event in a batch of other items', { action: 'dynamodb:BatchWriteItem', keys: [OWN, EVENT] }],
+    [
+      'hide an event in a batch of other items',
+      { action: 'dynamodb:BatchWriteItem', keys: [AGGREGATE, EVENT] },
+    ],
     ['change an event', { action: 'dynamodb:UpdateItem', keys: [EVENT] }],
     [
       'change an event in a transaction',
@@ -108,29 +109,29 @@ describe('not even with all rights on the table can a writer', () => {
     ],
     ['change an event by PartiQL', { action: 'dynamodb:PartiQLUpdate', keys: [EVENT] }],
     ['delete an event by PartiQL', { action: 'dynamodb:PartiQLDelete', keys: [EVENT] }],
-  ])('%s', async (_, attempt) => {
-    expect(await powerful(attempt)).toBe('ExplicitlyDenied')
+  ])('still cannot %s', async (_, attempt) => {
+    expect(await fullAccessWriter(attempt)).toBe('ExplicitlyDenied')
   })
 })
 
-describe('the denials leave a service its own items', () => {
+describe('the denials on outbox rows', () => {
   it.each<[string, Attempt]>([
-    ['put', put({ keys: [OWN] })],
-    ['update', { action: 'dynamodb:UpdateItem', keys: [OWN] }],
-    ['delete', { action: 'dynamodb:DeleteItem', keys: [OWN] }],
-    ['batch', { action: 'dynamodb:BatchWriteItem', keys: [OWN, 'CUSTOMER#1'] }],
-    ['PartiQL', { action: 'dynamodb:PartiQLUpdate', keys: [OWN] }],
-    ['read, events as well', { action: 'dynamodb:GetItem', keys: [EVENT] }],
-    ['scan, which has no leading keys', { action: 'dynamodb:Scan' }],
-  ])('%s', async (_, attempt) => {
-    expect(await powerful(attempt)).toBe('Allowed')
+    ['put an aggregate', put({ keys: [AGGREGATE] })],
+    ['update an aggregate', { action: 'dynamodb:UpdateItem', keys: [AGGREGATE] }],
+    ['delete an aggregate', { action: 'dynamodb:DeleteItem', keys: [AGGREGATE] }],
+    ['write a batch of aggregates', { action: 'dynamodb:BatchWriteItem', keys: [AGGREGATE, 'CUSTOMER#1'] }],
+    ['update an aggregate by PartiQL', { action: 'dynamodb:PartiQLUpdate', keys: [AGGREGATE] }],
+    ['read an event', { action: 'dynamodb:GetItem', keys: [EVENT] }],
+    ['scan the table', { action: 'dynamodb:Scan' }],
+  ])('still let a writer with full access %s', async (_, attempt) => {
+    expect(await fullAccessWriter(attempt)).toBe('Allowed')
   })
 })
 
-describe('the environment of a function that writes', () => {
+describe("a writer's environment", () => {
   it('is what Outbox.fromEnvironment parses', () => {
     const { stack, outbox, template } = setUpOutboxStack({ source: 'orders', maxEventBytes: 200_000 })
-    outbox.grantWrite(writerFunction(stack))
+    outbox.grantWrite(handlerFunction(stack, 'Writer'))
     expect(parseWriterEnvironment(variables(template(), 'Writer'))).toEqual({
       tableName: expect.stringContaining('OutboxTable'),
       keys: { partitionKey: 'pk', sortKey: 'sk' },
@@ -142,7 +143,7 @@ describe('the environment of a function that writes', () => {
 
   it('says when the table has no sort key', () => {
     const { stack, outbox, template } = setUpOutboxStack({ keys: { partitionKey: 'id' } })
-    outbox.grantWrite(writerFunction(stack))
+    outbox.grantWrite(handlerFunction(stack, 'Writer'))
     expect(parseWriterEnvironment(variables(template(), 'Writer')).keys).toEqual({ partitionKey: 'id' })
   })
 
@@ -153,27 +154,27 @@ describe('the environment of a function that writes', () => {
 
   it('is set through an alias and a version, too', () => {
     const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
-    const fn = writerFunction(stack)
+    const fn = handlerFunction(stack, 'Writer')
     outbox.grantWrite(fn.addAlias('live'))
     expect(variables(template(), 'Writer')['OUTBOX_SOURCE']).toBe('orders')
   })
 
   it('defaults the source to the name of the outbox', () => {
     const { stack, outbox, template } = setUpOutboxStack()
-    outbox.grantWrite(writerFunction(stack))
+    outbox.grantWrite(handlerFunction(stack, 'Writer'))
     expect(outbox.source).toBe(outbox.outboxName)
     expect(parseWriterEnvironment(variables(template(), 'Writer')).source).toBe(outbox.outboxName)
   })
 
-  it('is there for writers that are no functions', () => {
+  it('is available as `writerEnvironment` for writers that are not functions', () => {
     const { outbox } = setUpOutboxStack({ source: 'orders' })
     expect(parseWriterEnvironment(outbox.writerEnvironment).source).toBe('orders')
   })
 
-  it('is never replaced by that of a second outbox', () => {
+  it('cannot be replaced by a second outbox', () => {
     const { stack, outbox } = setUpOutboxStack()
     const second = new TransactionalOutbox(stack, 'Second')
-    const fn = writerFunction(stack)
+    const fn = handlerFunction(stack, 'Writer')
     outbox.grantWrite(fn)
     outbox.grantWrite(fn)
     expect(messageOf(() => second.grantWrite(fn))).toBe(
@@ -182,7 +183,7 @@ describe('the environment of a function that writes', () => {
   })
 })
 
-it('a role can be granted, too', async () => {
+it('grantWrite works on a role', async () => {
   const { stack, outbox, template } = setUpOutboxStack()
   outbox.grantWrite(new Role(stack, 'Task', { assumedBy: new ServicePrincipal('ecs-tasks.amazonaws.com') }))
   const task = simulator(template(), 'TaskDefaultPolicy')
@@ -190,7 +191,7 @@ it('a role can be granted, too', async () => {
   expect(await task(put({ keys: [EVENT] }))).toBe('ExplicitlyDenied')
 })
 
-it('a grantee without a policy is an error, not a grant without its denials', () => {
+it('grantWrite throws for a grantee without a policy, which could not get the denials', () => {
   const { outbox } = setUpOutboxStack()
   expect(() => outbox.grantWrite(new AccountPrincipal('444455556666'))).toThrow()
 })
@@ -209,7 +210,7 @@ it('the key of an encrypted table is granted to the writer and to each function 
     }),
     { env: { region: 'eu-west-1' } },
   )
-  outbox.grantWrite(writerFunction(stack))
+  outbox.grantWrite(handlerFunction(stack, 'Writer'))
   const roles = ['Relay', 'Sweeper', 'Redrive'].map((id) => `Outbox${id}Role`)
   for (const role of ['WriterServiceRole', ...roles]) {
     template().hasResourceProperties('AWS::IAM::Policy', {
@@ -227,17 +228,17 @@ it('the key of an encrypted table is granted to the writer and to each function 
   }
 })
 
-it('a stack of its own can hold the writer', () => {
+it('a writer can be in another stack', () => {
   const app = new App()
   const outbox = new TransactionalOutbox(new Stack(app, 'Shop'), 'Outbox')
   const other = new Stack(app, 'Api')
-  outbox.grantWrite(writerFunction(other))
+  outbox.grantWrite(handlerFunction(other, 'Writer'))
   expect(() => app.synth()).not.toThrow()
 })
 
 it('grantReadWrite adds reads by key to what grantWrite gives', async () => {
   const { stack, outbox, template } = setUpOutboxStack()
-  outbox.grantReadWrite(writerFunction(stack))
+  outbox.grantReadWrite(handlerFunction(stack, 'Writer'))
   const may = simulator(template(), 'WriterServiceRoleDefaultPolicy')
   for (const read of [
     { action: 'dynamodb:GetItem' },
@@ -245,9 +246,88 @@ it('grantReadWrite adds reads by key to what grantWrite gives', async () => {
     { action: 'dynamodb:Query' },
     { action: 'dynamodb:Query', resource: `${TABLE}/index/by-customer` },
   ])
-    expect([await granted(read), await may(read)]).toEqual(['ImplicitlyDenied', 'Allowed'])
+    expect([await plainWriter(read), await may(read)]).toEqual(['ImplicitlyDenied', 'Allowed'])
   expect(await may({ action: 'dynamodb:Scan' })).toBe('ImplicitlyDenied')
   expect(await may({ action: 'dynamodb:PutItem', keys: [EVENT], enclosing: TRANSACTION })).toBe('Allowed')
   expect(await may({ action: 'dynamodb:PutItem', keys: [EVENT] })).toBe('ExplicitlyDenied')
   expect(variables(template(), 'Writer')).toHaveProperty('OUTBOX_TABLE_NAME')
+})
+
+type Place = typeof HERE
+
+it.each<[string, Place]>([
+  ['account', OTHER_ACCOUNT],
+  ['Region', OTHER_REGION],
+])('grantWrite rejects a function in another %s, where it would not find the table', (place, env) => {
+  const app = new App()
+  const outbox = new TransactionalOutbox(new Stack(app, 'Shop', { env: HERE }), 'Outbox')
+  const writer = handlerFunction(new Stack(app, 'There', { env }), 'Writer')
+  const message = messageOf(() => outbox.grantWrite(writer))
+  expect(message).toContain("the function at 'There/Writer'")
+  expect(message).toContain(`the ${place} of the outbox at 'Shop/Outbox'`)
+})
+
+const singleton = (stack: Stack, id = 'Seed', environment = {}) =>
+  new SingletonFunction(stack, id, {
+    uuid: 'f7d4f730',
+    runtime: Runtime.NODEJS_24_X,
+    handler: 'index.handler',
+    code: Code.fromInline('exports.handler = async () => {}'),
+    environment,
+  })
+
+describe('grantWrite on a SingletonFunction', () => {
+  it('sets the variables, however many constructs share the function', () => {
+    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
+    outbox.grantWrite(singleton(stack))
+    outbox.grantWrite(singleton(stack, 'Again'))
+    expect(variables(template(), 'SingletonLambda')).toMatchObject({
+      OUTBOX_SOURCE: 'orders',
+      OUTBOX_TABLE_NAME: expect.stringContaining('OutboxTable'),
+    })
+    expect(warningsOf(stack)).toEqual([])
+  })
+
+  it('keeps the first outbox, and warns about a second', () => {
+    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
+    const fn = singleton(stack)
+    outbox.grantWrite(fn)
+    new TransactionalOutbox(stack, 'Second', { source: 'payments' }).grantWrite(fn)
+    expect(variables(template(), 'SingletonLambda')).toMatchObject({ OUTBOX_SOURCE: 'orders' })
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/'Shop\/Second'.*writerEnvironment/)])
+  })
+
+  it('leaves the variables alone if the app has set them itself', () => {
+    const { stack, outbox, template } = setUpOutboxStack()
+    const own = { OUTBOX_TABLE_NAME: 'mine', OUTBOX_SOURCE: 'mine' }
+    outbox.grantWrite(singleton(stack, 'Seed', own))
+    expect(variables(template(), 'SingletonLambda')).toEqual(own)
+  })
+
+  it('also works through an alias', () => {
+    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
+    outbox.grantWrite(
+      new Alias(stack, 'Live', { aliasName: 'live', version: singleton(stack).latestVersion }),
+    )
+    expect(variables(template(), 'SingletonLambda')).toMatchObject({ OUTBOX_SOURCE: 'orders' })
+  })
+})
+
+describe('grantWrite on an imported grantee', () => {
+  const role = (stack: Stack) => Role.fromRoleName(stack, 'Role', 'orders')
+
+  it('warns that a function needs its variables', () => {
+    const { stack, outbox } = setUpOutboxStack()
+    const functionArn = 'arn:aws:lambda:eu-west-1:111122223333:function:orders'
+    outbox.grantWrite(
+      LambdaFunction.fromFunctionAttributes(stack, 'Orders', { functionArn, role: role(stack) }),
+    )
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/imported.*`writerEnvironment`/)])
+  })
+
+  it('gives no warning for a role', () => {
+    const { stack, outbox } = setUpOutboxStack()
+    outbox.grantWrite(role(stack))
+    expect(warningsOf(stack)).toEqual([])
+  })
 })

@@ -5,9 +5,8 @@ import { afterAll, expect, it } from 'vitest'
 import { synthesise } from '../../lib/accept/app.js'
 import { addAcceptanceResources } from '../../lib/accept/stack.js'
 import { asTemplate } from './cloudformation/deployed-template.js'
-import { schemaFaults } from './cloudformation/schema-faults.js'
-import { settableFaults } from './cloudformation/settable-faults.js'
-import { sizeFaults } from './cloudformation/size-faults.js'
+import { exceededLimits } from './cloudformation/limits.js'
+import { schemaErrors, unsettableProperties } from './cloudformation/schemas.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'acceptance-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -24,14 +23,14 @@ const template = asTemplate(
     return value
   }),
 )
-const faults = schemaFaults([path])
+const errors = schemaErrors([path])
 
-it("is valid by CloudFormation's schemas and limits", () => {
-  expect(faults.get(path)).toEqual([])
-  expect([...settableFaults(template), ...sizeFaults(template)]).toEqual([])
+it("the acceptance stack passes CloudFormation's schemas and AWS's size limits", () => {
+  expect(errors.get(path)).toEqual([])
+  expect([...unsettableProperties(template), ...exceededLimits(template)]).toEqual([])
 })
 
-it('lets in only AWS services, and only on behalf of this account', () => {
+it('the acceptance stack trusts only AWS services, and only on behalf of this account', () => {
   const trusting = allowed.filter(({ Principal }) => Principal !== undefined)
   expect(trusting).not.toEqual([])
   for (const { Principal, Condition, Action } of trusting) {
@@ -42,7 +41,7 @@ it('lets in only AWS services, and only on behalf of this account', () => {
   expect(template.text).not.toMatch(/AWS::Lambda::(Url|Permission)/)
 })
 
-it('lets no role change anything else in the account', () => {
+it('the acceptance stack allows only three read actions on all resources', () => {
   const anywhere = allowed.filter(({ Resource }) => [Resource].flat().includes('*'))
   expect(anywhere.flatMap(({ Action }) => Action)).toEqual([
     'cloudwatch:GetMetricData',
@@ -56,6 +55,6 @@ it.each([
   ['reserved concurrency, which a new account lacks', /ReservedConcurrentExecutions/],
   ['backups that outlive their table', /"PointInTimeRecoveryEnabled":true/],
   ['logs or keys that outlive the stack', /logs:CreateLogGroup|BasicExecutionRole|AWS::KMS::Key/],
-])('does without %s', (_, pattern) => {
+])('the acceptance stack does not use %s', (_, pattern) => {
   expect(pattern.test(template.text)).toBe(false)
 })

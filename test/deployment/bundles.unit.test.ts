@@ -7,16 +7,19 @@ import { type HandlerBundle, handlerBundle } from '../../scripts/handler-bundle.
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const HANDLERS = readdirSync(`${ROOT}lambdas`).filter((file) => file.endsWith('.ts'))
+const CDK = ['node_modules/aws-cdk-lib/', 'node_modules/constructs/', 'lib/cdk/']
+const LOCAL = ['local/cloud/', 'node_modules/fauxqs/', 'node_modules/@dynoxide/']
 const KIB = 1024
 
 const inputs = ({ metafile }: HandlerBundle): string[] => Object.keys(metafile.inputs)
 
-/** Inputs that belong to a package, wherever npm has put it, or to a directory of this project. */
+/** The inputs whose path contains one of these packages or folders. */
 const matching = (bundle: HandlerBundle, ...places: readonly string[]): string[] =>
   inputs(bundle).filter((input) => places.some((place) => input.includes(place)))
 
-const CDK = ['node_modules/aws-cdk-lib/', 'node_modules/constructs/', 'lib/cdk/']
-const LOCAL = ['local/cloud/', 'node_modules/fauxqs/', 'node_modules/@dynoxide/']
+function sha256(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex')
+}
 
 describe.each(HANDLERS)('the bundle of lambdas/%s', (file) => {
   let bundle: HandlerBundle
@@ -24,39 +27,39 @@ describe.each(HANDLERS)('the bundle of lambdas/%s', (file) => {
     bundle = await handlerBundle(ROOT, `lambdas/${file}`)
   })
 
-  it('holds the handler and its SDK', () => {
+  it('contains the handler and the AWS SDK', () => {
     expect(inputs(bundle)).toContain(`lambdas/${file}`)
     expect(matching(bundle, 'node_modules/@aws-sdk/')).not.toEqual([])
   })
 
-  it('holds nothing of the CDK, the constructs or the local cloud', () => {
+  it('contains no code from the CDK, the constructs or the local cloud', () => {
     expect(matching(bundle, ...CDK, ...LOCAL)).toEqual([])
   })
 
-  it('needs nothing that Lambda does not have', () => {
+  it("imports only Node's built-in modules", () => {
     const external = Object.values(bundle.metafile.outputs)
       .flatMap(({ imports }) => imports.filter((imported) => imported.external))
       .map(({ path }) => path.replace(/^node:/, ''))
     expect(external.filter((path) => !builtinModules.includes(path))).toEqual([])
   })
 
-  // Every KiB is read at each cold start: a jump is a dependency that should not be there.
-  it('is small', () => {
-    // The sweeper holds the client of S3, which it loads where there is an archive.
-    // The probe calls every service, and only an acceptance run deploys it.
+  // Lambda reads the whole bundle at each cold start. A jump in size usually means an unwanted dependency.
+  it('stays below its size limit', () => {
+    // The sweeper includes the S3 client, which it needs for the archive.
+    // The probe calls every service, but only an acceptance run deploys it.
     const limit = { 'sweeper.ts': 850, 'probe.ts': 950 }[file] ?? 600
     expect(bundle.code.length).toBeLessThan(limit * KIB)
   })
 
-  it('is the same bytes every time, so that the asset keeps its hash', async () => {
+  it('has the same bytes in every build, so that the asset keeps its hash', async () => {
     const again = await handlerBundle(ROOT, `lambdas/${file}`)
     expect(sha256(again.code)).toBe(sha256(bundle.code))
   })
 })
 
-describe("what a service's function gets with the package", () => {
-  /** The places whose code is in the bundle: esbuild reads more files than it takes code from. */
-  const taken = ({ metafile }: HandlerBundle, ...places: readonly string[]): string[] =>
+describe("the bundle of a service's function", () => {
+  /** Like `matching`, but only the inputs that add code. esbuild reads more files than it takes code from. */
+  const included = ({ metafile }: HandlerBundle, ...places: readonly string[]): string[] =>
     Object.values(metafile.outputs)
       .flatMap(({ inputs }) => Object.entries(inputs))
       .filter(
@@ -64,11 +67,11 @@ describe("what a service's function gets with the package", () => {
       )
       .map(([input]) => input)
 
-  it('that writes events holds nothing of the CDK, the local cloud, the relay, the consumers or their libraries', async () => {
+  it('leaves the CDK, the local cloud, the relay, the consumer and their libraries out of a writer', async () => {
     const bundle = await handlerBundle(ROOT, 'test/deployment/writer-only.ts')
-    expect(taken(bundle, 'lib/outbox/outbox.ts')).toHaveLength(1)
+    expect(included(bundle, 'lib/outbox/outbox.ts')).toHaveLength(1)
     expect(
-      taken(
+      included(
         bundle,
         ...CDK,
         ...LOCAL,
@@ -85,13 +88,11 @@ describe("what a service's function gets with the package", () => {
     ).toEqual([])
   })
 
-  it('that consumes them holds nothing of the CDK, the local cloud or the relay', async () => {
+  it('leaves the CDK, the local cloud and the relay out of a consumer', async () => {
     const bundle = await handlerBundle(ROOT, 'examples/orders/shipping.ts')
-    expect(taken(bundle, 'lib/consumer/consumer.ts')).toHaveLength(1)
-    expect(taken(bundle, ...CDK, ...LOCAL, 'lib/relay/', 'lib/delivery/', 'node_modules/@middy/')).toEqual([])
+    expect(included(bundle, 'lib/consumer/consumer.ts')).toHaveLength(1)
+    expect(included(bundle, ...CDK, ...LOCAL, 'lib/relay/', 'lib/delivery/', 'node_modules/@middy/')).toEqual(
+      [],
+    )
   })
 })
-
-function sha256(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex')
-}

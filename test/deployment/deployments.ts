@@ -9,12 +9,12 @@ import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { OrdersStack } from '../../examples/orders/orders-stack.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 
-/** What people deploy, each as an app with one stack, for the checks that every template must pass. */
+/** Typical apps with one stack each. Every one of them must pass the checks in this folder. */
 export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
   'the defaults': defaults,
   'everything on': everythingOn,
-  'a key of the user': keyOfTheUser,
-  'in a VPC': inVpc,
+  'a customer managed key': customerManagedKey,
+  'a VPC': inVpc,
   'consumers of every kind': consumers,
   'a consumer with retry': retrying,
   'a TableV2 of the app': tableV2OfTheApp,
@@ -51,7 +51,7 @@ function everythingOn(): Stack {
   return stack
 }
 
-function keyOfTheUser(): Stack {
+function customerManagedKey(): Stack {
   const stack = new Stack(new App(), 'Shop', { env: { account: '111122223333', region: 'eu-west-1' } })
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'orders',
@@ -231,6 +231,6 @@ function migration(): Stack {
 }
 
 function example(): Stack {
-  // How the functions are bundled is nothing to these checks, and takes seconds.
+  // Bundling is off, because it takes seconds and these checks don't depend on it.
   return new OrdersStack(new App({ context: { 'aws:cdk:bundling-stacks': [] } }), 'Orders')
 }

@@ -1,13 +1,13 @@
 import type { Stack } from 'aws-cdk-lib'
 import { AwsSolutionsChecks, ServerlessChecks } from 'cdk-nag'
 import { OutboxConsumer, OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { isRecord } from '../../local/cloud/core/json.js'
 import { DEPLOYMENTS } from './deployments.js'
 
 interface Finding {
   readonly rule: string
-  /** Of the resource. */
+  /** The resource's construct path. */
   readonly path: string
 }
 
@@ -15,20 +15,20 @@ interface Acknowledgement {
   readonly rule: string
   readonly reason: unknown
   readonly id: string
-  /** Of the construct that has it, for all that is in it. */
+  /** The path of the construct that acknowledges the rule for everything inside it. */
   readonly path: string
 }
 
-/** What cdk-nag finds in policies of the user's roles, for what they were granted. The user acknowledges it. */
-const IN_POLICIES_OF_THE_USER: Readonly<Record<string, readonly string[]>> = {
-  // Of grantOperate: metrics and mappings are listed as a whole, the rest has a prefix of its own.
+/** Findings in the policies of the user's roles, caused by our grants. The user has to acknowledge these. */
+const KNOWN_USER_FINDINGS: Readonly<Record<string, readonly string[]>> = {
+  // From grantOperate. Metrics and mappings can only be listed as a whole, and the other wildcards have a prefix.
   'everything on': [
     'AwsSolutions-IAM5[Resource::*] Shop/Operator',
     'AwsSolutions-IAM5[Resource::<OutboxArchiveAAAD4773.Arn>/Shop-Outbox-79FBB8D3/*] Shop/Operator',
     'AwsSolutions-IAM5[Resource::arn:<AWS::Partition>:cloudformation:<AWS::Region>:<AWS::AccountId>:stack/Shop/*] Shop/Operator',
     'AwsSolutions-IAM5[Resource::arn:<AWS::Partition>:events:<AWS::Region>:<AWS::AccountId>:replay/outbox-*] Shop/Operator',
   ],
-  // Of the table's own grant.
+  // From the table's grant in the CDK.
   'the example': [
     'AwsSolutions-IAM5[Resource::<OutboxTableF17138FA.Arn>/index/*] Orders/OrdersApi/ServiceRole',
   ],
@@ -42,25 +42,25 @@ const deployments = Object.entries(DEPLOYMENTS).map(([name, build]) => {
   return {
     name,
     findings: findingsOf(stack),
-    all: findingsOf(stack, { whatever: true }),
+    all: findingsOf(stack, { includeAcknowledged: true }),
     acknowledgements: acknowledgementsIn(stack),
     isOurs: ({ path }: Finding) => ours.some((own) => path.startsWith(`${own.node.path}/`)),
   }
 })
 
-describe.each(deployments)('cdk-nag finds in $name', ({ name, findings, all, isOurs }) => {
-  it('nothing in what is ours', () => {
+describe.each(deployments)('cdk-nag on $name', ({ name, findings, all, isOurs }) => {
+  it('finds nothing unacknowledged in our constructs', () => {
     expect(findings.filter(isOurs)).toEqual([])
     expect(all.filter(isOurs)).not.toEqual([])
   })
 
-  it('in what is not ours no policy but those that are known', () => {
-    const known = IN_POLICIES_OF_THE_USER[name] ?? []
+  it("finds only the known wildcards in the user's policies", () => {
+    const known = KNOWN_USER_FINDINGS[name] ?? []
     const policies = findings.filter((finding) => !isOurs(finding) && finding.path.endsWith(POLICY))
     expect(policies.map(({ rule, path }) => `${rule} ${path.slice(0, -POLICY.length)}`).sort()).toEqual(known)
   })
 
-  it('what it would find without us in the rest', () => {
+  it('still reports all findings outside our constructs', () => {
     const theirs = (given: readonly Finding[]): readonly string[] =>
       given
         .filter((finding) => !isOurs(finding))
@@ -70,7 +70,7 @@ describe.each(deployments)('cdk-nag finds in $name', ({ name, findings, all, isO
   })
 })
 
-it('each acknowledgement is of something that is found, and gives a reason', () => {
+it('each acknowledgement matches a real finding, and gives a reason', () => {
   const found = new Set<string>()
   const given = new Set<string>()
   for (const { all, acknowledgements } of deployments)
@@ -88,17 +88,20 @@ function isOurs(construct: object): boolean {
   return [TransactionalOutbox, OutboxConsumer, OutboxMonitoring].some((kind) => construct instanceof kind)
 }
 
-/** @param whatever is acknowledged */
-function findingsOf(stack: Stack, { whatever = false } = {}): Finding[] {
-  return [new AwsSolutionsChecks(), new ServerlessChecks()].flatMap((pack) => {
-    // How cdk-nag asks.
-    if (whatever) Object.defineProperty(pack, 'isAcknowledged', { value: () => false })
+function findingsOf(stack: Stack, { includeAcknowledged = false } = {}): Finding[] {
+  // cdk-nag reads a deprecated property of bus policies. The stack is already built, so this hides no warning of ours.
+  vi.stubEnv('JSII_DEPRECATED', 'quiet')
+  const findings = [new AwsSolutionsChecks(), new ServerlessChecks()].flatMap((pack) => {
+    // cdk-nag calls this private method to decide whether to report a finding.
+    if (includeAcknowledged) Object.defineProperty(pack, 'isAcknowledged', { value: () => false })
     return pack
       .validateScope(stack)
       .violations.flatMap(({ ruleName, violatingResources }) =>
         violatingResources.map(({ constructPath }) => ({ rule: ruleName, path: constructPath ?? '' })),
       )
   })
+  vi.unstubAllEnvs()
+  return findings
 }
 
 function acknowledgementsIn(stack: Stack): Acknowledgement[] {

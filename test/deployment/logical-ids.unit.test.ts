@@ -1,11 +1,11 @@
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
+import { synthesise } from './cloudformation/deployed-template.js'
 import { DEPLOYMENTS } from './deployments.js'
-import { synthesise } from './synthesise.js'
 
 /**
- * By its logical id CloudFormation knows a resource again: with another one it makes a new resource and leaves or deletes
- * the old one, with the events in it, the place in the stream or the log. So none of these may ever change.
+ * None of these may ever change. CloudFormation identifies a resource by its logical ID. With a new ID it creates a new
+ * resource, and the old one's events, stream position or logs are left behind or deleted.
  */
 const LOGICAL_IDS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'the defaults': {
@@ -27,7 +27,7 @@ const LOGICAL_IDS: Readonly<Record<string, Readonly<Record<string, readonly stri
     ],
     'AWS::Scheduler::Schedule': ['OutboxSweepScheduleE07111D1'],
   },
-  'a key of the user': {
+  'a customer managed key': {
     'AWS::DynamoDB::GlobalTable': [
       'OutboxFifoInboxB7949D8A',
       'OutboxHoldingInbox60A4B8A4',
@@ -97,19 +97,19 @@ const LOGICAL_IDS: Readonly<Record<string, Readonly<Record<string, readonly stri
   },
 }
 
-describe.each(Object.entries(LOGICAL_IDS))('the logical ids of %s', (name, expected) => {
+describe.each(Object.entries(LOGICAL_IDS))('the stack with %s', (name, expected) => {
   const build = DEPLOYMENTS[name]
   if (build === undefined) throw new Error(`No deployment is named ${name}`)
   const stack = build()
   const { template } = synthesise(stack)
   const ours = [...template.resources].filter(([id]) => id.startsWith('Outbox'))
 
-  it.each(Object.entries(expected))('%s', (type, ids) => {
+  it.each(Object.entries(expected))('keeps the logical ID of every %s', (type, ids) => {
     const found = ours.filter(([, { Type }]) => Type === type).map(([id]) => id)
     expect(found.sort()).toEqual(ids)
   })
 
-  it('the name, which is in the metrics, the archive and the source of the events', () => {
+  it("keeps the outbox's name, which metrics, the archive and the events' source use", () => {
     const names = stack.node.findAll().filter((construct) => construct instanceof TransactionalOutbox)
     expect(names.map(({ outboxName }) => outboxName)).toEqual(['Shop-Outbox-79FBB8D3'])
   })

@@ -3,13 +3,13 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
-import { synthesise } from './synthesise.js'
+import { synthesise } from './cloudformation/deployed-template.js'
 
 const IS_NAME = /^(\w*Name|StatementId)$/
-/** Of a role's own policies, and of metrics that somebody else has. */
-const IS_OF_ITS_OWNER = /^(PolicyName|MetricName)$/
+/** A policy's name is only unique within its role, and a metric's name only refers to a metric. */
+const NEED_NOT_BE_UNIQUE = /^(PolicyName|MetricName)$/
 
-/** What has a name that is its own in the account. */
+/** Returns the names that must be unique in the account. */
 function namesOf(stackName: string): readonly string[] {
   const stack = new Stack(new App(), 'Shop', { stackName })
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
@@ -22,14 +22,14 @@ function namesOf(stackName: string): readonly string[] {
   outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler: handlerFunction(stack), inbox: true })
   return [...synthesise(stack).template.resources.values()].flatMap(({ Type, Properties }) =>
     Object.entries(Properties).flatMap(([name, value]) =>
-      IS_NAME.test(name) && !IS_OF_ITS_OWNER.test(name) && typeof value === 'string'
+      IS_NAME.test(name) && !NEED_NOT_BE_UNIQUE.test(name) && typeof value === 'string'
         ? [`${Type} ${value}`]
         : [],
     ),
   )
 }
 
-it('the same app can be deployed twice into one account, under two names of its stack', () => {
+it('two stack names share no physical name, so the app can be deployed twice in one account', () => {
   const dev = namesOf('shop-dev')
   const prod = new Set(namesOf('shop-prod'))
   expect(dev.length).toBeGreaterThan(0)

@@ -9,7 +9,7 @@ import { handlerFunction } from '../support/cdk/consumer-stack.js'
 
 const TAG = { Key: 'team', Value: 'orders' }
 
-/** An outbox during a migration, with every option that adds a resource. */
+/** Returns the resources of an outbox during a migration, with every option that adds one. */
 function resources(tag: (app: App) => void) {
   const app = new App()
   const stack = new Stack(app, 'Shop', { env: { region: 'eu-west-1' } })

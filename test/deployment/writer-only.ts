@@ -1,2 +1,2 @@
-/** All that a service imports which writes events and consumes none. */
+/** Everything that a service imports if it only writes events. */
 export { defineEvent, Outbox } from '../../lib/index.js'

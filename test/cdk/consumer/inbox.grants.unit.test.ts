@@ -1,33 +1,19 @@
 import { describe, expect, it } from 'vitest'
-import { type FewProps, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
-import { messageOf } from '../../support/cdk/outbox-stack.js'
+import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { type Attempt, simulator } from '../simulated-iam.js'
 
-const INBOX = 'arn:aws:dynamodb:eu-west-1:111122223333:table/inbox'
-const ORDERS = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'
 const QUEUE = 'arn:aws:sqs:eu-west-1:111122223333:shipping'
 const DEAD_LETTERS = 'arn:aws:sqs:eu-west-1:111122223333:shipping-dead-letters'
-const TRANSACTION = 'TransactWriteItems'
+const ORDERS = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'
+const INBOX = 'arn:aws:dynamodb:eu-west-1:111122223333:table/inbox'
 const HANDLED = 'INBOX#Shipping#019a'
+const TRANSACTION = 'TransactWriteItems'
 const PROGRESS = 'INBOX-ORDER#Shipping#Order#1'
-const OTHERS = [
-  'INBOX#Shipping2#019a',
-  'INBOX#Billing#019a',
-  'INBOX-ORDER#Billing#Order#1',
-  'OUTBOX#Order#1',
-  'ORDER#1',
-]
 
-const handler = (props: FewProps) =>
+const simulateHandler = (props: UntypedProps) =>
   simulator(setUpConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
-const onInbox = (action: string, keys?: readonly string[], enclosing?: string): Attempt => ({
-  action: `dynamodb:${action}`,
-  resource: INBOX,
-  ...(keys === undefined ? {} : { keys }),
-  ...(enclosing === undefined ? {} : { enclosing }),
-})
 
-const CONSUMES: readonly Attempt[] = [
+const QUEUE_REQUESTS: readonly Attempt[] = [
   { action: 'sqs:ReceiveMessage', resource: QUEUE },
   { action: 'sqs:DeleteMessage', resource: QUEUE },
   { action: 'sqs:ChangeMessageVisibility', resource: QUEUE },
@@ -35,100 +21,120 @@ const CONSUMES: readonly Attempt[] = [
 ]
 
 describe('a handler without an inbox', () => {
-  const plain = handler({})
+  const plain = simulateHandler({})
 
-  it.each(CONSUMES)('may $action', async (attempt) => {
+  it.each(QUEUE_REQUESTS)('may call $action on its queue', async (attempt) => {
     expect(await plain(attempt)).toBe('Allowed')
   })
 
   it.each<[string, Attempt]>([
     ['send to its queue', { action: 'sqs:SendMessage', resource: QUEUE }],
     ['send to its dead-letter queue', { action: 'sqs:SendMessage', resource: DEAD_LETTERS }],
-    ['take dead letters', { action: 'sqs:ReceiveMessage', resource: DEAD_LETTERS }],
+    ['receive dead letters', { action: 'sqs:ReceiveMessage', resource: DEAD_LETTERS }],
     ['read the outbox', { action: 'dynamodb:GetItem', resource: ORDERS, keys: ['OUTBOX#Order#1'] }],
   ])('may not %s', async (_, attempt) => {
     expect(await plain(attempt)).toBe('ImplicitlyDenied')
   })
 })
 
-describe('a handler whose inbox commits with the effect', () => {
-  const transactional = handler({ inbox: { effects: 'transaction' } })
+const inboxRequest = (action: string, keys?: readonly string[], enclosing?: string): Attempt => ({
+  action: `dynamodb:${action}`,
+  resource: INBOX,
+  ...(keys === undefined ? {} : { keys }),
+  ...(enclosing === undefined ? {} : { enclosing }),
+})
+
+const OTHER_KEYS = [
+  'INBOX#Shipping2#019a',
+  'INBOX#Billing#019a',
+  'INBOX-ORDER#Billing#Order#1',
+  'OUTBOX#Order#1',
+  'ORDER#1',
+]
+
+describe("a handler with `effects: 'transaction'`", () => {
+  const transactional = simulateHandler({ inbox: { effects: 'transaction' } })
 
   it.each<[string, Attempt]>([
-    ['note an event in a transaction', onInbox('PutItem', [HANDLED], TRANSACTION)],
-    ['note progress in a transaction', onInbox('PutItem', [PROGRESS], TRANSACTION)],
-    ['note both, judged together', onInbox('PutItem', [HANDLED, PROGRESS], TRANSACTION)],
-    ['look up many', onInbox('BatchGetItem', [HANDLED, PROGRESS])],
+    ['record an event in a transaction', inboxRequest('PutItem', [HANDLED], TRANSACTION)],
+    ["record an aggregate's position in a transaction", inboxRequest('PutItem', [PROGRESS], TRANSACTION)],
+    [
+      'record an event and a position in one request',
+      inboxRequest('PutItem', [HANDLED, PROGRESS], TRANSACTION),
+    ],
+    ['read its records in a batch', inboxRequest('BatchGetItem', [HANDLED, PROGRESS])],
   ])('may %s', async (_, attempt) => {
     expect(await transactional(attempt)).toBe('Allowed')
   })
 
   it.each<[string, Attempt]>([
-    ['note an event outside of a transaction', onInbox('PutItem', [HANDLED])],
-    ['change one in a transaction', onInbox('UpdateItem', [HANDLED], TRANSACTION)],
-    ['in a transaction of reads', onInbox('PutItem', [HANDLED], 'TransactGetItems')],
-    ['forget', onInbox('DeleteItem', [HANDLED], TRANSACTION)],
-    ['hide an item of another among its own', onInbox('BatchGetItem', [HANDLED, 'INBOX#Billing#019a'])],
-    ['look up whatever it is', onInbox('BatchGetItem')],
-    ['scan', onInbox('Scan')],
+    ['record an event outside a transaction', inboxRequest('PutItem', [HANDLED])],
+    ['update a record in a transaction', inboxRequest('UpdateItem', [HANDLED], TRANSACTION)],
+    ['record an event in a read transaction', inboxRequest('PutItem', [HANDLED], 'TransactGetItems')],
+    ['delete a record', inboxRequest('DeleteItem', [HANDLED], TRANSACTION)],
+    [
+      "read another consumer's record in a batch with its records",
+      inboxRequest('BatchGetItem', [HANDLED, 'INBOX#Billing#019a']),
+    ],
+    ['read a batch without known keys', inboxRequest('BatchGetItem')],
+    ['scan', inboxRequest('Scan')],
     ['send to its dead-letter queue', { action: 'sqs:SendMessage', resource: DEAD_LETTERS }],
   ])('may not %s', async (_, attempt) => {
     expect(await transactional(attempt)).toBe('ImplicitlyDenied')
   })
 
-  it.each(OTHERS)('may not touch %s', async (key) => {
+  it.each(OTHER_KEYS)('may not touch %s', async (key) => {
     for (const attempt of [
-      onInbox('PutItem', [key], TRANSACTION),
-      onInbox('UpdateItem', [key], TRANSACTION),
-      onInbox('BatchGetItem', [key]),
+      inboxRequest('PutItem', [key], TRANSACTION),
+      inboxRequest('UpdateItem', [key], TRANSACTION),
+      inboxRequest('BatchGetItem', [key]),
     ])
       expect(await transactional(attempt)).toBe('ImplicitlyDenied')
   })
 })
 
-describe('a handler whose effect is elsewhere', () => {
-  const outside = handler({ inbox: { effects: 'outside' } })
+describe("a handler with `effects: 'outside'`", () => {
+  const outside = simulateHandler({ inbox: { effects: 'outside' } })
 
-  it.each(['GetItem', 'PutItem', 'UpdateItem', 'DeleteItem'])('may %s its own items', async (action) => {
-    expect(await outside(onInbox(action, [HANDLED]))).toBe('Allowed')
-  })
+  it.each(['GetItem', 'PutItem', 'UpdateItem', 'DeleteItem'])(
+    'may call %s on its records',
+    async (action) => {
+      expect(await outside(inboxRequest(action, [HANDLED]))).toBe('Allowed')
+    },
+  )
 
-  it.each([...OTHERS, PROGRESS])('may not touch %s', async (key) => {
+  it.each([...OTHER_KEYS, PROGRESS])('may not touch %s', async (key) => {
     for (const action of ['GetItem', 'PutItem', 'UpdateItem', 'DeleteItem'])
-      expect(await outside(onInbox(action, [key]))).toBe('ImplicitlyDenied')
+      expect(await outside(inboxRequest(action, [key]))).toBe('ImplicitlyDenied')
   })
 
-  it('may not look up many', async () => {
-    expect(await outside(onInbox('BatchGetItem', [HANDLED]))).toBe('ImplicitlyDenied')
+  it('may not read records in a batch', async () => {
+    expect(await outside(inboxRequest('BatchGetItem', [HANDLED]))).toBe('ImplicitlyDenied')
   })
 })
 
-describe('a handler that chooses the kind of inbox itself', () => {
-  const either = handler({ inbox: true })
+describe('a handler with `inbox: true`', () => {
+  const either = simulateHandler({ inbox: true })
   const attempts = (key: string): Attempt[] => [
-    onInbox('PutItem', [key], TRANSACTION),
+    inboxRequest('PutItem', [key], TRANSACTION),
     ...['BatchGetItem', 'GetItem', 'PutItem', 'UpdateItem', 'DeleteItem'].map((action) =>
-      onInbox(action, [key]),
+      inboxRequest(action, [key]),
     ),
   ]
 
-  it('may do what both kinds need', async () => {
-    for (const attempt of [...attempts(HANDLED), onInbox('PutItem', [PROGRESS], TRANSACTION)])
+  it('has the permissions for both kinds of `effects`', async () => {
+    for (const attempt of [...attempts(HANDLED), inboxRequest('PutItem', [PROGRESS], TRANSACTION)])
       expect(await either(attempt)).toBe('Allowed')
   })
 
-  it.each(OTHERS)('may not touch %s', async (key) => {
+  it.each(OTHER_KEYS)('may not touch %s', async (key) => {
     for (const attempt of attempts(key)) expect(await either(attempt)).toBe('ImplicitlyDenied')
   })
 })
 
-it('a handler that holds events may give them up', async () => {
-  const holding = handler({ allEventsOf: 'Order', inbox: true, hold: {} })
+it('a handler with `hold` may send dead letters, but not delete records or send to its queue', async () => {
+  const holding = simulateHandler({ allEventsOf: 'Order', inbox: true, hold: {} })
   expect(await holding({ action: 'sqs:SendMessage', resource: DEAD_LETTERS })).toBe('Allowed')
-  expect(await holding(onInbox('DeleteItem', [HANDLED]))).toBe('ImplicitlyDenied')
+  expect(await holding(inboxRequest('DeleteItem', [HANDLED]))).toBe('ImplicitlyDenied')
   expect(await holding({ action: 'sqs:SendMessage', resource: QUEUE })).toBe('ImplicitlyDenied')
-})
-
-it('the fixture has the policy that is judged', () => {
-  expect(messageOf(() => simulator(setUpConsumerStack().template(), 'Nobody'))).toContain('0 resources')
 })

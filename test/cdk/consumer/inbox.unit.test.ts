@@ -1,18 +1,23 @@
-import type { Stack } from 'aws-cdk-lib'
-import { AttributeType, MultiRegionConsistency, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { Duration, Stack } from 'aws-cdk-lib'
+import {
+  AttributeType,
+  MultiRegionConsistency,
+  StreamViewType,
+  Table,
+  TableV2,
+} from 'aws-cdk-lib/aws-dynamodb'
+import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { type FewProps, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
+import { consumerErrors } from '../synth-errors.js'
 
 const STRING = AttributeType.STRING
-const pk = { name: 'pk', type: STRING }
-const sk = { name: 'sk', type: STRING }
+const HERE = { account: '111122223333', region: 'eu-west-1' }
+const OTHER_REGION = { ...HERE, region: 'us-east-1' }
+const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }
 
-const shared =
-  (table: (stack: Stack) => Table | TableV2, more: FewProps = {}) =>
-  (stack: Stack): FewProps => ({ inbox: { table: table(stack), ...more } })
-
-it('a table of its own is on demand, expires its items, can be restored and stays', () => {
+it('`inbox: true` creates a retained on-demand table with TTL and point-in-time recovery', () => {
   const { template, consumer } = setUpConsumerStack({ inbox: true })
   const { Properties, ...rest } = resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxShippingInbox')
   expect(Properties).toMatchObject({
@@ -26,22 +31,30 @@ it('a table of its own is on demand, expires its items, can be restored and stay
   expect(consumer.inboxTable).toBeInstanceOf(TableV2)
 })
 
-it('without an inbox there is no table', () => {
+it('a consumer without an inbox creates no table', () => {
   const { template, consumer } = setUpConsumerStack()
   template().resourceCountIs('AWS::DynamoDB::GlobalTable', 1)
   expect(consumer.inboxTable).toBeUndefined()
 })
 
-describe('a table of this app that has all', () => {
-  it.each<[string, (stack: Stack) => Table | TableV2, FewProps]>([
+const pk = { name: 'pk', type: STRING }
+
+const sk = { name: 'sk', type: STRING }
+
+const inboxIn =
+  (table: (stack: Stack) => Table | TableV2, more: UntypedProps = {}) =>
+  (stack: Stack): UntypedProps => ({ inbox: { table: table(stack), ...more } })
+
+describe('an inbox in a suitable table of this app', () => {
+  it.each<[string, (stack: Stack) => Table | TableV2, UntypedProps]>([
     [
-      'TableV2',
+      'a TableV2',
       (stack) =>
         new TableV2(stack, 'Orders', { partitionKey: pk, sortKey: sk, timeToLiveAttribute: 'expiresAt' }),
       {},
     ],
     [
-      'Table with names of its own',
+      'a Table with custom attribute names',
       (stack) =>
         new Table(stack, 'Orders', {
           partitionKey: { name: 'id', type: STRING },
@@ -49,35 +62,35 @@ describe('a table of this app that has all', () => {
         }),
       { keys: { partitionKey: 'id' }, ttlAttribute: 'until' },
     ],
-  ])('%s', (_, table, more) => {
-    const { template, consumer } = setUpConsumerStack(shared(table, more))
+  ])('accepts %s', (_, table, more) => {
+    const { template, consumer } = setUpConsumerStack(inboxIn(table, more))
     expect(template).not.toThrow()
     expect(consumer.inboxTable?.node.id).toBe('Orders')
   })
 })
 
-describe('what a table of this app lacks fails synth with the line that adds it', () => {
-  it.each<[string, (stack: Stack) => Table | TableV2, FewProps, string]>([
+describe('an inbox in an unsuitable table of this app', () => {
+  it.each<[string, (stack: Stack) => Table | TableV2, UntypedProps, string]>([
     [
-      'time to live',
+      'no TTL',
       (stack) => new TableV2(stack, 'Orders', { partitionKey: pk, sortKey: sk }),
       {},
       "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it, and `ttlAttribute: 'obExpiresAt'` on the inbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
     ],
     [
-      'another time-to-live attribute',
+      'another TTL attribute',
       (stack) => new Table(stack, 'Orders', { partitionKey: pk, sortKey: sk, timeToLiveAttribute: 'until' }),
       {},
       "The table's time-to-live attribute is `until`, but the inbox expects `expiresAt`. Set `ttlAttribute: 'until'` on the inbox.",
     ],
     [
-      'a sort key',
+      'no sort key',
       (stack) => new TableV2(stack, 'Orders', { partitionKey: pk, timeToLiveAttribute: 'expiresAt' }),
       {},
       "The table's keys are `pk` alone, but the inbox expects `pk` and `sk`. Set `keys: { partitionKey: 'pk' }`.",
     ],
     [
-      'a key that is a string',
+      'a key that is not a string',
       (stack) =>
         new TableV2(stack, 'Orders', {
           partitionKey: { name: 'pk', type: AttributeType.NUMBER },
@@ -87,16 +100,16 @@ describe('what a table of this app lacks fails synth with the line that adds it'
       {},
       "The table's key attribute `pk` must be a string (`S`), but it is `N`. The inbox needs another table.",
     ],
-  ])('%s', (_, table, more, fault) => {
-    expect(messageOf(setUpConsumerStack(shared(table, more)).template)).toContain(
-      `[Shop/Outbox/Shipping] ${fault}`,
+  ])('fails synth and names the fix, if the table has %s', (_, table, more, error) => {
+    expect(messageOf(setUpConsumerStack(inboxIn(table, more)).template)).toContain(
+      `[Shop/Outbox/Shipping] ${error}`,
     )
   })
 
   it.each([
     ['transaction', true],
     ['outside', false],
-  ])('strong multi-Region consistency, with effects: %s', (effects, refused) => {
+  ])('with strong multi-Region consistency and `effects: %s`, synth fails: %s', (effects, isRejected) => {
     const table = (stack: Stack) =>
       new TableV2(stack, 'Orders', {
         partitionKey: pk,
@@ -105,22 +118,23 @@ describe('what a table of this app lacks fails synth with the line that adds it'
         multiRegionConsistency: MultiRegionConsistency.STRONG,
         replicas: [{ region: 'us-east-2' }, { region: 'us-west-2' }],
       })
-    const run = setUpConsumerStack(shared(table, { effects }), { env: { region: 'us-east-1' } }).template
+    const run = setUpConsumerStack(inboxIn(table, { effects }), { env: { region: 'us-east-1' } }).template
     const attempt = expect(run)
-    if (refused) attempt.toThrow('strong multi-Region consistency, which does not support TransactWriteItems')
+    if (isRejected)
+      attempt.toThrow('strong multi-Region consistency, which does not support TransactWriteItems')
     else attempt.not.toThrow()
   })
 })
 
-describe('an imported table', () => {
-  it('is taken by the word of whoever deploys', () => {
+describe('an inbox in an imported table', () => {
+  it('trusts `tableHas`', () => {
     const props = (stack: Stack) => ({
       inbox: { table: Table.fromTableName(stack, 'Orders', 'orders'), tableHas: { timeToLive: true } },
     })
     expect(setUpConsumerStack(props).template).not.toThrow()
   })
 
-  it('without time to live is refused with the command that adds it', () => {
+  it('rejects a table without TTL, and shows the command that enables it', () => {
     const props = (stack: Stack) => ({ inbox: { table: Table.fromTableName(stack, 'Orders', 'orders') } })
     expect(messageOf(() => setUpConsumerStack(props))).toBe(
       `OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:
@@ -130,23 +144,23 @@ describe('an imported table', () => {
     )
   })
 
-  it.each<[string, FewProps, string]>([
+  it.each<[string, UntypedProps, string]>([
     [
-      'a key without a name',
+      'an empty key name',
       { keys: { partitionKey: '' } },
       'Expected `inbox.keys.partitionKey` to have 1 to 255 characters, got `` (string)',
     ],
     [
-      'two keys of one name',
+      'two keys with the same name',
       { keys: { partitionKey: 'id', sortKey: 'id' } },
       'Expected `inbox.keys.sortKey` to differ from `inbox.keys.partitionKey`, got `id` (string)',
     ],
     [
-      'a key that expires',
+      'a key as the TTL attribute',
       { ttlAttribute: 'pk' },
       'Expected `inbox.ttlAttribute` to differ from `inbox.keys.partitionKey`, got `pk` (string)',
     ],
-  ])('is refused with %s', (_, more, fault) => {
+  ])('rejects %s', (_, more, error) => {
     const props = (stack: Stack) => ({
       inbox: {
         table: Table.fromTableName(stack, 'Orders', 'orders'),
@@ -154,6 +168,102 @@ describe('an imported table', () => {
         ...more,
       },
     })
-    expect(messageOf(() => setUpConsumerStack(props))).toContain(`- ${fault}`)
+    expect(messageOf(() => setUpConsumerStack(props))).toContain(`- ${error}`)
+  })
+})
+
+type Place = typeof HERE
+
+const arn = (service: string, { account, region }: Place, name: string): string =>
+  `arn:aws:${service}:${region}:${account}:${name}`
+
+const importedTable = (stack: Stack, place: Place) => {
+  const tableArn = arn('dynamodb', place, 'table/orders')
+  const tableStreamArn = `${tableArn}/stream/2026-01-01T00:00:00.000`
+  return TableV2.fromTableAttributes(stack, 'Orders', { tableArn, tableStreamArn })
+}
+
+const tableOfTheApp = (stack: Stack, env: Place): TableV2 =>
+  new TableV2(new Stack(stack.node.root, 'There', { env, crossRegionReferences: true }), 'Orders', {
+    tableName: 'orders',
+    partitionKey: { name: 'pk', type: AttributeType.STRING },
+    sortKey: { name: 'sk', type: AttributeType.STRING },
+    timeToLiveAttribute: 'expiresAt',
+    dynamoStream: StreamViewType.NEW_IMAGE,
+    globalSecondaryIndexes: [OUTBOX_INDEX],
+  })
+
+describe('validating `inbox`', () => {
+  it.each<[string, UntypedProps, string]>([
+    [
+      'a `ttl` that can end before an event is redriven',
+      { inbox: { ttl: Duration.days(27) } },
+      'Expected `inbox.ttl` to be at least 2419200 seconds (`retention` plus 14 days in the dead-letter queue, so that the inbox still knows a redriven event), got `2332800` seconds',
+    ],
+    [
+      'an unknown value for `effects`',
+      { inbox: { effects: 'inside' } },
+      "Expected `inbox.effects` to be 'transaction' or 'outside', got `inside` (string)",
+    ],
+    [
+      '`keys` without `table`',
+      { inbox: { keys: { partitionKey: 'id' } } },
+      "Expected no `inbox.keys` without `inbox.table`: the inbox's own table has fixed settings. Leave it out, or pass your table.",
+    ],
+  ])('rejects %s', (_, props, error) => {
+    expect(consumerErrors(props)).toEqual([error])
+  })
+
+  it.each<[string, UntypedProps]>([
+    ['the shortest `ttl`', { inbox: { ttl: Duration.days(28) } }],
+    [
+      'a shorter `ttl` with a shorter `retention`',
+      { inbox: { ttl: Duration.days(15) }, retention: Duration.days(1) },
+    ],
+  ])('accepts %s', (_, props) => {
+    expect(setUpConsumerStack(props).template).not.toThrow()
+  })
+
+  it.each<[string, (stack: Stack) => UntypedProps, string]>([
+    [
+      'an imported table in another Region',
+      (stack) => ({ inbox: { table: importedTable(stack, OTHER_REGION), tableHas: { timeToLive: true } } }),
+      '`inbox.table` to be in eu-west-1, the Region of the consumer, got one in us-east-1.',
+    ],
+    [
+      'a table of a stack in another account',
+      (stack) => ({ inbox: { table: tableOfTheApp(stack, OTHER_ACCOUNT) } }),
+      '`inbox.table` to be in 111122223333, the account of the consumer, got one in 444455556666.',
+    ],
+  ])('rejects %s', (_, props, error) => {
+    const [first] = consumerErrors(props, { env: HERE })
+    expect(first).toContain(`Expected ${error}`)
+  })
+})
+
+describe('two consumers with the same name', () => {
+  it('cannot share an inbox table', () => {
+    const { stack, outbox, template } = setUpConsumerStack((scope) => ({
+      inbox: {
+        table: Table.fromTableName(scope, 'Imported', 'orders'),
+        tableHas: { timeToLive: true },
+      },
+    }))
+    outbox.addConsumer('Billing', {
+      consumerName: 'Shipping',
+      events: ['OrderPaid'],
+      handler: handlerFunction(stack, 'Other'),
+      inbox: { table: Table.fromTableName(stack, 'Again', 'orders'), tableHas: { timeToLive: true } },
+    })
+    expect(messageOf(template)).toContain(
+      "[Shop/Outbox/Billing] The consumer at 'Shop/Outbox/Shipping' has the name `Shipping` and the same inbox table, so each would skip the events that the other has handled. Set `consumerName` on one of them.",
+    )
+  })
+
+  it('are allowed if each has a separate inbox table', () => {
+    const { stack, outbox, template } = setUpConsumerStack({ inbox: true })
+    const handler = handlerFunction(stack, 'Other')
+    outbox.addConsumer('Billing', { consumerName: 'Shipping', events: ['OrderPaid'], handler, inbox: true })
+    expect(template).not.toThrow()
   })
 })

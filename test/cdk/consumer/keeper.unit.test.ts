@@ -8,16 +8,9 @@ import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-
 import { resource, setUpOutboxStack, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
 const forever = setUpConsumerStack({ retry: true }).template()
-const limited = setUpConsumerStack((stack) => ({
-  retry: { keepDeadLettersFor: Duration.days(5) },
-  encryptionKey: new Key(stack, 'Key'),
-})).template()
+
 const bucketOf = (template: typeof forever) =>
   resource(template, 'AWS::S3::Bucket', 'OutboxShippingDeadLetterBucket')
-const s3Actions = (template: typeof forever) =>
-  JSON.stringify(resource(template, 'AWS::IAM::Policy', 'OutboxShippingKeeperRole'))
-    .match(/s3:\w+/g)
-    ?.sort()
 
 it('the bucket is retained and private, and nothing in it expires', () => {
   expect(bucketOf(forever)).toMatchObject({
@@ -27,11 +20,16 @@ it('the bucket is retained and private, and nothing in it expires', () => {
   expect(bucketOf(forever).Properties).not.toHaveProperty('LifecycleConfiguration')
 })
 
-it("the bucket's logical ID never changes, because a new bucket would hide the old one's letters", () => {
+it("the bucket's logical ID never changes, because a new bucket would hide the old one's dead letters", () => {
   expect(Object.keys(forever.findResources('AWS::S3::Bucket'))).toEqual([
     'OutboxShippingDeadLetterBucketFF43550F',
   ])
 })
+
+const limited = setUpConsumerStack((stack) => ({
+  retry: { keepDeadLettersFor: Duration.days(5) },
+  encryptionKey: new Key(stack, 'Key'),
+})).template()
 
 it("the bucket uses the consumer's key", () => {
   expect(JSON.stringify(bucketOf(limited).Properties['BucketEncryption'])).toMatch(/KMSMasterKeyID.*"Key\w+"/)
@@ -45,6 +43,11 @@ it('the queue and the bucket enforce the limit even without the keeper', () => {
     MessageRetentionPeriod: 5 * 24 * 60 * 60,
   })
 })
+
+const s3Actions = (template: typeof forever) =>
+  JSON.stringify(resource(template, 'AWS::IAM::Policy', 'OutboxShippingKeeperRole'))
+    .match(/s3:\w+/g)
+    ?.sort()
 
 it('the keeper cannot read objects, and can delete them only with a limit', () => {
   expect(s3Actions(forever)).toEqual(['s3:ListBucket', 's3:PutObject'])

@@ -3,30 +3,33 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { consumerElsewhere, handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { consumerInOtherStack, handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { override, resource } from '../../support/cdk/outbox-stack.js'
 
-interface TwoStacks {
+interface ShopSetup {
   readonly app: App
   readonly shop: Stack
   readonly outbox: TransactionalOutbox
 }
 
-function shop(eventBus?: (stack: Stack) => EventBus): TwoStacks {
+function setUpShop(eventBus?: (stack: Stack) => EventBus): ShopSetup {
   const app = new App()
   const stack = new Stack(app, 'Shop')
   const props = { source: 'orders', ...(eventBus === undefined ? {} : { eventBus: eventBus(stack) }) }
   return { app, shop: stack, outbox: new TransactionalOutbox(stack, 'Outbox', props) }
 }
 
-const json = (stack: Stack): string => JSON.stringify(Template.fromStack(stack).toJSON())
 const busOf = (stack: Stack): unknown =>
   resource(Template.fromStack(stack), 'AWS::Events::Rule', 'Consumer').Properties['EventBusName']
 
+const json = (stack: Stack): string => JSON.stringify(Template.fromStack(stack).toJSON())
+
 describe('a consumer in another stack', () => {
-  it('of a bus that is given by its name is tied to nothing else', () => {
-    const { app, shop: producer } = shop((stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' }))
-    const consumer = consumerElsewhere(app, (stack) => ({
+  it("does not depend on the outbox's stack if it imports the bus by name", () => {
+    const { app, shop: producer } = setUpShop(
+      (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' }),
+    )
+    const consumer = consumerInOtherStack(app, (stack) => ({
       eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company'),
       source: 'orders',
       events: ['OrderPaid'],
@@ -39,12 +42,12 @@ describe('a consumer in another stack', () => {
   })
 
   it.each<[string, ((stack: Stack) => EventBus) | undefined]>([
-    ['that the outbox made', undefined],
-    ['whose name the CDK made', (stack) => new EventBus(stack, 'Bus')],
-    ['with a name', (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' })],
-  ])('of the outbox itself, with a bus %s, has no export either, and is deployed after it', (_, eventBus) => {
-    const { app, shop: producer, outbox } = shop(eventBus)
-    const consumer = consumerElsewhere(app, (stack) => ({
+    ['that the outbox creates', undefined],
+    ['with a generated name', (stack) => new EventBus(stack, 'Bus')],
+    ['with a given name', (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' })],
+  ])('uses a bus %s without an export, and is deployed after the outbox', (_, eventBus) => {
+    const { app, shop: producer, outbox } = setUpShop(eventBus)
+    const consumer = consumerInOtherStack(app, (stack) => ({
       outbox,
       events: ['OrderPaid'],
       handler: handlerFunction(stack),
@@ -60,8 +63,8 @@ describe('a consumer in another stack', () => {
   })
 
   it('follows a bus that is renamed later', () => {
-    const { app, outbox } = shop()
-    const consumer = consumerElsewhere(app, (stack) => ({
+    const { app, outbox } = setUpShop()
+    const consumer = consumerInOtherStack(app, (stack) => ({
       outbox,
       events: ['OrderPaid'],
       handler: handlerFunction(stack),
@@ -70,8 +73,8 @@ describe('a consumer in another stack', () => {
     expect(busOf(consumer)).toBe('team-orders')
   })
 
-  it('is made there by addConsumer, too', () => {
-    const { app, outbox } = shop()
+  it('can be created by addConsumer with `scope`', () => {
+    const { app, outbox } = setUpShop()
     const stack = new Stack(app, 'Shipping')
     const consumer = outbox.addConsumer('Consumer', {
       scope: stack,
@@ -83,8 +86,8 @@ describe('a consumer in another stack', () => {
   })
 })
 
-it('in the stack of the outbox, the rule refers to the bus', () => {
-  const { shop: stack, outbox } = shop()
+it("a consumer in the outbox's stack refers to the bus with Ref", () => {
+  const { shop: stack, outbox } = setUpShop()
   outbox.addConsumer('Consumer', { events: ['OrderPaid'], handler: handlerFunction(stack) })
   expect(
     resource(Template.fromStack(stack), 'AWS::Events::Rule', 'OutboxConsumer').Properties['EventBusName'],

@@ -1,34 +1,32 @@
-import { Duration } from 'aws-cdk-lib'
+import { Annotations, Aspects, CfnParameter, Duration } from 'aws-cdk-lib'
+import { CfnFunction, type FunctionProps } from 'aws-cdk-lib/aws-lambda'
 import { describe, expect, it } from 'vitest'
-import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
-import { resource } from '../../support/cdk/outbox-stack.js'
+import {
+  type ConsumerStackSetup,
+  handlerFunction,
+  setUpConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
+import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxShippingQueue', 'OutboxShippingDeadLetterQueue', 'OutboxShippingUndeliveredQueue']
+const defaultTemplate = setUpConsumerStack().template()
 const DAY = 24 * 60 * 60
 
-function part(type: string, id: string, props: Parameters<typeof setUpConsumerStack>[0] = {}) {
-  return resource(setUpConsumerStack(props).template(), type, id)
+function consumerResource(type: string, id: string, props?: Parameters<typeof setUpConsumerStack>[0]) {
+  return resource(props === undefined ? defaultTemplate : setUpConsumerStack(props).template(), type, id)
 }
-const queue = (props?: Parameters<typeof setUpConsumerStack>[0], id = 'OutboxShippingQueue') =>
-  part('AWS::SQS::Queue', id, props).Properties
-const mapping = (props?: FewProps) =>
-  part('AWS::Lambda::EventSourceMapping', 'OutboxShippingMapping', props).Properties
-const target = (props?: FewProps): unknown => {
-  const { Targets } = part('AWS::Events::Rule', 'OutboxShippingRule', props).Properties
-  return Array.isArray(Targets) ? Targets[0] : undefined
-}
-const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^${id}`), 'Arn'] })
 
 describe.each(QUEUES)('%s', (id) => {
-  it('keeps messages as long as SQS can, encrypted, and stays when the stack goes', () => {
-    const { Properties, ...rest } = part('AWS::SQS::Queue', id)
+  it('keeps messages for 14 days, encrypts them, and outlives the stack', () => {
+    const { Properties, ...rest } = consumerResource('AWS::SQS::Queue', id)
     expect(Properties).toMatchObject({ MessageRetentionPeriod: 14 * DAY, SqsManagedSseEnabled: true })
     expect(Properties).not.toHaveProperty('FifoQueue')
     expect(rest).toMatchObject({ DeletionPolicy: 'Retain', UpdateReplacePolicy: 'Retain' })
   })
 
-  it('refuses whatever comes without TLS', () => {
-    const { PolicyDocument } = part('AWS::SQS::QueuePolicy', id).Properties
+  it('denies requests without TLS', () => {
+    const { PolicyDocument } = consumerResource('AWS::SQS::QueuePolicy', id).Properties
     expect(PolicyDocument).toMatchObject({
       Statement: expect.arrayContaining([
         expect.objectContaining({
@@ -41,19 +39,25 @@ describe.each(QUEUES)('%s', (id) => {
   })
 })
 
+const queue = (props?: Parameters<typeof setUpConsumerStack>[0], id = 'OutboxShippingQueue') =>
+  consumerResource('AWS::SQS::Queue', id, props).Properties
+
+const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^${id}`), 'Arn'] })
+
 describe('the queue', () => {
-  it('is tried five times, then its messages are dead letters', () => {
+  it('moves a message to the dead-letter queue after `maxReceiveCount` tries, five by default', () => {
     expect(queue()).toMatchObject({
       RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingDeadLetterQueue'), maxReceiveCount: 5 },
     })
+    expect(queue({ allEventsOf: 'Order' })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 5 } })
     expect(queue({ maxReceiveCount: 7 })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 7 } })
   })
 
-  it('takes no dead letters of other queues: they come past its policy', () => {
+  it("cannot be another queue's dead-letter queue, which would bypass its policy", () => {
     expect(queue()).toMatchObject({ RedriveAllowPolicy: { redrivePermission: 'denyAll' } })
   })
 
-  it("hides a message for six of the handler's time-outs, that of Lambda itself included, and the window", () => {
+  it('has a default visibility timeout of six handler timeouts plus the batching window', () => {
     const handler = (seconds: number) => (stack: Parameters<typeof handlerFunction>[0]) => ({
       handler: handlerFunction(stack, 'Timed', { timeout: Duration.seconds(seconds) }),
     })
@@ -63,14 +67,14 @@ describe('the queue', () => {
     expect(queue({ visibilityTimeout: Duration.minutes(2) })).toMatchObject({ VisibilityTimeout: 120 })
   })
 
-  it('keeps messages as long as it is told; the others as long as they can', () => {
+  it('uses `retention`, while the dead-letter queue keeps 14 days', () => {
     const props = { retention: Duration.days(2) }
     expect(queue(props)).toMatchObject({ MessageRetentionPeriod: 2 * DAY })
     expect(queue(props, 'OutboxShippingDeadLetterQueue')).toMatchObject({ MessageRetentionPeriod: 14 * DAY })
   })
 
-  it('takes messages from the rule alone', () => {
-    const { PolicyDocument } = part('AWS::SQS::QueuePolicy', 'OutboxShippingQueue').Properties
+  it("lets EventBridge send only on behalf of the consumer's rule", () => {
+    const { PolicyDocument } = consumerResource('AWS::SQS::QueuePolicy', 'OutboxShippingQueue').Properties
     expect(PolicyDocument).toMatchObject({
       Statement: expect.arrayContaining([
         expect.objectContaining({
@@ -83,8 +87,11 @@ describe('the queue', () => {
   })
 })
 
+const mapping = (props?: UntypedProps) =>
+  consumerResource('AWS::Lambda::EventSourceMapping', 'OutboxShippingMapping', props).Properties
+
 describe('the mapping', () => {
-  it('answers message by message', () => {
+  it('reports failures per message, in batches of 10 by default', () => {
     expect(mapping()).toMatchObject({
       EventSourceArn: arnOf('OutboxShippingQueue'),
       BatchSize: 10,
@@ -95,7 +102,7 @@ describe('the mapping', () => {
     expect(mapping()).not.toHaveProperty('ScalingConfig')
   })
 
-  it('has what it was told', () => {
+  it('uses `batchSize`, `maxBatchingWindow` and `maxConcurrency`', () => {
     expect(
       mapping({ batchSize: 100, maxBatchingWindow: Duration.seconds(5), maxConcurrency: 3 }),
     ).toMatchObject({
@@ -106,8 +113,13 @@ describe('the mapping', () => {
   })
 })
 
-describe('the rule', () => {
-  it('sends the whole event, and what it cannot send to the undelivered queue', () => {
+const target = (props?: UntypedProps): unknown => {
+  const { Targets } = consumerResource('AWS::Events::Rule', 'OutboxShippingRule', props).Properties
+  return Array.isArray(Targets) ? Targets[0] : undefined
+}
+
+describe("the rule's target", () => {
+  it('gets the whole event, and sends failures to the undelivered queue', () => {
     expect(target()).toEqual({
       Id: 'Target0',
       Arn: arnOf('OutboxShippingQueue'),
@@ -115,7 +127,7 @@ describe('the rule', () => {
     })
   })
 
-  it('of a FIFO queue sends the detail alone, by aggregate', () => {
+  it('gets only the detail, grouped by aggregate, with `fifo`', () => {
     expect(target({ fifo: true })).toEqual({
       Id: 'Target0',
       Arn: arnOf('OutboxShippingQueue'),
@@ -127,7 +139,7 @@ describe('the rule', () => {
 })
 
 describe('a FIFO queue', () => {
-  it('deduplicates by the body, group by group', () => {
+  it('deduplicates by body within each message group', () => {
     expect(queue({ fifo: true })).toMatchObject({
       FifoQueue: true,
       ContentBasedDeduplication: true,
@@ -136,78 +148,122 @@ describe('a FIFO queue', () => {
     })
   })
 
-  it('has a FIFO dead-letter queue, and a standard one for the rule: EventBridge takes no other', () => {
+  it('has a FIFO dead-letter queue, but a standard undelivered queue, as EventBridge requires', () => {
     expect(queue({ fifo: true }, 'OutboxShippingDeadLetterQueue')).toMatchObject({ FifoQueue: true })
     expect(queue({ fifo: true }, 'OutboxShippingUndeliveredQueue')).not.toHaveProperty('FifoQueue')
   })
 })
 
-describe('a hold', () => {
-  const held = (hold: FewProps) => queue({ allEventsOf: 'Order', inbox: true, hold })
-
-  it.each<[string, FewProps, number]>([
-    ['of 91 minutes, every 10 seconds', {}, 551],
-    ['that does not divide evenly', { deadline: Duration.seconds(100), retryAfter: Duration.seconds(30) }, 9],
-  ])('%s has its tries, and five', (_, hold, maxReceiveCount) => {
-    expect(held(hold)).toMatchObject({ RedrivePolicy: { maxReceiveCount } })
-  })
-})
-
-describe('metrics are those of the queues, of which the highest counts', () => {
-  const { consumer } = setUpConsumerStack()
-
-  it.each([
-    ['metricWaiting', consumer.metricWaiting(), 'ApproximateNumberOfMessagesVisible', consumer.queue],
-    [
-      'metricOldestMessageAge',
-      consumer.metricOldestMessageAge(),
-      'ApproximateAgeOfOldestMessage',
-      consumer.queue,
-    ],
-    [
-      'metricDeadLetters',
-      consumer.metricDeadLetters(),
-      'ApproximateNumberOfMessagesVisible',
-      consumer.deadLetterQueue,
-    ],
-    [
-      'metricUndelivered',
-      consumer.metricUndelivered(),
-      'ApproximateNumberOfMessagesVisible',
-      consumer.undeliveredQueue,
-    ],
-  ])('%s', (_, metric, metricName, of) => {
-    expect(metric).toMatchObject({
-      namespace: 'AWS/SQS',
-      metricName,
-      statistic: 'Maximum',
-      dimensions: { QueueName: of.queueName },
-    })
-  })
-
-  it('take options', () => {
-    expect(consumer.metricWaiting({ period: Duration.minutes(1), statistic: 'Average' })).toMatchObject({
-      period: Duration.minutes(1),
-      statistic: 'Average',
-    })
-  })
-})
-
-describe('looking at a message never moves it', () => {
-  it.each([{ maxReceiveCount: 1000 }, { fifo: true }])('with %o', (props) => {
-    const queues = setUpConsumerStack(props).template().findResources('AWS::SQS::Queue')
-    const lookedAt = Object.entries(queues).filter(([id]) =>
-      /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
-    )
-    expect(lookedAt).toHaveLength(4)
-    // The receive count carries over from the queue, so any limit here can be reached by the first look.
-    expect(lookedAt.filter(([, { Properties }]) => 'RedrivePolicy' in Properties)).toEqual([])
-  })
+describe('reading a dead letter never moves it', () => {
+  it.each([{ maxReceiveCount: 1000 }, { fifo: true }])(
+    'with %j, no queue of failed messages has a redrive policy',
+    (props) => {
+      const queues = setUpConsumerStack(props).template().findResources('AWS::SQS::Queue')
+      const failureQueues = Object.entries(queues).filter(([id]) =>
+        /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
+      )
+      expect(failureQueues).toHaveLength(4)
+      // A message keeps its receive count from the first queue, so the first read could reach any limit here.
+      expect(failureQueues.filter(([, { Properties }]) => 'RedrivePolicy' in Properties)).toEqual([])
+    },
+  )
 })
 
 it('SQS can move undelivered events, because an empty queue names their queue as its dead-letter queue', () => {
-  expect(queue({}, 'OutboxShippingPlaceholderQueue')).toMatchObject({
+  expect(queue(undefined, 'OutboxShippingPlaceholderQueue')).toMatchObject({
     RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingUndeliveredQueue') },
     RedriveAllowPolicy: { redrivePermission: 'denyAll' },
+  })
+})
+
+function deployedSettings({ stack, template: synthesise }: ConsumerStackSetup) {
+  const template = synthesise()
+  const queue = resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties
+  const mapping = resource(template, 'AWS::Lambda::EventSourceMapping', 'OutboxShippingMapping').Properties
+  const environment = variables(template, 'Handler')
+  return {
+    visibility: Number(queue['VisibilityTimeout']),
+    tries: (queue['RedrivePolicy'] as { maxReceiveCount: number }).maxReceiveCount,
+    scaling: mapping['ScalingConfig'],
+    deadline: Number(environment['OUTBOX_HOLD_DEADLINE_SECONDS']),
+    retry: Number(environment['OUTBOX_HOLD_RETRY_SECONDS']),
+    grace: Number(variables(template, 'OutboxSweeper')['OUTBOX_GRACE_SECONDS']),
+    warnings: warningsOf(stack),
+  }
+}
+
+const oneWarningWith = (text: string): unknown[] => [expect.stringContaining(text)]
+
+describe("changing the handler's timeout after addConsumer", () => {
+  it('updates the visibility timeout, if an aspect makes the change', () => {
+    const setup = setUpConsumerStack()
+    Aspects.of(setup.consumer.handler).add({
+      visit: (node) => {
+        if (node instanceof CfnFunction) node.timeout = 60
+      },
+    })
+    expect(deployedSettings(setup)).toMatchObject({ visibility: 360, warnings: [] })
+  })
+
+  it('updates the visibility timeout, if overrides change the timeout and the batching window', () => {
+    const setup = setUpConsumerStack()
+    override(setup.consumer.handler, 'Timeout', 60)
+    override(setup.consumer.mapping, 'MaximumBatchingWindowInSeconds', 5)
+    expect(deployedSettings(setup)).toMatchObject({ visibility: 365, warnings: [] })
+  })
+
+  it.each<[string, Duration, number]>([
+    ['visibilityTimeout', Duration.seconds(100), 100],
+    ['retention', Duration.minutes(10), 360],
+  ])('warns when the given %s no longer fits', (prop, value, visibility) => {
+    const setup = setUpConsumerStack({ [prop]: value })
+    override(setup.consumer.handler, 'Timeout', 60)
+    expect(deployedSettings(setup)).toMatchObject({ visibility, warnings: oneWarningWith(`\`${prop}\``) })
+  })
+
+  it('warns when the new timeout is only known at deployment', () => {
+    const setup = setUpConsumerStack()
+    const { valueAsNumber } = new CfnParameter(setup.stack, 'Seconds', { type: 'Number' })
+    override(setup.consumer.handler, 'Timeout', valueAsNumber)
+    expect(deployedSettings(setup)).toMatchObject({
+      visibility: 18,
+      warnings: oneWarningWith('`visibilityTimeout`'),
+    })
+  })
+})
+
+function setUpWithHandler(handler: Partial<FunctionProps>, props: UntypedProps = {}): ConsumerStackSetup {
+  return setUpConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', handler), ...props }))
+}
+
+describe('a handler with reserved concurrency', () => {
+  it.each<[number, number | undefined, number | undefined, unknown[]]>([
+    [5, undefined, 5, []],
+    [5, 3, 3, []],
+    [1100, undefined, 1000, []],
+    [2000, undefined, undefined, []],
+    [5, 6, 6, oneWarningWith('`maxConcurrency`')],
+    [1, undefined, 2, oneWarningWith('`maxConcurrency`')],
+    [0, undefined, 2, oneWarningWith('disable the event source mapping')],
+  ])(
+    'with %s reserved and `maxConcurrency: %s`, gets a mapping limit of %s',
+    (reserved, maxConcurrency, limit, warnings) => {
+      const scaling = limit === undefined ? undefined : { MaximumConcurrency: limit }
+      const setup = setUpWithHandler({ reservedConcurrentExecutions: reserved }, { maxConcurrency })
+      expect(deployedSettings(setup)).toMatchObject({ scaling, warnings })
+    },
+  )
+
+  it('gets a mapping limit after an override too, and the warning can be acknowledged', () => {
+    const setup = setUpConsumerStack()
+    override(setup.consumer.handler, 'ReservedConcurrentExecutions', 1)
+    Annotations.of(setup.consumer).acknowledgeWarning('serverless-outbox:reservedConcurrency')
+    expect(deployedSettings(setup)).toMatchObject({ scaling: { MaximumConcurrency: 2 }, warnings: [] })
+  })
+
+  it('gets no mapping limit with provisioned pollers, because Lambda would reject it', () => {
+    const setup = setUpWithHandler({ reservedConcurrentExecutions: 50 })
+    override(setup.consumer.mapping, 'ProvisionedPollerConfig.MaximumPollers', 2)
+    expect(deployedSettings(setup)).toMatchObject({ scaling: undefined, warnings: [] })
   })
 })

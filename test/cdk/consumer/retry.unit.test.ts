@@ -2,7 +2,7 @@ import { Duration, Token } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
 import { HOLD_SLOWDOWN } from '../../../lib/limits.js'
-import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { messageOf, override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { simulator } from '../simulated-iam.js'
 
@@ -12,7 +12,7 @@ const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
 describe('a consumer with retry', () => {
   const template = setUpConsumerStack({ retry: true }).template()
 
-  it("tells its handler the schedule, and its queue's limits", () => {
+  it("gives its handler the schedule and the queue's limits", () => {
     expect(variables(template, 'Handler')).toMatchObject({
       OUTBOX_RETRY_GIVE_UP_SECONDS: String(DAY),
       OUTBOX_RETRY_BASE_SECONDS: '10',
@@ -28,7 +28,7 @@ describe('a consumer with retry', () => {
     })
   })
 
-  it('tells it the limits that an override set', () => {
+  it('gives its handler the limits that an override set', () => {
     const { consumer, template } = setUpConsumerStack({ retry: true })
     override(consumer.queue, 'RedrivePolicy.maxReceiveCount', 50)
     override(consumer.queue, 'MessageRetentionPeriod', 4 * DAY)
@@ -58,18 +58,21 @@ it.each([
   [60, 10, 900],
   [3600, 7, 11],
   [7 * DAY, 1, 6 * 3600],
-])('the receive count lasts %i s with waits from %i to %i s that jitter halves', (giveUp, base, cap) => {
-  const { maxReceiveCount } = consumerSettings('Mail', {
-    retry: {
-      giveUpAfter: Duration.seconds(giveUp),
-      backoffBase: Duration.seconds(base),
-      backoffCap: Duration.seconds(cap),
-    },
-  })
-  let tries = 1
-  for (let waited = 0; waited < giveUp; tries++) waited += Math.min(cap, base * 2 ** (tries - 1)) / 2
-  expect(maxReceiveCount).toBe(tries + 20)
-})
+])(
+  '`maxReceiveCount` covers %i s of waits from %i to %i s, even if jitter halves them',
+  (giveUp, base, cap) => {
+    const { maxReceiveCount } = consumerSettings('Mail', {
+      retry: {
+        giveUpAfter: Duration.seconds(giveUp),
+        backoffBase: Duration.seconds(base),
+        backoffCap: Duration.seconds(cap),
+      },
+    })
+    let tries = 1
+    for (let waited = 0; waited < giveUp; tries++) waited += Math.min(cap, base * 2 ** (tries - 1)) / 2
+    expect(maxReceiveCount).toBe(tries + 20)
+  },
+)
 
 it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', (timeout) => {
   const { stack } = setUpConsumerStack((stack) => ({
@@ -79,7 +82,7 @@ it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', 
   expect(warningsOf(stack)).toEqual([])
 })
 
-describe('with hold', () => {
+describe('`retry` with `hold`', () => {
   it.each([3, 30, 300])('the default deadline outlasts the retries, with a timeout of %i s', (timeout) => {
     const { stack, template } = setUpConsumerStack((stack) => ({
       ...HELD,
@@ -100,18 +103,18 @@ describe('with hold', () => {
     expect(maxReceiveCount).toBe(held + 219)
   })
 
-  it('synth warns of a deadline that ends first', () => {
+  it('synth warns about a deadline that ends before the retries do', () => {
     const { stack } = setUpConsumerStack({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
     expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
   })
 })
 
-it.each<[string, FewProps, string]>([
+it.each<[string, UntypedProps, string]>([
   ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be `true` or an object'],
   ['a number as a duration', { retry: { giveUpAfter: 60 } }, 'Expected `retry.giveUpAfter` to be a Duration'],
-  ['a receive count', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
+  ['`maxReceiveCount`', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
   [
-    'more than half the retention',
+    'a `giveUpAfter` above half the retention',
     { retry: true, retention: Duration.days(1) },
     'Expected `retry.giveUpAfter` to be 1 to 43200 seconds',
   ],
@@ -146,17 +149,17 @@ it.each<[string, FewProps, string]>([
     '219 tries of 7200 s each if the handler crashes',
   ],
   [
-    'a limit that can end before the last try',
+    'a `keepDeadLettersFor` that can end before the last try',
     { retry: { keepDeadLettersFor: Duration.days(1) } },
     'Expected `retry.keepDeadLettersFor` to be at least 172800 seconds',
   ],
   [
-    'a limit with a part of a day',
+    'a `keepDeadLettersFor` that is not whole days',
     { retry: { keepDeadLettersFor: Duration.hours(60) } },
     'Expected `retry.keepDeadLettersFor` to be whole days',
   ],
   [
-    'an inbox that forgets while an event is retried',
+    'an `inbox.ttl` that can end while an event is retried',
     { retry: true, inbox: { ttl: Duration.days(1) } },
     'Expected `inbox.ttl` to be at least',
   ],

@@ -1,10 +1,39 @@
+import { App, Stack } from 'aws-cdk-lib'
+import { EventBus } from 'aws-cdk-lib/aws-events'
+import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { REPLAY_MARK } from '../../../lib/store/layout.js'
 import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
-import { type FewProps, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
-import { resource } from '../../support/cdk/outbox-stack.js'
+import {
+  consumerInOtherStack,
+  handlerFunction,
+  setUpConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
+import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
+import { consumerErrors } from '../synth-errors.js'
 
-/** As EventBridge sends it. */
+const patterns = new Map<string, unknown>()
+
+/** Synthesises only once for the same props. */
+function patternOf(props: UntypedProps): unknown {
+  const key = JSON.stringify(props)
+  if (!patterns.has(key)) {
+    const rule = resource(setUpConsumerStack(props).template(), 'AWS::Events::Rule', 'OutboxShippingRule')
+    patterns.set(key, rule.Properties['EventPattern'])
+  }
+  return patterns.get(key)
+}
+
+it('the event pattern contains only what the props ask for', () => {
+  expect(patternOf({ replays: true })).toEqual({ source: ['orders'], 'detail-type': ['OrderPaid'] })
+  expect(patternOf({ replays: true, allEventsOf: 'Order' })).toEqual({
+    source: ['orders'],
+    detail: { metadata: { aggregateType: ['Order'] } },
+  })
+})
+
+/** An event as EventBridge delivers it. */
 const EVENT = {
   version: '0',
   id: '7bf73129-1428-4cd3-a780-95db273d1602',
@@ -20,88 +49,225 @@ const EVENT = {
   },
 }
 
-function patternOf(props: FewProps): unknown {
-  return resource(setUpConsumerStack(props).template(), 'AWS::Events::Rule', 'OutboxShippingRule').Properties[
-    'EventPattern'
-  ]
-}
-
-const matches = (props: FewProps, changes: Readonly<Record<string, unknown>> = {}): boolean =>
+const matches = (props: UntypedProps, changes: Readonly<Record<string, unknown>> = {}): boolean =>
   compilePattern(patternOf(props)).matches({ ...EVENT, ...changes })
 
-it('the pattern says no more than was asked for', () => {
-  expect(patternOf({ replays: true })).toEqual({ source: ['orders'], 'detail-type': ['OrderPaid'] })
-  expect(patternOf({ replays: true, allEventsOf: 'Order' })).toEqual({
-    source: ['orders'],
-    detail: { metadata: { aggregateType: ['Order'] } },
-  })
-})
-
-describe('events that are named', () => {
+describe('the pattern for `events`', () => {
   const props = { events: ['OrderPlaced', { type: 'OrderPaid' }] }
 
   it.each([
-    ['one', {}, true],
-    ['the other', { 'detail-type': 'OrderPlaced' }, true],
-    ['a third', { 'detail-type': 'OrderCancelled' }, false],
-    ['of another service', { source: 'carts' }, false],
-  ])('%s', (_, changes, expected) => {
+    ['a type that is listed as a definition', {}, true],
+    ['a type that is listed as a string', { 'detail-type': 'OrderPlaced' }, true],
+    ['a type that is not listed', { 'detail-type': 'OrderCancelled' }, false],
+    ['another source', { source: 'carts' }, false],
+  ])('%s matches: %s', (_, changes, expected) => {
     expect(matches(props, changes)).toBe(expected)
   })
 })
 
-describe('all events of an aggregate type', () => {
+describe('the pattern for `allEventsOf`', () => {
   const metadata = (aggregateType: string) => ({ detail: { ...EVENT.detail, metadata: { aggregateType } } })
 
   it.each([
-    ['of a type that is not known yet', { 'detail-type': 'OrderShredded' }, true],
-    ['of another aggregate', metadata('Cart'), false],
-    ['of another service', { source: 'carts' }, false],
-  ])('%s', (_, changes, expected) => {
+    ['any event type', { 'detail-type': 'OrderShredded' }, true],
+    ['another aggregate type', metadata('Cart'), false],
+    ['another source', { source: 'carts' }, false],
+  ])('%s matches: %s', (_, changes, expected) => {
     expect(matches({ allEventsOf: 'Order' }, changes)).toBe(expected)
   })
 })
 
-describe('a filter', () => {
-  it.each<[string, FewProps, boolean]>([
-    ['of the data', { data: { total: { cents: [{ numeric: ['>=', 10_000] }] } } }, true],
-    ['of the data, that fails', { data: { total: { cents: [{ numeric: ['>', 10_000] }] } } }, false],
-    ['of the metadata', { metadata: { aggregateId: [{ prefix: '1' }] } }, true],
-    ['of the metadata, that fails', { metadata: { aggregateId: ['2'] } }, false],
-    ['of the context', { context: { tenant: ['acme'] } }, true],
-    ['of the context, that fails', { context: { tenant: ['other'] } }, false],
+describe('the pattern for `filter`', () => {
+  it.each<[string, UntypedProps, boolean]>([
+    ['a true condition on the data', { data: { total: { cents: [{ numeric: ['>=', 10_000] }] } } }, true],
+    ['a false condition on the data', { data: { total: { cents: [{ numeric: ['>', 10_000] }] } } }, false],
+    ['a true condition on the metadata', { metadata: { aggregateId: [{ prefix: '1' }] } }, true],
+    ['a false condition on the metadata', { metadata: { aggregateId: ['2'] } }, false],
+    ['a true condition on the context', { context: { tenant: ['acme'] } }, true],
+    ['a false condition on the context', { context: { tenant: ['other'] } }, false],
     [
-      'of all, of which one fails',
+      'one true and one false condition',
       { context: { tenant: ['acme'] }, data: { total: { currency: ['USD'] } } },
       false,
     ],
-  ])('%s', (_, filter, expected) => {
+  ])('%s matches: %s', (_, filter, expected) => {
     expect(matches({ filter })).toBe(expected)
     expect(matches({ filter, allEventsOf: 'Order' })).toBe(expected)
   })
 })
 
-describe('replays', () => {
+describe('the pattern for `replays`', () => {
   const REPLAYS = [
-    ['of an EventBridge archive', { 'replay-name': 'after-the-outage' }],
-    ['of the outbox', { resources: [REPLAY_MARK] }],
-    ['of the outbox, from an archive', { resources: [REPLAY_MARK], 'replay-name': 'again' }],
+    ['an EventBridge archive', { 'replay-name': 'after-the-outage' }],
+    ['the outbox', { resources: [REPLAY_MARK] }],
+    ['both the outbox and an EventBridge archive', { resources: [REPLAY_MARK], 'replay-name': 'again' }],
   ] as const
 
-  it.each(REPLAYS)('%s do not come unasked', (_, changes) => {
+  it.each(REPLAYS)('by default, excludes an event replayed by %s', (_, changes) => {
     expect(matches({}, changes)).toBe(false)
     expect(matches({ allEventsOf: 'Order' }, changes)).toBe(false)
   })
 
-  it.each(REPLAYS)('%s come when asked for', (_, changes) => {
+  it.each(REPLAYS)('with `replays: true`, matches an event replayed by %s', (_, changes) => {
     expect(matches({ replays: true }, changes)).toBe(true)
   })
 
   it.each([
-    ['no resources, as events have it', []],
+    ['no resources', []],
     ['another resource', ['arn:aws:s3:::invoices']],
     ['two other resources', ['arn:aws:s3:::invoices', 'arn:aws:s3:::orders']],
-  ])('an event with %s comes', (_, resources) => {
+  ])('does not mistake an event with %s for a replay', (_, resources) => {
     expect(matches({}, { resources })).toBe(true)
+  })
+})
+
+describe('validating the choice of events', () => {
+  it.each<[string, UntypedProps, string]>([
+    [
+      'an empty `events`',
+      { events: [] },
+      'Expected `events` to name at least one event, got `none` (string)',
+    ],
+    [
+      'an empty event type',
+      { events: [''] },
+      'Expected `events[0]` to have 1 to 128 characters, got `` (string)',
+    ],
+    [
+      'an event type above 128 characters',
+      { events: ['A', 'a'.repeat(129)] },
+      `Expected \`events[1]\` to have 1 to 128 characters, got \`${'a'.repeat(129)}\` (string)`,
+    ],
+    [
+      'an event type that is listed twice',
+      { events: ['A', { type: 'A' }] },
+      'Expected `events[1]` to be listed only once, got `A` (string)',
+    ],
+    [
+      'an event without a type',
+      { events: [{}] },
+      'Expected `events[0]` to be an event type or a definition, got `undefined` (string)',
+    ],
+    [
+      '`events` with `allEventsOf`',
+      { events: ['A'], allEventsOf: 'Order' },
+      'Expected `events` or `allEventsOf`, got both. Leave one out.',
+    ],
+    [
+      '`events` with `allEvents`',
+      { events: ['A'], allEvents: true },
+      'Expected no `events` or `allEventsOf` with `allEvents`: it already includes them. Leave one out.',
+    ],
+    [
+      'a consumer that chooses no events',
+      { events: undefined },
+      'Expected `events` or `allEventsOf`, got neither. List the event types, or name an aggregate type to receive all its events. For every event of the source, set `allEvents: true`.',
+    ],
+    [
+      'an empty `allEventsOf`',
+      { allEventsOf: '' },
+      'Expected `allEventsOf` to be an aggregate type: not empty, without `#`, got `` (string)',
+    ],
+    [
+      'a filter on `aggregateType` with `allEventsOf`',
+      { allEventsOf: 'Order', filter: { metadata: { aggregateType: ['Cart'] } } },
+      'Expected no `aggregateType` in `filter.metadata`: `allEventsOf` already sets it. Leave it out.',
+    ],
+    [
+      'an empty `filter`',
+      { filter: {} },
+      'Expected `filter` to have `metadata`, `context` or `data`, got none. Leave it out, or say what to match.',
+    ],
+    [
+      'a filter with an empty list',
+      { filter: { data: { a: [] } } },
+      'Expected `filter.data.a` to list at least one value, got none',
+    ],
+    [
+      'a filter with an empty object',
+      { filter: { data: { a: {} } } },
+      'Expected `filter.data.a` to name at least one field, got none',
+    ],
+    [
+      'a filter value that is not a list',
+      { filter: { context: { tenant: 'acme' } } },
+      'Expected `filter.context.tenant` to be a list of allowed values, got string. Wrap it in `[ ]`.',
+    ],
+    [
+      '`outbox` together with `eventBus` and `source`',
+      { source: 'aws.orders', eventBus: { eventBusName: 'never looked at' } },
+      'Expected `outbox`, or `eventBus` and `source`, got both. Leave one out.',
+    ],
+    [
+      '`context` inside `filter.metadata`',
+      { filter: { metadata: { context: { tenant: ['acme'] } } } },
+      'Expected `filter.metadata` to have no `context`. Set `filter.context`.',
+    ],
+  ])('rejects %s', (_, props, error) => {
+    expect(consumerErrors(props)).toEqual([error])
+  })
+
+  it('accepts the longest event type', () => {
+    expect(setUpConsumerStack({ events: ['a'.repeat(128)] }).template).not.toThrow()
+  })
+
+  it('rejects an event pattern that is too long for EventBridge', () => {
+    const data = { id: Array.from({ length: 300 }, (_, index) => `order-${index}`) }
+    expect(messageOf(() => setUpConsumerStack({ filter: { data } }))).toMatch(
+      /Expected the event pattern to have at most 2048 characters, got \d+\. Name fewer `events`, shorten `filter`, or make two consumers\.$/,
+    )
+  })
+})
+
+describe('a consumer that is given `eventBus`', () => {
+  const arn = 'arn:aws:events:eu-west-1:111122223333:event-bus/orders'
+  const consume = (account: string, region: string) =>
+    consumerInOtherStack(
+      new App(),
+      (stack) => ({
+        eventBus: EventBus.fromEventBusArn(stack, 'Bus', arn),
+        source: 'orders',
+        events: ['OrderPaid'],
+        handler: handlerFunction(stack),
+      }),
+      { env: { account, region } },
+    )
+
+  it.each([
+    [
+      'account',
+      '444455556666',
+      'eu-west-1',
+      'in 444455556666, the account of the consumer, got one in 111122223333',
+      '444455556666',
+    ],
+    [
+      'Region',
+      '111122223333',
+      'us-east-1',
+      'in us-east-1, the Region of the consumer, got one in eu-west-1',
+      'us-east-1',
+    ],
+  ])('rejects a bus in another %s', (_, account, region, difference, here) => {
+    expect(messageOf(() => consume(account, region))).toBe(
+      `OutboxConsumer at 'Shipping/Consumer' cannot be built:\n- Expected \`eventBus\` to be ${difference}. A rule must be in the same account and Region as its bus. Add a rule there that forwards the events to a bus in ${here}, and pass that bus.`,
+    )
+  })
+
+  it('accepts a bus in the same account and Region', () => {
+    expect(() => consume('111122223333', 'eu-west-1')).not.toThrow()
+  })
+
+  it('needs `source` too', () => {
+    const run = () => {
+      const stack = new Stack(new App(), 'Shipping')
+      const eventBus = EventBus.fromEventBusName(stack, 'Bus', 'orders')
+      const props = { eventBus, events: ['OrderPaid'], handler: handlerFunction(stack) }
+      // @ts-expect-error
+      new OutboxConsumer(stack, 'Consumer', props)
+    }
+    expect(messageOf(run)).toContain(
+      'Expected `outbox`, or `eventBus` and `source`, got an incomplete set. Pass one or the other to say where the events come from.',
+    )
   })
 })

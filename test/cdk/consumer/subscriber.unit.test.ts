@@ -3,16 +3,17 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus, Match } from 'aws-cdk-lib/aws-events'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { type FewProps, handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
-const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 
 const newStack = (): Stack => new Stack(new App(), 'Shipping')
 
-/** A consumer in another app than its outbox. */
-function consumer(props: FewProps = {}, stack = newStack(), id = 'Consumer'): OutboxConsumer {
+const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
+
+/** Creates a consumer that is not in the same app as its outbox. */
+function consumer(props: UntypedProps = {}, stack = newStack(), id = 'Consumer'): OutboxConsumer {
   const handler = handlerFunction(stack, `${id}Handler`)
   return new OutboxConsumer(stack, id, {
     customEventBus: { eventBusArn },
@@ -23,7 +24,7 @@ function consumer(props: FewProps = {}, stack = newStack(), id = 'Consumer'): Ou
   })
 }
 
-function subscriber(props: FewProps) {
+function subscriber(props: UntypedProps) {
   const [first] = Object.entries(Template.fromStack(Stack.of(consumer(props))).findResources(SUBSCRIBER))
   return { id: first?.[0], dependsOn: first?.[1]['DependsOn'], ...first?.[1]['Properties'] }
 }
@@ -75,7 +76,7 @@ it('listens to both buses if it is given both', () => {
   for (const type of [SUBSCRIBER, 'AWS::Events::Rule']) template.resourceCountIs(type, 1)
 })
 
-it('refers to a bus in another stack, and has its alarms in its own', () => {
+it("refers to a bus in another stack, and keeps its alarms in the consumer's stack", () => {
   const { stack, outbox } = setUpOutboxStack({ customEventBus: true, monitoring: { dashboard: true } })
   const scope = new Stack(stack.node.root, 'Shipping')
   outbox.addConsumer('Consumer', { scope, allEventsOf: 'Order', handler: handlerFunction(scope) })
@@ -87,16 +88,23 @@ it('refers to a bus in another stack, and has its alarms in its own', () => {
   expect(scope.dependencies).toEqual([stack])
 })
 
-it.each<[string, FewProps]>([
-  ['no `wildcard`', { filter: { data: { sku: Match.wildcard('tea*') } } }],
-  ['no `wildcard`', { filter: { data: { sku: [{ 'anything-but': { wildcard: ['tea*'] } }] } } }],
-  ['at most 4096 bytes', { filter: { data: { sku: ['ü'.repeat(2000)] } } }],
-  // Only too long with its quotes escaped.
-  ['at most 4096 bytes', { filter: { data: { sku: Array(700).fill('a') } } }],
-  ["be 'latest' or 'earliest'", { startFrom: 'yesterday' }],
-  ['`{ eventBusArn }`', { customEventBus: true }],
-  ['`customEventBus` and `source`', { source: undefined }],
-])('expects %s', (message, props) => {
+it.each<[string, string, UntypedProps]>([
+  ['a wildcard filter', 'no `wildcard`', { filter: { data: { sku: Match.wildcard('tea*') } } }],
+  [
+    'a wildcard inside `anything-but`',
+    'no `wildcard`',
+    { filter: { data: { sku: [{ 'anything-but': { wildcard: ['tea*'] } }] } } },
+  ],
+  ['a filter above 4,096 bytes', 'at most 4096 bytes', { filter: { data: { sku: ['ü'.repeat(2000)] } } }],
+  [
+    'a filter above 4,096 bytes after escaping',
+    'at most 4096 bytes',
+    { filter: { data: { sku: Array(700).fill('a') } } },
+  ],
+  ['an unknown `startFrom`', "be 'latest' or 'earliest'", { startFrom: 'yesterday' }],
+  ['`customEventBus: true`', '`{ eventBusArn }`', { customEventBus: true }],
+  ['a custom bus without `source`', '`customEventBus` and `source`', { source: undefined }],
+])('rejects %s', (_, message, props) => {
   expect(() => consumer(props)).toThrow(message)
 })
 
@@ -128,12 +136,15 @@ it('has a bus that keeps events for longer than it retries, so that none expires
 it.each([
   ['earliest', ['holdFromEarliest', 'inboxShorterThanBus']],
   ['latest', null],
-] as const)('from %s, with hold and a short inbox, warns of %j', (startFrom, expected) => {
-  const { stack, outbox } = setUpOutboxStack(() => ({ customEventBus: { retention: Duration.days(90) } }))
-  const handler = handlerFunction(stack, 'Handler')
-  outbox.addConsumer('Ledger', { handler, allEventsOf: 'Order', inbox: true, hold: {}, startFrom })
-  expect(JSON.stringify(warningsOf(stack)).match(/holdFromEarliest|inboxShorterThanBus/g)).toEqual(expected)
-})
+] as const)(
+  'with `startFrom: %s`, `hold` and a short inbox TTL, gives the warnings %j',
+  (startFrom, expected) => {
+    const { stack, outbox } = setUpOutboxStack(() => ({ customEventBus: { retention: Duration.days(90) } }))
+    const handler = handlerFunction(stack, 'Handler')
+    outbox.addConsumer('Ledger', { handler, allEventsOf: 'Order', inbox: true, hold: {}, startFrom })
+    expect(JSON.stringify(warningsOf(stack)).match(/holdFromEarliest|inboxShorterThanBus/g)).toEqual(expected)
+  },
+)
 
 it('warns about each consumer that listens to only one bus of a migration', () => {
   const { stack, outbox } = setUpOutboxStack(() => ({

@@ -3,12 +3,13 @@ import { describe, expect, it } from 'vitest'
 import { alarmsOf, setUpMonitoredStack } from '../../support/cdk/monitored-stack.js'
 import { readRunbook } from '../../support/docs/runbook.js'
 
-/** The text below each heading of an alarm, which is an anchor as it is. */
-const paragraphs = new Map(
+/** The runbook's section for each alarm. Its heading is the alarm's name, and also its anchor. */
+const sections = new Map(
   readRunbook()
     .filter(({ heading, chapter }) => chapter.startsWith('Alarms of ') && heading !== chapter)
     .map(({ heading, text }) => [heading, text] as const),
 )
+
 const alarms = alarmsOf(
   setUpMonitoredStack(
     (stack) => ({
@@ -24,20 +25,18 @@ const alarms = alarmsOf(
   ).template(),
 )
 
-it('each alarm has its paragraph, and each paragraph its alarm', () => {
-  expect([...paragraphs.keys()].sort()).toEqual([...alarms.keys()].sort())
+it('the runbook has exactly one section for each alarm', () => {
+  expect([...sections.keys()].sort()).toEqual([...alarms.keys()].sort())
 })
 
-describe.each([...alarms])('%s', (name, { AlarmDescription: description }) => {
-  it('says in one sentence what it means, and where its paragraph is', () => {
+describe.each([...alarms])('the alarm %s', (name, { AlarmDescription: description }) => {
+  it('has a one-sentence description that links to its section', () => {
     expect(description).toMatch(/^[A-Z][^.]+\. docs\/operations\.md#[a-z-]+$/)
     expect(description.endsWith(`#${name}`)).toBe(true)
   })
 
-  it('has a paragraph that says what to do', () => {
-    const labels = [...(paragraphs.get(name) ?? '').matchAll(/^- \*\*(.+?):\*\* /gm)].map(
-      ([, label]) => label,
-    )
+  it('has a section with Meaning, Look, Fix and Fixed when', () => {
+    const labels = [...(sections.get(name) ?? '').matchAll(/^- \*\*(.+?):\*\* /gm)].map(([, label]) => label)
     expect(labels).toEqual(['Meaning', 'Look', 'Fix', 'Fixed when'])
   })
 })

@@ -13,26 +13,39 @@ const { outbox, consumer, template } = setUpMonitoredStack(
   (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),
   { env: { region: 'eu-west-1' } },
 )
-const synthesised = template()
-const alarms = alarmsOf(synthesised)
+
+const ofOutbox = { service: outbox.outboxName }
+
+const outboxMetric = (metric: string): readonly [string, string, object] => [
+  'ServerlessOutbox',
+  metric,
+  ofOutbox,
+]
 
 const ref = (idPrefix: string): object => ({ Ref: expect.stringMatching(`^${idPrefix}[0-9A-F]{8}$`) })
-const name = (idPrefix: string): object => ({
-  'Fn::GetAtt': [expect.stringMatching(`^${idPrefix}[0-9A-F]{8}$`), 'QueueName'],
-})
-const ofOutbox = { service: outbox.outboxName }
-const own = (metric: string): readonly [string, string, object] => ['ServerlessOutbox', metric, ofOutbox]
-const lambda = (fn: string, metric: string): readonly [string, string, object] => [
+
+const lambdaMetric = (fn: string, metric: string): readonly [string, string, object] => [
   'AWS/Lambda',
   metric,
   { FunctionName: ref(`Outbox${fn}`) },
 ]
-const queue = (path: string): readonly [string, string, object] => [
+
+const queueName = (idPrefix: string): object => ({
+  'Fn::GetAtt': [expect.stringMatching(`^${idPrefix}[0-9A-F]{8}$`), 'QueueName'],
+})
+
+const queueMetric = (path: string): readonly [string, string, object] => [
   'AWS/SQS',
   'ApproximateNumberOfMessagesVisible',
-  { QueueName: name(`Outbox${path}`) },
+  { QueueName: queueName(`Outbox${path}`) },
 ]
+
+const synthesised = template()
+
+const alarms = alarmsOf(synthesised)
+
 const heartbeatRule = ref('OutboxMonitoringHeartbeatRule')
+
 const heartbeat = [
   'AWS/Events',
   'MatchedEvents',
@@ -42,45 +55,64 @@ const heartbeat = [
   },
 ] as const
 
-describe('the alarms, as they are without being asked for', () => {
+describe('the default alarms', () => {
   it.each([
-    // The metric, its statistic and period; how many periods of how many; beyond what; missing data.
-    ['oldest-pending-age', own(METRIC.oldestPendingAge), 'Maximum', 60, [1, 1], 300, 'ignore'],
-    ['iterator-age', lambda('Relay', 'IteratorAge'), 'Maximum', 300, [1, 1], 300_000, 'notBreaching'],
-    ['relay-errors', lambda('Relay', 'Errors'), 'Sum', 300, [2, 3], 0, 'notBreaching'],
-    ['relay-failures', queue('RelayFailureQueue'), 'Maximum', 300, [1, 1], 0, 'notBreaching'],
-    ['handed-over', own(METRIC.handedOver), 'Sum', 300, [1, 1], 100, 'notBreaching'],
-    ['outage', own(METRIC.outage), 'Sum', 300, [3, 3], 0, 'notBreaching'],
-    ['denied', own(METRIC.denied), 'Sum', 300, [1, 1], 0, 'notBreaching'],
-    ['rescued', own(METRIC.rescued), 'Sum', 300, [1, 1], 0, 'notBreaching'],
-    ['sweeper-errors', lambda('Sweeper', 'Errors'), 'Sum', 300, [2, 3], 0, 'notBreaching'],
-    ['sweeps-incomplete', own(METRIC.sweepIncomplete), 'Sum', 300, [3, 3], 0, 'notBreaching'],
-    ['records-unreadable', own(METRIC.unreadable), 'Sum', 300, [1, 1], 0, 'notBreaching'],
-    ['archive-delay', own(METRIC.archiveDelay), 'Maximum', 60, [1, 1], 21_600, 'ignore'],
-    ['bus-dead-letters', queue('EventBusDeadLetterQueue'), 'Maximum', 300, [1, 1], 0, 'notBreaching'],
-    ['dead-letters', own(METRIC.dead), 'Maximum', 60, [1, 1], 0, 'ignore'],
-    ['notices-waiting', own(METRIC.noticesWaiting), 'Minimum', 300, [3, 3], 0, 'ignore'],
-    ['redrive-errors', lambda('Redrive', 'Errors'), 'Sum', 300, [1, 1], 0, 'notBreaching'],
-    ['redrives-failed', own(METRIC.redriveFailed), 'Sum', 300, [1, 1], 0, 'notBreaching'],
-    ['redrives-refused', own(METRIC.redriveRefused), 'Sum', 300, [1, 1], 0, 'notBreaching'],
-    ['consumer-dead-letters', queue('ShippingDeadLetterQueue'), 'Maximum', 300, [1, 1], 0, 'notBreaching'],
-    ['consumer-undelivered', queue('ShippingUndeliveredQueue'), 'Maximum', 300, [1, 1], 0, 'notBreaching'],
-  ] as const)('%s', (alarm, [namespace, metric, dimensions], statistic, period, [m, n], beyond, missing) => {
-    expect(alarms.get(alarm)).toMatchObject({
-      Namespace: namespace,
-      MetricName: metric,
-      Dimensions: Object.entries(dimensions).map(([Name, Value]) => ({ Name, Value })),
-      Statistic: statistic,
-      Period: period,
-      DatapointsToAlarm: m,
-      EvaluationPeriods: n,
-      ComparisonOperator: 'GreaterThanThreshold',
-      Threshold: beyond,
-      TreatMissingData: missing,
-    })
-  })
+    // The columns are: name, metric, statistic, period, [m, n] periods, threshold, missing data.
+    ['oldest-pending-age', outboxMetric(METRIC.oldestPendingAge), 'Maximum', 60, [1, 1], 300, 'ignore'],
+    ['iterator-age', lambdaMetric('Relay', 'IteratorAge'), 'Maximum', 300, [1, 1], 300_000, 'notBreaching'],
+    ['relay-errors', lambdaMetric('Relay', 'Errors'), 'Sum', 300, [2, 3], 0, 'notBreaching'],
+    ['relay-failures', queueMetric('RelayFailureQueue'), 'Maximum', 300, [1, 1], 0, 'notBreaching'],
+    ['handed-over', outboxMetric(METRIC.handedOver), 'Sum', 300, [1, 1], 100, 'notBreaching'],
+    ['outage', outboxMetric(METRIC.outage), 'Sum', 300, [3, 3], 0, 'notBreaching'],
+    ['denied', outboxMetric(METRIC.denied), 'Sum', 300, [1, 1], 0, 'notBreaching'],
+    ['rescued', outboxMetric(METRIC.rescued), 'Sum', 300, [1, 1], 0, 'notBreaching'],
+    ['sweeper-errors', lambdaMetric('Sweeper', 'Errors'), 'Sum', 300, [2, 3], 0, 'notBreaching'],
+    ['sweeps-incomplete', outboxMetric(METRIC.sweepIncomplete), 'Sum', 300, [3, 3], 0, 'notBreaching'],
+    ['records-unreadable', outboxMetric(METRIC.unreadable), 'Sum', 300, [1, 1], 0, 'notBreaching'],
+    ['archive-delay', outboxMetric(METRIC.archiveDelay), 'Maximum', 60, [1, 1], 21_600, 'ignore'],
+    ['bus-dead-letters', queueMetric('EventBusDeadLetterQueue'), 'Maximum', 300, [1, 1], 0, 'notBreaching'],
+    ['dead-letters', outboxMetric(METRIC.dead), 'Maximum', 60, [1, 1], 0, 'ignore'],
+    ['notices-waiting', outboxMetric(METRIC.noticesWaiting), 'Minimum', 300, [3, 3], 0, 'ignore'],
+    ['redrive-errors', lambdaMetric('Redrive', 'Errors'), 'Sum', 300, [1, 1], 0, 'notBreaching'],
+    ['redrives-failed', outboxMetric(METRIC.redriveFailed), 'Sum', 300, [1, 1], 0, 'notBreaching'],
+    ['redrives-refused', outboxMetric(METRIC.redriveRefused), 'Sum', 300, [1, 1], 0, 'notBreaching'],
+    [
+      'consumer-dead-letters',
+      queueMetric('ShippingDeadLetterQueue'),
+      'Maximum',
+      300,
+      [1, 1],
+      0,
+      'notBreaching',
+    ],
+    [
+      'consumer-undelivered',
+      queueMetric('ShippingUndeliveredQueue'),
+      'Maximum',
+      300,
+      [1, 1],
+      0,
+      'notBreaching',
+    ],
+  ] as const)(
+    '%s watches the right metric with the right threshold',
+    (alarm, [namespace, metric, dimensions], statistic, period, [m, n], threshold, missing) => {
+      expect(alarms.get(alarm)).toMatchObject({
+        Namespace: namespace,
+        MetricName: metric,
+        Dimensions: Object.entries(dimensions).map(([Name, Value]) => ({ Name, Value })),
+        Statistic: statistic,
+        Period: period,
+        DatapointsToAlarm: m,
+        EvaluationPeriods: n,
+        ComparisonOperator: 'GreaterThanThreshold',
+        Threshold: threshold,
+        TreatMissingData: missing,
+      })
+    },
+  )
 
-  it('no-heartbeat, for which no data is the reason to ring', () => {
+  it("no-heartbeat counts the heartbeat rule's matches, and treats missing data as a breach", () => {
     const [namespace, metric, dimensions] = heartbeat
     expect(alarms.get('no-heartbeat')).toMatchObject({
       Namespace: namespace,
@@ -120,33 +152,36 @@ describe('the alarms, as they are without being asked for', () => {
   it.each([
     ['table-throttles', []],
     ['index-throttles', [{ Name: 'GlobalSecondaryIndexName', Value: 'outbox-by-owner' }]],
-  ])('%s ends by itself, though DynamoDB tells nothing of quiet times', (alarm, more) => {
-    const Dimensions = expect.arrayContaining([{ Name: 'TableName', Value: ref('OutboxTable') }, ...more])
-    const stat = (Id: string, MetricName: string): object => ({
-      Id,
-      MetricStat: {
-        Metric: { Namespace: 'AWS/DynamoDB', MetricName, Dimensions },
-        Period: 300,
-        Stat: 'Sum',
-      },
-      ReturnData: false,
-    })
-    expect(alarms.get(alarm)).toMatchObject({
-      Metrics: [
-        { Expression: 'FILL(reads, 0) + FILL(writes, 0)' },
-        stat('reads', 'ReadThrottleEvents'),
-        stat('writes', 'WriteThrottleEvents'),
-      ],
-      DatapointsToAlarm: 3,
-      EvaluationPeriods: 3,
-      ComparisonOperator: 'GreaterThanThreshold',
-      Threshold: 0,
-      TreatMissingData: 'notBreaching',
-    })
-    expect(alarms.get(alarm)?.Metrics?.at(1)?.MetricStat?.Metric.Dimensions).toHaveLength(1 + more.length)
-  })
+  ])(
+    '%s fills gaps with zero, because DynamoDB reports nothing when there are no throttles',
+    (alarm, more) => {
+      const Dimensions = expect.arrayContaining([{ Name: 'TableName', Value: ref('OutboxTable') }, ...more])
+      const stat = (Id: string, MetricName: string): object => ({
+        Id,
+        MetricStat: {
+          Metric: { Namespace: 'AWS/DynamoDB', MetricName, Dimensions },
+          Period: 300,
+          Stat: 'Sum',
+        },
+        ReturnData: false,
+      })
+      expect(alarms.get(alarm)).toMatchObject({
+        Metrics: [
+          { Expression: 'FILL(reads, 0) + FILL(writes, 0)' },
+          stat('reads', 'ReadThrottleEvents'),
+          stat('writes', 'WriteThrottleEvents'),
+        ],
+        DatapointsToAlarm: 3,
+        EvaluationPeriods: 3,
+        ComparisonOperator: 'GreaterThanThreshold',
+        Threshold: 0,
+        TreatMissingData: 'notBreaching',
+      })
+      expect(alarms.get(alarm)?.Metrics?.at(1)?.MetricStat?.Metric.Dimensions).toHaveLength(1 + more.length)
+    },
+  )
 
-  it('are these and no others, by their names for actions of your own', () => {
+  it('are all available by name, so that you can add actions', () => {
     const { alarms: ofOutbox = {} } = outbox.monitoring ?? {}
     const ofConsumer = outbox.monitoring?.monitorConsumer(consumer) ?? {}
     const names = [...Object.keys(ofOutbox), ...Object.keys(ofConsumer)].map(kebabCase)
@@ -154,7 +189,7 @@ describe('the alarms, as they are without being asked for', () => {
     expect(names).toHaveLength(21 + 2)
   })
 
-  it('notify nobody, and there is no dashboard', () => {
+  it('have no actions, and there is no dashboard', () => {
     for (const alarm of alarms.values()) {
       expect(alarm).not.toHaveProperty('AlarmActions')
       expect(alarm).not.toHaveProperty('OKActions')
@@ -164,19 +199,11 @@ describe('the alarms, as they are without being asked for', () => {
   })
 })
 
-it('every metric under the own namespace is one that the functions emit', () => {
+it('every alarm in the ServerlessOutbox namespace watches a metric that the functions emit', () => {
   const emitted: readonly string[] = Object.values(METRIC)
   const watched = [...alarms.values()].filter(({ Namespace }) => Namespace === 'ServerlessOutbox')
   expect(watched).toHaveLength(12)
   for (const { MetricName } of watched) expect(emitted).toContain(MetricName)
-})
-
-it('with `monitoring: false` there is none, nor a rule', () => {
-  const off = setUpOutboxStack({ monitoring: false })
-  const without = off.template()
-  expect(off.outbox.monitoring).toBeUndefined()
-  without.resourceCountIs('AWS::CloudWatch::Alarm', 0)
-  without.resourceCountIs('AWS::Events::Rule', 0)
 })
 
 describe('the topic', () => {
@@ -190,18 +217,18 @@ describe('the topic', () => {
     }
   })
 
-  it('is notified of the end of each, if asked for', () => {
+  it('is also notified when an alarm clears, with `notifyWhenOk`', () => {
     for (const alarm of alarmsOf(withTopic({ notifyWhenOk: true })).values())
       expect(alarm.OKActions).toEqual([ref('Bell')])
   })
 
-  it('costs no function a grant', () => {
+  it('adds no permissions to any function', () => {
     const policies = withTopic().findResources('AWS::IAM::Policy')
     expect(policies).toEqual(setUpMonitoredStack().template().findResources('AWS::IAM::Policy'))
   })
 })
 
-describe('rare sweeps', () => {
+describe('with a sweep every 30 minutes', () => {
   const props = { sweeper: { interval: Duration.minutes(30) } }
   const rare = alarmsOf(setUpOutboxStack(props).template())
 
@@ -215,7 +242,7 @@ describe('rare sweeps', () => {
     // The relay does not wait for sweeps.
     ['relay-errors', 300, 3, 0],
     ['handed-over', 300, 1, 100],
-  ])('%s looks at times in which there is one', (alarm, period, periods, threshold) => {
+  ])('%s has a period of %i s', (alarm, period, periods, threshold) => {
     expect(rare.get(alarm)).toMatchObject({
       Period: period,
       EvaluationPeriods: periods,
@@ -224,8 +251,8 @@ describe('rare sweeps', () => {
   })
 })
 
-it('thresholds are as asked for', () => {
-  const asked = alarmsOf(
+it('the props of `monitoring` set the thresholds', () => {
+  const configured = alarmsOf(
     setUpOutboxStack({
       monitoring: {
         oldestPendingAge: Duration.seconds(90),
@@ -235,9 +262,15 @@ it('thresholds are as asked for', () => {
       },
     }).template(),
   )
-  expect(asked.get('oldest-pending-age')).toMatchObject({ Threshold: 90 })
-  expect(asked.get('iterator-age')).toMatchObject({ Threshold: 20_000 })
-  expect(asked.get('handed-over')).toMatchObject({ Threshold: 0 })
-  for (const name of ['outage', 'sweeps-incomplete', 'notices-waiting', 'table-throttles', 'index-throttles'])
-    expect(asked.get(name)).toMatchObject({ EvaluationPeriods: 13, DatapointsToAlarm: 13 })
+  expect(configured.get('oldest-pending-age')).toMatchObject({ Threshold: 90 })
+  expect(configured.get('iterator-age')).toMatchObject({ Threshold: 20_000 })
+  expect(configured.get('handed-over')).toMatchObject({ Threshold: 0 })
+  for (const alarm of [
+    'outage',
+    'sweeps-incomplete',
+    'notices-waiting',
+    'table-throttles',
+    'index-throttles',
+  ])
+    expect(configured.get(alarm)).toMatchObject({ EvaluationPeriods: 13, DatapointsToAlarm: 13 })
 })

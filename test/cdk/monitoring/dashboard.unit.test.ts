@@ -19,11 +19,11 @@ interface Widget {
   }
 }
 
-/** What only the deployment knows becomes a word. */
+/** Returns the dashboard's widgets. Values that are only known at deployment become the word `token`. */
 function widgetsOf(template: Template): readonly Widget[] {
   const [dashboard] = Object.values(template.findResources('AWS::CloudWatch::Dashboard'))
   const { DashboardBody: body, ...others } = dashboard?.['Properties'] ?? {}
-  // Dashboards are the account's: one stack in two Regions would have one name twice.
+  // The dashboard must have no name. Names are global, so one stack in two Regions would use it twice.
   expect(others).toEqual({})
   const parts: readonly unknown[] = body['Fn::Join'][1]
   const text = parts.map((part) => (typeof part === 'string' ? part : 'token')).join('')
@@ -34,16 +34,18 @@ const { template, outbox, consumer } = setUpMonitoredStack(() => ({
   archive: true,
   monitoring: { dashboard: true },
 }))
+
 const widgets = widgetsOf(template())
+
 const titles = widgets.map(({ properties }) => properties.title)
 
 describe('the dashboard', () => {
-  it('has the state of every alarm of the outbox above all', () => {
+  it("shows the state of all the outbox's alarms at the top", () => {
     expect(widgets[0]).toMatchObject({ type: 'alarm', y: 0, properties: { title: outbox.outboxName } })
     expect(widgets[0]?.properties.alarms).toHaveLength(20)
   })
 
-  it('goes top to bottom as the events flow', () => {
+  it('orders its rows the way events flow', () => {
     const order = [
       'Waiting',
       'Relay',
@@ -75,7 +77,7 @@ describe('the dashboard', () => {
     expect(Math.max(...widgets.map(({ y, height }) => y + height))).toBeLessThanOrEqual(28)
   })
 
-  it('shows every metric that outbox and consumer emit, or that counts, and none that nobody emits', () => {
+  it('shows every outbox metric, three consumer metrics, and no unknown metric', () => {
     const shown = widgets
       .flatMap(({ properties }) => properties.metrics ?? [])
       .filter(([namespace]) => namespace === 'ServerlessOutbox')
@@ -89,7 +91,7 @@ describe('the dashboard', () => {
     expect(ofOutbox.length + ofConsumer.length).toBe(shown.length)
   })
 
-  it('without consumers has no row for them', () => {
+  it('has no row for consumers if there are none', () => {
     const stack = new Stack(new App(), 'Shop')
     new TransactionalOutbox(stack, 'Outbox', { monitoring: { dashboard: true } })
     const found = widgetsOf(Template.fromStack(stack))
@@ -97,7 +99,7 @@ describe('the dashboard', () => {
     expect(Math.max(...found.map(({ y, height }) => y + height))).toBe(3 + 4 * 5)
   })
 
-  it('of a consumer in another stack shows what its handler emits', () => {
+  it("shows only the handler's metrics for a consumer in another stack", () => {
     const app = new App()
     const shop = new Stack(app, 'Shop')
     const shipping = new Stack(app, 'Shipping')

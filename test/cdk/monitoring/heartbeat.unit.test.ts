@@ -9,7 +9,7 @@ import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 const ACCOUNT = '111122223333'
 const HERE = { env: { account: ACCOUNT, region: 'eu-west-1' } }
 
-function watched(template: Template): object {
+function watchedMetric(template: Template): object {
   const { Namespace, MetricName, Dimensions } = alarmsOf(template).get('no-heartbeat') ?? {}
   return { Namespace, MetricName, Dimensions }
 }
@@ -20,12 +20,12 @@ const byInvocations = {
   Dimensions: [{ Name: 'FunctionName', Value: { Ref: expect.stringMatching(/^OutboxSweeper/) } }],
 }
 
-describe('the heartbeat', () => {
-  it('on the default bus, whose metrics do not name it', () => {
+describe('the no-heartbeat alarm', () => {
+  it("leaves out the bus dimension on the default bus, whose metrics don't have it", () => {
     const { template } = setUpOutboxStack((stack) => ({
       eventBus: EventBus.fromEventBusName(stack, 'Bus', 'default'),
     }))
-    expect(watched(template())).toEqual({
+    expect(watchedMetric(template())).toEqual({
       Namespace: 'AWS/Events',
       MetricName: 'MatchedEvents',
       Dimensions: [
@@ -34,37 +34,40 @@ describe('the heartbeat', () => {
     })
   })
 
-  it('on a bus of the same account, by its ARN', () => {
+  it('watches the rule on a bus that is imported by ARN from the same account', () => {
     const arn = `arn:aws:events:eu-west-1:${ACCOUNT}:event-bus/company`
     const { template } = setUpOutboxStack(
       (stack) => ({ eventBus: EventBus.fromEventBusArn(stack, 'Bus', arn) }),
       HERE,
     )
-    expect(watched(template())).toMatchObject({
+    expect(watchedMetric(template())).toMatchObject({
       Namespace: 'AWS/Events',
       Dimensions: [{ Name: 'EventBusName', Value: 'company' }, { Name: 'RuleName' }],
     })
   })
 
   it.each([
-    ['of another account', '444455556666', HERE],
-    ['of an account that may be another', ACCOUNT, undefined],
-  ])('on a bus %s takes no rule: the invocations of the sweeper are counted', (_, account, stackProps) => {
-    const arn = `arn:aws:events:eu-west-1:${account}:event-bus/company`
-    const template = setUpOutboxStack(
-      (stack) => ({ eventBus: EventBus.fromEventBusArn(stack, 'Bus', arn) }),
-      stackProps,
-    ).template()
-    expect(watched(template)).toEqual(byInvocations)
-    template.resourceCountIs('AWS::Events::Rule', 0)
-  })
+    ['is in another account', '444455556666', HERE],
+    ['may be in another account', ACCOUNT, undefined],
+  ])(
+    "counts the sweeper's invocations instead of creating a rule, if the bus %s",
+    (_, account, stackProps) => {
+      const arn = `arn:aws:events:eu-west-1:${account}:event-bus/company`
+      const template = setUpOutboxStack(
+        (stack) => ({ eventBus: EventBus.fromEventBusArn(stack, 'Bus', arn) }),
+        stackProps,
+      ).template()
+      expect(watchedMetric(template)).toEqual(byInvocations)
+      template.resourceCountIs('AWS::Events::Rule', 0)
+    },
+  )
 
-  it('on a bus of another stack is told by its name, without an export of its own', () => {
+  it('uses the plain name of a bus in another stack', () => {
     const app = new App()
     const eventBus = new EventBus(new Stack(app, 'Company'), 'Bus', { eventBusName: 'company' })
     const stack = new Stack(app, 'Shop')
     new TransactionalOutbox(stack, 'Outbox', { eventBus })
-    expect(watched(Template.fromStack(stack))).toMatchObject({
+    expect(watchedMetric(Template.fromStack(stack))).toMatchObject({
       Dimensions: [{ Name: 'EventBusName', Value: 'company' }, { Name: 'RuleName' }],
     })
   })

@@ -1,11 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../../lib/telemetry/names.js'
-import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+import { setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
-const { outbox } = setUpOutboxStack()
-
-it('of one type of events have its name as a second dimension', () => {
+it('metricOfType adds the event type as a second dimension', () => {
   const { stack, outbox } = setUpOutboxStack({ metricsByEventType: ['OrderPaid'] })
   const metric = outbox.metricOfType('OrderPaid', METRIC.publishLatency, { period: Duration.minutes(1) })
   expect(stack.resolve(metric.toMetricConfig().metricStat)).toMatchObject({
@@ -18,7 +17,9 @@ it('of one type of events have its name as a second dimension', () => {
   })
 })
 
-describe('metrics', () => {
+const { outbox } = setUpOutboxStack()
+
+describe("the outbox's metrics", () => {
   it.each([
     ['metricPublished', outbox.metricPublished(), METRIC.published, 'Sum'],
     ['metricPublishLatency', outbox.metricPublishLatency(), METRIC.publishLatency, 'p99'],
@@ -46,7 +47,7 @@ describe('metrics', () => {
     ['metricRedriveSettled', outbox.metricRedriveSettled(), METRIC.redriveSettled, 'Sum'],
     ['metricRedriveRefused', outbox.metricRedriveRefused(), METRIC.redriveRefused, 'Sum'],
     ['metricRedriveFailed', outbox.metricRedriveFailed(), METRIC.redriveFailed, 'Sum'],
-  ])('%s is what the functions emit', (_, metric, metricName, statistic) => {
+  ])('%s has the name and dimension that the functions emit', (_, metric, metricName, statistic) => {
     expect(metric).toMatchObject({
       namespace: METRICS_NAMESPACE,
       metricName,
@@ -55,20 +56,64 @@ describe('metrics', () => {
     })
   })
 
-  it('there is a method for each', () => {
+  it('each have a method', () => {
     for (const name of Object.keys(METRIC)) {
       const method = `metric${name.charAt(0).toUpperCase()}${name.slice(1)}`
       expect(outbox, method).toHaveProperty(method, expect.any(Function))
     }
   })
 
-  it('take options', () => {
+  it('accept options', () => {
     const metric = outbox.metric(METRIC.published, { period: Duration.minutes(1), statistic: 'Average' })
     expect(metric).toMatchObject({ period: Duration.minutes(1), statistic: 'Average' })
   })
 })
 
-it('the name is unique in the account and stays as long as the construct does', () => {
-  expect(outbox.outboxName).toBe(setUpOutboxStack().outbox.outboxName)
-  expect(outbox.outboxName).toMatch(/^Shop-Outbox-[0-9A-F]{8}$/)
+it.each([
+  [Array.from({ length: 21 }, (_, index) => `T${index}`), 'to name 20 types at most, got 21'],
+  [['OrderPaid', 'OrderPaid'], 'to name each type once'],
+  [['OrderPaid', 'Größe'], '`metricsByEventType[1]` to be 1 to 128 ASCII characters, got `Größe`'],
+  [[' '], '`metricsByEventType[0]`'],
+])('rejects `metricsByEventType: %j`', (metricsByEventType, message) => {
+  expect(messageOf(() => setUpOutboxStack({ metricsByEventType }))).toContain(message)
+})
+
+describe("a consumer's metrics", () => {
+  const { consumer } = setUpConsumerStack()
+
+  it.each([
+    ['metricWaiting', consumer.metricWaiting(), 'ApproximateNumberOfMessagesVisible', consumer.queue],
+    [
+      'metricOldestMessageAge',
+      consumer.metricOldestMessageAge(),
+      'ApproximateAgeOfOldestMessage',
+      consumer.queue,
+    ],
+    [
+      'metricDeadLetters',
+      consumer.metricDeadLetters(),
+      'ApproximateNumberOfMessagesVisible',
+      consumer.deadLetterQueue,
+    ],
+    [
+      'metricUndelivered',
+      consumer.metricUndelivered(),
+      'ApproximateNumberOfMessagesVisible',
+      consumer.undeliveredQueue,
+    ],
+  ])("%s is the maximum of its queue's metric", (_, metric, metricName, queue) => {
+    expect(metric).toMatchObject({
+      namespace: 'AWS/SQS',
+      metricName,
+      statistic: 'Maximum',
+      dimensions: { QueueName: queue.queueName },
+    })
+  })
+
+  it('accept options', () => {
+    expect(consumer.metricWaiting({ period: Duration.minutes(1), statistic: 'Average' })).toMatchObject({
+      period: Duration.minutes(1),
+      statistic: 'Average',
+    })
+  })
 })

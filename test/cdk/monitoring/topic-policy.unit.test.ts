@@ -7,29 +7,23 @@ import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { warningsOf } from '../../support/cdk/outbox-stack.js'
 
-const env = { account: '111122223333', region: 'eu-west-1' }
-const BUDGETS = {
-  Effect: 'Allow',
-  Principal: { Service: 'budgets.amazonaws.com' },
-  Action: 'sns:Publish',
-  Resource: '*',
-}
-
-function app(topicProps = {}, topicEnv = env) {
-  const root = new App()
-  const shared = new Stack(root, 'Shared', { env: topicEnv })
-  const topic = new Topic(shared, 'Alarms', { topicName: 'alarms', ...topicProps })
-  const stack = new Stack(root, 'Shop', { env })
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { monitoring: { topic } })
-  return { shared, topic, stack, outbox }
-}
-
 function statementsOf(stack: Stack) {
   return Object.values<{ Type: string; Properties: { PolicyDocument: { Statement: object[] } } }>(
     Template.fromStack(stack).toJSON()['Resources'],
   )
     .filter(({ Type }) => /^AWS::SNS::Topic(Inline)?Policy$/.test(Type))
     .flatMap(({ Properties }) => Properties.PolicyDocument.Statement)
+}
+
+const env = { account: '111122223333', region: 'eu-west-1' }
+
+function setUp(topicProps = {}, topicEnv = env) {
+  const root = new App()
+  const shared = new Stack(root, 'Shared', { env: topicEnv })
+  const topic = new Topic(shared, 'Alarms', { topicName: 'alarms', ...topicProps })
+  const stack = new Stack(root, 'Shop', { env })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', { monitoring: { topic } })
+  return { shared, topic, stack, outbox }
 }
 
 const ALARMS_MAY_PUBLISH = {
@@ -41,9 +35,16 @@ const ALARMS_MAY_PUBLISH = {
   Condition: { StringEquals: { 'aws:SourceAccount': env.account } },
 }
 
-describe("a policy replaces SNS's default one, so CloudWatch is added to it", () => {
-  it('with enforceSSL', () => {
-    expect(statementsOf(app({ enforceSSL: true }).shared)).toEqual([
+const BUDGETS = {
+  Effect: 'Allow',
+  Principal: { Service: 'budgets.amazonaws.com' },
+  Action: 'sns:Publish',
+  Resource: '*',
+}
+
+describe("a topic with a policy, which replaces SNS's default", () => {
+  it('lets CloudWatch publish when `enforceSSL` creates the policy', () => {
+    expect(statementsOf(setUp({ enforceSSL: true }).shared)).toEqual([
       expect.objectContaining({ Effect: 'Deny' }),
       ALARMS_MAY_PUBLISH,
     ])
@@ -71,8 +72,8 @@ describe("a policy replaces SNS's default one, so CloudWatch is added to it", ()
       ({ stack, topicArn }) =>
         new CfnTopicInlinePolicy(stack, 'Policy', { topicArn, policyDocument: { Statement: [BUDGETS] } }),
     ],
-  ])('when the app adds %s after the outbox', (_, addPolicy) => {
-    const { shared, topic } = app()
+  ])('lets CloudWatch publish when the app adds %s after the outbox', (_, addPolicy) => {
+    const { shared, topic } = setUp()
     addPolicy(topic)
     expect(statementsOf(shared)).toEqual([
       expect.objectContaining({ Principal: BUDGETS.Principal }),
@@ -80,15 +81,15 @@ describe("a policy replaces SNS's default one, so CloudWatch is added to it", ()
     ])
   })
 
-  it('only once for several outboxes and consumers', () => {
-    const { shared, topic, stack, outbox } = app({ enforceSSL: true })
+  it('gets only one statement for several outboxes and consumers', () => {
+    const { shared, topic, stack, outbox } = setUp({ enforceSSL: true })
     outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler: handlerFunction(stack) })
     new TransactionalOutbox(stack, 'Second', { monitoring: { topic } })
     expect(statementsOf(shared)).toHaveLength(2)
   })
 
-  it("for the alarms' account, if the topic is in another", () => {
-    const { shared, stack } = app({ enforceSSL: true }, { ...env, account: '444455556666' })
+  it("allows the alarms' account if the topic is in another account", () => {
+    const { shared, stack } = setUp({ enforceSSL: true }, { ...env, account: '444455556666' })
     expect(statementsOf(shared)).toContainEqual(ALARMS_MAY_PUBLISH)
     expect(warningsOf(stack)).toEqual([])
   })
@@ -96,24 +97,24 @@ describe("a policy replaces SNS's default one, so CloudWatch is added to it", ()
 
 describe('a topic without a policy', () => {
   it('keeps the default, which other services may depend on', () => {
-    const { shared, stack } = app()
+    const { shared, stack } = setUp()
     expect(statementsOf(shared)).toEqual([])
     expect(warningsOf(stack)).toEqual([])
   })
 
   it("does not touch another topic's policy", () => {
-    const { shared } = app()
+    const { shared } = setUp()
     new Topic(shared, 'Other', { enforceSSL: true })
     expect(statementsOf(shared)).toHaveLength(1)
   })
 
   it('gets a warning if it is in another account, which the default shuts out', () => {
-    const { stack } = app({}, { ...env, account: '444455556666' })
+    const { stack } = setUp({}, { ...env, account: '444455556666' })
     expect(warningsOf(stack)).toEqual([expect.stringMatching(/444455556666.*topicPolicy/)])
   })
 })
 
-it('warns about a key that only the resource names', () => {
+it('warns about a key that is set on a CfnTopic', () => {
   const stack = new Stack(new App(), 'Shop')
   const { ref } = new CfnTopic(stack, 'Alarms', { kmsMasterKeyId: 'alias/aws/sns' })
   new TransactionalOutbox(stack, 'Outbox', { monitoring: { topic: Topic.fromTopicArn(stack, 'Topic', ref) } })

@@ -1,56 +1,75 @@
 import { App, CfnParameter, Stack } from 'aws-cdk-lib'
-import { Template } from 'aws-cdk-lib/assertions'
+import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
+import { Alias, type IKey, Key } from 'aws-cdk-lib/aws-kms'
 import { type ITopic, Topic } from 'aws-cdk-lib/aws-sns'
-import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
+import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
-import { alarmsOf } from '../../support/cdk/monitored-stack.js'
-import { setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
-const ALARM = 'AWS::CloudWatch::Alarm'
-const OF_OUTBOX = 19
-
-describe('the alarms of a consumer', () => {
-  it('are in its own stack, and tie no stack to it', () => {
-    const app = new App()
-    const shop = new Stack(app, 'Shop')
-    const shipping = new Stack(app, 'Shipping')
-    const outbox = new TransactionalOutbox(shop, 'Outbox', { monitoring: { dashboard: true } })
-    outbox.addConsumer('Shipping', {
-      scope: shipping,
-      allEventsOf: 'Order',
-      handler: handlerFunction(shipping),
+describe('validating the topic', () => {
+  it('rejects a FIFO topic', () => {
+    const fifo = (stack: Stack): TransactionalOutboxProps => ({
+      monitoring: { topic: new Topic(stack, 'Bell', { fifo: true }) },
     })
-    Template.fromStack(shop).resourceCountIs(ALARM, OF_OUTBOX)
-    const template = Template.fromStack(shipping)
-    expect(
-      Object.values(template.findResources(ALARM))
-        .map(({ Properties }) => Properties.AlarmName)
-        .sort(),
-    ).toEqual([
-      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-dead-letters$/),
-      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-undelivered$/),
-    ])
-    expect(shop.dependencies).toEqual([])
-    expect(JSON.stringify([template.toJSON(), Template.fromStack(shop).toJSON()])).not.toContain(
-      'Fn::ImportValue',
+    expect(messageOf(() => setUpOutboxStack(fifo))).toContain(
+      'Expected `topic` to be a standard topic: alarms cannot notify a FIFO topic.',
     )
   })
 
-  it('of one that was made otherwise are made when asked for, once', () => {
-    const { outbox, stack, template } = setUpOutboxStack()
-    const handler = handlerFunction(stack)
-    const consumer = new OutboxConsumer(stack, 'Shipping', { outbox, allEventsOf: 'Order', handler })
-    const made = outbox.monitoring?.monitorConsumer(consumer)
-    expect(Object.keys(made ?? {})).toEqual(['consumerDeadLetters', 'consumerUndelivered'])
-    expect(outbox.monitoring?.monitorConsumer(consumer)).toBe(made)
-    template().resourceCountIs(ALARM, OF_OUTBOX + 2)
+  it('rejects a topic in another Region', () => {
+    const elsewhere = (stack: Stack): TransactionalOutboxProps => ({
+      monitoring: { topic: Topic.fromTopicArn(stack, 'Bell', 'arn:aws:sns:us-east-1:111122223333:bell') },
+    })
+    const here = { env: { account: '111122223333', region: 'eu-west-1' } }
+    expect(messageOf(() => setUpOutboxStack(elsewhere, here))).toContain(
+      'Expected `topic` to be in eu-west-1, the Region of the outbox, got one in us-east-1. Notify a topic in eu-west-1 that forwards to the other.',
+    )
+  })
+})
+
+const setUpTopic = (masterKey: (stack: Stack) => IKey | undefined) =>
+  setUpOutboxStack((stack) => ({
+    monitoring: { topic: new Topic(stack, 'Bell', { masterKey: masterKey(stack) }) },
+  }))
+
+const allWarnings = ({ stack }: ReturnType<typeof setUpTopic>): readonly string[] =>
+  Annotations.fromStack(stack)
+    .findWarning('*', Match.anyValue())
+    .map(({ entry }) => String(entry.data))
+
+describe("the topic's key", () => {
+  it("lets CloudWatch use the topic's key, because notifications are silently lost without it", () => {
+    const encrypted = setUpTopic((stack) => new Key(stack, 'Key'))
+    encrypted.template().hasResourceProperties('AWS::KMS::Key', {
+      KeyPolicy: {
+        Statement: Match.arrayWith([
+          {
+            Effect: 'Allow',
+            Principal: { Service: 'cloudwatch.amazonaws.com' },
+            Action: ['kms:Decrypt', 'kms:GenerateDataKey'],
+            Resource: '*',
+          },
+        ]),
+      },
+    })
+    expect(allWarnings(encrypted)).toEqual([])
   })
 
-  it('are none where the outbox has none', () => {
-    const { outbox, stack, template } = setUpOutboxStack({ monitoring: false })
-    outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler: handlerFunction(stack) })
-    expect([...alarmsOf(template()).keys()]).toEqual([])
+  it.each<[string, (stack: Stack) => IKey]>([
+    ["SNS's own key", (stack) => Alias.fromAliasName(stack, 'Key', 'alias/aws/sns')],
+    [
+      'an imported key',
+      (stack) => Key.fromKeyArn(stack, 'Key', 'arn:aws:kms:eu-west-1:111122223333:key/8f0e3a4e-0000'),
+    ],
+  ])('warns that it cannot change the policy of %s', (_, masterKey) => {
+    expect(allWarnings(setUpTopic(masterKey))).toEqual([
+      expect.stringContaining('[ack: serverless-outbox:topicKey]'),
+    ])
+  })
+
+  it('gives no warning for an unencrypted topic', () => {
+    expect(allWarnings(setUpTopic(() => undefined))).toEqual([])
   })
 })
 

@@ -10,6 +10,10 @@ type Cdk = typeof secondCdk
 const newStack = (cdk: Cdk) =>
   new cdk.Stack(new cdk.App(), 'Shop', { env: { account: '111122223333', region: 'eu-west-1' } })
 
+it('the second copy has separate classes', () => {
+  expect(newStack(secondCdk)).not.toBeInstanceOf(firstCdk.Stack)
+})
+
 const newFunction = ({ aws_lambda: lambda }: Cdk, stack: firstCdk.Stack, id: string, props = {}) =>
   new lambda.Function(stack, id, {
     runtime: lambda.Runtime.NODEJS_24_X,
@@ -46,7 +50,7 @@ const APPS: Record<string, (cdk: Cdk, stack: firstCdk.Stack) => void> = {
   'a guarded table': (cdk, stack) => {
     new TransactionalOutbox(stack, 'Outbox', { table: newTable(cdk, stack) }).guardTable()
   },
-  'a guarded bus with a statement of its own': (cdk, stack) => {
+  'a guarded bus that has another statement': (cdk, stack) => {
     const eventBus = new cdk.aws_events.EventBus(stack, 'Bus', { eventBusName: 'orders' })
     new cdk.aws_events.CfnEventBusPolicy(stack, 'Partner', { eventBusName: 'orders', statementId: 'Partner' })
     new TransactionalOutbox(stack, 'Outbox', { eventBus }).guardEventBus()
@@ -77,10 +81,6 @@ const APPS: Record<string, (cdk: Cdk, stack: firstCdk.Stack) => void> = {
     )
   },
 }
-
-it('the second copy has classes of its own', () => {
-  expect(newStack(secondCdk)).not.toBeInstanceOf(firstCdk.Stack)
-})
 
 describe('an app with a second copy of aws-cdk-lib', () => {
   it.each(Object.entries(APPS))('gets the same template and warnings for %s', (_, build) => {

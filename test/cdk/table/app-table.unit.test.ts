@@ -5,9 +5,12 @@ import { describe, expect, it } from 'vitest'
 import { messageOf, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const STRING = AttributeType.STRING
+
 const pk = { name: 'pk', type: STRING }
+
 const sk = { name: 'sk', type: STRING }
-const good = {
+
+const suitable = {
   partitionKey: pk,
   sortKey: sk,
   timeToLiveAttribute: 'expiresAt',
@@ -15,11 +18,11 @@ const good = {
   globalSecondaryIndexes: [OUTBOX_INDEX],
 }
 
-describe('a table of this app that has all', () => {
-  it('TableV2, with the images in another form and other indexes', () => {
+describe('a suitable table of this app', () => {
+  it('can be a TableV2 with new and old images, and other indexes', () => {
     const { template } = setUpOutboxStack((stack) => ({
       table: new TableV2(stack, 'Orders', {
-        ...good,
+        ...suitable,
         dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES,
         globalSecondaryIndexes: [
           { indexName: 'by-status', partitionKey: { name: 'status', type: AttributeType.NUMBER } },
@@ -30,7 +33,7 @@ describe('a table of this app that has all', () => {
     template().resourceCountIs('AWS::DynamoDB::GlobalTable', 1)
   })
 
-  it('Table, with the index added after the outbox was made', () => {
+  it('can be a Table that gets its index after the outbox is created', () => {
     let table: Table | undefined
     const { template } = setUpOutboxStack((stack) => {
       table = new Table(stack, 'Orders', {
@@ -51,15 +54,15 @@ describe('a table of this app that has all', () => {
   })
 })
 
-describe('what it lacks fails synth with the line of the app that adds it', () => {
+describe('an unsuitable table of this app', () => {
   it.each<[string, (stack: Stack) => Table | TableV2, string]>([
     [
-      'TableV2 without a stream',
-      (stack) => new TableV2(stack, 'Orders', { ...good, dynamoStream: undefined }),
+      'a TableV2 without a stream',
+      (stack) => new TableV2(stack, 'Orders', { ...suitable, dynamoStream: undefined }),
       'The table needs a stream with new images, but it has none. Set `dynamoStream: StreamViewType.NEW_IMAGE` (or NEW_AND_OLD_IMAGES) on it.',
     ],
     [
-      'Table without a stream',
+      'a Table without a stream',
       (stack) => {
         const table = new Table(stack, 'Orders', {
           partitionKey: pk,
@@ -72,27 +75,27 @@ describe('what it lacks fails synth with the line of the app that adds it', () =
       'The table needs a stream with new images, but it has none. Set `stream: StreamViewType.NEW_IMAGE` (or NEW_AND_OLD_IMAGES) on it.',
     ],
     [
-      'a stream of keys',
-      (stack) => new TableV2(stack, 'Orders', { ...good, dynamoStream: StreamViewType.KEYS_ONLY }),
+      'a keys-only stream',
+      (stack) => new TableV2(stack, 'Orders', { ...suitable, dynamoStream: StreamViewType.KEYS_ONLY }),
       'The table needs a stream with new images, but it has KEYS_ONLY. Set `dynamoStream: StreamViewType.NEW_IMAGE` (or NEW_AND_OLD_IMAGES) on it.',
     ],
     [
-      'no time to live',
-      (stack) => new TableV2(stack, 'Orders', { ...good, timeToLiveAttribute: undefined }),
+      'a table without TTL',
+      (stack) => new TableV2(stack, 'Orders', { ...suitable, timeToLiveAttribute: undefined }),
       "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it, and `ttlAttribute: 'obExpiresAt'` on the outbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
     ],
     [
       'another TTL attribute',
-      (stack) => new TableV2(stack, 'Orders', { ...good, timeToLiveAttribute: 'ttl' }),
+      (stack) => new TableV2(stack, 'Orders', { ...suitable, timeToLiveAttribute: 'ttl' }),
       "The table's time-to-live attribute is `ttl`, but the outbox expects `expiresAt`. Set `ttlAttribute: 'ttl'` on the outbox.",
     ],
     [
-      'no index in a TableV2',
-      (stack) => new TableV2(stack, 'Orders', { ...good, globalSecondaryIndexes: [] }),
+      'a TableV2 without the index',
+      (stack) => new TableV2(stack, 'Orders', { ...suitable, globalSecondaryIndexes: [] }),
       "The table needs the index `outbox-by-owner`. Add `OUTBOX_INDEX` to its `globalSecondaryIndexes`; `import { OUTBOX_INDEX } from 'serverless-outbox/cdk'`.",
     ],
     [
-      'no index in a Table',
+      'a Table without the index',
       (stack) =>
         new Table(stack, 'Orders', {
           partitionKey: pk,
@@ -106,7 +109,7 @@ describe('what it lacks fails synth with the line of the app that adds it', () =
       'an index that copies whole rows',
       (stack) =>
         new TableV2(stack, 'Orders', {
-          ...good,
+          ...suitable,
           globalSecondaryIndexes: [{ ...OUTBOX_INDEX, projectionType: ProjectionType.ALL }],
         }),
       "The table's index `outbox-by-owner` differs from what the outbox needs. Define it with `OUTBOX_INDEX`.",
@@ -115,32 +118,32 @@ describe('what it lacks fails synth with the line of the app that adds it', () =
       'other keys',
       (stack) =>
         new TableV2(stack, 'Orders', {
-          ...good,
+          ...suitable,
           partitionKey: { name: 'id', type: STRING },
           sortKey: undefined,
         }),
       "The table's keys are `id` alone, but the outbox expects `pk` and `sk`. Set `keys: { partitionKey: 'id' }`.",
     ],
     [
-      'a key that is no string',
+      'a key that is not a string',
       (stack) =>
-        new TableV2(stack, 'Orders', { ...good, sortKey: { name: 'sk', type: AttributeType.NUMBER } }),
+        new TableV2(stack, 'Orders', { ...suitable, sortKey: { name: 'sk', type: AttributeType.NUMBER } }),
       "The table's key attribute `sk` must be a string (`S`), but it is `N`. The outbox needs another table.",
     ],
-  ])('%s', (_, makeTable, fault) => {
+  ])('fails synth and names the fix for %s', (_, makeTable, error) => {
     const message = messageOf(() => setUpOutboxStack((stack) => ({ table: makeTable(stack) })).template())
     expect(message).toContain('Shop/Outbox')
-    expect(message).toContain(fault)
-    // Nothing else is wrong with it.
+    expect(message).toContain(error)
+    // This must be the only error.
     expect(message.match(/The table(?:'s)? /g)).toHaveLength(1)
   })
 
-  it('all at once', () => {
+  it('fails synth with one error that lists everything it lacks', () => {
     const partitionKey = { name: 'id', type: AttributeType.NUMBER }
     const message = messageOf(() =>
       setUpOutboxStack((stack) => ({ table: new Table(stack, 'Orders', { partitionKey }) })).template(),
     )
-    for (const fault of ['keys are `id` alone', 'must be a string', 'a stream', 'time to live', 'the index'])
-      expect(message).toContain(fault)
+    for (const error of ['keys are `id` alone', 'must be a string', 'a stream', 'time to live', 'the index'])
+      expect(message).toContain(error)
   })
 })

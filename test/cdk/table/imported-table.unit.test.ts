@@ -4,16 +4,15 @@ import type { TableFeatures } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { messageOf, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
-const ALL: TableFeatures = { ownerIndex: true, timeToLive: true, newImages: true }
 const ARN = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'
 const STREAM = `${ARN}/stream/2026-01-01T00:00:00.000`
+const ALL: TableFeatures = { ownerIndex: true, timeToLive: true, newImages: true }
+const HEAD = "TransactionalOutbox at 'Shop/Outbox' cannot be built:\n- "
 
 const imported = (stack: Stack): ReturnType<typeof Table.fromTableAttributes> =>
   Table.fromTableAttributes(stack, 'Orders', { tableName: 'orders', tableStreamArn: STREAM })
 
-const HEAD = "TransactionalOutbox at 'Shop/Outbox' cannot be built:\n- "
-
-describe('an imported table that has all', () => {
+describe('an imported table with everything that the outbox needs', () => {
   it.each([
     ['Table', imported],
     [
@@ -21,7 +20,7 @@ describe('an imported table that has all', () => {
       (stack: Stack) =>
         TableV2.fromTableAttributes(stack, 'Orders', { tableArn: ARN, tableStreamArn: STREAM }),
     ],
-  ])('%s gets a mapping of its stream and no second table', (_, importTable) => {
+  ])('an imported %s gets a mapping on its stream, and no second table is created', (_, importTable) => {
     const template = setUpOutboxStack((stack) => ({ table: importTable(stack), tableHas: ALL })).template()
     template.resourceCountIs('AWS::DynamoDB::GlobalTable', 0)
     expect(
@@ -32,10 +31,10 @@ describe('an imported table that has all', () => {
   })
 })
 
-describe('what it lacks fails synth with the commands that add it', () => {
+describe('the error for an imported table that lacks something', () => {
   it.each<[string, TableFeatures, string]>([
     [
-      'stream',
+      'a stream',
       { ...ALL, newImages: false },
       `The table needs a stream with new images. One with another view type must be disabled first.
     aws dynamodb update-table --table-name orders --stream-specification StreamEnabled=true,StreamViewType=NEW_IMAGE
@@ -43,26 +42,26 @@ describe('what it lacks fails synth with the commands that add it', () => {
   Then import the table with \`tableStreamArn\` (the second command prints it) and set \`tableHas.newImages: true\`.`,
     ],
     [
-      'time to live',
+      'TTL',
       { ...ALL, timeToLive: undefined },
       `The table needs time to live, and can have only one attribute for it. If yours has one, set \`ttlAttribute\` to its name. If not, run this command and set \`ttlAttribute: 'obExpiresAt'\`. DynamoDB then deletes every item whose \`obExpiresAt\` has passed, including your own.
     aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=obExpiresAt
   Then set \`tableHas.timeToLive: true\`.`,
     ],
     [
-      'index',
+      'the index',
       { ...ALL, ownerIndex: false },
       `The table needs the index \`outbox-by-owner\`. A table with provisioned capacity also needs \`ProvisionedThroughput\` in \`Create\`.
     aws dynamodb update-table --table-name orders --attribute-definitions AttributeName=obShard,AttributeType=S AttributeName=obDue,AttributeType=S --global-secondary-index-updates '[{"Create":{"IndexName":"outbox-by-owner","KeySchema":[{"AttributeName":"obShard","KeyType":"HASH"},{"AttributeName":"obDue","KeyType":"RANGE"}],"Projection":{"ProjectionType":"KEYS_ONLY"}}}]'
   Then set \`tableHas.ownerIndex: true\`.`,
     ],
-  ])('%s', (_, tableHas, message) => {
+  ])('shows the commands that add %s', (_, tableHas, message) => {
     expect(messageOf(() => setUpOutboxStack((stack) => ({ table: imported(stack), tableHas })))).toBe(
       HEAD + message,
     )
   })
 
-  it('the stream ARN, when the table has a stream but was imported without it', () => {
+  it("shows the command that prints the stream's ARN, if the import left it out", () => {
     const run = () =>
       setUpOutboxStack((stack) => ({ table: Table.fromTableName(stack, 'Orders', 'orders'), tableHas: ALL }))
     expect(messageOf(run)).toBe(
@@ -71,7 +70,7 @@ describe('what it lacks fails synth with the commands that add it', () => {
     )
   })
 
-  it('all at once, when nothing is said', () => {
+  it('shows all commands if `tableHas` is not set', () => {
     const message = messageOf(() => setUpOutboxStack((stack) => ({ table: imported(stack) })))
     expect(message.match(/^ {4}aws dynamodb [a-z-]+/gm)).toEqual([
       '    aws dynamodb update-table',
@@ -81,7 +80,7 @@ describe('what it lacks fails synth with the commands that add it', () => {
     ])
   })
 
-  it("with the table's Region where it is known, and the outbox's TTL attribute", () => {
+  it("puts the table's Region and the outbox's TTL attribute into the command", () => {
     const run = () =>
       setUpOutboxStack(
         (stack) => ({ table: imported(stack), tableHas: { ...ALL, timeToLive: false }, ttlAttribute: 'ttl' }),

@@ -1,6 +1,16 @@
-import { CfnParameter, Stack } from 'aws-cdk-lib'
-import { AttributeType, Billing, BillingMode, Capacity, type ITable, StreamViewType, Table, type TableProps, type TablePropsV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
-import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
+import { CfnParameter, type Stack } from 'aws-cdk-lib'
+import {
+  AttributeType,
+  Billing,
+  BillingMode,
+  Capacity,
+  type ITable,
+  StreamViewType,
+  Table,
+  type TableProps,
+  type TablePropsV2,
+  TableV2,
+} from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
@@ -11,12 +21,7 @@ const pk = { name: 'pk', type: STRING }
 const sk = { name: 'sk', type: STRING }
 const COMMON = { partitionKey: pk, sortKey: sk, timeToLiveAttribute: 'expiresAt' }
 const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
-
-function table(stack: Stack, props: Partial<TableProps>, index = {}) {
-  const made = new Table(stack, 'Orders', { ...COMMON, stream: StreamViewType.NEW_IMAGE, ...props })
-  made.addGlobalSecondaryIndex({ ...OUTBOX_INDEX, ...index })
-  return made
-}
+const ON_DEMAND = { billingMode: BillingMode.PAY_PER_REQUEST }
 
 function tableV2(stack: Stack, props: Partial<TablePropsV2> = {}, index = {}) {
   return new TableV2(stack, 'Orders', {
@@ -26,14 +31,6 @@ function tableV2(stack: Stack, props: Partial<TablePropsV2> = {}, index = {}) {
     globalSecondaryIndexes: [{ ...OUTBOX_INDEX, ...index }, ...(props.globalSecondaryIndexes ?? [])],
   })
 }
-
-const warnings = (make: (stack: Stack) => ITable) =>
-  warningsOf(setUpOutboxStack((stack) => ({ table: make(stack) }), ENV).stack)
-
-const upTo = (maxCapacity: number) => Capacity.autoscaled({ maxCapacity })
-const provisioned = (units: number) =>
-  Billing.provisioned({ readCapacity: Capacity.fixed(10), writeCapacity: upTo(units) })
-const ON_DEMAND = { billingMode: BillingMode.PAY_PER_REQUEST }
 
 describe('a table without a sort key', () => {
   const keys = { partitionKey: 'pk' }
@@ -45,24 +42,38 @@ describe('a table without a sort key', () => {
   const tableHas = { newImages: true, ownerIndex: true, timeToLive: true }
 
   it.each<[string, (stack: Stack) => object]>([
-    ['of the app', (stack) => ({ table: tableV2(stack, { sortKey: undefined }) })],
-    ['imported', (stack) => ({ table: imported(stack), tableHas })],
-    ["the outbox's own", () => ({})],
-  ])('cannot keep order: %s', (_, props) => {
+    ['a table of the app', (stack) => ({ table: tableV2(stack, { sortKey: undefined }) })],
+    ['an imported table', (stack) => ({ table: imported(stack), tableHas })],
+    ["the outbox's table", () => ({})],
+  ])('gives a warning that order is not kept, for %s', (_, props) => {
     const { stack } = setUpOutboxStack((scope) => ({ keys, ...props(scope) }), ENV)
     expect(warningsOf(stack)).toEqual([expect.stringMatching(/no sort key.*strictOrder.*noOrder/)])
   })
 })
 
-describe('an index that takes fewer writes than its table', () => {
+function table(stack: Stack, props: Partial<TableProps>, index = {}) {
+  const created = new Table(stack, 'Orders', { ...COMMON, stream: StreamViewType.NEW_IMAGE, ...props })
+  created.addGlobalSecondaryIndex({ ...OUTBOX_INDEX, ...index })
+  return created
+}
+
+const upTo = (maxCapacity: number) => Capacity.autoscaled({ maxCapacity })
+
+const provisioned = (units: number) =>
+  Billing.provisioned({ readCapacity: Capacity.fixed(10), writeCapacity: upTo(units) })
+
+const warningsFor = (make: (stack: Stack) => ITable) =>
+  warningsOf(setUpOutboxStack((stack) => ({ table: make(stack) }), ENV).stack)
+
+describe('an index with less write capacity than its table', () => {
   it.each<[string, (stack: Stack) => ITable, string]>([
     ["the CDK's default of 5 units", (stack) => table(stack, { writeCapacity: 500 }), '5 .* 500'],
     [
       'a table that scales without its index',
       (stack) => {
-        const made = table(stack, {})
-        made.autoScaleWriteCapacity({ minCapacity: 5, maxCapacity: 800 })
-        return made
+        const created = table(stack, {})
+        created.autoScaleWriteCapacity({ minCapacity: 5, maxCapacity: 800 })
+        return created
       },
       '5 .* 800',
     ],
@@ -89,39 +100,41 @@ describe('an index that takes fewer writes than its table', () => {
     [
       'an override',
       (stack) => {
-        const made = table(stack, {})
-        override(made, 'ProvisionedThroughput.WriteCapacityUnits', '70')
-        return made
+        const created = table(stack, {})
+        override(created, 'ProvisionedThroughput.WriteCapacityUnits', '70')
+        return created
       },
       '5 .* 70',
     ],
-  ])('is a warning: %s', (_, make, units) => {
-    expect(warnings(make)).toEqual([expect.stringMatching(`\`outbox-by-owner\` .* ${units}.*indexCapacity`)])
+  ])('gives a warning for %s', (_, make, units) => {
+    expect(warningsFor(make)).toEqual([
+      expect.stringMatching(`\`outbox-by-owner\` .* ${units}.*indexCapacity`),
+    ])
   })
 
-  it("is a warning for an index of the user's that holds the outbox's rows", () => {
-    const found = warnings((stack) => {
-      const made = table(stack, { writeCapacity: 500 }, { writeCapacity: 500 })
-      made.addGlobalSecondaryIndex({ indexName: 'inverted', partitionKey: sk, sortKey: pk })
-      made.addGlobalSecondaryIndex({ indexName: 'by-name', partitionKey: { name: 'name', type: STRING } })
-      return made
+  it("gives a warning for your index too, if it contains the outbox's rows", () => {
+    const found = warningsFor((stack) => {
+      const created = table(stack, { writeCapacity: 500 }, { writeCapacity: 500 })
+      created.addGlobalSecondaryIndex({ indexName: 'inverted', partitionKey: sk, sortKey: pk })
+      created.addGlobalSecondaryIndex({ indexName: 'by-name', partitionKey: { name: 'name', type: STRING } })
+      return created
     })
     expect(found).toEqual([expect.stringMatching(/`inverted` .* 5 .* 500/)])
   })
 
   it.each<[string, (stack: Stack) => ITable]>([
     ['the same capacity', (stack) => table(stack, { writeCapacity: 500 }, { writeCapacity: 500 })],
-    ['on demand', (stack) => table(stack, ON_DEMAND)],
+    ['on-demand billing', (stack) => table(stack, ON_DEMAND)],
     ["an index that inherits a TableV2's capacity", (stack) => tableV2(stack, { billing: provisioned(300) })],
     [
       'an index that scales far enough',
       (stack) => {
-        const made = table(stack, { writeCapacity: 500 })
-        made.autoScaleGlobalSecondaryIndexWriteCapacity('outbox-by-owner', {
+        const created = table(stack, { writeCapacity: 500 })
+        created.autoScaleGlobalSecondaryIndexWriteCapacity('outbox-by-owner', {
           minCapacity: 5,
           maxCapacity: 500,
         })
-        return made
+        return created
       },
     ],
     [
@@ -129,8 +142,8 @@ describe('an index that takes fewer writes than its table', () => {
       (stack) =>
         table(stack, { writeCapacity: new CfnParameter(stack, 'Units', { type: 'Number' }).valueAsNumber }),
     ],
-  ])('is not seen with %s', (_, make) => {
-    expect(warnings(make)).toEqual([])
+  ])('gives no warning with %s', (_, make) => {
+    expect(warningsFor(make)).toEqual([])
   })
 })
 
@@ -147,13 +160,13 @@ describe('an index key with another type than the outbox writes', () => {
       'local',
       { localSecondaryIndexes: [{ indexName: 'by-expiry', sortKey: { name: 'expiresAt', type: STRING } }] },
     ],
-  ])('is a warning for a %s index on the TTL attribute', (_, props) => {
-    expect(warnings((stack) => tableV2(stack, props))).toEqual([
+  ])('gives a warning for a %s index on the TTL attribute', (_, props) => {
+    expect(warningsFor((stack) => tableV2(stack, props))).toEqual([
       expect.stringMatching(/`by-expiry` .*`expiresAt`.*stay PENDING.*indexKeyType/),
     ])
   })
 
-  it("is a warning for an inbox's table", () => {
+  it("gives a warning for an inbox's table", () => {
     const { stack } = setUpConsumerStack((scope) => ({
       inbox: { table: tableV2(scope, { globalSecondaryIndexes: [byExpiry(STRING)] }) },
     }))
@@ -162,41 +175,14 @@ describe('an index key with another type than the outbox writes', () => {
     ])
   })
 
-  it("is a warning for another of the outbox's attributes", () => {
+  it("gives a warning for another of the outbox's attributes", () => {
     const index = { indexName: 'by-time', partitionKey: { name: 'obPublishedAt', type: NUMBER } }
-    expect(warnings((stack) => tableV2(stack, { globalSecondaryIndexes: [index] }))).toEqual([
+    expect(warningsFor((stack) => tableV2(stack, { globalSecondaryIndexes: [index] }))).toEqual([
       expect.stringMatching(/`by-time` .*`obPublishedAt`/),
     ])
   })
 
-  it('is not seen if the TTL attribute is a number', () => {
-    expect(warnings((stack) => tableV2(stack, { globalSecondaryIndexes: [byExpiry(NUMBER)] }))).toEqual([])
-  })
-})
-
-describe('too many readers of the stream', () => {
-  const pipe = (stack: Stack, id: string, { tableStreamArn = '' }: ITable) =>
-    new CfnPipe(stack, id, { source: tableStreamArn, target: 'arn:target', roleArn: 'arn:role' })
-
-  it('counts pipes, also in other stacks', () => {
-    const { stack, outbox } = setUpOutboxStack({}, ENV)
-    pipe(stack, 'Search', outbox.table)
-    pipe(new Stack(stack.node.root as Stack, 'Reports', ENV), 'Totals', outbox.table)
-    expect(warningsOf(stack)).toEqual([expect.stringMatching(/Shop\/Search, Reports\/Totals.*streamReaders/)])
-  })
-
-  it('allows only the relay on a Table with replicas', () => {
-    const { stack, outbox } = setUpOutboxStack(
-      (scope) => ({
-        table: table(scope, {
-          ...ON_DEMAND,
-          stream: StreamViewType.NEW_AND_OLD_IMAGES,
-          replicationRegions: ['us-east-1'],
-        }),
-      }),
-      ENV,
-    )
-    pipe(stack, 'Search', outbox.table)
-    expect(warningsOf(stack)).toEqual([expect.stringMatching(/Shop\/Search.*streamReaders/)])
+  it('gives no warning if the TTL attribute is a number', () => {
+    expect(warningsFor((stack) => tableV2(stack, { globalSecondaryIndexes: [byExpiry(NUMBER)] }))).toEqual([])
   })
 })

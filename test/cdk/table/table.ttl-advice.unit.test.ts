@@ -36,16 +36,16 @@ describe.each([
     "an inbox's imported table",
     (names) => setUpConsumerStack((stack) => ({ inbox: { table: importedTable(stack), ...names } })),
   ],
-] satisfies [string, (names: { ttlAttribute?: string }) => unknown][])('%s has no TTL', (_, fixture) => {
+] satisfies [string, (names: { ttlAttribute?: string }) => unknown][])('when %s has no TTL', (_, setUp) => {
   it("synth proposes a name that the user's items don't have", () => {
-    const advice = messageOf(() => fixture({}).template())
+    const advice = messageOf(() => setUp({}).template())
     expect(advice).toMatch(/(AttributeName=|timeToLiveAttribute: ')obExpiresAt/)
     expect(advice).toContain("ttlAttribute: 'obExpiresAt'")
     expect(advice).not.toContain('expiresAt')
   })
 
   it('synth keeps a name that the user chose, and says what TTL deletes', () => {
-    const advice = messageOf(() => fixture({ ttlAttribute: 'until' }).template())
+    const advice = messageOf(() => setUp({ ttlAttribute: 'until' }).template())
     expect(advice).toMatch(/(AttributeName=|timeToLiveAttribute: ')until/)
     expect(advice).toContain('deletes every item whose `until` has passed, including your own')
   })

@@ -1,3 +1,6 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { App, type Stack } from 'aws-cdk-lib'
 import { isRecord, type JsonRecord } from '../../../local/cloud/core/json.js'
 
 export interface DeployedResource {
@@ -5,15 +8,15 @@ export interface DeployedResource {
   readonly Properties: JsonRecord
 }
 
-/** What of a template the checks look at. */
+/** The parts of a template that the checks read. */
 export interface DeployedTemplate {
   readonly resources: ReadonlyMap<string, DeployedResource>
   readonly outputs: ReadonlyMap<string, JsonRecord>
-  /** As JSON in one line, which is how the CDK uploads it. */
+  /** The template as one line of JSON, which is how the CDK uploads it. */
   readonly text: string
 }
 
-/** @throws when it is no template */
+/** @throws if the JSON is not a template */
 export function asTemplate(json: unknown): DeployedTemplate {
   if (!isRecord(json) || !isRecord(json['Resources']))
     throw new Error(`Expected a template with \`Resources\`, got ${JSON.stringify(json)?.slice(0, 80)}`)
@@ -33,4 +36,50 @@ function asResource(id: string, given: unknown): DeployedResource {
 function entriesOf(section: unknown): [string, JsonRecord][] {
   if (!isRecord(section)) return []
   return Object.entries(section).map(([id, given]) => [id, isRecord(given) ? given : {}])
+}
+
+/** The longest value that each can have. */
+const PSEUDO_PARAMETERS: Readonly<Record<string, string>> = {
+  'AWS::AccountId': '111122223333',
+  'AWS::NotificationARNs': '',
+  'AWS::Partition': 'aws-us-gov',
+  'AWS::Region': 'ap-southeast-1',
+  'AWS::StackName': 'x'.repeat(128),
+  'AWS::URLSuffix': 'amazonaws.com.cn',
+}
+
+// CloudFormation generates names of up to 64 characters for most resources, and up to 80 for queues.
+const NAME = 'x'.repeat(80)
+const ARN = `arn:aws-us-gov:dynamodb:ap-southeast-1:111122223333:table/${NAME}`
+
+/** Replaces references with the longest values that they can have after deployment, for limits on length. */
+export function deployedValue(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(deployedValue)
+  if (!isRecord(value)) return value
+  const [only, ...others] = Object.entries(value)
+  if (only !== undefined && others.length === 0) {
+    const [name, argument] = only
+    if (name === 'Ref') return PSEUDO_PARAMETERS[String(argument)] ?? NAME
+    if (name === 'Fn::Join' && Array.isArray(argument)) return joined(argument)
+    if (name.startsWith('Fn::')) return ARN
+  }
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, deployedValue(inner)]))
+}
+
+function joined([delimiter, parts]: readonly unknown[]): string {
+  return Array.isArray(parts) ? parts.map(deployedValue).join(String(delimiter)) : ARN
+}
+
+export interface Synthesised {
+  /** The template's file. */
+  readonly path: string
+  readonly template: DeployedTemplate
+}
+
+/** @throws if the stack is not in an app */
+export function synthesise(stack: Stack): Synthesised {
+  const app = stack.node.root
+  if (!App.isApp(app)) throw new Error(`Expected the stack ${stack.stackName} to be in an App`)
+  const path = join(app.synth().directory, stack.templateFile)
+  return { path, template: asTemplate(JSON.parse(readFileSync(path, 'utf8'))) }
 }

@@ -1,8 +1,8 @@
 import { isRecord, type JsonRecord } from '../../../local/cloud/core/json.js'
 import type { DeployedTemplate } from './deployed-template.js'
-import { deployedValue } from './deployed-value.js'
+import { deployedValue } from './deployed-template.js'
 
-/** Policy documents of a template by the logical id of what they are attached to, as long as they get. */
+/** Policy documents at their longest, by the logical ID of the resource that they are attached to. */
 export type Policies = ReadonlyMap<string, readonly JsonRecord[]>
 
 interface Attached {
@@ -10,7 +10,7 @@ interface Attached {
   readonly document: unknown
 }
 
-/** Of the roles: their own, and those that policies of the template add. */
+/** Each role's inline policies, including those that `AWS::IAM::Policy` resources add. */
 export function rolePolicies(template: DeployedTemplate): Policies {
   return policies(template, (id, { Type, Properties }) => {
     if (Type === 'AWS::IAM::Role')
@@ -57,7 +57,7 @@ export function bucketPolicies(template: DeployedTemplate): Policies {
   )
 }
 
-/** A bus has one policy, of which each resource makes a statement. */
+/** A bus has one policy, and each resource adds one statement to it. */
 export function busPolicies(template: DeployedTemplate): Policies {
   return policies(template, (_, { Type, Properties }) =>
     Type !== 'AWS::Events::EventBusPolicy'
@@ -111,7 +111,7 @@ function list(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : []
 }
 
-/** Names of other stacks stay what they are. */
+/** Returns the logical ID in a `Ref`, and any other value as text. */
 function refOf(value: unknown): string {
   if (isRecord(value) && typeof value['Ref'] === 'string') return value['Ref']
   return typeof value === 'string' ? value : JSON.stringify(value)

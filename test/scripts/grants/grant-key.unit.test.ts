@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { grantKey } from '../../../scripts/grants/grant-key.js'
 
-it('the grant to look at a mapping has the same name in each cloud, whatever the id of its mapping is', () => {
+it('a grant on an event source mapping has the same key for any stack name and mapping ID', () => {
   const key = (stackName: string, uuid: string): string | undefined =>
     grantKey({
       stackName,
@@ -15,7 +15,7 @@ it('the grant to look at a mapping has the same name in each cloud, whatever the
   expect(key('Shop', '3b666ed0-f9db-4082-8a01-25596236b2b2')).toBe(first)
 })
 
-it('the grants of a consumer have the same name, whatever a test calls it', () => {
+it("a consumer's grant has the same key for any consumer name", () => {
   const key = (name: string): string | undefined =>
     grantKey({
       stackName: 'Shop',

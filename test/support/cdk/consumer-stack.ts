@@ -9,12 +9,12 @@ export interface ConsumerStackSetup {
   readonly stack: Stack
   readonly outbox: TransactionalOutbox
   readonly consumer: OutboxConsumer
-  /** Synthesises. */
+  /** Synthesises the stack. */
   readonly template: () => Template
 }
 
-/** Only what a test is about. */
-export type FewProps = Readonly<Record<string, unknown>>
+/** A consumer's props without type checks, so that a test can leave some out or pass invalid ones. */
+export type UntypedProps = Readonly<Record<string, unknown>>
 
 export function handlerFunction(
   scope: Construct,
@@ -29,14 +29,14 @@ export function handlerFunction(
   })
 }
 
-/** The stack `Shop` with an outbox `Outbox` of the source `orders`, and its consumer `Shipping` of `OrderPaid`. */
+/** The stack `Shop` with the outbox `Outbox` (source `orders`) and the consumer `Shipping` of `OrderPaid`. */
 export function setUpConsumerStack(
-  props: FewProps | ((stack: Stack) => FewProps) = {},
+  props: UntypedProps | ((stack: Stack) => UntypedProps) = {},
   stackProps?: StackProps,
 ): ConsumerStackSetup {
   const { stack, outbox } = setUpOutboxStack({ source: 'orders' }, stackProps)
   const given = typeof props === 'function' ? props(stack) : props
-  // As a program without types would: guard rails are for those that the compiler does not stop.
+  // The cast lets tests reach the validation that protects apps without type checks.
   const all = {
     ...('allEventsOf' in given || 'allEvents' in given ? {} : { events: ['OrderPaid'] }),
     ...('handler' in given ? {} : { handler: handlerFunction(stack) }),
@@ -46,8 +46,8 @@ export function setUpConsumerStack(
   return { stack, outbox, consumer, template: () => Template.fromStack(stack) }
 }
 
-/** A consumer in a stack of its own beside the one given. */
-export function consumerElsewhere(
+/** Adds the stack `Shipping` to the app, with a consumer in it. */
+export function consumerInOtherStack(
   app: App,
   props: (stack: Stack) => ConstructorParameters<typeof OutboxConsumer>[2],
   stackProps?: StackProps,

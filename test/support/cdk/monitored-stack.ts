@@ -14,15 +14,15 @@ export function setUpMonitoredStack(
   stackProps?: StackProps,
   retry = false,
 ): MonitoredStackSetup {
-  const fixture = setUpOutboxStack(props, stackProps)
-  const handler = handlerFunction(fixture.stack)
+  const setup = setUpOutboxStack(props, stackProps)
+  const handler = handlerFunction(setup.stack)
   return {
-    ...fixture,
-    consumer: fixture.outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler, retry }),
+    ...setup,
+    consumer: setup.outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler, retry }),
   }
 }
 
-/** What an alarm of the template watches, and how. */
+/** An alarm's properties in the template. */
 export interface AlarmProperties {
   readonly AlarmName: string
   readonly AlarmDescription: string
@@ -40,7 +40,7 @@ export interface AlarmProperties {
   readonly [property: string]: unknown
 }
 
-/** The alarms of a template, by their own part of their names: `oldest-pending-age`. */
+/** A template's alarms by the last part of their names, such as `oldest-pending-age`. */
 export function alarmsOf(template: Template): ReadonlyMap<string, AlarmProperties> {
   const alarms = Object.values(template.findResources('AWS::CloudWatch::Alarm')).map(
     ({ Properties }): AlarmProperties => Properties,

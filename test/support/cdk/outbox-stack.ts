@@ -6,7 +6,7 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 export interface OutboxStackSetup {
   readonly stack: Stack
   readonly outbox: TransactionalOutbox
-  /** Synthesises. */
+  /** Synthesises the stack. */
   readonly template: () => Template
 }
 
@@ -21,7 +21,7 @@ export function setUpOutboxStack(props: PropsIn = {}, stackProps?: StackProps): 
 
 type Resource = Readonly<Record<string, unknown>> & { readonly Properties: Readonly<Record<string, unknown>> }
 
-/** The one resource of a type whose logical id begins so. */
+/** Returns the only resource of this type whose logical ID starts with the prefix. */
 export function resource(template: Template, type: string, idPrefix: string): Resource {
   const found = Object.entries(template.findResources(type)).filter(([id]) => id.startsWith(idPrefix))
   if (found.length !== 1 || found[0] === undefined)
@@ -29,7 +29,7 @@ export function resource(template: Template, type: string, idPrefix: string): Re
   return found[0][1] as Resource
 }
 
-/** A function's variables as it would see them: what only the deployment knows becomes its resource's logical id. */
+/** A function's environment variables. A reference becomes JSON text, which contains the resource's logical ID. */
 export function variables(template: Template, idPrefix: string): Record<string, string> {
   const { Environment } = resource(template, 'AWS::Lambda::Function', idPrefix).Properties
   const values = (Environment as { Variables: Record<string, unknown> }).Variables
@@ -41,7 +41,7 @@ export function variables(template: Template, idPrefix: string): Record<string, 
   )
 }
 
-/** The variables that a parser asks for. */
+/** Returns the names of the variables that a parser reads. */
 export function variablesRead(
   parse: (environment: Readonly<Record<string, string>>) => unknown,
   environment: Readonly<Record<string, string>>,

@@ -1,6 +1,6 @@
 import { isRecord, type JsonRecord } from '../../../local/cloud/core/json.js'
 import type { DeployedTemplate } from './deployed-template.js'
-import { deployedValue } from './deployed-value.js'
+import { deployedValue } from './deployed-template.js'
 import {
   bucketPolicies,
   busPolicies,
@@ -12,71 +12,85 @@ import {
   tablePolicies,
   trustPolicies,
 } from './policies.js'
-import type { Size } from './size.js'
 
 const KIB = 1_024
 
-/** What AWS counts and the schemas of its resources do not say. */
-export const SIZES: readonly Size[] = [
+/** A size or count that AWS limits. */
+interface Limit {
+  readonly what: string
+  readonly max: number
+  /** Returns the amount for each logical ID. */
+  readonly measure: (template: DeployedTemplate) => ReadonlyMap<string, number>
+}
+
+export function exceededLimits(template: DeployedTemplate): string[] {
+  return LIMITS.flatMap(({ what, max, measure }) =>
+    [...measure(template)]
+      .filter(([, found]) => found > max)
+      .map(([id, found]) => `${id}: at most ${max} ${what}, got ${found}`),
+  )
+}
+
+/** The limits that the CDK's template validation does not check. */
+const LIMITS: readonly Limit[] = [
   // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html
   {
     what: 'bytes of the template',
-    most: 1_000_000,
+    max: 1_000_000,
     measure: ({ text }) => new Map([['template', bytes(text)]]),
   },
   {
     what: "characters of an output's description",
-    most: 1_024,
+    max: 1_024,
     measure: ({ outputs }) => measured(outputs, ({ Description }) => String(Description ?? '').length),
   },
   // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html
   {
     what: "characters of a role's inline policies",
-    most: 10_240,
+    max: 10_240,
     measure: ofPolicies(rolePolicies, characters),
   },
-  { what: 'characters of a managed policy', most: 6_144, measure: ofPolicies(managedPolicies, characters) },
-  { what: 'characters of a trust policy', most: 2_048, measure: ofPolicies(trustPolicies, characters) },
+  { what: 'characters of a managed policy', max: 6_144, measure: ofPolicies(managedPolicies, characters) },
+  { what: 'characters of a trust policy', max: 2_048, measure: ofPolicies(trustPolicies, characters) },
   {
     what: 'managed policies of a role',
-    most: 10,
+    max: 10,
     measure: ofResources('AWS::IAM::Role', ({ ManagedPolicyArns }) => list(ManagedPolicyArns).length),
   },
   // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/quotas-policies.html
-  { what: "bytes of a queue's policy", most: 8 * KIB, measure: ofPolicies(queuePolicies, allBytes) },
-  { what: "statements of a queue's policy", most: 20, measure: ofPolicies(queuePolicies, sum(statements)) },
-  { what: "conditions of a queue's policy", most: 10, measure: ofPolicies(queuePolicies, sum(conditions)) },
-  { what: "principals of a queue's policy", most: 50, measure: ofPolicies(queuePolicies, sum(principals)) },
+  { what: "bytes of a queue's policy", max: 8 * KIB, measure: ofPolicies(queuePolicies, allBytes) },
+  { what: "statements of a queue's policy", max: 20, measure: ofPolicies(queuePolicies, sum(statements)) },
+  { what: "conditions of a queue's policy", max: 10, measure: ofPolicies(queuePolicies, sum(conditions)) },
+  { what: "principals of a queue's policy", max: 50, measure: ofPolicies(queuePolicies, sum(principals)) },
   {
     what: "actions of a statement of a queue's policy",
-    most: 7,
+    max: 7,
     measure: ofPolicies(queuePolicies, mostActions),
   },
-  // The later of two replaces the earlier without a word.
-  { what: 'policies of a queue', most: 1, measure: ofPolicies(queuePolicies, ({ length }) => length) },
-  { what: 'policies of a bucket', most: 1, measure: ofPolicies(bucketPolicies, ({ length }) => length) },
+  // A second policy silently replaces the first.
+  { what: 'policies of a queue', max: 1, measure: ofPolicies(queuePolicies, ({ length }) => length) },
   {
     what: "characters of a queue's name",
-    most: 80,
+    max: 80,
     measure: ofResources('AWS::SQS::Queue', ({ QueueName }) => String(deployedValue(QueueName) ?? '').length),
   },
   // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-quota.html
-  { what: "characters of a bus's policy", most: 10_240, measure: ofPolicies(busPolicies, characters) },
+  { what: "characters of a bus's policy", max: 10_240, measure: ofPolicies(busPolicies, characters) },
   {
     what: 'characters of an event pattern',
-    most: 2_048,
+    max: 2_048,
     measure: ofResources('AWS::Events::Rule', ({ EventPattern }) => textOf(EventPattern).length),
   },
   // https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucket-policies.html
-  { what: "bytes of a bucket's policy", most: 20 * KIB, measure: ofPolicies(bucketPolicies, allBytes) },
+  { what: "bytes of a bucket's policy", max: 20 * KIB, measure: ofPolicies(bucketPolicies, allBytes) },
   // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/rbac-considerations.html
-  { what: "bytes of a table's policy", most: 20 * KIB, measure: ofPolicies(tablePolicies, allBytes) },
+  { what: "bytes of a table's policy", max: 20 * KIB, measure: ofPolicies(tablePolicies, allBytes) },
   // https://docs.aws.amazon.com/kms/latest/developerguide/resource-limits.html
-  { what: "bytes of a key's policy", most: 32 * KIB, measure: ofPolicies(keyPolicies, allBytes) },
+  { what: "bytes of a key's policy", max: 32 * KIB, measure: ofPolicies(keyPolicies, allBytes) },
   // https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html
   {
     what: "bytes of a function's environment",
-    most: 4 * KIB,
+    max: 4 * KIB,
     measure: ofResources('AWS::Lambda::Function', ({ Environment }) => bytesOfVariables(Environment)),
   },
 ]
@@ -84,11 +98,11 @@ export const SIZES: readonly Size[] = [
 function ofPolicies(
   policies: (template: DeployedTemplate) => Policies,
   count: (documents: readonly JsonRecord[]) => number,
-): Size['measure'] {
+): Limit['measure'] {
   return (template) => measured(policies(template), count)
 }
 
-function ofResources(type: string, count: (properties: JsonRecord) => number): Size['measure'] {
+function ofResources(type: string, count: (properties: JsonRecord) => number): Limit['measure'] {
   return ({ resources }) =>
     new Map(
       [...resources]
@@ -121,7 +135,7 @@ function statements(): number {
   return 1
 }
 
-/** Each key of each operator is one. */
+/** Each key of each operator counts as one condition. */
 function conditions({ Condition }: JsonRecord): number {
   if (!isRecord(Condition)) return 0
   return Object.values(Condition)

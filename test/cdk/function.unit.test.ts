@@ -1,0 +1,54 @@
+import { Duration } from 'aws-cdk-lib'
+import { SubnetType, Vpc } from 'aws-cdk-lib/aws-ec2'
+import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
+import { expect, it } from 'vitest'
+import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { expectOutboxWarning, outboxErrors } from './synth-errors.js'
+
+const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
+
+it.each<[string, TransactionalOutboxProps, string]>([
+  [
+    '`vpcSubnets` without `vpc`',
+    { vpcSubnets: { availabilityZones: ['eu-west-1a'] } },
+    'Expected `vpcSubnets` together with `vpc`, got no `vpc`. Pass the VPC that they belong to.',
+  ],
+  [
+    'a relay with less than 128 MiB',
+    { relay: { memorySize: 64 } },
+    'Expected `relay.memorySize` to be a whole number from 128 to 10240, got `64` (number)',
+  ],
+  [
+    'a sweeper with more than 10,240 MiB',
+    { sweeper: { memorySize: 10_241 } },
+    'Expected `sweeper.memorySize` to be a whole number from 128 to 10240, got `10241` (number)',
+  ],
+  [
+    'a redrive function with less than 128 MiB',
+    { redrive: { memorySize: 127 } },
+    'Expected `redrive.memorySize` to be a whole number from 128 to 10240, got `127` (number)',
+  ],
+])('rejects %s', (_, props, error) => {
+  expect(outboxErrors(props)).toEqual([error])
+})
+
+it('warns that functions in isolated subnets need VPC endpoints', () => {
+  const { stack } = setUpOutboxStack(
+    (stack) => ({
+      vpc: new Vpc(stack, 'Vpc', {
+        subnetConfiguration: [{ name: 'inside', subnetType: SubnetType.PRIVATE_ISOLATED }],
+      }),
+    }),
+    ENV,
+  )
+  expectOutboxWarning(stack, 'isolatedSubnets', /Nothing is delivered without VPC endpoints/)
+})
+
+it('the relay and the sweeper can have a 30-minute timeout with the default lease and grace', () => {
+  const timeout = Duration.minutes(30)
+  const { template } = setUpOutboxStack({
+    relay: { timeout },
+    sweeper: { timeout, interval: Duration.hours(1) },
+  })
+  template().resourcePropertiesCountIs('AWS::Lambda::Function', { Timeout: 1800 }, 2)
+})

@@ -1,0 +1,77 @@
+import { App, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { OutboxConsumer, OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
+import { describe, expect, it } from 'vitest'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { alarmsOf } from '../../support/cdk/monitored-stack.js'
+import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+
+const ALARM = 'AWS::CloudWatch::Alarm'
+const OUTBOX_ALARMS = 19
+
+it('`monitoring: false` creates no alarms and no heartbeat rule', () => {
+  const off = setUpOutboxStack({ monitoring: false })
+  const without = off.template()
+  expect(off.outbox.monitoring).toBeUndefined()
+  without.resourceCountIs('AWS::CloudWatch::Alarm', 0)
+  without.resourceCountIs('AWS::Events::Rule', 0)
+})
+
+describe('the alarms of a consumer', () => {
+  it("are in the consumer's stack, and need no exports", () => {
+    const app = new App()
+    const shop = new Stack(app, 'Shop')
+    const shipping = new Stack(app, 'Shipping')
+    const outbox = new TransactionalOutbox(shop, 'Outbox', { monitoring: { dashboard: true } })
+    outbox.addConsumer('Shipping', {
+      scope: shipping,
+      allEventsOf: 'Order',
+      handler: handlerFunction(shipping),
+    })
+    Template.fromStack(shop).resourceCountIs(ALARM, OUTBOX_ALARMS)
+    const template = Template.fromStack(shipping)
+    expect(
+      Object.values(template.findResources(ALARM))
+        .map(({ Properties }) => Properties.AlarmName)
+        .sort(),
+    ).toEqual([
+      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-dead-letters$/),
+      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-undelivered$/),
+    ])
+    expect(shop.dependencies).toEqual([])
+    expect(JSON.stringify([template.toJSON(), Template.fromStack(shop).toJSON()])).not.toContain(
+      'Fn::ImportValue',
+    )
+  })
+
+  it('are created once by monitorConsumer, for a consumer that addConsumer did not create', () => {
+    const { outbox, stack, template } = setUpOutboxStack()
+    const handler = handlerFunction(stack)
+    const consumer = new OutboxConsumer(stack, 'Shipping', { outbox, allEventsOf: 'Order', handler })
+    const alarms = outbox.monitoring?.monitorConsumer(consumer)
+    expect(Object.keys(alarms ?? {})).toEqual(['consumerDeadLetters', 'consumerUndelivered'])
+    expect(outbox.monitoring?.monitorConsumer(consumer)).toBe(alarms)
+    template().resourceCountIs(ALARM, OUTBOX_ALARMS + 2)
+  })
+
+  it('are left out with `monitoring: false`', () => {
+    const { outbox, stack, template } = setUpOutboxStack({ monitoring: false })
+    outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler: handlerFunction(stack) })
+    expect([...alarmsOf(template()).keys()]).toEqual([])
+  })
+})
+
+describe('a separate OutboxMonitoring', () => {
+  it('adds the alarms to an outbox with `monitoring: false`', () => {
+    const { outbox, stack, template } = setUpOutboxStack({ monitoring: false })
+    new OutboxMonitoring(stack, 'Watch', { outbox })
+    template().resourceCountIs('AWS::CloudWatch::Alarm', 19)
+  })
+
+  it('rejects an outbox that already has alarms', () => {
+    const { outbox } = setUpOutboxStack()
+    expect(messageOf(() => new OutboxMonitoring(new Stack(new App(), 'Other'), 'Watch', { outbox }))).toBe(
+      "OutboxMonitoring at 'Other/Watch' cannot be built:\n- Expected `outbox` to be built with `monitoring: false`, got one that already has alarms",
+    )
+  })
+})

@@ -1,0 +1,99 @@
+import { Stack } from 'aws-cdk-lib'
+import { Annotations, Match } from 'aws-cdk-lib/assertions'
+import {
+  AttributeType,
+  BillingMode,
+  type ITable,
+  StreamViewType,
+  Table,
+  type TableProps,
+  TableV2,
+} from 'aws-cdk-lib/aws-dynamodb'
+import { EventSourceMapping, StartingPosition } from 'aws-cdk-lib/aws-lambda'
+import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
+import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
+import { describe, expect, it } from 'vitest'
+import { setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
+
+const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
+const { STRING } = AttributeType
+const pk = { name: 'pk', type: STRING }
+const sk = { name: 'sk', type: STRING }
+const COMMON = { partitionKey: pk, sortKey: sk, timeToLiveAttribute: 'expiresAt' }
+const ON_DEMAND = { billingMode: BillingMode.PAY_PER_REQUEST }
+
+describe("event source mappings on the table's stream", () => {
+  const readerWarnings = (others: number, replicas: readonly string[] = []) => {
+    const { stack, outbox } = setUpOutboxStack(
+      (scope) => ({
+        table: new TableV2(scope, 'Orders', {
+          partitionKey: { name: 'pk', type: AttributeType.STRING },
+          sortKey: { name: 'sk', type: AttributeType.STRING },
+          timeToLiveAttribute: 'expiresAt',
+          dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES,
+          globalSecondaryIndexes: [OUTBOX_INDEX],
+          replicas: replicas.map((region) => ({ region })),
+        }),
+      }),
+      ENV,
+    )
+    for (let index = 0; index < others; index += 1)
+      new EventSourceMapping(stack, `Other${index}`, {
+        target: outbox.redriveFunction,
+        eventSourceArn: outbox.table.tableStreamArn ?? '',
+        startingPosition: StartingPosition.LATEST,
+      })
+    return Annotations.fromStack(stack)
+      .findWarning('*', Match.stringLikeRegexp("read the table's stream"))
+      .map(({ entry }) => String(entry.data))
+  }
+
+  it.each([
+    ['the relay and one other reader', 1, []],
+    ['only the relay on a global table', 0, ['us-east-1']],
+  ])('gives no warning for %s', (_, others, replicas) => {
+    expect(readerWarnings(others, replicas)).toEqual([])
+  })
+
+  it.each([
+    ['three readers', 2, []],
+    ['two readers on a global table', 1, ['us-east-1']],
+  ])('warns about %s, and names them', (_, others, replicas) => {
+    expect(readerWarnings(others, replicas).join()).toMatch(
+      /Shop\/Outbox\/RelayMapping, Shop\/Other0.*streamReaders/,
+    )
+  })
+})
+
+function table(stack: Stack, props: Partial<TableProps>, index = {}) {
+  const created = new Table(stack, 'Orders', { ...COMMON, stream: StreamViewType.NEW_IMAGE, ...props })
+  created.addGlobalSecondaryIndex({ ...OUTBOX_INDEX, ...index })
+  return created
+}
+
+describe("pipes on the table's stream", () => {
+  const pipe = (stack: Stack, id: string, { tableStreamArn = '' }: ITable) =>
+    new CfnPipe(stack, id, { source: tableStreamArn, target: 'arn:target', roleArn: 'arn:role' })
+
+  it('count as readers, also in other stacks', () => {
+    const { stack, outbox } = setUpOutboxStack({}, ENV)
+    pipe(stack, 'Search', outbox.table)
+    pipe(new Stack(stack.node.root as Stack, 'Reports', ENV), 'Totals', outbox.table)
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/Shop\/Search, Reports\/Totals.*streamReaders/)])
+  })
+
+  it('give a warning on a Table with replicas, which allows only the relay', () => {
+    const { stack, outbox } = setUpOutboxStack(
+      (scope) => ({
+        table: table(scope, {
+          ...ON_DEMAND,
+          stream: StreamViewType.NEW_AND_OLD_IMAGES,
+          replicationRegions: ['us-east-1'],
+        }),
+      }),
+      ENV,
+    )
+    pipe(stack, 'Search', outbox.table)
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/Shop\/Search.*streamReaders/)])
+  })
+})
