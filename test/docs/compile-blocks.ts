@@ -3,8 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { codeBlocks } from '../support/docs/pages.js'
-import { blockModule, type NamedModule } from './block-module.js'
-import { declaredNames } from './declared-names.js'
+import { type ESTree, parseSync } from 'vite'
 
 const FOLDER = 'build/code-blocks'
 const CONTEXTS = 'test/docs/contexts'
@@ -72,4 +71,108 @@ function onPage(error: string): string {
     ? [`  Declare it in the block, or in ${join(CONTEXTS, page.replace(/\.md$/, '.ts'))} with its real type.`]
     : []
   return [`${page}:${line}: ${message}`, ...more, ...hint].join('\n')
+}
+
+
+export interface NamedModule {
+  /** As an import names it. */
+  readonly path: string
+  readonly names: readonly DeclaredName[]
+}
+
+export interface NamedBlock {
+  /** Its first line on the page, from 1. */
+  readonly line: number
+  readonly code: string
+  readonly names: readonly DeclaredName[]
+}
+
+/**
+ * A block as a module that compiles by itself: each line where the page has it, so that errors name the page's lines.
+ * `this` outside of a class is the stack that a construct's code stands in.
+ *
+ * @param visible modules whose names the block may use; the last one that has a name gives it
+ */
+export function blockModule({ line, code, names }: NamedBlock, visible: readonly NamedModule[]): string {
+  const taken = new Set(names.map(({ name }) => name))
+  const imports = visible.toReversed().map((module) => {
+    const free = module.names.filter(({ name }) => !taken.has(name))
+    for (const { name } of free) taken.add(name)
+    return `import { ${specifiers(free)} } from '${module.path}'`
+  })
+  const isInClass = /\bclass /.test(code)
+  const stack = isInClass
+    ? []
+    : [`import type { Stack as Self } from 'aws-cdk-lib'`, 'declare const self: Self']
+  return [
+    [...imports, ...stack].join('; '),
+    '\n'.repeat(line - 1),
+    // As long as `this`: columns stay.
+    isInClass ? code : code.replace(/\bthis\b/g, 'self'),
+    `export { ${specifiers(names.filter(({ isExported }) => !isExported))} }\n`,
+  ].join('')
+}
+
+function specifiers(names: readonly DeclaredName[]): string {
+  return names.map(({ name, isType }) => (isType ? `type ${name}` : name)).join(', ')
+}
+
+
+export interface DeclaredName {
+  readonly name: string
+  readonly isType: boolean
+  readonly isExported: boolean
+}
+
+/** The names that a module has at its top level, imported ones among them. */
+export function declaredNames(code: string): readonly DeclaredName[] {
+  return parseSync('block.ts', code).program.body.flatMap((statement) => {
+    if (statement.type !== 'ExportNamedDeclaration') return namesOf(statement, false)
+    if (statement.declaration !== null) return namesOf(statement.declaration, true)
+    return statement.specifiers.flatMap(({ exported, exportKind }) =>
+      'name' in exported ? [{ name: exported.name, isType: exportKind === 'type', isExported: true }] : [],
+    )
+  })
+}
+
+function namesOf(statement: ESTree.Statement, isExported: boolean): DeclaredName[] {
+  const named = (isType: boolean, names: readonly string[]): DeclaredName[] =>
+    names.map((name) => ({ name, isType, isExported }))
+  switch (statement.type) {
+    case 'ImportDeclaration':
+      return statement.specifiers.flatMap((one) =>
+        named(statement.importKind === 'type' || ('importKind' in one && one.importKind === 'type'), [
+          one.local.name,
+        ]),
+      )
+    case 'VariableDeclaration':
+      return named(
+        false,
+        statement.declarations.flatMap(({ id }) => boundNames(id)),
+      )
+    case 'FunctionDeclaration':
+    case 'TSDeclareFunction':
+    case 'ClassDeclaration':
+      return named(false, statement.id === null ? [] : [statement.id.name])
+    case 'TSInterfaceDeclaration':
+    case 'TSTypeAliasDeclaration':
+      return named(true, [statement.id.name])
+    default:
+      return []
+  }
+}
+
+function boundNames(pattern: ESTree.BindingPattern | ESTree.BindingRestElement): string[] {
+  switch (pattern.type) {
+    case 'Identifier':
+      return [pattern.name]
+    case 'ObjectPattern':
+      return pattern.properties.flatMap((one) => boundNames(one.type === 'Property' ? one.value : one))
+    case 'ArrayPattern':
+      return pattern.elements.flatMap((one) => (one === null ? [] : boundNames(one)))
+    case 'AssignmentPattern':
+      return boundNames(pattern.left)
+    case 'RestElement':
+      return boundNames(pattern.argument)
+  }
 }

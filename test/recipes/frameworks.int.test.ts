@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { exampleFunction } from '../../examples/orders/example-function.js'
 import { addToAmplify } from '../../examples/recipes/frameworks/amplify.js'
 import { OutboxStack } from '../../examples/recipes/frameworks/outbox-stack.js'
-import { itemsOf, startRecipes, synth } from './recipe-cloud.js'
+import { itemsOf, startRecipes, synth } from './set-up.js'
 
 const WRITER = '../minimal/writer.ts'
 

@@ -5,7 +5,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { exampleFunction } from '../../examples/orders/example-function.js'
-import { itemsOf, startRecipes } from './recipe-cloud.js'
+import { itemsOf, startRecipes } from './set-up.js'
 
 let cloud: LocalCloud
 beforeAll(async () => {
