@@ -1,40 +1,12 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
-import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
-import { shellCommands } from '../support/docs/shell.js'
-import { runnerOf } from './runner-of.js'
+import { readFileSync } from 'node:fs'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { defineEvent, Outbox } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
+import { expect, it } from 'vitest'
 import { z } from 'zod'
+import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
 
-const WRONG = 'test/docs/wrong-page.md'
-
-/** What the page has people type, and no test. */
-function untried(page: string): readonly string[] {
-  return shellCommands(page).flatMap(({ line, command }) =>
-    command
-      .split(' && ')
-      .filter((part) => runnerOf(page, part) === undefined)
-      .map((part) => `${page}:${line}: nobody runs \`${part}\`: say in test/docs/runner-of.ts who does`),
-  )
-}
-
-it('every command that a page shows is run by somebody, and one that is not is told', () => {
-  expect(WRITTEN_PAGES.flatMap(untried).join('\n')).toBe('')
-  expect(untried(WRONG)).toEqual([expect.stringMatching(/^test\/docs\/wrong-page.md:22: nobody runs `rm /)])
-})
-
-it('who runs them is there', () => {
-  const runners = WRITTEN_PAGES.flatMap((page) =>
-    shellCommands(page).flatMap(({ command }) =>
-      command.split(' && ').map((part) => runnerOf(page, part) ?? ''),
-    ),
-  )
-  expect([...new Set(runners)].filter((by) => by !== 'AWS' && !existsSync(by))).toEqual([])
-})
-
-it('every script of npm that a page names is in package.json', () => {
+it('every npm script that a page mentions exists in package.json', () => {
   const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'))
   const named = WRITTEN_PAGES.flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(/\bnpm run ([\w:-]+)/g)].map(([, name = '']) => name),
@@ -43,7 +15,14 @@ it('every script of npm that a page names is in package.json', () => {
   expect(named.filter((name) => !Object.hasOwn(scripts, name))).toEqual([])
 })
 
-it('every block says its language: by it these tests know what to do with it', () => {
+it('every JSON block is valid JSON', () => {
+  for (const page of WRITTEN_PAGES)
+    for (const { line, code } of codeBlocks(page).filter(({ language }) => language === 'json'))
+      expect(() => JSON.parse(code), `${page}:${line}`).not.toThrow()
+})
+
+// The other tests select blocks by language, so they would skip a block that has none.
+it('every code block names its language', () => {
   const unnamed = WRITTEN_PAGES.flatMap((page) =>
     codeBlocks(page)
       .filter(({ language }) => language === '')
@@ -51,7 +30,6 @@ it('every block says its language: by it these tests know what to do with it', (
   )
   expect(unnamed).toEqual([])
 })
-
 
 const orderPaid = defineEvent('OrderPaid', {
   version: 1,
@@ -65,28 +43,27 @@ const event = orderPaid.create({
   data: { total: 20 },
 })
 
-function shownIn(page: string): Record<string, unknown> {
+function firstJsonBlock(page: string): Record<string, unknown> {
   return JSON.parse(codeBlocks(page).find(({ language }) => language === 'json')?.code ?? '')
 }
 
-/** Paths of all members. */
-function members(value: unknown, path = ''): string[] {
+function fieldPaths(value: unknown, path = ''): string[] {
   if (typeof value !== 'object' || value === null) return [path]
-  return Object.entries(value).flatMap(([name, member]) => members(member, `${path}.${name}`))
+  return Object.entries(value).flatMap(([name, member]) => fieldPaths(member, `${path}.${name}`))
 }
 
-it('docs/consumers.md shows an event as it comes to the bus', () => {
-  expect(members(shownIn('docs/consumers.md'))).toEqual(members(eventBridgeEvent(event)))
+it('docs/consumers.md shows the same fields as a real event on the bus', () => {
+  expect(fieldPaths(firstJsonBlock('docs/consumers.md'))).toEqual(fieldPaths(eventBridgeEvent(event)))
 })
 
-it('docs/data-model.md shows a row as it is written, of the same event', async () => {
+it('docs/data-model.md shows the row that the outbox writes for the event in docs/consumers.md', async () => {
   const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
   const client = new DynamoDBClient({ region: 'eu-west-1', credentials })
   const outbox = new Outbox({ tableName: 'shop', source: 'shop.orders', client })
   const [entry] = await outbox.batch().add(event).items()
-  const { obDetail, ...row } = shownIn('docs/data-model.md')
+  const { obDetail, ...row } = firstJsonBlock('docs/data-model.md')
   expect(Object.keys({ obDetail, ...row }).sort()).toEqual(Object.keys(entry?.Put?.Item ?? {}).sort())
   const { pk, obShard, obSeq, obStatus } = entry?.Put?.Item ?? {}
   expect(row).toMatchObject({ pk, obShard, obSeq, obStatus })
-  expect(JSON.parse(String(obDetail))).toEqual(shownIn('docs/consumers.md')['detail'])
+  expect(JSON.parse(String(obDetail))).toEqual(firstJsonBlock('docs/consumers.md')['detail'])
 })

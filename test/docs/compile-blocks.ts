@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
-import { codeBlocks } from '../support/docs/pages.js'
 import { type ESTree, parseSync } from 'vite'
+import { codeBlocks } from '../support/docs/pages.js'
 
 const FOLDER = 'build/code-blocks'
 const CONTEXTS = 'test/docs/contexts'
@@ -11,9 +11,8 @@ const CONTEXTS = 'test/docs/contexts'
 const ERROR = /^(.+)\/[^/]+\.ts\((\d+),\d+\): error (TS\d+: .*)$/
 
 /**
- * Type-checks the TypeScript blocks of pages, all in one run, under the settings of this project. Each is a module, which
- * also has what blocks above it on the page declare, and what the page's context exports: the module of the page's name in
- * `test/docs/contexts`.
+ * Type-checks the pages' TypeScript blocks in one compiler run, with this project's settings. Each block is a module.
+ * It can use what earlier blocks on its page declare, and what the page's file in `test/docs/contexts` exports.
  *
  * @returns errors, as `<page>:<line>: <message>`
  */
@@ -28,15 +27,17 @@ export async function compileBlocks(pages: readonly string[]): Promise<readonly 
   }
   await writeFile(join(FOLDER, 'tsconfig.json'), JSON.stringify(settings))
   const printed = await new Promise<string>((resolve) => {
-    // Errors are what is asked for: it fails with them.
-    execFile('node_modules/.bin/tsc', ['-p', FOLDER, '--pretty', 'false'], (_, stdout, stderr) =>
-      resolve(`${stdout}${stderr}`),
+    // If tsc fails without output, report that. Otherwise a compiler that cannot start would pass the test.
+    execFile('node_modules/.bin/tsc', ['-p', FOLDER, '--pretty', 'false'], (error, stdout, stderr) =>
+      resolve(`${stdout}${stderr}` || (error?.message ?? '')),
     )
   })
   await rm(FOLDER, { recursive: true })
   // Lines that begin with a space explain the one above.
   const errors = printed.split(/\n(?! )/).filter((error) => error !== '')
-  return errors.map(onPage).toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }))
+  return errors
+    .map(withPageLocation)
+    .toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }))
 }
 
 async function writeModules(page: string): Promise<void> {
@@ -45,7 +46,7 @@ async function writeModules(page: string): Promise<void> {
   const visible: NamedModule[] = []
   if (existsSync(context)) {
     const names = declaredNames(readFileSync(context, 'utf8')).filter(({ isExported }) => isExported)
-    visible.push({ path: asImported(relative(folder, context)), names })
+    visible.push({ path: importPath(relative(folder, context)), names })
   }
   for (const { line, code, file = `${line}.ts` } of codeBlocks(page).filter(
     ({ language }) => language === 'ts',
@@ -54,15 +55,15 @@ async function writeModules(page: string): Promise<void> {
     const path = join(folder, file)
     await mkdir(dirname(path), { recursive: true })
     await writeFile(path, blockModule({ line, code, names }, visible))
-    visible.push({ path: asImported(`./${file}`), names })
+    visible.push({ path: importPath(`./${file}`), names })
   }
 }
 
-function asImported(path: string): string {
+function importPath(path: string): string {
   return path.replace(/\.ts$/, '.js')
 }
 
-function onPage(error: string): string {
+function withPageLocation(error: string): string {
   const [first = '', ...more] = error.split('\n')
   const [, folder, line, message] = ERROR.exec(first) ?? []
   if (folder === undefined) return error
@@ -73,27 +74,26 @@ function onPage(error: string): string {
   return [`${page}:${line}: ${message}`, ...more, ...hint].join('\n')
 }
 
-
-export interface NamedModule {
-  /** As an import names it. */
+interface NamedModule {
+  /** The path to use in an import. */
   readonly path: string
   readonly names: readonly DeclaredName[]
 }
 
-export interface NamedBlock {
-  /** Its first line on the page, from 1. */
+interface NamedBlock {
+  /** The block's first line on the page, counted from 1. */
   readonly line: number
   readonly code: string
   readonly names: readonly DeclaredName[]
 }
 
 /**
- * A block as a module that compiles by itself: each line where the page has it, so that errors name the page's lines.
- * `this` outside of a class is the stack that a construct's code stands in.
+ * Turns a block into a module that compiles alone. Each line keeps its line number, so errors point into the page.
+ * Outside a class, `this` is a CDK stack.
  *
- * @param visible modules whose names the block may use; the last one that has a name gives it
+ * @param visible modules whose names the block may use. If several declare a name, the last one wins.
  */
-export function blockModule({ line, code, names }: NamedBlock, visible: readonly NamedModule[]): string {
+function blockModule({ line, code, names }: NamedBlock, visible: readonly NamedModule[]): string {
   const taken = new Set(names.map(({ name }) => name))
   const imports = visible.toReversed().map((module) => {
     const free = module.names.filter(({ name }) => !taken.has(name))
@@ -107,7 +107,7 @@ export function blockModule({ line, code, names }: NamedBlock, visible: readonly
   return [
     [...imports, ...stack].join('; '),
     '\n'.repeat(line - 1),
-    // As long as `this`: columns stay.
+    // `self` is as long as `this`, so column numbers stay the same.
     isInClass ? code : code.replace(/\bthis\b/g, 'self'),
     `export { ${specifiers(names.filter(({ isExported }) => !isExported))} }\n`,
   ].join('')
@@ -117,15 +117,14 @@ function specifiers(names: readonly DeclaredName[]): string {
   return names.map(({ name, isType }) => (isType ? `type ${name}` : name)).join(', ')
 }
 
-
-export interface DeclaredName {
+interface DeclaredName {
   readonly name: string
   readonly isType: boolean
   readonly isExported: boolean
 }
 
-/** The names that a module has at its top level, imported ones among them. */
-export function declaredNames(code: string): readonly DeclaredName[] {
+/** Lists a module's top-level names, including the imported ones. */
+function declaredNames(code: string): readonly DeclaredName[] {
   return parseSync('block.ts', code).program.body.flatMap((statement) => {
     if (statement.type !== 'ExportNamedDeclaration') return namesOf(statement, false)
     if (statement.declaration !== null) return namesOf(statement.declaration, true)

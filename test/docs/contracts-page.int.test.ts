@@ -2,14 +2,13 @@ import { expect, it, onTestFinished } from 'vitest'
 import { setUpContracts } from '../support/cli/contracts-project.js'
 import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
 import { shellCommands, shellWords } from '../support/docs/shell.js'
-import { runnerOf } from './runner-of.js'
 
-it('the commands for contracts write them, check them, and name what breaks', async () => {
+it('the documented `outbox contracts` commands succeed, and a breaking change prints the documented output', async () => {
   const { event, contracts, remove } = await setUpContracts()
   onTestFinished(remove)
   const before = await event('OrderPaid', 1, 'z.object({ total: z.object({ cents: z.int() }) })')
   const commands = WRITTEN_PAGES.flatMap((page) =>
-    shellCommands(page).filter(({ command }) => runnerOf(page, command)?.includes('contracts-page')),
+    shellCommands(page).filter(({ command }) => command.startsWith('npx outbox contracts ')),
   )
   expect(commands.length).toBeGreaterThan(1)
   for (const { command } of commands) {

@@ -2,38 +2,37 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeBlocks } from '../support/docs/pages.js'
 import { shellLines } from '../support/docs/shell.js'
-import { runnerOf } from './runner-of.js'
 import { findShown } from './shown-output.js'
 import { Terminal } from './terminal.js'
 
-/** What stays until ctrl-C. */
-const STAYS = /^npx (outbox|tsx bin\/outbox\.ts) local\b/
+/** Commands that keep running until Ctrl-C. */
+const LONG_RUNNING = /^npx (outbox|tsx bin\/outbox\.ts) local\b/
+
+/** `npm ci` is not needed, because the dependencies are installed. The other commands need an AWS account. */
+const SKIPPED = /^npm ci$|^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /
 
 /**
- * Does what a page says, as somebody does who has never seen the project: writes the files that it shows, types its
- * commands, and holds what is printed against what it shows.
+ * Follows a page as a new user would. It writes the page's files, runs its commands, and compares their output with the page.
  *
- * - A block after "… in `name`:" is that file.
- * - A `sh` block is typed; before that, "ctrl-C" in the text above ends what runs.
- * - What others run, and what only AWS can, is left out: `runner-of.ts`.
- * - A `text` block is all that these commands printed, or a part of what the one prints that runs on.
+ * - A block after "… in `name`:" is written to that file.
+ * - A `sh` block is run. If the text above it mentions Ctrl-C, the running command is stopped first.
+ * - A `text` block is the whole output of the commands above it, or a part of the long-running command's output.
  *
- * @param folder where the commands are typed
- * @throws Error that names the line of the page
+ * @param folder where the commands run
+ * @throws Error that names the page's line
  */
 export async function followPage(path: string, folder: string): Promise<void> {
-  const follower = runnerOf(path, '')
   const first = new Terminal(folder)
   const second = new Terminal(folder)
   const names = new Map<string, string>()
-  /** Of the last block of commands, unless they run on. */
+  /** The output of the last `sh` block, or undefined if its command is still running. */
   let printed: string | undefined
 
-  const type = async (code: string): Promise<void> => {
+  const runBlock = async (code: string): Promise<void> => {
     printed = ''
-    for (const command of shellLines(code).filter((line) => runnerOf(path, line) === follower)) {
+    for (const command of shellLines(code).filter((line) => !SKIPPED.test(line))) {
       const typed = [...names].reduce((text, [shown, real]) => text.replaceAll(shown, real), command)
-      if (STAYS.test(typed)) {
+      if (LONG_RUNNING.test(typed)) {
         first.start(typed)
         second.folder = first.folder
         printed = undefined
@@ -41,8 +40,8 @@ export async function followPage(path: string, folder: string): Promise<void> {
     }
   }
 
-  const compare = async (shown: string, isFirst: boolean): Promise<void> => {
-    if (printed === undefined || isFirst)
+  const compare = async (shown: string, isFirstTerminal: boolean): Promise<void> => {
+    if (printed === undefined || isFirstTerminal)
       return first.waitFor((output) => findShown(shown, output, names, false))
     if (findShown(shown.trimEnd(), printed.trimEnd(), names, true) === undefined)
       throw new Error(`Expected the output that is shown, got\n${printed}`)
@@ -53,7 +52,7 @@ export async function followPage(path: string, folder: string): Promise<void> {
       try {
         if (/ctrl-C/i.test(before)) await first.interrupt()
         if (file !== undefined) await writeFile(join(first.folder, file), code)
-        else if (language === 'sh') await type(code)
+        else if (language === 'sh') await runBlock(code)
         else if (language === 'text') await compare(code, before.includes('first terminal'))
         else if (language !== 'diff')
           throw new Error(`Expected a file, commands or their output, got ${language}`)

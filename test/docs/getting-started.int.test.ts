@@ -6,17 +6,17 @@ import { join } from 'node:path'
 import { it, onTestFinished } from 'vitest'
 import { followPage } from './follow-page.js'
 
-// It packs the package, and installs the CDK.
-it('the page leads from an empty folder to a consumed event', { timeout: 300_000 }, async () => {
+// The timeout is long because the tutorial packs the package and installs the CDK.
+it('the tutorial leads from an empty folder to a consumed event', { timeout: 300_000 }, async () => {
   const base = await mkdtemp(join(tmpdir(), 'outbox-getting-started-'))
   onTestFinished(() => rm(base, { recursive: true }))
   const clone = join(base, 'clone')
-  // What is here, committed or not, so that nothing is built beneath the other tests.
+  // Work on a copy, including uncommitted files, so that the build does not replace files that other tests use.
   const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
     encoding: 'utf8',
   })
   for (const file of listed.split('\0').filter((name) => existsSync(name))) await cp(file, join(clone, file))
-  // Instead of `npm ci`.
+  // This link replaces `npm ci`.
   await symlink(join(process.cwd(), 'node_modules'), join(clone, 'node_modules'))
   await followPage('docs/getting-started.md', clone)
 })

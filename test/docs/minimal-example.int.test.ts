@@ -1,7 +1,7 @@
 import { it } from 'vitest'
 import { followPage } from './follow-page.js'
 
-// It synthesises and bundles, from nothing.
-it('the commands of the smallest example run it', { timeout: 180_000 }, () =>
+// The timeout is long because the commands synthesise and bundle the app.
+it('the commands in examples/minimal/README.md work', { timeout: 180_000 }, () =>
   followPage('examples/minimal/README.md', process.cwd()),
 )

@@ -1,14 +1,8 @@
 import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, it, vi } from 'vitest'
-import { run } from '../../lib/cli/run.js'
-import { WRITTEN_PAGES } from '../support/docs/pages.js'
-import { type ShellCommand, shellCommands, shellWords } from '../support/docs/shell.js'
-import { runnerOf } from './runner-of.js'
-import { findShown } from './shown-output.js'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { App, Stack } from 'aws-cdk-lib'
@@ -16,79 +10,30 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { defineEvent, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { registerRunningCloud } from '../../lib/cli/local/running-cloud.js'
+import { run } from '../../lib/cli/run.js'
 import { archived, packed } from '../support/archive/objects.js'
 import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { WRITTEN_PAGES } from '../support/docs/pages.js'
+import { type ShellCommand, shellCommands, shellWords } from '../support/docs/shell.js'
+import { findShown } from './shown-output.js'
 
 /** Printed only if the command takes five seconds, as it can on a busy machine. */
 const TAKEOVER_PROGRESS = /^[\d,]+ rows?\n$/
 
-let fixture: PageCloud
+/** The commands that are left out run in the tutorial's test, contracts-page.int.test.ts and test/cli/replay. */
+const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume )/
 
-beforeAll(async () => {
-  fixture = await pageCloud()
-  const { endpoint, region, clientConfig } = fixture.cloud
-  vi.stubEnv('AWS_ENDPOINT_URL', endpoint)
-  vi.stubEnv('AWS_REGION', region)
-  vi.stubEnv('AWS_ACCESS_KEY_ID', clientConfig.credentials.accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', clientConfig.credentials.secretAccessKey)
-})
+/** These pages need a different state. Their commands run in the tutorial's test, test/operations and test/cli/erase. */
+const PAGES_WITH_OTHER_TESTS = ['docs/getting-started.md', 'docs/operations.md', 'docs/personal-data.md']
 
-afterAll(async () => {
-  vi.unstubAllEnvs()
-  await fixture?.stop()
-})
+const NEEDS_AWS = /^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /
 
-/** In this process; the cloud's folder is where the reader's `cdk.out` is. @returns what a terminal shows */
-async function type(command: string): Promise<{ readonly code: number; readonly printed: string }> {
-  // Of a pipe the first part: the rest is not ours.
-  const [npx, outbox, ...words] = shellWords(command.replace(/ \| .*$/, ''))
-  expect([npx, outbox]).toEqual(['npx', 'outbox'])
-  const lines: string[] = []
-  const print = (line: string): void => void lines.push(`${line}\n`)
-  const args = words.map((word) => (word === '--local' ? `--local=${fixture.folder}` : word))
-  const code = await run(args, { out: print, error: print, ask: async () => 'y' })
-  return { code, printed: lines.filter((line) => !TAKEOVER_PROGRESS.test(line)).join('') }
-}
-
-const COMMANDS = WRITTEN_PAGES.map((page) => ({
-  page,
-  commands: shellCommands(page).filter(({ command }) => runnerOf(page, command)?.includes('operators-pages')),
-})).filter(({ commands }) => commands.length > 0)
-
-it.each(COMMANDS)('$page: each command does what the page shows', async ({ page, commands }) => {
-  const names = new Map<string, string>()
-  const typed = ({ command }: ShellCommand): string =>
-    [...names].reduce((text, [shown, real]) => text.replaceAll(shown, real), command)
-  for (const one of commands) {
-    const { code, printed } = await type(typed(one))
-    const place = `${page}:${one.line}: ${one.command}`
-    // The doctor ends with 1 when there are problems, which the page shows.
-    expect(code, `${place}\n${printed}`).toBe(/^problem /m.test(one.shown ?? '') ? 1 : 0)
-    if (one.shown === undefined) continue
-    if (findShown(one.shown, printed, names, true) === undefined) expect(printed, place).toBe(one.shown)
-  }
-})
-
-it('what only AWS can run is known to the tools', async () => {
-  const asked = WRITTEN_PAGES.flatMap((page) =>
-    shellCommands(page).filter(({ command }) => runnerOf(page, command) === 'AWS'),
-  )
-  const [cdk, curl] = await Promise.all([
-    promisify(execFile)('node_modules/.bin/cdk', ['--help']),
-    promisify(execFile)('curl', ['--help', 'all']),
-  ])
-  const known = `${cdk.stdout}${curl.stdout}`
-  for (const { command } of asked)
-    for (const name of command.match(/cdk \w+|(?<=^curl .*)--[\w-]+/g) ?? [])
-      expect(known, command).toContain(name)
-})
-
-
-export interface PageCloud {
+interface ShopSetup {
   readonly cloud: LocalCloud
-  /** Of the cloud assembly, for `--local`. */
+  /** The cloud assembly's folder, for `--local`. */
   readonly folder: string
   readonly stop: () => Promise<void>
 }
@@ -102,10 +47,10 @@ const create = (aggregateId: string, availableAt?: Date): OutboxEvent =>
   orderPlaced.create({ aggregateId, data: { total: 20 }, availableAt })
 
 /**
- * What operators' pages tell of: a stack `Shop` with an archive and a consumer `Shipping`, two dead letters, an outage of
- * EventBridge with events that wait for its end, and others of a Region that is lost.
+ * Creates the state that the operators' pages describe: a stack `Shop` with an archive and a consumer `Shipping`. It has
+ * two dead letters, events that wait during an EventBridge outage, and events of a lost Region.
  */
-export async function pageCloud(): Promise<PageCloud> {
+async function setUp(): Promise<ShopSetup> {
   const base = await mkdtemp(join(tmpdir(), 'outbox-pages-'))
   const folder = join(base, 'cdk.out')
   const code = join(base, 'shipping')
@@ -123,10 +68,10 @@ export async function pageCloud(): Promise<PageCloud> {
   app.synth()
 
   const cloud = await startEnforcedCloud({ assembly: folder })
-  const forget = await registerRunningCloud(folder, cloud)
+  const unregister = await registerRunningCloud(folder, cloud)
   const client = new DynamoDBClient(cloud.clientConfig)
   const outbox = new Outbox({ tableName: cloud.physicalId('Shop/Outbox/Table'), source: 'shop', client })
-  /** With other attributes than it was born with. */
+  /** Writes an event's row, with `change` overriding its attributes. */
   const write = async (event: OutboxEvent, change: Readonly<Record<string, unknown>> = {}): Promise<void> => {
     const [item] = await outbox.batch().add(event).items()
     await outbox.transact((tx) => tx.put({ Item: { ...item?.Put?.Item, ...change } }))
@@ -150,7 +95,7 @@ export async function pageCloud(): Promise<PageCloud> {
   s3.destroy()
 
   await write(create('o-1'), { obDetail: 'broken' })
-  // What dies first is listed first.
+  // Dead letters are listed oldest first, so wait for this one before writing the next.
   await cloud.quiet()
   await write(create('o-2'), { obDetail: 'broken' })
   await write(create('o-3'))
@@ -165,10 +110,73 @@ export async function pageCloud(): Promise<PageCloud> {
     cloud,
     folder,
     stop: async () => {
-      await forget()
+      await unregister()
       await cloud.stop()
       client.destroy()
       await rm(base, { recursive: true })
     },
   }
 }
+
+let setup: ShopSetup
+
+beforeAll(async () => {
+  setup = await setUp()
+  const { endpoint, region, clientConfig } = setup.cloud
+  vi.stubEnv('AWS_ENDPOINT_URL', endpoint)
+  vi.stubEnv('AWS_REGION', region)
+  vi.stubEnv('AWS_ACCESS_KEY_ID', clientConfig.credentials.accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', clientConfig.credentials.secretAccessKey)
+})
+
+afterAll(async () => {
+  vi.unstubAllEnvs()
+  await setup?.stop()
+})
+
+/** Runs an `outbox` command in this process, with `--local` pointing at the test's cloud. */
+async function runCommand(command: string): Promise<{ readonly code: number; readonly printed: string }> {
+  // In a pipeline, only the first command is ours.
+  const [npx, outbox, ...words] = shellWords(command.replace(/ \| .*$/, ''))
+  expect([npx, outbox]).toEqual(['npx', 'outbox'])
+  const lines: string[] = []
+  const print = (line: string): void => void lines.push(`${line}\n`)
+  const args = words.map((word) => (word === '--local' ? `--local=${setup.folder}` : word))
+  const code = await run(args, { out: print, error: print, ask: async () => 'y' })
+  return { code, printed: lines.filter((line) => !TAKEOVER_PROGRESS.test(line)).join('') }
+}
+
+const COMMANDS = WRITTEN_PAGES.filter((page) => !PAGES_WITH_OTHER_TESTS.includes(page))
+  .map((page) => ({
+    page,
+    commands: shellCommands(page).filter(({ command }) => OPERATOR_COMMAND.test(command)),
+  }))
+  .filter(({ commands }) => commands.length > 0)
+
+it.each(COMMANDS)('the commands in $page print what the page shows', async ({ page, commands }) => {
+  const names = new Map<string, string>()
+  const withRealNames = ({ command }: ShellCommand): string =>
+    [...names].reduce((text, [shown, real]) => text.replaceAll(shown, real), command)
+  for (const one of commands) {
+    const { code, printed } = await runCommand(withRealNames(one))
+    const place = `${page}:${one.line}: ${one.command}`
+    // `doctor` exits with 1 if it finds a problem.
+    expect(code, `${place}\n${printed}`).toBe(/^problem /m.test(one.shown ?? '') ? 1 : 0)
+    if (one.shown === undefined) continue
+    if (findShown(one.shown, printed, names, true) === undefined) expect(printed, place).toBe(one.shown)
+  }
+})
+
+it('the commands that need AWS use only subcommands and options that cdk and curl have', async () => {
+  const commands = WRITTEN_PAGES.flatMap((page) =>
+    shellCommands(page).filter(({ command }) => NEEDS_AWS.test(command)),
+  )
+  const [cdk, curl] = await Promise.all([
+    promisify(execFile)('node_modules/.bin/cdk', ['--help']),
+    promisify(execFile)('curl', ['--help', 'all']),
+  ])
+  const known = `${cdk.stdout}${curl.stdout}`
+  for (const { command } of commands)
+    for (const name of command.match(/cdk \w+|(?<=^curl .*)--[\w-]+/g) ?? [])
+      expect(known, command).toContain(name)
+})

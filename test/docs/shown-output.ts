@@ -1,8 +1,8 @@
-/** What each run has its own of: an event's id, an address, the end of a name that CloudFormation makes. */
+/** Values that differ between runs: an event ID, an address, or the suffix of a name that CloudFormation generates. */
 const NAME =
   /[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}|127\.0\.0\.1:\d+|(?<=-)(?:[0-9A-F]{12}|[0-9a-f]{12})\b|(?<=#)[0-9a-f]{8}\b/
 
-/** What each look has its own of: times, ages, and the space that aligns them. `…` stands for anything, alone in its line for any lines. */
+/** Text that changes over time: times, ages and padding. `…` matches the rest of a line, or any lines if it is alone on its line. */
 const CHANGING: readonly (readonly [shown: RegExp, real: string])[] = [
   [/\d{4}-\d\d-\d\dT[\d:.]+Z/, '\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z'],
   [/(?<!\d)\d+ (?:s|min|h|d)\b/, '\\d+ (?:s|min|h|d)'],
@@ -16,17 +16,17 @@ const CHANGING: readonly (readonly [shown: RegExp, real: string])[] = [
   [/…/, '.*'],
 ]
 
-/** Each kind is a group, by whose place it is known. */
+/** Has one group per pattern, so a group's index says which pattern matched. */
 const VARYING = new RegExp(
   [...CHANGING.map(([shown]) => shown), NAME].map(({ source }) => `(${source})`).join('|'),
   'g',
 )
 
 /**
- * Looks for the output that a page shows in the one that there is.
- * @param names the page's names and those of this run, which stand for the same. Gets those that the output tells
- * @param isComplete nothing else may be in the output, neither around nor between the lines
- * @returns where what is shown ends, or undefined if it is not there
+ * Looks for the output that a page shows in the real output.
+ * @param names maps the page's IDs and names to those of this run. Newly matched ones are added.
+ * @param isComplete whether the output must contain nothing else
+ * @returns the index at which the match ends, or undefined if there is no match
  */
 export function findShown(
   shown: string,
@@ -34,31 +34,31 @@ export function findShown(
   names: Map<string, string>,
   isComplete: boolean,
 ): number | undefined {
-  const told: string[] = []
+  const captured: string[] = []
   let pattern = ''
   let end = 0
   for (const { 0: text, index, ...groups } of shown.matchAll(VARYING)) {
     pattern += escaped(shown.slice(end, index))
     end = index + text.length
     const [, real] = CHANGING.find((_, place) => groups[place + 1] !== undefined) ?? []
-    pattern += real ?? nameOf(text, told, names)
+    pattern += real ?? namePattern(text, captured, names)
   }
   pattern += escaped(shown.slice(end))
-  // What runs on may say other things in between, such as a heartbeat.
+  // A long-running command can print other lines in between, such as a heartbeat.
   const between = pattern.replaceAll('\n', '\\n(?:.*\\n)*?')
   const match = (isComplete ? new RegExp(`^${pattern}$`) : new RegExp(`^${between}`, 'm')).exec(output)
   if (match === null) return undefined
-  for (const [place, name] of told.entries()) names.set(name, match[place + 1] ?? '')
+  for (const [place, name] of captured.entries()) names.set(name, match[place + 1] ?? '')
   return match.index + match[0].length
 }
 
-/** The name in this run, or a group that finds it; `told` gets the names that groups find, in order. */
-function nameOf(shown: string, told: string[], names: ReadonlyMap<string, string>): string {
+/** Returns a pattern for the real name. If that is not known yet, the pattern captures it, and `shown` is added to `captured`. */
+function namePattern(shown: string, captured: string[], names: ReadonlyMap<string, string>): string {
   const known = names.get(shown)
   if (known !== undefined) return escaped(known)
-  const place = told.indexOf(shown)
+  const place = captured.indexOf(shown)
   if (place !== -1) return `\\${place + 1}`
-  told.push(shown)
+  captured.push(shown)
   return `(${NAME.source})`
 }
 

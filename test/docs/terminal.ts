@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { LOOPBACK_ONLY, OFFLINE_VARIABLES } from '../../scripts/offline/environment.js'
 
-/** Nothing of the tests or of whoever runs them; and npm takes from its cache what it has. */
-const FOREIGN = /^(AWS_|OUTBOX_|VITEST|NODE_|DYNAMODB_ENDPOINT)/
+/** Variables of the test runner and the developer, which the shell must not inherit. */
+const NOT_INHERITED = /^(AWS_|OUTBOX_|VITEST|NODE_|DYNAMODB_ENDPOINT)/
 const SETTINGS = {
   ...OFFLINE_VARIABLES,
   NODE_OPTIONS: LOOPBACK_ONLY,
@@ -16,13 +16,13 @@ const SETTINGS = {
   npm_config_prefer_offline: 'true',
 }
 
-/** Without a terminal it would draw its progress. */
+/** curl prints a progress meter when its output is not a terminal. */
 const QUIET_CURL = 'curl() { command curl --no-progress-meter "$@"; }'
 
-/** Milliseconds without a word. */
-const PATIENCE = 90_000
+/** How long to wait for more output. */
+const SILENCE_TIMEOUT_MS = 90_000
 
-/** A shell in which a person types. */
+/** Runs commands in bash, as a user would in a terminal. */
 export class Terminal {
   folder: string
   #child: ChildProcess | undefined
@@ -37,20 +37,20 @@ export class Terminal {
     return this.#child?.exitCode === null && this.#child.signalCode === null
   }
 
-  /** Types a command and leaves it running. */
+  /** Starts a command and leaves it running. */
   start(command: string): void {
-    const own = Object.entries(process.env).filter(([name]) => !FOREIGN.test(name))
-    // The pipe 3 tells where the shell is in the end, for what is typed next.
+    const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name))
+    // File descriptor 3 reports the final working directory, so that a `cd` applies to the next command.
     const child = spawn('bash', ['-ec', `exec 2>&1\n${QUIET_CURL}\n${command}\npwd >&3`], {
       cwd: this.folder,
-      env: { ...Object.fromEntries(own), ...SETTINGS },
-      // A group of its own, as a terminal gives to what is in front: ctrl-C goes to all of it.
+      env: { ...Object.fromEntries(inherited), ...SETTINGS },
+      // A separate process group lets Ctrl-C reach all child processes, as in a real terminal.
       detached: true,
       stdio: ['ignore', 'pipe', 'ignore', 'pipe'],
     })
     this.#child = child
     this.#output = ''
-    // A character may come in two parts.
+    // A multi-byte character can be split between two chunks.
     child.stdout?.setEncoding('utf8').on('data', (text) => {
       this.#output += text
     })
@@ -58,7 +58,7 @@ export class Terminal {
     child.stdio[3]?.on('data', (text) => {
       folder += text
     })
-    // A test that was given up does not come to its end; a group of its own outlives whoever started it.
+    // A test that times out does not clean up, and a detached process group would outlive this process.
     const kill = (): void => void process.kill(-Number(child.pid), 'SIGKILL')
     process.once('exit', kill)
     this.#ended = once(child, 'close').then(() => {
@@ -68,22 +68,22 @@ export class Terminal {
   }
 
   /**
-   * Types a command and waits for its end.
+   * Runs a command until it exits.
    * @returns what it printed
-   * @throws Error with all that was printed, when it failed
+   * @throws Error with the whole output, if the command fails
    */
   async run(command: string): Promise<string> {
     this.start(command)
     await this.#ended
     if (this.#child?.exitCode !== 0)
-      throw new Error(`Expected \`${command}\` to end with 0, got ${this.#printed()}`)
+      throw new Error(`Expected \`${command}\` to exit with 0, got ${this.#printed()}`)
     return this.#output
   }
 
   /**
-   * Waits until what runs has written what is looked for.
-   * @param find gets what was written since, and says where it ends
-   * @throws Error with all that was printed, when no more is to come, or nothing did for long
+   * Waits until the running command has printed the expected output.
+   * @param find gets the output since the last match, and returns the index at which its match ends
+   * @throws Error with that output, if the command exits or stays silent for too long
    */
   async waitFor(find: (output: string) => number | undefined): Promise<void> {
     for (;;) {
@@ -93,15 +93,16 @@ export class Terminal {
         return
       }
       const stdout = this.isRunning ? this.#child?.stdout : undefined
-      if (stdout === undefined || stdout === null) throw new Error(`It ended: ${this.#printed()}`)
-      const more = once(stdout, 'data', { signal: AbortSignal.timeout(PATIENCE) })
+      if (stdout === undefined || stdout === null)
+        throw new Error(`The command exited with ${this.#printed()}`)
+      const more = once(stdout, 'data', { signal: AbortSignal.timeout(SILENCE_TIMEOUT_MS) })
       await Promise.race([more, this.#ended]).catch((cause: unknown) => {
-        throw new Error(`No more came than ${this.#printed()}`, { cause })
+        throw new Error(`Timed out waiting for output. Exit code: ${this.#printed()}`, { cause })
       })
     }
   }
 
-  /** Ctrl-C, if something runs. */
+  /** Sends Ctrl-C to the running command, if there is one. */
   async interrupt(): Promise<void> {
     const pid = this.#child?.pid
     if (this.isRunning && pid !== undefined) process.kill(-pid, 'SIGINT')
@@ -109,6 +110,6 @@ export class Terminal {
   }
 
   #printed(): string {
-    return `${this.#child?.exitCode ?? 'no end'}:\n${this.#output}`
+    return `${this.#child?.exitCode ?? 'none yet'}:\n${this.#output}`
   }
 }

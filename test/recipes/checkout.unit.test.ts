@@ -46,7 +46,7 @@ it.each<[(keyof typeof EVENTS)[], string[]]>([
   [['paid', 'late', 'missing'], REFUNDED],
   [['late', 'paid', 'missing'], REFUNDED],
   [['late', 'missing', 'paid'], REFUNDED],
-])('after %j it publishes %j, once each', async (arrivals, expected) => {
+])('after %j, the process manager publishes %j once each', async (arrivals, expected) => {
   const { deliver, events } = recordCheckout()
   // The second round has new event IDs, so the inbox cannot skip it.
   for (const name of [...arrivals, ...arrivals])
@@ -54,7 +54,7 @@ it.each<[(keyof typeof EVENTS)[], string[]]>([
   expect(events.map(({ eventType }) => eventType).toSorted()).toEqual(expected)
 })
 
-it('commits the state and the deadline with the order', async () => {
+it('startCheckout commits the state and the deadline with the order', async () => {
   const { outbox, events, writes } = recordOutbox()
   await startCheckout(outbox, 'o-1', 'tea')
   expect(writes).toMatchObject([{ Put: { Item: { sku: 'tea', seen: [] } } }])

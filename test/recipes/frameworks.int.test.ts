@@ -6,13 +6,13 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { exampleFunction } from '../../examples/orders/example-function.js'
 import { addToAmplify } from '../../examples/recipes/frameworks/amplify.js'
 import { OutboxStack } from '../../examples/recipes/frameworks/outbox-stack.js'
-import { itemsOf, startRecipes, synth } from './set-up.js'
+import { itemsOf, setUpRecipes, synth } from './set-up.js'
 
 const WRITER = '../minimal/writer.ts'
 
 let cloud: LocalCloud
 beforeAll(async () => {
-  cloud = await startRecipes((app) => {
+  cloud = await setUpRecipes((app) => {
     addStacksLikeAmplify(app)
     new OutboxStack(app, 'NotesOutbox')
   })
@@ -48,14 +48,14 @@ function addStackLikeServerless(app: App): void {
   role?.addManagedPolicy(ManagedPolicy.fromManagedPolicyArn(stack, 'Policy', policyArn))
 }
 
-it('delivers between functions in one nested stack through an outbox in another', async () => {
+it('the Amplify recipe delivers an event when the functions and the outbox are in different nested stacks', async () => {
   const result = await cloud.invoke('Amplify/function/Writer', { id: '1', text: 'tea' })
   expect(result).toMatchObject({ kind: 'success' })
   await cloud.quiet()
   expect(await itemsOf(cloud, 'Amplify/outbox', 'READ')).toMatchObject([{ pk: 'READ#1', characters: 3 }])
 })
 
-it('delivers from a function that knows only the outputs of the outbox stack', async () => {
+it('the Serverless Framework recipe publishes an event using only the outbox stack outputs', async () => {
   await cloud.deploy(synth(addStackLikeServerless))
   const result = await cloud.invoke('Serverless/Writer', { id: '2', text: 'coffee' })
   expect(result).toMatchObject({ kind: 'success' })

@@ -5,14 +5,14 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { exampleFunction } from '../../examples/orders/example-function.js'
-import { itemsOf, startRecipes } from './set-up.js'
+import { itemsOf, setUpRecipes } from './set-up.js'
 
 let cloud: LocalCloud
 beforeAll(async () => {
-  cloud = await startRecipes((app) => {
-    const stack = new Stack(app, 'Desk')
+  cloud = await setUpRecipes((app) => {
+    const stack = new Stack(app, 'Support')
     const service = exampleFunction(stack, 'Service', { entry: '../../test/recipes/traced-http-service.ts' })
-    new TransactionalOutbox(stack, 'Outbox', { source: 'desk' }).grantWrite(service)
+    new TransactionalOutbox(stack, 'Outbox', { source: 'support' }).grantWrite(service)
   })
 })
 afterAll(() => cloud.stop())
@@ -22,7 +22,7 @@ const ACME = { tenant: 'acme', sub: 'u-1' }
 /** The local cloud skips authorizers, so this builds the event that an HTTP API would send. */
 async function post(claims: object, key: string | undefined, subject: string) {
   const requestId = randomUUID()
-  const result = await cloud.invoke('Desk/Service', {
+  const result = await cloud.invoke('Support/Service', {
     version: '2.0',
     rawPath: '/tickets',
     rawQueryString: '',
@@ -46,7 +46,7 @@ async function post(claims: object, key: string | undefined, subject: string) {
 }
 
 const tickets = async (subject: string) =>
-  (await itemsOf(cloud, 'Desk', 'TICKET')).filter((ticket) => ticket['subject'] === subject)
+  (await itemsOf(cloud, 'Support', 'TICKET')).filter((ticket) => ticket['subject'] === subject)
 
 async function metadataOf(id: string): Promise<unknown> {
   const { detailText } = await cloud.waitForEvent((event) => event.detailText.includes(id))

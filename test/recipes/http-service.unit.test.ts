@@ -23,7 +23,7 @@ it('a transaction around `next` commits although the route threw, because Hono c
   expect(result).toEqual({ status: 500, events: 1 })
 })
 
-it('it does not commit if the middleware throws that error again', async () => {
+it('a transaction around `next` does not commit if the middleware rethrows the error', async () => {
   const result = await failingRequest(
     (outbox) => (c, next) =>
       outbox.transact(async () => {

@@ -14,7 +14,7 @@ const data = { customerId: 'c-1', lines: [{ sku: 'tea', quantity: 2 }], coupon: 
 const delivered = eventBridgeEvent(basketCheckedOut.create({ aggregateId: 'b-1', data }))
 const withData = (other: object) => ({ ...delivered.detail, data: other })
 
-it('a handler gets the data with its type, and never invalid data', async () => {
+it('a handler gets typed data, and is not called with invalid data', async () => {
   const handled: unknown[] = []
   const handler = createConsumerWithoutInbox({
     events: [
@@ -31,7 +31,7 @@ it('a handler gets the data with its type, and never invalid data', async () => 
   expect(handled).toEqual([data])
 })
 
-it('invalid data is refused with its path, and without its value', () => {
+it('the error for invalid data names the path but not the value', () => {
   const lines = [{ sku: 'tea', quantity: 'a secret' }]
   // @ts-expect-error
   const error = thrownBy(() => basketCheckedOut.create({ aggregateId: 'b-1', data: { ...data, lines } }))
@@ -39,7 +39,7 @@ it('invalid data is refused with its path, and without its value', () => {
   expect(error.message).toMatch(/must be integer$/)
 })
 
-it('a schema must match its type', () => {
+it('a schema that does not match its TypeScript type is a compile error', () => {
   // @ts-expect-error
   const schema = ajvSchema<{ total: number }>({ type: 'string' })
   expect(schema['~standard'].validate({ total: 1 })).toHaveProperty('issues')

@@ -18,7 +18,7 @@ export function synth(define: (app: App) => void): string {
 }
 
 /** IAM is enforced. The grants stay out of the review of unused grants, because recipes use only part of each outbox. */
-export function startRecipes(define: (app: App) => void): Promise<LocalCloud> {
+export function setUpRecipes(define: (app: App) => void): Promise<LocalCloud> {
   return LocalCloud.start({ authoriser, assembly: synth(define) })
 }
 

@@ -1,3 +1,7 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { json } from 'node:stream/consumers'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { GetObjectCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
@@ -10,11 +14,7 @@ import { deadlinePassed, paymentReceived } from '../../examples/recipes/checkout
 import { receiptRequested } from '../../examples/recipes/email/receipts.js'
 import { uploadExpired } from '../../examples/recipes/large-payloads/events.js'
 import { addShopStacks } from '../../examples/recipes/shop-stacks.js'
-import { itemsOf, startRecipes } from './set-up.js'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { json } from 'node:stream/consumers'
+import { itemsOf, setUpRecipes } from './set-up.js'
 
 let cloud: LocalCloud
 let provider: EmailProvider
@@ -25,7 +25,7 @@ let stock: Outbox
 
 beforeAll(async () => {
   provider = await startEmailProvider()
-  cloud = await startRecipes((app) => addShopStacks(app, { url: provider.url, apiKey: 'test' }))
+  cloud = await setUpRecipes((app) => addShopStacks(app, { url: provider.url, apiKey: 'test' }))
   client = new DynamoDBClient(cloud.clientConfig)
   s3 = new S3Client(cloud.clientConfig)
   const common = { client, clock: cloud.clock }
@@ -61,20 +61,20 @@ async function publish(event: OutboxEvent): Promise<void> {
   await cloud.quiet()
 }
 
-async function skip(duration: Duration): Promise<void> {
+async function skipTime(duration: Duration): Promise<void> {
   await cloud.quiet()
   cloud.clock.jump(duration)
   await cloud.quiet()
 }
 
 async function sweepAfter(duration: Duration): Promise<void> {
-  await skip(duration)
+  await skipTime(duration)
   await cloud.invoke('Shop/Outbox/Sweeper', {})
   await cloud.quiet()
 }
 
 /** Runs `work` once, after a function's call has taken effect and before the function gets the response. */
-function during(
+function beforeResponse(
   fn: string,
   operation: string,
   work: (input: Record<string, unknown>) => Promise<unknown>,
@@ -121,7 +121,7 @@ describe('two services and a process manager on one bus', () => {
     await cloud.quiet()
     const order = { aggregateId: 'race', data: {} }
     const paid = paymentReceived.create(order)
-    during('Shop/ManagerFromShop', 'GetItem', () =>
+    beforeResponse('Shop/ManagerFromShop', 'GetItem', () =>
       deliver('Shop/ManagerFromStock', deadlinePassed.create(order)),
     )
     expect(await deliver('Shop/ManagerFromShop', paid)).toMatchObject({ errorType: 'OutboxError' })
@@ -141,7 +141,7 @@ describe('two services and a process manager on one bus', () => {
   })
 })
 
-describe('an email', () => {
+describe('the email recipe', () => {
   // The mailer's first AWS call marks the event as in progress, and its second marks it as done.
   const crash = (call: number, when: 'before' | 'after'): unknown =>
     cloud.faults.crash('Shop/Mailer', { call, when })
@@ -153,12 +153,12 @@ describe('an email', () => {
     ['a lost response', 2, () => provider.failures.push('lose-response')],
     ['a crash after sending', 2, () => crash(2, 'before')],
     ['a crash after the second mark', 1, () => crash(2, 'after')],
-  ])('after %s, the provider has accepted %i with the same key', async (_, count, fail) => {
+  ])('after %s, the provider gets %i accepted request(s), all with the same key', async (_, count, fail) => {
     const event = receiptRequested.create({ aggregateId: 'o-1', data: { to: 'a@example.com', total: '€20' } })
     const before = cloud.invocations('Shop/Mailer').length
     fail()
     await publish(event)
-    await skip('2m')
+    await skipTime('2m')
     expect(cloud.invocations('Shop/Mailer')).toHaveLength(before + 2)
     expect(await deliver('Shop/Mailer', event)).toMatchObject({ kind: 'success' })
 
@@ -167,7 +167,7 @@ describe('an email', () => {
     expect(accepted).toEqual(Array(count).fill(accepted[0]))
   })
 
-  it('is not sent for a replay, even if the inbox does not know the event', async () => {
+  it('sends no email for a replay, even if the inbox does not know the event', async () => {
     const event = receiptRequested.create({ aggregateId: 'o-2', data: { to: 'a@example.com', total: '€20' } })
     const replay = eventBridgeEvent(event, { isReplay: true })
     expect(await cloud.invoke('Shop/Mailer', replay)).toMatchObject({ kind: 'success' })
@@ -183,9 +183,9 @@ describe('an email', () => {
   })
 })
 
-describe('a large payload', () => {
+describe('the large payload recipe', () => {
   const text = 'x'.repeat(1_100_000)
-  const file = (id: string): Promise<InvocationResult> => cloud.invoke('Shop/Writer', { id, text })
+  const fileReport = (id: string): Promise<InvocationResult> => cloud.invoke('Shop/Writer', { id, text })
   const cleanUp = (key: unknown): Promise<InvocationResult> =>
     deliver('Shop/Cleaner', uploadExpired.create({ aggregateId: String(key), data: {} }))
 
@@ -194,26 +194,29 @@ describe('a large payload', () => {
     return (list.Contents ?? []).map(({ Key }) => Key)
   }
 
-  it.each(['finished', 'failed halfway'])('is not referenced after a cleanup that %s', async (outcome) => {
-    if (outcome !== 'finished')
-      cloud.faults.inject({ service: 's3', operation: 'DeleteObject', kind: 'lost-answer' })
-    during('Shop/Writer', 'PutObject', ({ Key }) => cleanUp(Key))
-    expect(await file('slow')).toMatchObject({ errorType: 'OutboxError' })
-    expect(await storedKeys()).toEqual([])
-    expect(await itemsOf(cloud, 'Shop', 'REPORT')).toEqual([])
-  })
+  it.each(['finished', 'failed halfway'])(
+    'saves no reference to an upload after a cleanup that %s',
+    async (outcome) => {
+      if (outcome !== 'finished')
+        cloud.faults.inject({ service: 's3', operation: 'DeleteObject', kind: 'lost-answer' })
+      beforeResponse('Shop/Writer', 'PutObject', ({ Key }) => cleanUp(Key))
+      expect(await fileReport('slow')).toMatchObject({ errorType: 'OutboxError' })
+      expect(await storedKeys()).toEqual([])
+      expect(await itemsOf(cloud, 'Shop', 'REPORT')).toEqual([])
+    },
+  )
 
-  it('is kept only if its commit succeeded, after crashes and a long outage', async () => {
+  it('keeps only the uploads whose commit succeeded, after crashes and a long outage', async () => {
     const endOutage = cloud.faults.outage('events')
     for (const step of [1, 2, 3]) {
       cloud.faults.crash('Shop/Writer', { call: step, when: 'after' })
-      expect(await file(`step-${step}`)).not.toMatchObject({ kind: 'success' })
+      expect(await fileReport(`step-${step}`)).not.toMatchObject({ kind: 'success' })
     }
     // The caller cannot know that the last one committed, and tries again.
-    expect(await file('step-3')).toMatchObject({ errorType: 'OutboxError' })
-    expect(await file('normal')).toMatchObject({ kind: 'success' })
+    expect(await fileReport('step-3')).toMatchObject({ errorType: 'OutboxError' })
+    expect(await fileReport('normal')).toMatchObject({ kind: 'success' })
     await cloud.clock.advance('1m')
-    await skip('30d')
+    await skipTime('30d')
     expect(await storedKeys()).toHaveLength(4)
 
     endOutage()
@@ -230,8 +233,7 @@ describe('a large payload', () => {
   })
 })
 
-
-export interface EmailProvider {
+interface EmailProvider {
   readonly url: string
   /** A provider without idempotency keys would send each of these. One with keys sends one per key. */
   readonly accepted: { readonly key: unknown; readonly body: unknown }[]
@@ -240,7 +242,7 @@ export interface EmailProvider {
   readonly stop: () => void
 }
 
-export async function startEmailProvider(): Promise<EmailProvider> {
+async function startEmailProvider(): Promise<EmailProvider> {
   const accepted: EmailProvider['accepted'] = []
   const failures: EmailProvider['failures'] = []
   const server = createServer(async (request, response) => {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { sep } from 'node:path'
 
-/** All pages, by their paths. They have forward slashes on every system. */
+/** The paths of all pages, with forward slashes on every system. */
 export const PAGES: readonly string[] = [
   'README.md',
   'CONTRIBUTING.md',
@@ -21,20 +21,20 @@ function markdownIn(folder: string): string[] {
     .toSorted()
 }
 
-/** Pages that people write; `docs/reference` is made from the sources. */
+/** All pages except the generated ones in `docs/reference`. */
 export const WRITTEN_PAGES: readonly string[] = PAGES.filter((path) => !path.startsWith('docs/reference/'))
 
 /** A fenced block of a page. */
 export interface CodeBlock {
-  /** Its first line of code, from 1. */
+  /** The number of its first line of code, counted from 1. */
   readonly line: number
-  /** What stands after the fence: `ts`, `sh`, or nothing. */
+  /** The text after the opening fence, such as `ts` or `sh`. It can be empty. */
   readonly language: string
-  /** Without the indentation that the block has in a list, and with a line feed at its end. */
+  /** The code, without any list indentation. It ends with a line feed. */
   readonly code: string
-  /** The text between the block before, or the heading, and this one. */
+  /** The text since the previous block or heading. */
   readonly before: string
-  /** The name of the file that the block is: the text before it ends in "in `name`:". */
+  /** The file that the block shows, if the text before it ends with "in `name`:". */
   readonly file?: string | undefined
 }
 

@@ -1,14 +1,14 @@
 import { codeBlocks } from './pages.js'
 
 export interface ShellCommand {
-  /** Of the page, from 1: where its block begins. */
+  /** The line at which its block begins, counted from 1. */
   readonly line: number
   readonly command: string
-  /** What it prints, where the page shows it: in a `console` block, below the command after `$`. */
+  /** The output that a `console` block shows below the command. */
   readonly shown?: string
 }
 
-/** What a page has people type, in order. */
+/** Lists the commands in a page's `sh` and `console` blocks, in order. */
 export function shellCommands(path: string): readonly ShellCommand[] {
   return codeBlocks(path).flatMap(({ line, language, code }): ShellCommand[] => {
     if (language === 'sh') return shellLines(code).map((command) => ({ line, command }))
@@ -20,7 +20,7 @@ export function shellCommands(path: string): readonly ShellCommand[] {
   })
 }
 
-/** The commands of a shell block, each on one line: continued lines joined, comments left out. */
+/** Splits a shell block into commands. It joins continued lines and removes comments. */
 export function shellLines(code: string): string[] {
   return code
     .replace(/\\\n\s*/g, '')
@@ -30,15 +30,14 @@ export function shellLines(code: string): string[] {
 }
 
 /**
- * What a shell makes of a line: words, of which single quotes hold together everything and double quotes everything but
- * escapes.
- * @throws for what a shell would treat in another way: redirections, substitutions, pipes
+ * Splits a command into arguments, and removes their quotes.
+ * @throws Error if the command needs a real shell, as redirections, substitutions and pipes do
  */
 export function shellWords(line: string): string[] {
   const words = line.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? []
   return words.map((word) => {
     const bare = word.replace(/'[^']*'|"[^"]*"/g, '')
-    if (/[|<>$`;&*()]/.test(bare)) throw new Error(`Expected no more than words and quotes, got ${word}`)
+    if (/[|<>$`;&*()]/.test(bare)) throw new Error(`Expected only words and quotes, got ${word}`)
     return word.replace(/'([^']*)'|"([^"]*)"/g, (_, single, double) => single ?? double)
   })
 }

@@ -16,7 +16,7 @@ const event = <Shape extends z.ZodObject>(type: string, schema: Shape) =>
 export const orderPaid = event('OrderPaid', z.object({}))
 export const reminderDue = event('ReminderDue', z.object({}))
 
-/** In a stack the construct, in a function what writes. */
+/** The page uses this name for both the construct and the writer. */
 export declare const outbox: TransactionalOutbox & Outbox
 export declare const tx: Transaction
 export declare const id: string

@@ -26,10 +26,10 @@ const order = new Entity({
   attributes: { orderId: { type: 'string', required: true }, total: { type: 'number', required: true } },
   indexes: { byId: { pk: { field: 'pk', composite: ['orderId'] }, sk: { field: 'sk', composite: [] } } },
 })
-/** Of ElectroDB. */
+/** An ElectroDB service. */
 export const shop = new Service({ order })
 
-/** Of dynamodb-toolbox. */
+/** A dynamodb-toolbox entity. */
 export const orders = new ToolboxEntity({
   name: 'Order',
   table: new Table({ name: 'shop', partitionKey: { name: 'pk', type: 'string' } }),
