@@ -1,5 +1,5 @@
-import { at, HELD, type Layout, ROW, type State } from './layout.js'
-import { AGE, OWNER, STEP } from './vocabulary.js'
+import { at, HELD, type Layout, ROW, type State } from './state.js'
+import { AGE, OWNER, STEP } from './state.js'
 
 /**
  * The one state that stands for all that differ in names only: which of two equal workers is which, and what the

@@ -1,8 +1,8 @@
 import { INVARIANT, type Invariant } from '../support/invariants.js'
-import { type AbstractStep, abstractStep, type StepValues } from './abstract-step.js'
+import { type AbstractStep, abstractStep, type StepValues } from './compile-transition.js'
 import type { Fault, ModelConfig, StepName } from './config.js'
-import { at, HELD, Layout, ROW, type State, WORKER, WORLD } from './layout.js'
-import { AGE, BLAME, BUS, OWNER, PHASE, STATUS, STEP, THERE } from './vocabulary.js'
+import { at, HELD, Layout, ROW, type State, WORKER, WORLD } from './state.js'
+import { AGE, BLAME, BUS, OWNER, PHASE, STATUS, STEP, THERE } from './state.js'
 
 /** Who writes, and whether it is proven success, which alone may touch a row that somebody else holds. */
 export interface Writer {
@@ -251,3 +251,19 @@ function fits(status: number, owner: number): boolean {
   if (status === STATUS.DEAD) return owner === OWNER.N || owner === OWNER.D
   return owner === OWNER.A || owner === OWNER.none
 }
+
+
+/** One thing that somebody does, for the trace. */
+export interface Move {
+  readonly verb: string
+  readonly worker?: number
+  readonly row?: number
+  /** Rows concerned, or how a call ended, entry by entry. */
+  readonly rows?: readonly number[]
+  readonly outcomes?: readonly number[]
+}
+
+/**
+ * Takes a successor. `isFault`: nothing obliges this to happen, so it does not help anybody to get on.
+ */
+export type Emit = (move: Move, next: State, isFault?: boolean) => void

@@ -1,4 +1,4 @@
-import type { State } from './layout.js'
+import type { State } from './state.js'
 
 const PAGE_STATES = 65_536
 
