@@ -1,230 +1,243 @@
-import { ATTRIBUTE } from '../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../lib/store/layout.js'
 import { type Bus, POISONS } from './aws/bus.js'
 import type { Fault, PendingCall } from './aws/calls.js'
-import type { Draw } from './random.js'
-import type { EventRecord } from './checks/event-record.js'
-import { ownerOf } from './checks/observer.js'
-import { PROFILES, type StepName } from './settings.js'
 import { readNotice } from './aws/queues.js'
-import { MINUTE, SECOND } from './settings.js'
-import { actedUponAt, isSettled } from './checks/final-checks.js'
+import { type EventRecord, ownerOf } from './checks/event-record.js'
+import { dueAt, isSettled } from './checks/final-checks.js'
+import type { Chooser } from './random.js'
+import { type ActionName, MINUTE, PROFILES, SECOND } from './settings.js'
+import type { Simulation } from './simulation.js'
 import type { Worker } from './workers/workers.js'
-import type { World } from './simulation.js'
 import { MAX_WRITERS, type Writers } from './workers/writers.js'
 
-/** Does it, and says what; undefined when it cannot be done now. */
-type Action = (world: World, draw: Draw, writers: Writers) => Promise<string | undefined> | string | undefined
+/** Performs an action and returns a line for the history, or undefined if the action is not possible right now. */
+type Action = (
+  simulation: Simulation,
+  choose: Chooser,
+  writers: Writers,
+) => Promise<string | undefined> | string | undefined
 
 const MAX_SWEEPS = 3
-/** Of a hundred calls of those who go on past their time. */
-const BROKEN_RATE = 60
-/** Minutes: a backoff, a lease, an hour to be given up, a grace. */
+/** The `faultRate` for workers that keep running after their timeout. */
+const TIMED_OUT_FAULT_RATE = 60
+/** Time jumps in minutes, chosen to pass a backoff, a lease, a record's maximum age or the grace period. */
 const JUMPS: readonly number[] = [1, 1, 1, 2, 2, 2, 5, 5, 16, 16, 31, 61, 77]
 const OUTAGES: readonly Bus['outage'][] = ['throttled', 'down', 'denied']
 
-export const ACTIONS: Readonly<Record<StepName, Action>> = {
-  release: async (world, draw) => {
-    const call = pickCall(world, draw)
+export const ACTIONS: Readonly<Record<ActionName, Action>> = {
+  release: async (simulation, choose) => {
+    const call = pickCall(simulation, choose)
     if (call === undefined) return undefined
-    const fault = drawFault(call, world, draw)
-    world.pass(1 + draw.take(40), draw)
-    // Its worker may have run out of time this very moment.
-    if (!world.calls.pending.includes(call)) return `${call.worker.name} is stopped`
-    const kind = await world.release(call, fault.kind, fault.bits)
-    if (call.canFail && kind !== 'none') world.ledger.count(`${call.name}: ${kind}`)
-    if (call.canFail && kind === 'none' && fault.bits > 0) world.ledger.count(`${call.name}: in part`)
-    return `${call.text}, ${kind}${fault.bits > 0 ? ` ${fault.bits.toString(2)}` : ''}`
+    const fault = chooseFault(call, simulation, choose)
+    simulation.advanceTime(1 + choose.below(40), choose)
+    // The caller may just have timed out.
+    if (!simulation.calls.pending.includes(call)) return `${call.worker.name} times out`
+    const kind = await simulation.release(call, fault.kind, fault.failureBits)
+    if (call.canFail && kind !== 'none') simulation.observer.count(`${call.name}: ${kind}`)
+    if (call.canFail && kind === 'none' && fault.failureBits > 0)
+      simulation.observer.count(`${call.name}: partial failure`)
+    return `${call.text}, ${kind}${fault.failureBits > 0 ? ` ${fault.failureBits.toString(2)}` : ''}`
   },
-  arrive: async (world, draw) => {
-    const arrived = draw.pick(world.calls.underWay)
+  arrive: async (simulation, choose) => {
+    const arrived = choose.from(simulation.calls.inFlight)
     if (arrived === undefined) return undefined
-    world.calls.underWay.splice(world.calls.underWay.indexOf(arrived), 1)
+    simulation.calls.inFlight.splice(simulation.calls.inFlight.indexOf(arrived), 1)
     const { call, isOrphan } = arrived
-    if (draw.oneIn(4)) return `${call.text} never arrives`
-    await call.carryOut({ bits: 0, isAnswered: false, isOrphan })
-    world.ledger.count(`${call.name}: arrives late`)
+    if (choose.oneIn(4)) return `${call.text} never arrives`
+    await call.execute({ failureBits: 0, getsResponse: false, isOrphan })
+    simulation.observer.count(`${call.name}: arrives late`)
     return `${call.text} arrives late`
   },
-  write: async (world, draw, writers) => {
-    if (isCrowded(world) || unsettled(world).length >= PROFILES[world.settings.profile].maxWaiting)
+  write: async (simulation, choose, writers) => {
+    if (
+      isAtWorkerLimit(simulation) ||
+      pendingEvents(simulation).length >= PROFILES[simulation.settings.profile].maxWaiting
+    )
       return undefined
-    if (world.staff.running.filter(({ role }) => role === 'writer').length >= MAX_WRITERS) return undefined
-    await writers.write(draw)
-    await world.quiet()
-    return 'a writer begins'
+    if (simulation.workers.running.filter(({ role }) => role === 'writer').length >= MAX_WRITERS)
+      return undefined
+    await writers.write(choose)
+    await simulation.untilBlocked()
+    return 'a writer starts'
   },
-  deliver: async (world, draw) => {
-    if (world.mapping.state !== 'Enabled' || isCrowded(world)) return undefined
-    const lane = draw.pick(world.lanes)
-    const batch = lane === undefined ? undefined : world.deliver(lane, 1 + draw.take(12), draw.oneIn(3))
+  deliver: async (simulation, choose) => {
+    if (simulation.mapping.state !== 'Enabled' || isAtWorkerLimit(simulation)) return undefined
+    const shard = choose.from(simulation.shards)
+    const batch =
+      shard === undefined ? undefined : simulation.deliver(shard, 1 + choose.below(12), choose.oneIn(3))
     if (batch === undefined) return undefined
-    await world.quiet()
-    return `delivered: ${batch.records.map(({ event }) => event.name).join(' ')}`
+    await simulation.untilBlocked()
+    return `a relay receives ${batch.records.map(({ event }) => event.name).join(' ')}`
   },
-  sweep: async (world, draw) => {
-    const sweeps = world.staff.running.filter(({ role, isOver }) => role === 'sweeper' && !isOver)
-    if (sweeps.length >= MAX_SWEEPS || isCrowded(world)) return undefined
-    // Few sweeps find nothing to do here; in life most do.
-    if (!hasDue(world) && !draw.oneIn(3)) return undefined
-    world.sweep(draw.oneIn(2))
-    await world.quiet()
-    if (sweeps.length > 0) world.ledger.count('sweeps at once')
-    return `${world.staff.running.at(-1)?.name} begins`
+  sweep: async (simulation, choose) => {
+    const sweeps = simulation.workers.running.filter(({ role, isOver }) => role === 'sweeper' && !isOver)
+    if (sweeps.length >= MAX_SWEEPS || isAtWorkerLimit(simulation)) return undefined
+    // Most real sweeps find nothing to do, but too many of those would waste steps here.
+    if (!hasDueRows(simulation) && !choose.oneIn(3)) return undefined
+    simulation.sweep(choose.oneIn(2))
+    await simulation.untilBlocked()
+    if (sweeps.length > 0) simulation.observer.count('overlapping sweeps')
+    return `${simulation.workers.running.at(-1)?.name} starts`
   },
-  showIndex: (world, draw) => {
-    for (let shown = 1 + draw.take(8); shown > 0; shown -= 1) world.table.catchUp(draw.take(1_000))
+  updateIndex: (simulation, choose) => {
+    for (let shown = 1 + choose.below(8); shown > 0; shown -= 1) simulation.table.catchUp(choose.below(1_000))
     return 'the index catches up'
   },
-  redrive: (world, draw) => {
-    const { notices } = world.queues
-    // The latest is the most interesting, an old one names a death that is undone already.
-    const body = draw.oneIn(3) ? draw.pick(notices) : notices.at(-1 - draw.take(3))
+  redrive: (simulation, choose) => {
+    const { notices } = simulation.queues
+    // Recent notices are the most interesting, because an old one has usually been redriven already.
+    const body = choose.oneIn(3) ? choose.from(notices) : notices.at(-1 - choose.below(3))
     if (body === undefined) return undefined
-    world.queues.redrive(body)
-    if (draw.oneIn(4)) world.queues.redrive(body)
-    return `somebody redrives ${world.ledger.ofId(readNotice(body).row.sortKey)?.name}`
+    simulation.queues.redrive(body)
+    if (choose.oneIn(4)) simulation.queues.redrive(body)
+    return `an operator redrives ${simulation.observer.findById(readNotice(body).row.sortKey)?.name}`
   },
-  consume: async (world, draw) => {
-    if (isCrowded(world) || !world.consume(1 + draw.take(3), draw.oneIn(3))) return undefined
-    await world.quiet()
+  consume: async (simulation, choose) => {
+    if (isAtWorkerLimit(simulation) || !simulation.consume(1 + choose.below(3), choose.oneIn(3)))
+      return undefined
+    await simulation.untilBlocked()
     return 'the redrive queue is consumed'
   },
-  poison: (world, draw) => {
-    const poison = draw.pick(POISONS) ?? 'malformed'
-    const event = draw.pick(unsettled(world))
+  poison: (simulation, choose) => {
+    const poison = choose.from(POISONS) ?? 'malformed'
+    const event = choose.from(pendingEvents(simulation))
     if (event === undefined) return undefined
-    world.bus.poison.set(event.id, poison)
-    return `${event.name} is ${poison} from now on`
+    simulation.bus.poison.set(event.id, poison)
+    return `${event.name} is poisoned: ${poison}`
   },
-  cure: (world, draw) => {
-    const id = draw.pick([...world.bus.poison.keys()])
+  repair: (simulation, choose) => {
+    const id = choose.from([...simulation.bus.poison.keys()])
     if (id === undefined) return undefined
-    world.bus.poison.delete(id)
-    return `${world.ledger.ofId(id)?.name} is repaired`
+    simulation.bus.poison.delete(id)
+    return `${simulation.observer.findById(id)?.name} is repaired`
   },
-  outage: (world, draw) => {
-    world.bus.outage = draw.pick(OUTAGES) ?? 'down'
-    return `outage: ${world.bus.outage}`
+  outage: (simulation, choose) => {
+    simulation.bus.outage = choose.from(OUTAGES) ?? 'down'
+    return `outage: ${simulation.bus.outage}`
   },
-  outageEnds: (world) => {
-    if (world.bus.outage === 'none') return undefined
-    world.bus.outage = 'none'
+  outageEnds: (simulation) => {
+    if (simulation.bus.outage === 'none') return undefined
+    simulation.bus.outage = 'none'
     return 'the outage ends'
   },
   queueFails: ({ queues }) => {
     if (queues.isDown) return undefined
     queues.isDown = true
-    return 'the dead-letter queue takes nothing'
+    return 'the dead-letter queue goes down'
   },
   queueWorks: ({ queues }) => {
     if (!queues.isDown) return undefined
     queues.isDown = false
-    return 'the dead-letter queue takes messages'
+    return 'the dead-letter queue recovers'
   },
-  deleteBus: (world) => {
-    if (!world.bus.exists) return undefined
-    world.bus.exists = false
+  deleteBus: (simulation) => {
+    if (!simulation.bus.exists) return undefined
+    simulation.bus.exists = false
     return 'the bus is deleted'
   },
-  makeBus: (world) => {
-    if (world.bus.exists) return undefined
-    world.bus.exists = true
-    return 'the bus is made again'
+  recreateBus: (simulation) => {
+    if (simulation.bus.exists) return undefined
+    simulation.bus.exists = true
+    return 'the bus is recreated'
   },
   switchArchive: ({ archive }) => {
     archive.isOn = !archive.isOn
-    return `whoever is started from now on has ${archive.isOn ? 'an' : 'no'} archive`
+    return `the archive is turned ${archive.isOn ? 'on' : 'off'} for new environments`
   },
-  disableMapping: (world) => setMapping(world, 'Disabled'),
-  enableMapping: (world) => setMapping(world, 'Enabled'),
-  replaceMapping: (world, draw) => {
-    const fromBeginning = draw.oneIn(3)
-    for (const lane of world.lanes) {
-      if (fromBeginning) lane.replace(0)
-      else lane.replace()
+  disableMapping: (simulation) => setMapping(simulation, 'Disabled'),
+  enableMapping: (simulation) => setMapping(simulation, 'Enabled'),
+  replaceMapping: (simulation, choose) => {
+    const fromBeginning = choose.oneIn(3)
+    for (const shard of simulation.shards) {
+      if (fromBeginning) shard.replace(0)
+      else shard.replace()
     }
     return `the mapping is replaced${fromBeginning ? ', and reads from the beginning' : ''}`
   },
-  repeatBatch: (world, draw) =>
-    draw.pick(world.lanes)?.repeatLast() === true ? 'the last batch comes again' : undefined,
-  kill: async (world, draw) => {
-    const worker = draw.pick(world.staff.running)
+  repeatBatch: (simulation, choose) =>
+    choose.from(simulation.shards)?.repeatLast() === true ? 'the last batch is delivered again' : undefined,
+  kill: async (simulation, choose) => {
+    const worker = choose.from(simulation.workers.running)
     if (worker === undefined) return undefined
-    world.staff.kill(worker)
-    await world.quiet()
+    simulation.workers.kill(worker)
+    await simulation.untilBlocked()
     return `${worker.name} is killed`
   },
-  expire: async (world, draw) => {
-    const event = draw.pick(world.ledger.events.filter((candidate) => isExpired(candidate, world.now)))
+  expire: async (simulation, choose) => {
+    const event = choose.from(
+      simulation.observer.events.filter((candidate) => isExpired(candidate, simulation.now)),
+    )
     if (event === undefined) return undefined
-    await world.table.remove(event)
-    world.ledger.deleted(event)
-    world.ledger.count('deleted by TTL')
+    await simulation.table.remove(event)
+    simulation.observer.deleted(event)
+    simulation.observer.count('deleted by TTL')
     return `${event.name} is deleted`
   },
-  wait: (world, draw) => passed(world, SECOND * (1 + draw.take(20)), draw),
-  jump: (world, draw) => {
-    if (world.staff.running.some(({ isOver }) => !isOver)) return undefined
-    const minutes = draw.pick(JUMPS) ?? 1
-    return passed(world, minutes * MINUTE + draw.take(MINUTE), draw)
+  wait: (simulation, choose) => passTime(simulation, SECOND * (1 + choose.below(20)), choose),
+  jump: (simulation, choose) => {
+    if (simulation.workers.running.some(({ isOver }) => !isOver)) return undefined
+    const minutes = choose.from(JUMPS) ?? 1
+    return passTime(simulation, minutes * MINUTE + choose.below(MINUTE), choose)
   },
-  stall: (world, draw) => {
-    // Whoever holds something is the most interesting one to go on behind the others' backs.
-    const frozen = draw.pick(world.staff.running.filter(({ holds, isOver }) => holds.size > 0 && !isOver))
-    if (frozen !== undefined && !draw.oneIn(4)) {
-      world.staff.abandon(frozen)
-      world.ledger.count('frozen')
+  stall: (simulation, choose) => {
+    // A worker that holds events is the best one to stall, because it resumes after others have taken over.
+    const frozen = choose.from(
+      simulation.workers.running.filter(({ holds, isOver }) => holds.size > 0 && !isOver),
+    )
+    if (frozen !== undefined && !choose.oneIn(4)) {
+      simulation.workers.abandon(frozen)
+      simulation.observer.count('frozen')
     }
-    return `${frozen?.name ?? 'nobody'} stands still, ${passed(world, 2 * MINUTE + draw.take(3 * MINUTE), draw)}`
+    return `${frozen?.name ?? 'no worker'} stalls, ${passTime(simulation, 2 * MINUTE + choose.below(3 * MINUTE), choose)}`
   },
 }
 
-function isCrowded({ staff, settings }: World): boolean {
-  return staff.running.filter(({ isOver }) => !isOver).length >= settings.crowd
+function isAtWorkerLimit({ workers, settings }: Simulation): boolean {
+  return workers.running.filter(({ isOver }) => !isOver).length >= settings.maxWorkers
 }
 
-function passed(world: World, milliseconds: number, draw: Draw): string {
-  world.pass(milliseconds, draw)
+function passTime(simulation: Simulation, milliseconds: number, choose: Chooser): string {
+  simulation.advanceTime(milliseconds, choose)
   return `${milliseconds / SECOND} s pass`
 }
 
-function setMapping({ mapping, now }: World, state: 'Enabled' | 'Disabled'): string | undefined {
+function setMapping({ mapping, now }: Simulation, state: 'Enabled' | 'Disabled'): string | undefined {
   if (mapping.state === state) return undefined
   mapping.state = state
   mapping.changedAt = now
   return `the mapping is ${state}`
 }
 
-/** Whoever is slow, or goes on past his time, mostly waits for the others: long enough for them to do much. */
-function pickCall({ calls: { pending } }: World, draw: Draw): PendingCall | undefined {
+/** Picks the next call to run. Slow and timed-out workers rarely get a turn, so that others can overtake them. */
+function pickCall({ calls: { pending } }: Simulation, choose: Chooser): PendingCall | undefined {
   const isLate = ({ isSlow, isOver }: Worker): boolean => isSlow || isOver
   const usual = pending.filter(({ worker }) => !isLate(worker))
-  return draw.oneIn(usual.length === 0 ? 3 : 8) ? draw.pick(pending) : draw.pick(usual)
+  return choose.oneIn(usual.length === 0 ? 3 : 8) ? choose.from(pending) : choose.from(usual)
 }
 
-function drawFault(
-  { changes, worker }: PendingCall,
-  { settings }: World,
-  draw: Draw,
-): { readonly kind: Fault; readonly bits: number } {
-  // Whoever stood still finds his connections broken.
-  const rate = worker.isOver ? BROKEN_RATE : settings.faultRate
-  if (draw.take(400) < 400 - rate * (changes ? 4 : 1)) return { kind: 'none', bits: 0 }
-  const kind = draw.pick<Fault>(['none', 'none', 'lost', 'refused', 'late']) ?? 'none'
-  return { kind, bits: 1 + draw.take(2 ** 12) }
+function chooseFault(
+  { isWrite, worker }: PendingCall,
+  { settings }: Simulation,
+  choose: Chooser,
+): { readonly kind: Fault; readonly failureBits: number } {
+  // A worker that was frozen often finds its connections broken.
+  const rate = worker.isOver ? TIMED_OUT_FAULT_RATE : settings.faultRate
+  if (choose.below(400) < 400 - rate * (isWrite ? 4 : 1)) return { kind: 'none', failureBits: 0 }
+  const kind = choose.from<Fault>(['none', 'none', 'lost', 'refused', 'late']) ?? 'none'
+  return { kind, failureBits: 1 + choose.below(2 ** 12) }
 }
 
-/** Not yet delivered; few, and the latest first. */
-function unsettled({ ledger }: World): EventRecord[] {
-  return ledger.events
+/** Returns the PENDING events among the last 40, newest first. */
+function pendingEvents({ observer }: Simulation): EventRecord[] {
+  return observer.events
     .slice(-40)
     .filter(({ row }) => row?.[ATTRIBUTE.status] === 'PENDING')
     .reverse()
 }
 
-function hasDue({ ledger, now }: World): boolean {
-  return ledger.events.some(
-    (event) => (!isSettled(event) || ownerOf(event.row) === 'A') && actedUponAt(event) <= now,
+function hasDueRows({ observer, now }: Simulation): boolean {
+  return observer.events.some(
+    (event) => (!isSettled(event) || ownerOf(event.row) === OWNER.archive) && dueAt(event) <= now,
   )
 }
 

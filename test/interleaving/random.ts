@@ -5,16 +5,16 @@ let random = seededRandom(0)
 let ids: V7Generator | undefined
 
 /**
- * The one source of what the code under test calls random: fences, ids, jitter. A world that begins again with the same
- * seed goes the same way.
+ * The only source of randomness for the code under test and the fakes: fences, IDs, jitter and index lag. So a
+ * simulation with the same seed and steps repeats exactly.
  */
-export const chance: {
+export const seeded: {
   readonly restart: (seed: number) => void
   /** From 0 (inclusive) to 1 (exclusive). */
   readonly next: () => number
-  /** The end of a fence. */
-  readonly end: () => string
-  /** An event's id from the world's own generator, which the given class makes. */
+  /** Replaces `randomSuffix`, which ends a fence. */
+  readonly suffix: () => string
+  /** Replaces `uuidv7`. It takes the real generator class as an argument, because the module is mocked. */
   readonly id: (Generator: typeof V7Generator) => string
 } = {
   restart: (seed) => {
@@ -22,7 +22,7 @@ export const chance: {
     ids = undefined
   },
   next: () => random(),
-  end: () => Buffer.from(Array.from({ length: 4 }, () => Math.floor(random() * 256))).toString('hex'),
+  suffix: () => Buffer.from(Array.from({ length: 4 }, () => Math.floor(random() * 256))).toString('hex'),
   id: (Generator) => {
     ids ??= new Generator({ nextUint32: () => Math.floor(random() * 2 ** 32) })
     return ids.generate().toString()
@@ -30,29 +30,29 @@ export const chance: {
 }
 
 /**
- * What a step draws, out of one number: digit by digit, each of another base. 0 draws the first of everything, which is
- * always the dull one, so that a failure shrinks to few and dull steps.
+ * Makes all the choices within one step from a single random number, by using up its digits. 0 always chooses the first
+ * and most harmless option, so fast-check shrinks a failure towards harmless steps.
  */
-export class Draw {
+export class Chooser {
   #rest: number
 
   constructor(number: number) {
     this.#rest = number
   }
 
-  /** From 0 to below `count`. */
-  take(count: number): number {
-    const taken = this.#rest % count
+  /** Returns a whole number from 0 to `count - 1`. */
+  below(count: number): number {
+    const digit = this.#rest % count
     this.#rest = Math.floor(this.#rest / count)
-    return taken
+    return digit
   }
 
-  /** True once in so many draws. */
+  /** Returns true with a probability of 1 in `count`. */
   oneIn(count: number): boolean {
-    return this.take(count) === count - 1
+    return this.below(count) === count - 1
   }
 
-  pick<T>(list: readonly T[]): T | undefined {
-    return list.length === 0 ? undefined : list[this.take(list.length)]
+  from<T>(list: readonly T[]): T | undefined {
+    return list.length === 0 ? undefined : list[this.below(list.length)]
   }
 }

@@ -3,63 +3,63 @@ import fc from 'fast-check'
 export const SECOND = 1_000
 export const MINUTE: number = 60 * SECOND
 
-/** In the far future: an engine that deletes expired rows by its own clock must find none. */
+/** This is far in the future, so that a real engine's TTL does not delete any rows. */
 export const START: number = Date.parse('2040-03-01T12:00:00.000Z')
 
-/** As the constructs set them by default, but for giving up and the retention, which end within hours here. */
+/** The constructs' defaults, except that giving up and retention are shortened to fit into a simulation. */
 export const TIMES = {
   relayTimeout: MINUTE,
   sweeperTimeout: 55 * SECOND,
   redriveTimeout: 30 * SECOND,
   maxRecordAge: 60 * MINUTE,
   grace: 75 * MINUTE,
-  /** While the mapping was seen disabled twice. */
+  /** The grace period after a sweeper has found the mapping disabled twice. */
   shortGrace: 2 * MINUTE,
   lease: 2 * MINUTE,
   giveUpAfter: 15 * MINUTE,
   minAttempts: 2,
   retentionSeconds: 900,
-  /** How long few rows wait for others before they are archived. */
+  /** How long a small batch of rows waits for more before it is archived. */
   archiveWait: 61 * MINUTE,
   backoff: { base: MINUTE, cap: 15 * MINUTE },
 } as const
 
-/** What differs from world to world. */
-export interface WorldSettings {
+/** The settings that vary between simulations. */
+export interface SimulationSettings {
   readonly profile: ProfileName
-  /** Of fences, ids, jitter and the lag of the index. */
+  /** The seed for `seeded` in random.ts. */
   readonly seed: number
   readonly strictOrder: boolean
-  /** Events per second of a sweeper. */
+  /** The most events that a sweeper sends per second. */
   readonly maxPublishRate: number | undefined
-  /** Whether there is an archive at first. */
+  /** Whether the archive is on at the start. */
   readonly archive: boolean
-  /** While so many are at work nobody begins. */
-  readonly crowd: number
-  /** Of a hundred events so many are born with something wrong. */
+  /** No worker starts while this many are running. */
+  readonly maxWorkers: number
+  /** The percentage of events that are poisoned from the start. */
   readonly poisonRate: number
-  /** Of a hundred calls that change something so many fail, wholly or in part; of those that ask, a quarter of it. */
+  /** The percentage of writing calls that fail fully or partly. Reads fail a quarter as often. */
   readonly faultRate: number
 }
 
-/** What can happen next; `release` lets one call go on. How often each is drawn where nothing is stressed. */
+/** The default weight of each action in actions.ts. `release` lets one waiting call run. */
 const USUAL = {
   release: 100,
   write: 10,
   deliver: 14,
   sweep: 8,
   arrive: 3,
-  showIndex: 6,
+  updateIndex: 6,
   redrive: 8,
   consume: 8,
   poison: 4,
-  cure: 4,
+  repair: 4,
   outage: 1.2,
   outageEnds: 5,
   queueFails: 1,
   queueWorks: 1.5,
   deleteBus: 0.4,
-  makeBus: 1.5,
+  recreateBus: 1.5,
   disableMapping: 0.5,
   enableMapping: 1.5,
   replaceMapping: 0.7,
@@ -72,26 +72,26 @@ const USUAL = {
   stall: 2.5,
 }
 
-export type StepName = keyof typeof USUAL
+export type ActionName = keyof typeof USUAL
 
 export interface Profile {
-  readonly weights: Readonly<Record<StepName, number>>
-  /** Events that wait; with more of them nobody writes. */
+  readonly weights: Readonly<Record<ActionName, number>>
+  /** No writer starts while this many events are PENDING. */
   readonly maxWaiting: number
-  /** Of the events that may be delayed one in so many is. */
+  /** One in this many unversioned changes schedules its events for later. */
   readonly delayedOneIn: number
 }
 
 export const PROFILES = {
-  /** Everything, evenly. */
+  /** A balanced mix of all actions. */
   usual: { weights: USUAL, maxWaiting: 10, delayedOneIn: 5 },
-  /** Few events, which sweepers that stand still and overlap fight for. */
+  /** Overlapping and stalled sweepers compete for a few events. */
   sweeps: {
     weights: { ...USUAL, write: 5, deliver: 5, sweep: 22, outage: 2.5, outageEnds: 8, stall: 6, wait: 3 },
     maxWaiting: 4,
     delayedOneIn: 2,
   },
-  /** Much time, in which what was published is archived or expires, and sweepers that are at it together. */
+  /** A lot of time passes, so rows are archived or expire, often by overlapping sweepers. */
   archives: {
     weights: { ...USUAL, write: 6, sweep: 24, jump: 12, stall: 4, wait: 3, switchArchive: 1.5 },
     maxWaiting: 4,
@@ -107,7 +107,7 @@ export const PROFILES = {
       redrive: 18,
       consume: 16,
       poison: 8,
-      cure: 2,
+      repair: 2,
       queueFails: 2,
       stall: 4,
     },
@@ -118,9 +118,9 @@ export const PROFILES = {
 
 export type ProfileName = keyof typeof PROFILES
 
-/** @param roll from 0 to below 1; 0 gives `release` */
-export function stepName({ weights }: Profile, roll: number): StepName {
-  const entries = Object.entries(weights) as [StepName, number][]
+/** Picks an action by weight. `roll` is from 0 (inclusive) to 1 (exclusive), and 0 gives `release`. */
+export function pickAction({ weights }: Profile, roll: number): ActionName {
+  const entries = Object.entries(weights) as [ActionName, number][]
   let rest = roll * entries.reduce((sum, [, weight]) => sum + weight, 0)
   for (const [name, weight] of entries) {
     rest -= weight
@@ -129,11 +129,10 @@ export function stepName({ weights }: Profile, roll: number): StepName {
   return 'release'
 }
 
-
 export interface Step {
-  /** Which step it is, by the profile; from 0 to below `ROLLS`. */
+  /** Selects the action, by the profile's weights. It is from 0 to `ROLLS - 1`. */
   readonly roll: number
-  /** What is drawn within the step. */
+  /** Feeds the `Chooser` that makes the choices within the action. */
   readonly number: number
 }
 
@@ -144,18 +143,18 @@ const step: fc.Arbitrary<Step> = fc.record({
   number: fc.noBias(fc.maxSafeNat()),
 })
 
-/** So many, before shrinking. */
+/** Generates exactly `count` random steps. */
 export function steps(count: number): fc.Arbitrary<Step[]> {
   return fc.array(step, { minLength: count, maxLength: count, size: 'max' })
 }
 
-export const worldSettings: fc.Arbitrary<WorldSettings> = fc.record({
+export const simulationSettings: fc.Arbitrary<SimulationSettings> = fc.record({
   profile: fc.constantFrom(...(Object.keys(PROFILES) as ProfileName[])),
   seed: fc.noBias(fc.nat()),
   strictOrder: fc.boolean(),
   maxPublishRate: fc.constantFrom(undefined, undefined, undefined, 5),
   archive: fc.boolean(),
-  crowd: fc.constantFrom(1, 2, 3, 6),
+  maxWorkers: fc.constantFrom(1, 2, 3, 6),
   poisonRate: fc.constantFrom(0, 10, 40),
   faultRate: fc.constantFrom(2, 10, 30),
 })

@@ -1,43 +1,38 @@
 import { setImmediate } from 'node:timers/promises'
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent, SQSBatchResponse, SQSEvent } from 'aws-lambda'
 import { streamRecord } from '../support/delivery/rows.js'
-import { ArchiveModel } from './workers/environment.js'
+import { INVARIANT } from '../support/invariants.js'
 import { Bus, POISONS } from './aws/bus.js'
 import { Calls, type Fault, type PendingCall } from './aws/calls.js'
-import { chance } from './random.js'
-import type { Draw } from './random.js'
-import type { Environment, MappingModel, Surroundings } from './workers/environment.js'
-import { type EventRecord, type Item, nameOfDeath } from './checks/event-record.js'
-import { FINDING, Findings } from './checks/row-checker.js'
-import { type Batch, Lane } from './aws/stream-shard.js'
-import { Ledger } from './checks/observer.js'
-import { Pool } from './workers/functions.js'
-import { redriveProcess, relayProcess, sweeperProcess } from './workers/functions.js'
 import { Queues, readNotice } from './aws/queues.js'
-import { START, TIMES, type WorldSettings } from './settings.js'
-import { Staff } from './workers/workers.js'
+import { type Batch, StreamShard } from './aws/stream-shard.js'
 import type { Table, TableOptions } from './aws/table.js'
-import type { Worker } from './workers/workers.js'
+import { deathId, type EventRecord, type Item } from './checks/event-record.js'
+import { Observer } from './checks/observer.js'
+import { type Chooser, seeded } from './random.js'
+import { type SimulationSettings, START, TIMES } from './settings.js'
+import { type Environment, FakeArchive, type FakeMapping, type Services } from './workers/environment.js'
+import { Pool, redriveHandler, relayHandler, sweeperHandler } from './workers/functions.js'
+import { type Worker, Workers } from './workers/workers.js'
 
-const LANES = 2
-/** How long a request may be under way before its caller gives it up. Milliseconds. */
-const CALL_TIMEOUT = 5_000
+const SHARDS = 2
+/** A caller gives up on a request after this many milliseconds. */
+const REQUEST_TIMEOUT = 5_000
 
-/** The outbox's functions, and around them a world in which nothing happens until it is told to. */
-export class World {
+/** The outbox's real functions, surrounded by fake AWS services. Nothing happens until an action makes it happen. */
+export class Simulation {
   now: number = START
-  readonly settings: WorldSettings
-  readonly findings: Findings = new Findings()
-  readonly ledger: Ledger
+  readonly settings: SimulationSettings
+  readonly observer: Observer
   readonly calls: Calls
-  readonly staff: Staff
+  readonly workers: Workers
   readonly bus: Bus
   readonly queues: Queues
-  readonly mapping: MappingModel = { state: 'Enabled', changedAt: START }
-  readonly archive: ArchiveModel
-  readonly lanes: readonly Lane[] = Array.from({ length: LANES }, () => new Lane())
+  readonly mapping: FakeMapping = { state: 'Enabled', changedAt: START }
+  readonly archive: FakeArchive
+  readonly shards: readonly StreamShard[] = Array.from({ length: SHARDS }, () => new StreamShard())
   readonly table: Table
-  readonly surroundings: Surroundings
+  readonly services: Services
   readonly relays: Pool<DynamoDBStreamEvent, DynamoDBBatchResponse>
   readonly sweepers: Pool<undefined, void>
   readonly redrives: Pool<SQSEvent, SQSBatchResponse>
@@ -45,31 +40,32 @@ export class World {
   #written = 0
   #poisonRate: number
 
-  constructor(settings: WorldSettings, tableOf: (options: TableOptions) => Table) {
-    chance.restart(settings.seed)
+  constructor(settings: SimulationSettings, makeTable: (options: TableOptions) => Table) {
+    seeded.restart(settings.seed)
     this.settings = settings
     this.#poisonRate = settings.poisonRate
     const now = (): number => this.now
-    this.ledger = new Ledger(this.findings, {
+    this.observer = new Observer({
       now,
       strictOrder: settings.strictOrder,
       giveUpAfter: TIMES.giveUpAfter,
       graceOf: (worker) => this.#graceOf(worker),
-      workers: () => this.staff.running,
+      workers: () => this.workers.running,
     })
     this.calls = new Calls(now)
-    this.staff = new Staff(this.ledger, this.calls, now)
-    this.bus = new Bus(this.ledger, now)
-    this.queues = new Queues(this.ledger)
-    this.archive = new ArchiveModel(this.ledger, settings.archive)
+    this.workers = new Workers(this.observer, this.calls, now)
+    this.bus = new Bus(this.observer, now)
+    this.queues = new Queues(this.observer)
+    this.archive = new FakeArchive(this.observer, settings.archive)
     const { calls, bus, queues, mapping, archive } = this
-    this.surroundings = { calls, bus, queues, mapping, archive, now }
-    this.table = tableOf({ ledger: this.ledger, committed: (rows) => this.#committed(rows) })
+    this.services = { calls, bus, queues, mapping, archive, now }
+    this.table = makeTable({ observer: this.observer, committed: (rows) => this.#committed(rows) })
     const common = {
-      threw: (worker: Worker, error: unknown) => {
-        if (worker.role !== 'relay') this.findings.violate(FINDING.thrown, `${worker.name}: ${String(error)}`)
+      onError: (worker: Worker, error: unknown) => {
+        if (worker.role !== 'relay')
+          this.observer.violate(INVARIANT.noThrow, `${worker.name}: ${String(error)}`)
       },
-      runs: (worker: Worker, environment: Environment) => {
+      onStart: (worker: Worker, environment: Environment) => {
         this.#environments.set(worker, environment)
       },
     }
@@ -78,54 +74,59 @@ export class World {
         ...common,
         role: 'relay',
         timeout: TIMES.relayTimeout,
-        start: (environment) => relayProcess(environment, this.table, settings),
+        start: (environment) => relayHandler(environment, this.table, settings),
       },
-      this.staff,
-      this.surroundings,
+      this.workers,
+      this.services,
     )
     this.sweepers = new Pool(
       {
         ...common,
         role: 'sweeper',
         timeout: TIMES.sweeperTimeout,
-        start: (environment) => sweeperProcess(environment, this.table, settings),
+        start: (environment) => sweeperHandler(environment, this.table, settings),
       },
-      this.staff,
-      this.surroundings,
+      this.workers,
+      this.services,
     )
     this.redrives = new Pool(
       {
         ...common,
         role: 'redrive',
         timeout: TIMES.redriveTimeout,
-        start: (environment) => redriveProcess(environment, this.table),
+        start: (environment) => redriveHandler(environment, this.table),
       },
-      this.staff,
-      this.surroundings,
+      this.workers,
+      this.services,
     )
   }
 
-  /** Until every worker waits for a call, or is done. */
-  async quiet(): Promise<void> {
-    // All that goes on between two calls are microtasks, which are over before the next turn of the event loop.
+  /** Waits until every worker is blocked on a call or has finished. */
+  async untilBlocked(): Promise<void> {
+    // Between two calls a worker only runs microtasks, and those finish before the next turn of the event loop.
     await setImmediate()
   }
 
-  /** Gives the next batch of a lane to a relay. */
-  deliver(lane: Lane, size: number, isCold: boolean, maxAge: number = TIMES.maxRecordAge): Batch | undefined {
+  /** Invokes a relay with the shard's next batch. */
+  deliver(
+    shard: StreamShard,
+    size: number,
+    isCold: boolean,
+    maxAge: number = TIMES.maxRecordAge,
+  ): Batch | undefined {
     const gaveUp = (event: EventRecord): void => {
       event.hasLeftRelay = true
-      this.ledger.count('given up by the mapping')
+      this.observer.count('discarded by the mapping')
     }
-    const batch = lane.take({ size, now: this.now, maxAge, gaveUp })
+    const batch = shard.take({ size, now: this.now, maxAge, gaveUp })
     if (batch === undefined) return undefined
     this.relays.invoke(
       { Records: batch.records.map(({ record }) => record) },
       {
         isCold,
-        over: (answer) => {
-          if (answer === undefined) lane.failed(batch, gaveUp)
-          else lane.answered(batch, answer.value.batchItemFailures[0]?.itemIdentifier)
+        onEnd: (response) => {
+          if (response === undefined) shard.failed(batch, gaveUp)
+          else shard.responded(batch, response.value.batchItemFailures[0]?.itemIdentifier)
         },
       },
     )
@@ -133,59 +134,59 @@ export class World {
   }
 
   sweep(isCold: boolean): void {
-    this.sweepers.invoke(undefined, { isCold, over: () => undefined })
+    this.sweepers.invoke(undefined, { isCold, onEnd: () => undefined })
   }
 
-  /** Gives messages of the redrive queue to its consumer. */
-  consume(most: number, isCold: boolean): boolean {
-    const event = this.queues.receive(most)
+  /** Invokes the redrive function with the next messages. Returns false if there are none. */
+  consume(limit: number, isCold: boolean): boolean {
+    const event = this.queues.receive(limit)
     if (event === undefined) return false
     const all = event.Records.map(({ messageId }) => messageId)
     const worker = this.redrives.invoke(event, {
       isCold,
-      over: (answer) =>
+      onEnd: (response) =>
         this.queues.received(
           event,
-          answer === undefined
+          response === undefined
             ? all
-            : answer.value.batchItemFailures.map(({ itemIdentifier }) => itemIdentifier),
+            : response.value.batchItemFailures.map(({ itemIdentifier }) => itemIdentifier),
         ),
     })
     for (const { body } of event.Records) {
       const { row, diedAt } = readNotice(body)
-      worker.messages.add(nameOfDeath(row.sortKey, diedAt))
+      worker.messages.add(deathId(row.sortKey, diedAt))
     }
     return true
   }
 
-  /** Lets a call go on; the caller too, unless it dies of it. */
-  async release(call: PendingCall, fault: Fault, bits: number): Promise<string> {
+  /** Runs a waiting call and resumes its caller, unless the call kills it. Returns the fault that was applied. */
+  async release(call: PendingCall, fault: Fault, failureBits: number): Promise<string> {
     if (call.wakesAt !== undefined) this.now = Math.max(this.now, call.wakesAt)
-    if (call.isLethal()) {
+    if (call.crashesCaller()) {
       this.calls.drop(call)
-      this.staff.kill(call.worker)
-      return 'lethal'
+      this.workers.kill(call.worker)
+      return 'crashesSender'
     }
-    const isTooOld = !this.bus.exists && call.canFail && this.now - call.since > CALL_TIMEOUT
+    const isTooOld = !this.bus.exists && call.canFail && this.now - call.since > REQUEST_TIMEOUT
     const kind = isTooOld && fault === 'none' ? 'lost' : fault
-    await call.release(call.canFail ? kind : 'none', bits)
-    await this.quiet()
+    await call.release(call.canFail ? kind : 'none', failureBits)
+    await this.untilBlocked()
     return call.canFail ? kind : 'none'
   }
 
-  /** Time goes on; whoever has none left is stopped, or seldom goes on unheard. */
-  pass(milliseconds: number, draw?: Draw): void {
+  /** Advances the clock. A worker that times out is killed, or sometimes abandoned while it keeps running. */
+  advanceTime(milliseconds: number, choose?: Chooser): void {
     this.now += milliseconds
-    for (const worker of [...this.staff.running]) {
+    for (const worker of [...this.workers.running]) {
       if (this.now < worker.deadline || worker.isOver) continue
-      if (draw?.oneIn(2) === true) {
-        this.ledger.count('stalled')
-        this.staff.abandon(worker)
-      } else this.staff.kill(worker)
+      if (choose?.oneIn(2) === true) {
+        this.observer.count('stalled')
+        this.workers.abandon(worker)
+      } else this.workers.kill(worker)
     }
   }
 
-  /** From now on everything works, and nothing is wrong with any event. */
+  /** Repairs every service and every event. */
   endFaults(): void {
     this.#poisonRate = 0
     this.bus.outage = 'none'
@@ -196,31 +197,31 @@ export class World {
     this.table.stopLagging()
   }
 
-  /** A transaction took effect: its fresh rows come into the stream, together but in any order. */
+  /** A transaction committed. Its unscheduled rows enter the stream together, but in random order. */
   #committed(rows: readonly Item[]): void {
-    const events = this.ledger.committed(rows)
+    const events = this.observer.committed(rows)
     for (const { id } of events)
-      if (chance.next() * 100 < this.#poisonRate)
-        this.bus.poison.set(id, POISONS[Math.floor(chance.next() * POISONS.length)] ?? 'malformed')
+      if (seeded.next() * 100 < this.#poisonRate)
+        this.bus.poison.set(id, POISONS[Math.floor(seeded.next() * POISONS.length)] ?? 'malformed')
     for (const event of shuffled(events.filter(({ hasLeftRelay }) => !hasLeftRelay))) {
       this.#written += 1
-      this.laneOf(event).append({
+      this.shardOf(event).append({
         event,
-        record: streamRecord(event.born, String(this.#written)),
+        record: streamRecord(event.committedRow, String(this.#written)),
         at: this.now,
       })
     }
   }
 
-  laneOf({ aggregate }: EventRecord): Lane {
-    const lane = this.lanes[aggregate.charCodeAt(0) % LANES]
-    if (lane === undefined) throw new TypeError('There is no lane')
-    return lane
+  shardOf({ aggregate }: EventRecord): StreamShard {
+    const shard = this.shards[aggregate.charCodeAt(0) % SHARDS]
+    if (shard === undefined) throw new TypeError('The aggregate has no stream shard')
+    return shard
   }
 
-  /** The short one once this very environment was told twice, far enough apart, that nothing reaches the relay. */
+  /** The grace period is short once this environment has seen the mapping disabled for a whole relay timeout. */
   #graceOf(worker: Worker): number {
-    const since = this.#environments.get(worker)?.stoppedSince
+    const since = this.#environments.get(worker)?.disabledSince
     const isStopped = since !== undefined && this.now - since > TIMES.relayTimeout
     return isStopped ? TIMES.shortGrace : TIMES.grace
   }
@@ -229,6 +230,6 @@ export class World {
 function shuffled<T>(list: readonly T[]): T[] {
   const rest = [...list]
   const result: T[] = []
-  while (rest.length > 0) result.push(...rest.splice(Math.floor(chance.next() * rest.length), 1))
+  while (rest.length > 0) result.push(...rest.splice(Math.floor(seeded.next() * rest.length), 1))
   return result
 }

@@ -1,33 +1,35 @@
-import { at, HELD, type Layout, ROW, type State } from './state.js'
-import { AGE, OWNER, STEP } from './state.js'
+import { AGE, at, type Layout, OWNER, ROW, STAGE, type State, TASK } from './state.js'
 
 /**
- * The one state that stands for all that differ in names only: which of two equal workers is which, and what the
- * fences are called. Changes the state and returns it.
+ * Normalises a state in place. States that differ only in the order of two equal workers, or in the numbers of their
+ * fences, become identical, so the search visits just one of them.
  */
 export function canonical(state: State, layout: Layout, fencesDiffer: boolean): State {
   sortPair(state, layout, 0, layout.relays)
   sortPair(state, layout, layout.relays, layout.workers)
   for (let row = 0; row < layout.rows; row += 1) {
     const offset = layout.row(row)
-    // Nothing falls due without an owner who waits for it.
+    // Age does not matter for these owners.
     const owner = at(state, offset + ROW.owner)
-    if (owner === OWNER.none || owner === OWNER.N || owner === OWNER.D) state[offset + ROW.age] = AGE.young
+    if (owner === OWNER.none || owner === OWNER.notice || owner === OWNER.operator)
+      state[offset + ROW.age] = AGE.young
     if (fencesDiffer) renameFences(state, layout, row)
   }
   return state
 }
 
-/** By first appearance. 0, the fence of the row's birth, which the stream shows, keeps its name. */
+/**
+ * Numbers the fences in order of appearance. Fence 0 is the row's first one, which the stream record has, and stays 0.
+ */
 function renameFences(state: State, layout: Layout, row: number): void {
   const names: number[] = []
   rename(state, layout.row(row) + ROW.due, names)
   for (let worker = layout.relays; worker < layout.workers; worker += 1) {
-    const held = layout.held(worker, row)
-    const step = at(state, held + HELD.step)
-    const holdsFence = (step >= STEP.read && step <= STEP.held) || step === STEP.archiving
-    if (holdsFence) rename(state, held + HELD.fence, names)
-    else state[held + HELD.fence] = 0
+    const task = layout.task(worker, row)
+    const stage = at(state, task + TASK.stage)
+    const holdsFence = (stage >= STAGE.read && stage <= STAGE.held) || stage === STAGE.archiving
+    if (holdsFence) rename(state, task + TASK.fence, names)
+    else state[task + TASK.fence] = 0
   }
 }
 
@@ -38,7 +40,7 @@ function rename(state: State, index: number, names: number[]): void {
   state[index] = known < 0 ? names.push(fence) : known + 1
 }
 
-/** Of two workers from `first` to `end`, the smaller one first. */
+/** Sorts the two workers from `first` to `end` by their bytes. */
 function sortPair(state: State, layout: Layout, first: number, end: number): void {
   if (end - first < 2) return
   const { workerBytes } = layout

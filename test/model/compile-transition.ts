@@ -1,12 +1,11 @@
 import type { Clause, Operand, RowAttribute, Transition } from '../../lib/store/transitions.js'
-import { ROW, type State } from './state.js'
-import { AGE, OWNER, STATUS, THERE } from './state.js'
+import { AGE, OWNER, PRESENCE, ROW, STATUS, type State } from './state.js'
 
-/** What a worker supplies, as the model knows it: fences and deaths are small numbers. */
-export interface StepValues {
+/** The values that a worker supplies to a transition. In the model, fences and deaths are small numbers. */
+export interface ModelValues {
   readonly seenDue?: number
   readonly newDue?: number
-  /** `newDue` is now, not later. */
+  /** Whether `newDue` makes the row due immediately. */
   readonly dueNow?: boolean
   readonly seenOwner?: number
   readonly newOwner?: number
@@ -14,16 +13,14 @@ export interface StepValues {
   readonly attempts?: number
 }
 
-/** A transition on the row at an offset of a state. */
-export interface AbstractStep {
-  /** False, and nothing is written, where the condition does not hold. */
-  readonly apply: (state: State, offset: number, values: StepValues) => boolean
-  /** No clause at all: such a write would make a row that is not there. */
-  readonly unconditional: boolean
+/** A transition that can run on a row of the model. */
+export interface CompiledTransition {
+  /** Applies it to the row at `offset`. Returns false and writes nothing if the condition fails. */
+  readonly apply: (state: State, offset: number, values: ModelValues) => boolean
 }
 
-/** Attributes that no worker decides by; a clause or a step that says more of them than "set" is refused. */
-const BESIDE: ReadonlySet<RowAttribute> = new Set([
+/** No worker's decision depends on these attributes, so writes to them are ignored. A condition on one throws. */
+const IGNORED: ReadonlySet<RowAttribute> = new Set([
   'publishedAt',
   'failedAt',
   'error',
@@ -44,28 +41,27 @@ const FIELD: { readonly [Name in RowAttribute]?: number } = {
 
 const MAX_ATTEMPTS = 2
 
-type Write = (state: State, offset: number, values: StepValues) => void
-type Test = (state: State, offset: number, values: StepValues) => boolean
+type Write = (state: State, offset: number, values: ModelValues) => void
+type Test = (state: State, offset: number, values: ModelValues) => boolean
 
-/** The very data that the code renders for DynamoDB, made executable on a row of the model. */
-export function abstractStep({ set, remove = [], when, deletes }: Transition): AbstractStep {
+/** Turns a transition from `lib/store/transitions.ts` into a function on the model's rows. */
+export function compileTransition({ set, remove = [], when, deletes }: Transition): CompiledTransition {
   const tests = when.map(testOf)
   const writes = (Object.entries(set) as [RowAttribute, Operand][]).flatMap(([name, operand]) =>
     writeOf(name, operand),
   )
   const removes = remove.flatMap(removeOf)
   return {
-    unconditional: tests.length === 0,
     apply: (state, offset, values) => {
-      // A clause about an attribute of a row that is not there never holds.
-      if (state[offset + ROW.there] !== THERE.yes) {
+      // Every condition fails on a missing row. A write without a condition creates the row, as in DynamoDB.
+      if (state[offset + ROW.presence] !== PRESENCE.present) {
         if (tests.length > 0) return false
-        state[offset + ROW.there] = THERE.yes
+        state[offset + ROW.presence] = PRESENCE.present
       }
       for (const test of tests) if (!test(state, offset, values)) return false
       for (const write of writes) write(state, offset, values)
       for (const write of removes) write(state, offset, values)
-      if (deletes === true) state[offset + ROW.there] = THERE.gone
+      if (deletes === true) state[offset + ROW.presence] = PRESENCE.deleted
       return true
     },
   }
@@ -82,7 +78,7 @@ function testOf(clause: Clause): Test {
 }
 
 function writeOf(attribute: RowAttribute, operand: Operand): Write[] {
-  if (BESIDE.has(attribute)) return []
+  if (IGNORED.has(attribute)) return []
   const field = fieldOf(attribute)
   const value = valueFor(attribute, operand)
   const write: Write = (state, offset, values) => {
@@ -96,7 +92,7 @@ function writeOf(attribute: RowAttribute, operand: Operand): Write[] {
 }
 
 function removeOf(attribute: RowAttribute): Write[] {
-  if (BESIDE.has(attribute)) return []
+  if (IGNORED.has(attribute)) return []
   const field = fieldOf(attribute)
   const absent = attribute === 'shard' ? OWNER.none : 0
   return [
@@ -106,7 +102,7 @@ function removeOf(attribute: RowAttribute): Write[] {
   ]
 }
 
-function valueFor(attribute: RowAttribute, operand: Operand): (values: StepValues) => number {
+function valueFor(attribute: RowAttribute, operand: Operand): (values: ModelValues) => number {
   if ('literal' in operand) {
     const status = Object.entries(STATUS).find(([name]) => name === operand.literal)?.[1]
     if (attribute !== 'status' || status === undefined)

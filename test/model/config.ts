@@ -1,29 +1,29 @@
 import { DROP, TRANSITIONS, type Transition, type TransitionName } from '../../lib/store/transitions.js'
 
-export type StepName = TransitionName | 'drop'
+export type AnyTransitionName = TransitionName | 'drop'
 
-/** The workers' transitions, and the operator's. */
-export const STEPS: Readonly<Record<StepName, Transition>> = { ...TRANSITIONS, drop: DROP }
+/** The workers' transitions, plus the operator's drop. */
+export const ALL_TRANSITIONS: Readonly<Record<AnyTransitionName, Transition>> = { ...TRANSITIONS, drop: DROP }
 
-/** What may go wrong; each occurrence costs one of the run's `faults`. */
+/** What can go wrong. Each occurrence uses up one of the run's `faults`. */
 export type Fault =
   | 'relayCrash'
   | 'sweeperCrash'
-  /** EventBridge accepts a call, its answer gets lost. */
-  | 'answerLost'
+  /** EventBridge accepts a call, but its response is lost. */
+  | 'responseLost'
   | 'outage'
   | 'throttled'
-  | 'recordFails'
+  | 'attemptFails'
   | 'postponed'
   | 'rejected'
   | 'markFails'
-  /** Any other write to the table fails, or a claim's answer gets lost. */
+  /** Any other write to the table fails, or a claim's response is lost. */
   | 'tableFails'
-  /** A write is made, but its answer gets lost, and that of the read that asks for it, too. */
-  | 'tableAnswerLost'
+  /** A write succeeds, but its response is lost, and so is the response to the read that checks it. */
+  | 'tableResponseLost'
   | 'queueFails'
-  | 'leaseLapses'
-  /** The mapping gives a record up, by age or attempts. */
+  | 'leaseExpires'
+  /** The event source mapping discards a record that is too old or has failed too often. */
   | 'mappingGivesUp'
   | 'mappingDisabled'
   | 'mappingUpdating'
@@ -32,7 +32,7 @@ export type Fault =
   /** SQS delivers a message twice. */
   | 'messageTwice'
 
-/** `bad` is always rejected, `poison` always fails while others pass. */
+/** A `bad` event is always rejected. A `poison` event always fails while others succeed. */
 export type EventKind = 'good' | 'bad' | 'poison'
 
 export interface ModelEvent {
@@ -43,7 +43,7 @@ export interface ModelEvent {
 
 export interface ModelConfig {
   readonly events: readonly ModelEvent[]
-  /** Events committed together, in this order. */
+  /** The transactions in commit order, each as a list of indexes into `events`. */
   readonly transactions: readonly (readonly number[])[]
   /** The order of the records in the stream. */
   readonly log: readonly number[]
@@ -52,14 +52,14 @@ export interface ModelConfig {
   readonly faults: number
   readonly kinds: readonly Fault[]
   readonly redrives: number
-  /** People may drop dead letters. */
+  /** Whether operators may drop dead letters. */
   readonly drops: boolean
   readonly archive: boolean
-  /** Published rows are deleted in the end. Without it they stay, which keeps runs small. */
+  /** Whether TTL deletes published rows. Leaving them in the table keeps a run small. */
   readonly ttl: boolean
   readonly protocol: Protocol
-  readonly transitions: Readonly<Record<StepName, Transition>>
-  /** Whether duplicates may also come from two workers that hold an event at once. */
+  readonly transitions: Readonly<Record<AnyTransitionName, Transition>>
+  /** Whether a duplicate is allowed when two workers have the same event in flight. */
   readonly overlapsAllowed: boolean
 }
 
@@ -73,7 +73,7 @@ export const TWO_EVENTS = {
   log: [0, 1],
 } as const satisfies Settings
 
-/** One relay, one sweeper, no faults, the code's transitions and the protocol as it is meant. */
+/** The defaults are one event, one relay, one sweeper, no faults, and the real transitions and protocol. */
 export function modelConfig({ protocol, ...settings }: Settings): ModelConfig {
   return {
     ...ONE_EVENT,
@@ -85,51 +85,51 @@ export function modelConfig({ protocol, ...settings }: Settings): ModelConfig {
     drops: false,
     archive: false,
     ttl: false,
-    transitions: STEPS,
+    transitions: ALL_TRANSITIONS,
     overlapsAllowed: true,
     ...settings,
     protocol: { ...PROTOCOL, ...protocol },
   }
 }
 
-/** What the workers do beside their conditional writes; each switch off is a mistake that the model must find. */
+/** The rules that workers follow in addition to their conditional writes. A mutation changes one to plant a bug. */
 export interface Protocol {
-  /** The relay asks the table who owns a row before it sends it. */
+  /** The relay looks up a row's owner before it sends the event. */
   readonly looksUp: boolean
-  /** An event that has an earlier one of its aggregate with the sweeper is handed over behind it. */
-  readonly followsAlong: boolean
-  /** The sweeper sends the later events of an aggregate though an earlier one failed by itself. */
+  /** If the sweeper has an earlier event of the aggregate, the relay hands the later ones over too. */
+  readonly queuesBehind: boolean
+  /** The sweeper sends an aggregate's later events even if an earlier one failed. */
   readonly sweeperSendsFollowers: boolean
-  /** If a call of one entry fails, the health check tells an outage from a fault of the entry. */
+  /** When a call with one entry fails, a health check decides whether the cause is an outage or the event. */
   readonly healthChecks: boolean
-  /** The bus is checked again before a call, so that no check is older than a minute. */
+  /** The bus is checked again before a call if the last check is more than a minute old. */
   readonly checksBusAgain: boolean
-  /** The sweeper claims only what the consistent read shows still due. */
+  /** The sweeper only claims rows that are still due in a consistent read. */
   readonly checksDue: boolean
-  /** The sweeper takes fresh rows only when no relay can still have them. */
-  readonly keepsGrace: boolean
-  /** The grace falls only when no invocation of the relay can be left over. */
-  readonly waitsForQuiet: boolean
+  /** The sweeper only takes new rows after the grace period, when no relay can still have them. */
+  readonly waitsForGrace: boolean
+  /** The grace period is only shortened when no relay invocation can still be running. */
+  readonly waitsForIdleRelays: boolean
   /** A mapping that is being updated counts as disabled. */
   readonly updatingIsDisabled: boolean
-  /** Every fence is different from every other one. */
+  /** A row never gets the same fence twice. */
   readonly fencesDiffer: boolean
-  /** Row first, then the notice. */
+  /** The row is marked DEAD before its notice is sent. */
   readonly rowDiesFirst: boolean
   readonly sweeperSendsNotices: boolean
   /** Only a published row has a TTL. */
   readonly expiresPublishedOnly: boolean
 }
 
-export const PROTOCOL: Protocol = {
+const PROTOCOL: Protocol = {
   looksUp: true,
-  followsAlong: true,
+  queuesBehind: true,
   sweeperSendsFollowers: true,
   healthChecks: true,
   checksBusAgain: true,
   checksDue: true,
-  keepsGrace: true,
-  waitsForQuiet: true,
+  waitsForGrace: true,
+  waitsForIdleRelays: true,
   updatingIsDisabled: false,
   fencesDiffer: true,
   rowDiesFirst: true,

@@ -1,4 +1,4 @@
-/** Which state leads to which without a fault. */
+/** The edges between states that need no fault. The liveness check runs on these. */
 export class EdgeList {
   length = 0
   #from: Int32Array = new Int32Array(1 << 16)
@@ -14,7 +14,7 @@ export class EdgeList {
     this.length += 1
   }
 
-  /** States from which none of the settled ones can be reached, the first found first. */
+  /** Returns the states from which no settled state can be reached, in the order in which they were found. */
   stuck(states: number, isSettled: (state: number) => boolean): number[] {
     const { starts, others } = this.#grouped(states, this.#to, this.#from)
     const reaches = new Uint8Array(states)
@@ -41,7 +41,9 @@ export class EdgeList {
     return stuck
   }
 
-  /** Without a cycle every run without faults ends; with one, only if the moves are taken fairly. */
+  /**
+   * Without a cycle, every fault-free run ends. With one, it only ends if every possible action is eventually taken.
+   */
   hasCycle(states: number): boolean {
     const { starts, others } = this.#grouped(states, this.#from, this.#to)
     const incoming = new Int32Array(states)
@@ -69,7 +71,7 @@ export class EdgeList {
     return end < states
   }
 
-  /** The other ends of the edges of each state, one state after the other. */
+  /** Groups the edges by state: `others` from `starts[state]` up to `starts[state + 1]` are that state's neighbours. */
   #grouped(states: number, keys: Int32Array, values: Int32Array): { starts: Int32Array; others: Int32Array } {
     const starts = new Int32Array(states + 1)
     for (let edge = 0; edge < this.length; edge += 1) {

@@ -1,36 +1,34 @@
 import { INVARIANT, type Invariant } from '../support/invariants.js'
+import { forEachAction } from './actions/for-each-action.js'
 import { canonical } from './canonical.js'
 import { modelConfig, type Settings } from './config.js'
 import { EdgeList } from './edge-list.js'
-import { Model } from './model.js'
-import { moves } from './actions/for-each-action.js'
+import { type Action, Model } from './model.js'
+import { at, OWNER_NAMES, PRESENCE, ROW, STAGE_NAMES, STATUS_NAMES, type State } from './state.js'
 import { StateStore } from './state-store.js'
-import { at, ROW, type State } from './state.js'
-import type { Move } from './model.js'
-import { OWNER_NAMES, STATUS_NAMES, STEP_NAMES, THERE } from './state.js'
 
 export interface Exploration {
   readonly states: number
   readonly edges: number
   readonly depth: number
-  /** The largest number of publications of one event. */
+  /** The most times that one event was published. */
   readonly mostPublications: number
-  /** Whether a run without faults can go round in circles: retries of what fails for ever. */
+  /** Whether a fault-free run can loop, as it does when it retries an event that always fails. */
   readonly hasCycle: boolean
-  /** Transitions that were made or lost, and other situations that a run should meet. */
+  /** How often each transition succeeded or lost its condition, and how often other notable situations came up. */
   readonly covered: ReadonlyMap<string, number>
   readonly violation?: Violation
 }
 
 export interface Violation {
   readonly invariant: Invariant
-  /** A shortest way to it. */
+  /** A shortest sequence of actions that leads to it. */
   readonly trace: readonly string[]
 }
 
 /**
- * Visits every state that the system can reach, breadth first, and stops at the first one that breaks an invariant.
- * If none does, it asks of each state whether every event can still come to its end without any further fault.
+ * Visits every reachable state, breadth first, and stops at the first one that breaks an invariant. If none does, it
+ * checks liveness: from each state, every event must be able to finish without another fault.
  */
 export function explore(settings: Settings): Exploration {
   const model = new Model(modelConfig(settings))
@@ -42,17 +40,17 @@ export function explore(settings: Settings): Exploration {
   store.intern(canonical(model.initial(), model.layout, fencesDiffer), -1)
 
   for (let number = 0; number < store.count && violation === undefined; number += 1)
-    moves(model, store.get(number), (move, next, isFault = false) => {
+    forEachAction(model, store.get(number), (action, next, isOptional = false) => {
       if (violation !== undefined) return
       edges += 1
-      const invariant = model.violation ?? model.judge(next)
+      const invariant = model.violation ?? model.brokenInvariant(next)
       if (invariant !== undefined) {
-        const last = traceLine(model, move, next)
+        const last = traceLine(model, action, next)
         violation = { invariant, trace: [...trace(model, store, number), last] }
         return
       }
       const reached = store.intern(canonical(next, model.layout, fencesDiffer), number)
-      if (!isFault && reached !== number) faultFree.add(number, reached)
+      if (!isOptional && reached !== number) faultFree.add(number, reached)
     })
 
   let hasCycle = false
@@ -72,41 +70,40 @@ export function explore(settings: Settings): Exploration {
   }
 }
 
-/** A violation as a person reads it. */
+/** Formats a violation with its numbered trace. */
 export function report({ invariant, trace: lines }: Violation): string {
   return [invariant, ...lines.map((line, index) => `${String(index + 1).padStart(3)}. ${line}`)].join('\n')
 }
 
-
-/** How a state was reached, a line for each move: who does what, and how the rows stand afterwards. */
-export function trace(model: Model, store: StateStore, target: number): string[] {
+/** Describes how a state was reached. Each line has an action, and the rows after it. */
+function trace(model: Model, store: StateStore, target: number): string[] {
   const lines: string[] = []
   const path = store.path(target)
   for (const [index, from] of path.entries()) {
     const to = path[index + 1]
     if (to === undefined) break
     let line: string | undefined
-    moves(model, store.get(from), (move, next) => {
+    forEachAction(model, store.get(from), (action, next) => {
       if (line !== undefined) return
       const reached = next.slice()
       if (store.is(to, canonical(next, model.layout, model.config.protocol.fencesDiffer)))
-        line = traceLine(model, move, reached)
+        line = traceLine(model, action, reached)
     })
-    lines.push(line ?? 'an unknown move')
+    lines.push(line ?? 'an unknown action')
   }
   return lines
 }
 
-export function traceLine(model: Model, move: Move, state: State): string {
-  return `${moveText(model, move).padEnd(60)} ${rowsText(model, state)}`
+function traceLine(model: Model, action: Action, state: State): string {
+  return `${actionText(model, action).padEnd(60)} ${rowsText(model, state)}`
 }
 
-function moveText({ layout }: Model, { verb, worker, row, rows, outcomes }: Move): string {
+function actionText({ layout }: Model, { verb, worker, row, rows, outcomes }: Action): string {
   const who = worker === undefined ? [] : [workerName(layout.relays, layout.workers, worker)]
-  const whom = row === undefined ? (rows ?? []) : [row]
-  const named = whom.map((event, index) => {
+  const involved = row === undefined ? (rows ?? []) : [row]
+  const named = involved.map((event, index) => {
     const outcome = outcomes?.[index]
-    return outcome === undefined ? `e${event + 1}` : `e${event + 1}: ${STEP_NAMES[outcome]}`
+    return outcome === undefined ? `e${event + 1}` : `e${event + 1}: ${STAGE_NAMES[outcome]}`
   })
   return [...who, verb, named.join(', ')].filter((part) => part !== '').join(' ')
 }
@@ -122,8 +119,8 @@ function rowsText({ layout }: Model, state: State): string {
   return Array.from({ length: layout.rows }, (_, row) => {
     const offset = layout.row(row)
     const times = `published ${at(state, offset + ROW.publications)}x`
-    if (state[offset + ROW.there] === THERE.notYet) return 'not yet'
-    if (state[offset + ROW.there] === THERE.gone) return `gone, ${times}`
+    if (state[offset + ROW.presence] === PRESENCE.notCommitted) return 'not committed'
+    if (state[offset + ROW.presence] === PRESENCE.deleted) return `deleted, ${times}`
     const status = STATUS_NAMES[at(state, offset + ROW.status)]
     return `${status}/${OWNER_NAMES[at(state, offset + ROW.owner)]} ${times}`
   }).join(' | ')

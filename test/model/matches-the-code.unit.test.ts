@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { settlements } from '../../lib/delivery/next-step.js'
 import type { Outcome } from '../../lib/delivery/outcome.js'
 import { makeRow } from '../support/delivery/rows.js'
-import { abstractStep } from './compile-transition.js'
-import { SETTLING, STEP_OF_OUTCOME } from './actions/settle.js'
-import { STEP } from './state.js'
+import { STAGE_OF_OUTCOME, TRANSITION_FOR } from './actions/settle.js'
+import { compileTransition } from './compile-transition.js'
+import { STAGE } from './state.js'
 
 const error = { code: 'InvalidArgument', message: 'No' }
 const OUTCOMES: { readonly [Kind in Outcome['kind']]: Extract<Outcome, { kind: Kind }> } = {
@@ -28,42 +28,51 @@ function changeAfter(outcome: Outcome, giveUpAfter?: number, failedAt?: string) 
   return settlements([row], () => outcome, options)[0]?.change
 }
 
-describe('the model settles as the code does:', () => {
-  it.each(Object.entries(OUTCOMES))('%s', (kind, outcome) => {
-    const step = STEP_OF_OUTCOME[kind as Outcome['kind']]
-    const change = changeAfter(outcome)
-    if (step === STEP.held) expect(change).toBeUndefined()
-    else expect(change?.transition).toBe(SETTLING[step])
-    const owner =
-      change !== undefined && 'newShard' in change.values ? change.values.newShard.slice(0, 1) : ''
-    expect(owner).toBe(step === STEP.accepted || step === STEP.held ? '' : step === STEP.rejected ? 'N' : 'R')
-  })
+describe('the model and lib/delivery', () => {
+  it.each(Object.entries(OUTCOMES))(
+    'choose the same transition and owner for the outcome %s',
+    (kind, outcome) => {
+      const stage = STAGE_OF_OUTCOME[kind as Outcome['kind']]
+      const change = changeAfter(outcome)
+      if (stage === STAGE.held) expect(change).toBeUndefined()
+      else expect(change?.transition).toBe(TRANSITION_FOR[stage])
+      const owner =
+        change !== undefined && 'newShard' in change.values ? change.values.newShard.slice(0, 1) : ''
+      expect(owner).toBe(
+        stage === STAGE.accepted || stage === STAGE.held ? '' : stage === STAGE.rejected ? 'N' : 'R',
+      )
+    },
+  )
 
-  it('given up, and not at the first failure', () => {
-    const long = '2026-02-28T11:00:00.000Z'
-    expect(changeAfter(OUTCOMES['attempt-failed'], 24 * 3_600_000, long)?.transition).toBe(
-      SETTLING[STEP.rejected],
+  it('make a dead letter after repeated failures, but not after the first', () => {
+    const dayBefore = '2026-02-28T11:00:00.000Z'
+    expect(changeAfter(OUTCOMES['attempt-failed'], 24 * 3_600_000, dayBefore)?.transition).toBe(
+      TRANSITION_FOR[STAGE.rejected],
     )
-    expect(changeAfter(OUTCOMES['attempt-failed'], 24 * 3_600_000)?.transition).toBe(SETTLING[STEP.failed])
+    expect(changeAfter(OUTCOMES['attempt-failed'], 24 * 3_600_000)?.transition).toBe(
+      TRANSITION_FOR[STAGE.attemptFailed],
+    )
   })
 })
 
-describe('the model refuses data that it does not understand:', () => {
+describe('compileTransition', () => {
   const status = { attribute: 'status', equals: { literal: 'DEAD' } } as const
 
-  it('a clause about an attribute that it does not have', () => {
-    const step = { set: {}, when: [{ attribute: 'claims', equals: { parameter: 'claims' } }] } as const
-    expect(() => abstractStep(step)).toThrow('The model does not know the attribute `claims`')
+  it('throws on a condition on an attribute that is not modelled', () => {
+    const transition = { set: {}, when: [{ attribute: 'claims', equals: { parameter: 'claims' } }] } as const
+    expect(() => compileTransition(transition)).toThrow('The model does not know the attribute `claims`')
   })
 
-  it('a status that it does not have', () => {
-    const step = { set: {}, when: [{ attribute: 'status', equals: { literal: 'LOST' } }] } as const
-    expect(() => abstractStep(step)).toThrow('The model does not know the value `LOST` of `status`')
+  it('throws on an unknown status', () => {
+    const transition = { set: {}, when: [{ attribute: 'status', equals: { literal: 'LOST' } }] } as const
+    expect(() => compileTransition(transition)).toThrow(
+      'The model does not know the value `LOST` of `status`',
+    )
   })
 
-  it('a step without what it needs', () => {
-    const step = abstractStep({ set: { due: { parameter: 'newDue' } }, when: [] })
-    expect(() => step.apply(new Uint8Array(100), 0, {})).toThrow('The transition needs `newDue`')
-    expect(() => abstractStep({ set: { source: { literal: 'x' } }, when: [status] })).toThrow('`source`')
+  it('throws on a missing value, and on a write to an attribute that is not modelled', () => {
+    const transition = compileTransition({ set: { due: { parameter: 'newDue' } }, when: [] })
+    expect(() => transition.apply(new Uint8Array(100), 0, {})).toThrow('The transition needs `newDue`')
+    expect(() => compileTransition({ set: { source: { literal: 'x' } }, when: [status] })).toThrow('`source`')
   })
 })

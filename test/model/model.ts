@@ -1,10 +1,25 @@
 import { INVARIANT, type Invariant } from '../support/invariants.js'
-import { type AbstractStep, abstractStep, type StepValues } from './compile-transition.js'
-import type { Fault, ModelConfig, StepName } from './config.js'
-import { at, HELD, Layout, ROW, type State, WORKER, WORLD } from './state.js'
-import { AGE, BLAME, BUS, OWNER, PHASE, STATUS, STEP, THERE } from './state.js'
+import { type CompiledTransition, compileTransition, type ModelValues } from './compile-transition.js'
+import type { AnyTransitionName, Fault, ModelConfig } from './config.js'
+import {
+  AGE,
+  at,
+  BUS,
+  GLOBAL,
+  Layout,
+  OWNER,
+  PHASE,
+  PRESENCE,
+  ROW,
+  STAGE,
+  STATUS,
+  type State,
+  TASK,
+  TROUBLE,
+  WORKER,
+} from './state.js'
 
-/** Who writes, and whether it is proven success, which alone may touch a row that somebody else holds. */
+/** The worker that writes. `isMark` is set when it marks a row PUBLISHED, the only write that may ignore a lease. */
 export interface Writer {
   readonly worker?: number
   readonly isMark?: boolean
@@ -12,55 +27,56 @@ export interface Writer {
 
 const MAX_COUNT = 9
 const DEATHS = [1, 2, 4, 8, 16, 32, 64, 128]
-const FENCE_HOLDERS = { first: STEP.have, last: STEP.held }
+const FENCE_HOLDERS = { first: STAGE.toSend, last: STAGE.held }
 
-/** The table, the services, and the eyes of an observer who judges every move. */
+/** The operations that actions use to change a state. They check the invariants as they go. */
 export class Model {
   readonly config: ModelConfig
   readonly layout: Layout
-  /** Steps that were made, and that found their condition false. */
+  /** Counts the situations that the run has reached. */
   readonly covered: Map<string, number> = new Map()
   violation: Invariant | undefined
   mostPublications = 0
-  readonly #steps: Readonly<Record<StepName, AbstractStep>>
+  readonly #transitions: Readonly<Record<AnyTransitionName, CompiledTransition>>
   readonly #kinds: ReadonlySet<Fault>
 
   constructor(config: ModelConfig) {
     this.config = config
     this.layout = new Layout(config)
     this.#kinds = new Set(config.kinds)
-    this.#steps = Object.fromEntries(
-      Object.entries(config.transitions).map(([name, transition]) => [name, abstractStep(transition)]),
-    ) as Record<StepName, AbstractStep>
+    this.#transitions = Object.fromEntries(
+      Object.entries(config.transitions).map(([name, transition]) => [name, compileTransition(transition)]),
+    ) as Record<AnyTransitionName, CompiledTransition>
   }
 
   initial(): State {
     const state = new Uint8Array(this.layout.length)
-    state[WORLD.bus] = BUS.there
-    state[WORLD.archive] = this.config.archive ? 1 : 0
-    state[WORLD.faultsLeft] = this.config.faults
-    state[WORLD.redrivesLeft] = this.config.redrives
+    state[GLOBAL.bus] = BUS.exists
+    state[GLOBAL.archive] = this.config.archive ? 1 : 0
+    state[GLOBAL.faultsLeft] = this.config.faults
+    state[GLOBAL.redrivesLeft] = this.config.redrives
     return state
   }
 
-  /** A copy to be changed into a successor. */
+  /** Copies a state, so that an action can turn it into a successor. */
   next(state: State): State {
     this.violation = undefined
     return state.slice()
   }
 
-  may(state: State, fault: Fault): boolean {
-    return at(state, WORLD.faultsLeft) > 0 && this.#kinds.has(fault)
+  /** Whether the run includes this kind of fault, and has a fault left. */
+  canHappen(state: State, fault: Fault): boolean {
+    return at(state, GLOBAL.faultsLeft) > 0 && this.#kinds.has(fault)
   }
 
   allows(fault: Fault): boolean {
     return this.#kinds.has(fault)
   }
 
-  /** A copy in which one fault more has happened. */
-  faulty(state: State): State {
+  /** Like `next`, but uses up one fault. */
+  nextWithFault(state: State): State {
     const next = this.next(state)
-    next[WORLD.faultsLeft] = at(next, WORLD.faultsLeft) - 1
+    next[GLOBAL.faultsLeft] = at(next, GLOBAL.faultsLeft) - 1
     return next
   }
 
@@ -68,48 +84,54 @@ export class Model {
     this.violation ??= invariant
   }
 
-  /** A conditional write, as the code's data has it. */
-  write(state: State, row: number, name: StepName, values: StepValues, writer: Writer = {}): boolean {
-    const step = this.#steps[name]
+  /** Applies a transition to a row, and returns whether its condition held. */
+  write(
+    state: State,
+    row: number,
+    name: AnyTransitionName,
+    values: ModelValues,
+    writer: Writer = {},
+  ): boolean {
+    const transition = this.#transitions[name]
     const offset = this.layout.row(row)
-    const wasThere = at(state, offset + ROW.there) === THERE.yes
+    const wasPresent = at(state, offset + ROW.presence) === PRESENCE.present
     const before = at(state, offset + ROW.status)
-    const held =
+    const isLeased =
       writer.isMark !== true && writer.worker !== undefined && this.#isHeld(state, row, writer.worker)
-    const made = step.apply(state, offset, values)
-    this.cover(made ? name : `${name}: lost`)
-    if (!made) return false
-    if (!wasThere) this.violate(INVARIANT.noCreation)
-    if (held) this.violate(name === 'claim' ? INVARIANT.leaseStolen : INVARIANT.fence)
-    if (name !== 'drop' && state[offset + ROW.there] === THERE.gone && before !== STATUS.PUBLISHED)
+    const succeeded = transition.apply(state, offset, values)
+    this.cover(succeeded ? name : `${name}: lost`)
+    if (!succeeded) return false
+    if (!wasPresent) this.violate(INVARIANT.noCreation)
+    if (isLeased) this.violate(name === 'claim' ? INVARIANT.leaseStolen : INVARIANT.fence)
+    if (name !== 'drop' && state[offset + ROW.presence] === PRESENCE.deleted && before !== STATUS.PUBLISHED)
       this.violate(INVARIANT.deletedPublished)
-    if (wasThere && before === STATUS.PUBLISHED && state[offset + ROW.status] !== STATUS.PUBLISHED)
+    if (wasPresent && before === STATUS.PUBLISHED && state[offset + ROW.status] !== STATUS.PUBLISHED)
       this.violate(INVARIANT.publishedStays)
     return true
   }
 
-  /** Another worker holds the row under a lease that has not lapsed. */
+  /** Whether another worker has an unexpired lease on the row. */
   #isHeld(state: State, row: number, worker: number): boolean {
     const offset = this.layout.row(row)
-    if (state[offset + ROW.owner] !== OWNER.R || state[offset + ROW.age] !== AGE.young) return false
+    if (state[offset + ROW.owner] !== OWNER.retry || state[offset + ROW.age] !== AGE.young) return false
     if (state[offset + ROW.status] !== STATUS.PENDING) return false
     return this.holders(state, row).some((holder) => holder !== worker)
   }
 
-  /** Sweepers that hold the row under its present fence. */
+  /** The sweepers that hold the row under its current fence. */
   holders(state: State, row: number): number[] {
     const due = at(state, this.layout.row(row) + ROW.due)
     const holders: number[] = []
     for (let worker = this.layout.relays; worker < this.layout.workers; worker += 1) {
-      const held = this.layout.held(worker, row)
-      const step = at(state, held + HELD.step)
-      if (step >= FENCE_HOLDERS.first && step <= FENCE_HOLDERS.last && state[held + HELD.fence] === due)
+      const task = this.layout.task(worker, row)
+      const stage = at(state, task + TASK.stage)
+      if (stage >= FENCE_HOLDERS.first && stage <= FENCE_HOLDERS.last && state[task + TASK.fence] === due)
         holders.push(worker)
     }
     return holders
   }
 
-  /** A fence that nobody has, and that the row has not. */
+  /** Returns a fence that neither the row nor any worker has. */
   freshFence(state: State, row: number): number {
     const due = at(state, this.layout.row(row) + ROW.due)
     if (!this.config.protocol.fencesDiffer) return due === 1 ? 2 : 1
@@ -117,63 +139,64 @@ export class Model {
       if (fence === due) continue
       let isUsed = false
       for (let worker = this.layout.relays; worker < this.layout.workers; worker += 1) {
-        const held = this.layout.held(worker, row)
-        if (state[held + HELD.step] !== STEP.idle && state[held + HELD.fence] === fence) isUsed = true
+        const task = this.layout.task(worker, row)
+        if (state[task + TASK.stage] !== STAGE.idle && state[task + TASK.fence] === fence) isUsed = true
       }
       if (!isUsed) return fence
     }
   }
 
-  /** A death that nobody speaks of any more. */
+  /** Returns a death ID that no row, message or worker refers to. */
   freshDeath(state: State, row: number): number {
     const offset = this.layout.row(row)
     let used = at(state, offset + ROW.diedAt) | at(state, offset + ROW.messages)
     for (let worker = 0; worker < this.layout.workers; worker += 1)
-      used |= at(state, this.layout.held(worker, row) + HELD.death)
+      used |= at(state, this.layout.task(worker, row) + TASK.death)
     const free = DEATHS.find((death) => (used & death) === 0)
-    if (free === undefined) throw new RangeError('The model has no name for one more death')
+    if (free === undefined) throw new RangeError('The model has run out of death IDs')
     return free
   }
 
-  /** EventBridge takes the event. */
+  /** EventBridge accepts the event. */
   publish(state: State, row: number): void {
     const offset = this.layout.row(row)
-    if (state[offset + ROW.there] === THERE.notYet) this.violate(INVARIANT.committed)
-    if (state[WORLD.bus] !== BUS.there) {
-      state[offset + ROW.intoNothing] = 1
-      if (state[WORLD.bus] === BUS.missing) this.violate(INVARIANT.busSeen)
+    if (state[offset + ROW.presence] === PRESENCE.notCommitted) this.violate(INVARIANT.committed)
+    if (state[GLOBAL.bus] !== BUS.exists) {
+      state[offset + ROW.sentToMissingBus] = 1
+      if (state[GLOBAL.bus] === BUS.missing) this.violate(INVARIANT.busSeen)
       return
     }
-    const publications = this.#raise(state, offset + ROW.publications)
+    const publications = this.#increment(state, offset + ROW.publications)
     this.mostPublications = Math.max(this.mostPublications, publications)
-    const explained =
+    const allowed =
       1 +
-      at(state, offset + ROW.charged) +
+      at(state, offset + ROW.allowedDuplicates) +
       (this.config.overlapsAllowed ? at(state, offset + ROW.overlaps) : 0)
-    if (publications > explained) this.violate(INVARIANT.duplicates)
+    if (publications > allowed) this.violate(INVARIANT.duplicates)
   }
 
-  /** A fault that may cost one more publication of this event. */
-  charge(state: State, row: number): void {
-    this.#raise(state, this.layout.row(row) + ROW.charged)
+  /** Records a fault that justifies one more publication of this event. */
+  allowDuplicate(state: State, row: number): void {
+    this.#increment(state, this.layout.row(row) + ROW.allowedDuplicates)
   }
 
-  /** A worker takes an event in hand; if another one has it in flight, they overlap. */
+  /** A worker starts to deliver an event. If another worker has it in flight, that counts as an overlap. */
   acquire(state: State, worker: number, row: number): void {
     for (let other = 0; other < this.layout.workers; other += 1) {
-      const step = at(state, this.layout.held(other, row) + HELD.step)
-      if (other === worker || (step !== STEP.have && step !== STEP.accepted)) continue
+      const stage = at(state, this.layout.task(other, row) + TASK.stage)
+      if (other === worker || (stage !== STAGE.toSend && stage !== STAGE.accepted)) continue
       this.cover('two workers have one event in flight')
-      this.#raise(state, this.layout.row(row) + ROW.overlaps)
+      this.#increment(state, this.layout.row(row) + ROW.overlaps)
       return
     }
   }
 
-  /** The worker is gone with all that it had in its hands. */
+  /** The worker dies and forgets all its rows. */
   crash(state: State, worker: number): void {
     for (let row = 0; row < this.layout.rows; row += 1) {
-      if (state[this.layout.held(worker, row) + HELD.step] === STEP.accepted) this.charge(state, row)
-      this.letGo(state, worker, row)
+      if (state[this.layout.task(worker, row) + TASK.stage] === STAGE.accepted)
+        this.allowDuplicate(state, row)
+      this.clearTask(state, worker, row)
     }
     const offset = this.layout.worker(worker)
     state[offset + WORKER.phase] = PHASE.idle
@@ -181,26 +204,26 @@ export class Model {
     if (!this.layout.isRelay(worker)) state[offset + WORKER.cursor] = 0
   }
 
-  letGo(state: State, worker: number, row: number, step: number = STEP.idle): void {
-    const held = this.layout.held(worker, row)
-    state[held + HELD.step] = step
-    state[held + HELD.fence] = 0
-    state[held + HELD.death] = 0
+  clearTask(state: State, worker: number, row: number, stage: number = STAGE.idle): void {
+    const task = this.layout.task(worker, row)
+    state[task + TASK.stage] = stage
+    state[task + TASK.fence] = 0
+    state[task + TASK.death] = 0
   }
 
-  /** The worker is through with a row. A sweep ends with its last row; a relay's batch with its answer. */
-  finish(state: State, worker: number, row: number, comesAgain = false): void {
+  /** The worker is done with a row. A sweep ends with its last row, but a relay still has to respond to the mapping. */
+  finish(state: State, worker: number, row: number, isRetried = false): void {
     if (this.layout.isRelay(worker)) {
-      this.letGo(state, worker, row, comesAgain ? STEP.again : STEP.done)
+      this.clearTask(state, worker, row, isRetried ? STAGE.retry : STAGE.done)
       return
     }
-    this.letGo(state, worker, row)
+    this.clearTask(state, worker, row)
     this.endSweep(state, worker)
   }
 
   endSweep(state: State, worker: number): void {
     for (let row = 0; row < this.layout.rows; row += 1)
-      if (state[this.layout.held(worker, row) + HELD.step] !== STEP.idle) return
+      if (state[this.layout.task(worker, row) + TASK.stage] !== STAGE.idle) return
     state[this.layout.worker(worker) + WORKER.phase] = PHASE.idle
     state[this.layout.worker(worker) + WORKER.cursor] = 0
   }
@@ -209,61 +232,62 @@ export class Model {
     this.covered.set(what, (this.covered.get(what) ?? 0) + 1)
   }
 
-  /** What is wrong with a state as such. */
-  judge(state: State): Invariant | undefined {
+  /** Returns the invariant that this state breaks, if any. */
+  brokenInvariant(state: State): Invariant | undefined {
     for (let row = 0; row < this.layout.rows; row += 1) {
       const offset = this.layout.row(row)
-      if (state[offset + ROW.there] !== THERE.yes) continue
+      if (state[offset + ROW.presence] !== PRESENCE.present) continue
       const status = at(state, offset + ROW.status)
       const owner = at(state, offset + ROW.owner)
-      if (!fits(status, owner)) return INVARIANT.ownerFitsStatus
+      if (!ownerFitsStatus(status, owner)) return INVARIANT.ownerFitsStatus
       if (status !== STATUS.DEAD) continue
-      const isTold = (at(state, offset + ROW.told) & at(state, offset + ROW.diedAt)) !== 0
-      if (owner !== OWNER.N && !isTold) return INVARIANT.noticeOwedOrSent
-      if (state[offset + ROW.blame] === BLAME.none && this.config.protocol.rowDiesFirst)
+      const isNotified = (at(state, offset + ROW.notified) & at(state, offset + ROW.diedAt)) !== 0
+      if (owner !== OWNER.notice && !isNotified) return INVARIANT.noticeOwedOrSent
+      if (state[offset + ROW.trouble] === TROUBLE.none && this.config.protocol.rowDiesFirst)
         return INVARIANT.deadForAReason
     }
     return undefined
   }
 
-  /** Every event is where it may stay for ever. */
+  /** Whether every event has reached a final state. */
   isSettled(state: State): boolean {
-    if (at(state, WORLD.committed) < this.config.transactions.length) return false
+    if (at(state, GLOBAL.committed) < this.config.transactions.length) return false
     for (let row = 0; row < this.layout.rows; row += 1) {
       const offset = this.layout.row(row)
-      if (state[offset + ROW.there] === THERE.gone) continue
+      if (state[offset + ROW.presence] === PRESENCE.deleted) continue
       const owner = state[offset + ROW.owner]
       const status = state[offset + ROW.status]
-      if (status === STATUS.PUBLISHED ? owner === OWNER.A : owner !== OWNER.D) return false
+      if (status === STATUS.PUBLISHED ? owner === OWNER.archive : owner !== OWNER.operator) return false
     }
     return true
   }
 
-  #raise(state: State, index: number): number {
+  #increment(state: State, index: number): number {
     const value = Math.min(MAX_COUNT, at(state, index) + 1)
     state[index] = value
     return value
   }
 }
 
-function fits(status: number, owner: number): boolean {
-  if (status === STATUS.PENDING) return owner <= OWNER.R
-  if (status === STATUS.DEAD) return owner === OWNER.N || owner === OWNER.D
-  return owner === OWNER.A || owner === OWNER.none
+/** Whether this owner may have a row with this status. */
+function ownerFitsStatus(status: number, owner: number): boolean {
+  if (status === STATUS.PENDING) return owner <= OWNER.retry
+  if (status === STATUS.DEAD) return owner === OWNER.notice || owner === OWNER.operator
+  return owner === OWNER.archive || owner === OWNER.none
 }
 
-
-/** One thing that somebody does, for the trace. */
-export interface Move {
+/** Describes an action for the trace. */
+export interface Action {
   readonly verb: string
   readonly worker?: number
   readonly row?: number
-  /** Rows concerned, or how a call ended, entry by entry. */
+  /** The rows involved. For a call, `outcomes` has the result for each of them. */
   readonly rows?: readonly number[]
   readonly outcomes?: readonly number[]
 }
 
 /**
- * Takes a successor. `isFault`: nothing obliges this to happen, so it does not help anybody to get on.
+ * Reports an action and the state that it leads to. `isOptional` marks faults and operators' actions. They may never
+ * happen, so the liveness check must not rely on them.
  */
-export type Emit = (move: Move, next: State, isFault?: boolean) => void
+export type Emit = (action: Action, next: State, isOptional?: boolean) => void

@@ -1,53 +1,63 @@
 import type { RowAttribute, Transition } from '../../lib/store/transitions.js'
 import { INVARIANT, type Invariant } from '../support/invariants.js'
-import { type Fault, ONE_EVENT, type Settings, STEPS, type StepName, TWO_EVENTS } from './config.js'
+import {
+  ALL_TRANSITIONS,
+  type AnyTransitionName,
+  type Fault,
+  ONE_EVENT,
+  type Settings,
+  TWO_EVENTS,
+} from './config.js'
 
-type Transitions = Readonly<Record<StepName, Transition>>
+type Transitions = Readonly<Record<AnyTransitionName, Transition>>
 
-/** One mistake, in the state machine's data or in what the workers do, and what it must be found by. */
+/** A deliberate bug in the transitions or the protocol, and the invariant that must catch it. */
 export interface Mutation {
   readonly settings: Settings
   readonly breaks: Invariant
 }
 
-/** The transitions, some of them without their clause about an attribute. */
-export function withoutClause(attribute: RowAttribute, ...names: readonly StepName[]): Transitions {
+/** Returns the transitions, with the condition on `attribute` removed from the named ones. */
+export function withoutClause(attribute: RowAttribute, ...names: readonly AnyTransitionName[]): Transitions {
   return changed(names, ({ when, ...rest }) => ({
     ...rest,
     when: when.filter((clause) => clause.attribute !== attribute),
   }))
 }
 
-/** The transitions, one of them leaving an attribute where it is. */
-function withoutRemove(attribute: RowAttribute, name: StepName): Transitions {
+/** Returns the transitions, with the named one no longer removing `attribute`. */
+function withoutRemove(attribute: RowAttribute, name: AnyTransitionName): Transitions {
   return changed([name], ({ remove = [], ...rest }) => ({
     ...rest,
     remove: remove.filter((removed) => removed !== attribute),
   }))
 }
 
-function unconditional(name: StepName): Transitions {
+function unconditional(name: AnyTransitionName): Transitions {
   return changed([name], (transition) => ({ ...transition, when: [] }))
 }
 
-function changed(names: readonly StepName[], change: (transition: Transition) => Transition): Transitions {
+function changed(
+  names: readonly AnyTransitionName[],
+  change: (transition: Transition) => Transition,
+): Transitions {
   const entries = names.map((name) => {
-    const mutant = change(STEPS[name])
-    if (JSON.stringify(mutant) === JSON.stringify(STEPS[name]))
-      throw new TypeError(`There is nothing to leave out in \`${name}\``)
+    const mutant = change(ALL_TRANSITIONS[name])
+    if (JSON.stringify(mutant) === JSON.stringify(ALL_TRANSITIONS[name]))
+      throw new TypeError(`The mutation changes nothing in \`${name}\``)
     return [name, mutant] as const
   })
-  return { ...STEPS, ...Object.fromEntries(entries) }
+  return { ...ALL_TRANSITIONS, ...Object.fromEntries(entries) }
 }
 
 const TWO_SWEEPERS = { ...ONE_EVENT, sweepers: 2 } as const
-const FAILURES: readonly Fault[] = ['leaseLapses', 'recordFails', 'postponed', 'outage', 'rejected']
-const SETTLING: readonly StepName[] = ['release', 'handOver', 'handOverFailed', 'die']
+const FAILURES: readonly Fault[] = ['leaseExpires', 'attemptFails', 'postponed', 'outage', 'rejected']
+const OUTCOME_WRITES: readonly AnyTransitionName[] = ['release', 'handOver', 'handOverFailed', 'die']
 
 const DROPS: Settings = { ...ONE_EVENT, drops: true, redrives: 2, faults: 2, kinds: ['rejected'] }
 
 export const MUTATIONS: Readonly<Record<string, Mutation>> = {
-  'a drop takes any death of the row': {
+  'a drop does not check `diedAt`': {
     settings: { ...DROPS, transitions: withoutClause('diedAt', 'drop') },
     breaks: INVARIANT.droppedAsSeen,
   },
@@ -55,38 +65,43 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     settings: { ...DROPS, transitions: withoutClause('shard', 'drop') },
     breaks: INVARIANT.droppedAfterNotice,
   },
-  'no write is fenced': {
+  'no write checks the fence': {
     settings: {
       ...TWO_SWEEPERS,
       faults: 3,
       kinds: FAILURES,
-      transitions: withoutClause('due', 'claim', ...SETTLING),
+      transitions: withoutClause('due', 'claim', ...OUTCOME_WRITES),
     },
     breaks: INVARIANT.leaseStolen,
   },
-  'settling is not fenced': {
-    settings: { ...TWO_SWEEPERS, faults: 3, kinds: FAILURES, transitions: withoutClause('due', ...SETTLING) },
+  'writing an outcome does not check the fence': {
+    settings: {
+      ...TWO_SWEEPERS,
+      faults: 3,
+      kinds: FAILURES,
+      transitions: withoutClause('due', ...OUTCOME_WRITES),
+    },
     breaks: INVARIANT.fence,
   },
-  'the claim is not fenced': {
+  'a claim does not check the fence': {
     settings: {
       ...TWO_SWEEPERS,
       faults: 1,
-      kinds: ['recordFails', 'outage'],
+      kinds: ['attemptFails', 'outage'],
       transitions: withoutClause('due', 'claim'),
     },
     breaks: INVARIANT.leaseStolen,
   },
-  'the claim asks for no status': {
+  'a claim does not check the status': {
     settings: {
       ...TWO_SWEEPERS,
       faults: 2,
-      kinds: ['recordFails', 'leaseLapses'],
+      kinds: ['attemptFails', 'leaseExpires'],
       transitions: withoutClause('status', 'claim'),
     },
     breaks: INVARIANT.ownerFitsStatus,
   },
-  'the relay does not look up': {
+  'the relay does not look up its rows': {
     settings: {
       ...TWO_EVENTS,
       faults: 1,
@@ -96,7 +111,7 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     },
     breaks: INVARIANT.duplicates,
   },
-  'a redrive is not bound to its death': {
+  'a redrive does not check `diedAt`': {
     settings: {
       ...ONE_EVENT,
       faults: 2,
@@ -106,22 +121,22 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     },
     breaks: INVARIANT.oneRedelivery,
   },
-  'a redrive asks for no status': {
+  'a redrive does not check the status': {
     settings: {
       ...ONE_EVENT,
       faults: 2,
       redrives: 2,
       ttl: true,
-      kinds: ['rejected', 'messageTwice', 'answerLost', 'recordFails'],
+      kinds: ['rejected', 'messageTwice', 'responseLost', 'attemptFails'],
       transitions: withoutClause('status', 'redrive'),
     },
     breaks: INVARIANT.oneRedelivery,
   },
-  'the notice goes out before the row dies': {
+  'the notice is sent before the row is DEAD': {
     settings: { ...ONE_EVENT, relays: 2, faults: 1, kinds: ['rejected'], protocol: { rowDiesFirst: false } },
     breaks: INVARIANT.noticeOwedOrSent,
   },
-  'the notice is not bound to its death': {
+  'recording a notice does not check `diedAt`': {
     settings: {
       ...TWO_SWEEPERS,
       faults: 3,
@@ -131,7 +146,7 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     },
     breaks: INVARIANT.noticeOwedOrSent,
   },
-  'the mark has no condition': {
+  'marking a row PUBLISHED has no condition': {
     settings: { ...ONE_EVENT, relays: 2, ttl: true, transitions: unconditional('publish') },
     breaks: INVARIANT.noCreation,
   },
@@ -151,7 +166,7 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
       ...ONE_EVENT,
       relays: 2,
       faults: 1,
-      kinds: ['recordFails'],
+      kinds: ['attemptFails'],
       transitions: changed(['claim'], (claim) => ({
         ...claim,
         set: { ...claim.set, status: { literal: 'PENDING' } },
@@ -164,7 +179,7 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     settings: { ...ONE_EVENT, transitions: withoutRemove('shard', 'publish') },
     breaks: INVARIANT.ownerFitsStatus,
   },
-  'nobody sends the notices that are owed': {
+  'the sweeper does not send missing notices': {
     settings: {
       ...ONE_EVENT,
       faults: 2,
@@ -173,7 +188,7 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     },
     breaks: INVARIANT.liveness,
   },
-  'a row has its TTL from birth': {
+  'a row gets its TTL when it is created': {
     settings: { ...ONE_EVENT, faults: 1, kinds: ['rejected'], protocol: { expiresPublishedOnly: false } },
     breaks: INVARIANT.deletedPublished,
   },
@@ -182,20 +197,20 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
       ...ONE_EVENT,
       faults: 4,
       redrives: 1,
-      kinds: ['recordFails'],
+      kinds: ['attemptFails'],
       transitions: withoutRemove('attempts', 'redrive'),
     },
-    breaks: INVARIANT.cleanAccount,
+    breaks: INVARIANT.attemptsReset,
   },
-  'the sweeper claims what is not due': {
-    settings: { ...TWO_SWEEPERS, faults: 1, kinds: ['recordFails'], protocol: { checksDue: false } },
+  'the sweeper claims rows that are not due': {
+    settings: { ...TWO_SWEEPERS, faults: 1, kinds: ['attemptFails'], protocol: { checksDue: false } },
     breaks: INVARIANT.leaseStolen,
   },
-  'two fences may be equal': {
+  'a row can get the same fence twice': {
     settings: {
       ...TWO_SWEEPERS,
       faults: 4,
-      kinds: ['leaseLapses', 'outage', 'recordFails'],
+      kinds: ['leaseExpires', 'outage', 'attemptFails'],
       protocol: { fencesDiffer: false },
     },
     breaks: INVARIANT.leaseStolen,
@@ -204,12 +219,12 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     settings: { ...ONE_EVENT, events: [{ aggregate: 0, kind: 'poison' }], protocol: { healthChecks: false } },
     breaks: INVARIANT.liveness,
   },
-  'the bus is checked once': {
+  'the bus is checked only once': {
     settings: { ...ONE_EVENT, faults: 1, kinds: ['busDeleted'], protocol: { checksBusAgain: false } },
     breaks: INVARIANT.busSeen,
   },
-  'grace is not kept': {
-    settings: { ...ONE_EVENT, protocol: { keepsGrace: false }, overlapsAllowed: false },
+  'the sweeper does not wait for the grace period': {
+    settings: { ...ONE_EVENT, protocol: { waitsForGrace: false }, overlapsAllowed: false },
     breaks: INVARIANT.duplicates,
   },
 }

@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest'
 import { TRANSITIONS, type TransitionName } from '../../lib/store/transitions.js'
 import { explore, report } from './explore.js'
 import { MUTATIONS, withoutClause } from './mutations.js'
-import { CONTEST } from './runs.js'
+import { COMPETING_WORKERS } from './runs.js'
 
-// Seconds on a machine of its own.
+// Each run takes seconds on an idle machine.
 const TIMEOUT = 60_000
 
-describe('the model finds the mistake:', () => {
+describe('the model with a deliberate bug', () => {
   it.each(Object.entries(MUTATIONS))(
-    '%s',
+    'finds a violation when %s',
     (_, { settings, breaks }) => {
       const { violation } = explore(settings)
       expect(violation && report(violation)).toMatch(breaks)
@@ -18,34 +18,35 @@ describe('the model finds the mistake:', () => {
   )
 
   it.each(Object.entries(MUTATIONS))(
-    '%s, and only that: without it, the run passes',
+    'finds no violation after undoing: %s',
     (_, { settings }) => {
-      const { transitions: __, protocol: ___, ...world } = settings
-      const { violation } = explore(world)
+      const { transitions: __, protocol: ___, ...withoutBug } = settings
+      const { violation } = explore(withoutBug)
       expect(violation && report(violation)).toBeUndefined()
     },
     TIMEOUT,
   )
 })
 
-// Those of `archive` are against people: no worker leads a row out of PUBLISHED, and the model's rows are edited by nobody.
+// The conditions of `archive` only guard against manual edits of a PUBLISHED row, which the model does not include.
 const clauses = (Object.keys(TRANSITIONS) as TransitionName[])
   .filter((name) => name !== 'archive')
   .flatMap((name) => TRANSITIONS[name].when.map(({ attribute }) => [name, attribute] as const))
 
-describe('no clause of a condition is there for nothing:', () => {
+describe('the conditions of the transitions', () => {
   it.each(clauses)(
-    '%s asks for the %s',
+    '%s breaks an invariant without its condition on %s',
     (name, attribute) => {
-      expect(explore({ ...CONTEST, transitions: withoutClause(attribute, name) }).violation).toBeDefined()
+      const { violation } = explore({ ...COMPETING_WORKERS, transitions: withoutClause(attribute, name) })
+      expect(violation).toBeDefined()
     },
     TIMEOUT,
   )
 
   it(
-    'with all of them, the same run passes',
+    'competing workers break no invariant with every condition in place',
     () => {
-      const { violation } = explore({ ...CONTEST, faults: 2, redrives: 1 })
+      const { violation } = explore({ ...COMPETING_WORKERS, faults: 2, redrives: 1 })
       expect(violation && report(violation)).toBeUndefined()
     },
     TIMEOUT,

@@ -3,25 +3,25 @@ import { type Fault, ONE_EVENT, type Settings, TWO_EVENTS } from './config.js'
 const ALL_FAULTS = [
   'relayCrash',
   'sweeperCrash',
-  'answerLost',
+  'responseLost',
   'outage',
   'throttled',
-  'recordFails',
+  'attemptFails',
   'postponed',
   'rejected',
   'markFails',
   'tableFails',
   'queueFails',
-  'leaseLapses',
+  'leaseExpires',
   'mappingGivesUp',
 ] as const satisfies readonly Fault[]
 
-const WITHOUT_LAPSES: readonly Fault[] = ALL_FAULTS.filter((fault) => fault !== 'leaseLapses')
+const WITHOUT_LEASE_EXPIRY: readonly Fault[] = ALL_FAULTS.filter((fault) => fault !== 'leaseExpires')
 
 const GOOD = { aggregate: 0, kind: 'good' } as const
-const OF_TWO_AGGREGATES = { ...TWO_EVENTS, events: [GOOD, { aggregate: 1, kind: 'good' }] } as const
+const TWO_AGGREGATES = { ...TWO_EVENTS, events: [GOOD, { aggregate: 1, kind: 'good' }] } as const
 
-/** An archive that may be switched off, deaths, redrives, and messages that come twice. */
+/** One event that can die and be redriven, with duplicate messages and an archive that can be turned off. */
 const DEATHS = {
   ...ONE_EVENT,
   sweepers: 2,
@@ -31,9 +31,9 @@ const DEATHS = {
   kinds: [...ALL_FAULTS, 'messageTwice', 'archiveOff'],
 } as const satisfies Settings
 
-/** Seconds each: part of every check. `faults` is how many may happen in one run, of any kind, at any moment. */
+/** These take seconds each, and run in `npm test`. `faults` limits how many faults can happen along one path. */
 export const BOUNDED_RUNS: Readonly<Record<string, Settings>> = {
-  'one relay and one sweeper, three faults': { ...TWO_EVENTS, faults: 3, kinds: WITHOUT_LAPSES },
+  'one relay and one sweeper, three faults': { ...TWO_EVENTS, faults: 3, kinds: WITHOUT_LEASE_EXPIRY },
   'one relay and two sweepers, two faults': { ...TWO_EVENTS, sweepers: 2, faults: 2, kinds: ALL_FAULTS },
   'two relays and two sweepers, one fault': {
     ...TWO_EVENTS,
@@ -43,7 +43,7 @@ export const BOUNDED_RUNS: Readonly<Record<string, Settings>> = {
     kinds: ALL_FAULTS,
   },
   'two aggregates, two sweepers, two faults': {
-    ...OF_TWO_AGGREGATES,
+    ...TWO_AGGREGATES,
     sweepers: 2,
     faults: 2,
     kinds: ALL_FAULTS,
@@ -80,12 +80,12 @@ export const BOUNDED_RUNS: Readonly<Record<string, Settings>> = {
   'a mapping that is disabled, updated and enabled': {
     ...TWO_EVENTS,
     faults: 2,
-    kinds: ['mappingDisabled', 'mappingUpdating', 'relayCrash', 'sweeperCrash', 'answerLost', 'markFails'],
+    kinds: ['mappingDisabled', 'mappingUpdating', 'relayCrash', 'sweeperCrash', 'responseLost', 'markFails'],
   },
-  'a bus that is deleted and made again': {
+  'a bus that is deleted and recreated': {
     ...TWO_EVENTS,
     faults: 3,
-    kinds: ['busDeleted', 'relayCrash', 'answerLost', 'markFails', 'outage'],
+    kinds: ['busDeleted', 'relayCrash', 'responseLost', 'markFails', 'outage'],
   },
   'an archive that is switched off': {
     ...DEATHS,
@@ -96,39 +96,39 @@ export const BOUNDED_RUNS: Readonly<Record<string, Settings>> = {
       'relayCrash',
       'sweeperCrash',
       'markFails',
-      'answerLost',
-      'leaseLapses',
+      'responseLost',
+      'leaseExpires',
       'rejected',
       'messageTwice',
     ],
   },
-  'answers of the table that are lost': {
+  'lost responses from the table': {
     ...DEATHS,
     relays: 2,
     faults: 2,
     redrives: 1,
-    kinds: ['tableAnswerLost', 'recordFails', 'rejected', 'outage', 'leaseLapses', 'messageTwice'],
+    kinds: ['tableResponseLost', 'attemptFails', 'rejected', 'outage', 'leaseExpires', 'messageTwice'],
   },
-  // Without a second worker on an event, only faults may explain a duplicate.
-  'duplicates of one relay and one sweeper': {
+  // No two workers have the same event in flight here, so only a fault can justify a duplicate.
+  'only faults cause duplicates with one relay and one sweeper': {
     ...TWO_EVENTS,
     faults: 2,
-    kinds: WITHOUT_LAPSES,
+    kinds: WITHOUT_LEASE_EXPIRY,
     overlapsAllowed: false,
   },
 }
 
-/** Two workers of each kind on one row that dies and is redriven: where a mistake in any transition shows. */
-export const CONTEST: Settings = {
+/** Two relays and two sweepers compete for a row that dies and is redriven. Any missing condition shows up here. */
+export const COMPETING_WORKERS: Settings = {
   ...DEATHS,
   relays: 2,
   faults: 3,
-  kinds: ['recordFails', 'postponed', 'rejected', 'outage', 'leaseLapses', 'archiveOff'],
+  kinds: ['attemptFails', 'postponed', 'rejected', 'outage', 'leaseExpires', 'archiveOff'],
 }
 
-/** Minutes and gigabytes, the largest last: part of the full check. */
+/** These take minutes and gigabytes, and run in `npm run model`. The largest come last. */
 export const LARGE_RUNS: Readonly<Record<string, Settings>> = {
-  'one relay and one sweeper, four faults': { ...TWO_EVENTS, faults: 4, kinds: WITHOUT_LAPSES },
+  'one relay and one sweeper, four faults': { ...TWO_EVENTS, faults: 4, kinds: WITHOUT_LEASE_EXPIRY },
   'a bus that is deleted, two sweepers, three faults': {
     ...TWO_EVENTS,
     sweepers: 2,
@@ -137,19 +137,19 @@ export const LARGE_RUNS: Readonly<Record<string, Settings>> = {
       'busDeleted',
       'relayCrash',
       'sweeperCrash',
-      'answerLost',
+      'responseLost',
       'markFails',
       'outage',
-      'recordFails',
-      'leaseLapses',
+      'attemptFails',
+      'leaseExpires',
     ],
   },
-  'answers of the table that are lost, three faults': {
+  'lost responses from the table, three faults': {
     ...DEATHS,
     relays: 2,
     faults: 3,
     redrives: 1,
-    kinds: [...ALL_FAULTS, 'tableAnswerLost', 'messageTwice'],
+    kinds: [...ALL_FAULTS, 'tableResponseLost', 'messageTwice'],
   },
   'deaths and two redrives, two sweepers, five faults': { ...DEATHS, faults: 5 },
   'two events, deaths and a redrive, three faults': {
@@ -169,7 +169,7 @@ export const LARGE_RUNS: Readonly<Record<string, Settings>> = {
     faults: 2,
     kinds: ALL_FAULTS,
   },
-  'everything at once, one relay and two sweepers, two faults': {
+  'many features and faults combined, one relay and two sweepers, two faults': {
     ...TWO_EVENTS,
     sweepers: 2,
     faults: 2,
@@ -183,7 +183,7 @@ export const LARGE_RUNS: Readonly<Record<string, Settings>> = {
       'busDeleted',
       'messageTwice',
       'archiveOff',
-      'tableAnswerLost',
+      'tableResponseLost',
     ],
   },
   'a mapping that is disabled, two sweepers, three faults': {
@@ -193,7 +193,7 @@ export const LARGE_RUNS: Readonly<Record<string, Settings>> = {
     kinds: [...ALL_FAULTS, 'mappingDisabled'],
   },
   'two relays and one sweeper, three faults': { ...TWO_EVENTS, relays: 2, faults: 3, kinds: ALL_FAULTS },
-  'everything at once, two relays and one sweeper, two faults': {
+  'many features and faults combined, two relays and one sweeper, two faults': {
     ...TWO_EVENTS,
     relays: 2,
     faults: 2,

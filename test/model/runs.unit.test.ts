@@ -1,11 +1,11 @@
 import { afterAll, describe, expect, it } from 'vitest'
-import { STEPS } from './config.js'
+import { ALL_TRANSITIONS } from './config.js'
 import { explore, report } from './explore.js'
 import { BOUNDED_RUNS } from './runs.js'
 
 const covered = new Set<string>()
 
-describe('no interleaving of workers and faults breaks an invariant:', () => {
+describe('the invariants hold in every interleaving', () => {
   it.each(Object.entries(BOUNDED_RUNS))(
     '%s',
     (_, settings) => {
@@ -19,10 +19,10 @@ describe('no interleaving of workers and faults breaks an invariant:', () => {
   )
 
   afterAll(() => {
-    const names = Object.keys(STEPS)
-    const never = names.flatMap((name) => [name, `${name}: lost`]).filter((what) => !covered.has(what))
-    expect(never, 'every transition is made, and loses, somewhere').toEqual([])
-    expect(covered).toContain('delivered beats dead')
+    const names = Object.keys(ALL_TRANSITIONS)
+    const missed = names.flatMap((name) => [name, `${name}: lost`]).filter((what) => !covered.has(what))
+    expect(missed, 'every transition must both succeed and lose its condition in some run').toEqual([])
+    expect(covered).toContain('a DEAD row is marked PUBLISHED')
     expect(covered).toContain('two workers have one event in flight')
   })
 })

@@ -2,7 +2,7 @@ import type { State } from './state.js'
 
 const PAGE_STATES = 65_536
 
-/** Every state found so far, byte by byte, with the state from which it was first reached. */
+/** A hash set of all states found so far, packed into large arrays to save memory. It remembers each state's parent. */
 export class StateStore {
   count = 0
   readonly #length: number
@@ -15,7 +15,7 @@ export class StateStore {
     this.#length = length
   }
 
-  /** The number of a state, an old or a new one. `parent` is -1 for the first. */
+  /** Adds the state if it is new, and returns its number. `parent` is -1 for the initial state. */
   intern(state: State, parent: number): number {
     let slot = this.#hash(state, 0) & (this.#slots.length - 1)
     for (;;) {
@@ -29,7 +29,7 @@ export class StateStore {
     if (number % PAGE_STATES === 0) this.#pages.push(new Uint8Array(PAGE_STATES * this.#length))
     this.#page(number).set(state, this.#at(number))
     this.#slots[slot] = number
-    if (number >= this.#parents.length) this.#growTrail()
+    if (number >= this.#parents.length) this.#growParents()
     this.#parents[number] = parent
     this.#depths[number] = parent < 0 ? 0 : this.depth(parent) + 1
     if (this.count * 2 > this.#slots.length) this.#growSlots()
@@ -53,7 +53,7 @@ export class StateStore {
     return this.#depths[number] as number
   }
 
-  /** The numbers of the states on the shortest way to this one, itself the last. */
+  /** Returns the numbers of the states on a shortest path to this one, including it. */
   path(number: number): number[] {
     const path: number[] = []
     for (let state = number; state >= 0; state = this.#parents[state] as number) path.unshift(state)
@@ -76,7 +76,7 @@ export class StateStore {
     return (hash ^ (hash >>> 13)) >>> 0
   }
 
-  #growTrail(): void {
+  #growParents(): void {
     const parents = new Int32Array(this.#parents.length * 2)
     parents.set(this.#parents)
     this.#parents = parents

@@ -1,10 +1,10 @@
 import type { ModelConfig } from './config.js'
 
-/** A state of the whole system, one byte per field. Two states are the same when their bytes are. */
+/** A state of the whole system, with one byte per field: the global fields, then each row, then each worker. */
 export type State = Uint8Array
 
-/** Fields of the world. */
-export const WORLD = {
+/** The offsets of the fields that belong to no row or worker. */
+export const GLOBAL = {
   bus: 0,
   mapping: 1,
   archive: 2,
@@ -13,15 +13,11 @@ export const WORLD = {
   committed: 5,
   logLength: 6,
 } as const
-const WORLD_BYTES = 7
+const GLOBAL_BYTES = 7
 
-/**
- * Fields of a row, from its offset. After `ttl` they are no attributes but what an observer knows: which deaths (bits)
- * have a notice under way, were redriven, were told of; how often the event was published; how many duplicates the
- * faults and the overlaps so far explain; what was published into a bus that is gone.
- */
+/** A row's fields, as offsets from the start of the row. */
 export const ROW = {
-  there: 0,
+  presence: 0,
   status: 1,
   owner: 2,
   due: 3,
@@ -29,26 +25,32 @@ export const ROW = {
   attempts: 5,
   diedAt: 6,
   ttl: 7,
+  // The fields below are not attributes. They record history for the invariants. Each death of a row is one bit.
+  /** The deaths that have a notice or redrive message in a queue. */
   messages: 8,
+  /** The deaths that were redriven. */
   redriven: 9,
-  told: 10,
+  /** The deaths whose notice was sent. */
+  notified: 10,
   publications: 11,
-  charged: 12,
+  /** How many duplicates the faults so far justify. */
+  allowedDuplicates: 12,
+  /** How often two workers had the event in flight together. */
   overlaps: 13,
-  blame: 14,
-  intoNothing: 15,
+  trouble: 14,
+  sentToMissingBus: 15,
 } as const
 const ROW_BYTES = 16
 
-/** Fields of a worker. A relay's `cursor` is its checkpoint; a sweeper's says that the archive is off. */
+/** A worker's fields. A relay's `cursor` is its checkpoint. A sweeper's is 1 if it found the archive off. */
 export const WORKER = { phase: 0, cursor: 1, batch: 2 } as const
 const WORKER_BYTES = 3
 
-/** Fields of a row in a worker's hands: how far it is, the fence it has seen or written, the death it writes about. */
-export const HELD = { step: 0, fence: 1, death: 2 } as const
-const HELD_BYTES = 3
+/** What a worker remembers about one row: its progress, the fence it read or wrote, and the death it reports. */
+export const TASK = { stage: 0, fence: 1, death: 2 } as const
+const TASK_BYTES = 3
 
-/** Where everything is in a state. */
+/** Computes the offsets of rows, workers and tasks in a state. */
 export class Layout {
   readonly rows: number
   readonly relays: number
@@ -61,21 +63,21 @@ export class Layout {
     this.rows = events.length
     this.relays = relays
     this.workers = relays + sweepers
-    this.workerBytes = WORKER_BYTES + HELD_BYTES * this.rows
-    this.#workersAt = WORLD_BYTES + ROW_BYTES * this.rows
+    this.workerBytes = WORKER_BYTES + TASK_BYTES * this.rows
+    this.#workersAt = GLOBAL_BYTES + ROW_BYTES * this.rows
     this.length = this.#workersAt + this.workerBytes * this.workers
   }
 
   row(row: number): number {
-    return WORLD_BYTES + ROW_BYTES * row
+    return GLOBAL_BYTES + ROW_BYTES * row
   }
 
   worker(worker: number): number {
     return this.#workersAt + this.workerBytes * worker
   }
 
-  held(worker: number, row: number): number {
-    return this.worker(worker) + WORKER_BYTES + HELD_BYTES * row
+  task(worker: number, row: number): number {
+    return this.worker(worker) + WORKER_BYTES + TASK_BYTES * row
   }
 
   isRelay(worker: number): boolean {
@@ -83,53 +85,60 @@ export class Layout {
   }
 }
 
-/** The byte at `index`; indices come from the layout, so there is one. */
+/** Reads a byte. Indexes come from the layout, so they are always in range. */
 export function at(state: State, index: number): number {
   return state[index] as number
 }
 
-/** What the bytes of a state mean. */
-
+/** The values of `ROW.status`. */
 export const STATUS = { PENDING: 0, PUBLISHED: 1, DEAD: 2 } as const
 export const STATUS_NAMES: readonly string[] = Object.keys(STATUS)
 
-/** `none`: the row has left the index. */
-export const OWNER = { P: 0, S: 1, R: 2, N: 3, D: 4, A: 5, none: 6 } as const
-export const OWNER_NAMES: readonly string[] = ['P', 'S', 'R', 'N', 'D', 'A', '-']
+/** The owners of `lib/store/layout.ts`. A row with `none` has left the index. */
+export const OWNER = { relay: 0, schedule: 1, retry: 2, notice: 3, operator: 4, archive: 5, none: 6 } as const
+export const OWNER_NAMES: readonly string[] = Object.keys(OWNER)
 
 /** Whether a row is in the table. */
-export const THERE = { notYet: 0, yes: 1, gone: 2 } as const
+export const PRESENCE = { notCommitted: 0, present: 1, deleted: 2 } as const
 
-/** How far time has gone for a row. Of `P`: 2 minutes or grace; of the others: `due` or not. */
-export const AGE = { young: 0, due: 1, grace: 2 } as const
+/**
+ * The model has no clock. A row is either `young` or `due`. For a relay's row, `due` means that it is two minutes old,
+ * and `pastGrace` that the grace period is over.
+ */
+export const AGE = { young: 0, due: 1, pastGrace: 2 } as const
 
-export const BUS = { missing: 0, there: 1, deletedJustNow: 2 } as const
+export const BUS = { missing: 0, exists: 1, deletedJustNow: 2 } as const
 
-/** `updating` still polls, though it is not Enabled. */
+/** A mapping that is `updating` still polls the stream. */
 export const MAPPING = { enabled: 0, disabled: 1, updating: 2 } as const
 
-/** What a row has on its account since it was written or redriven. */
-export const BLAME = { none: 0, died: 1, failed: 2 } as const
+/** What has gone wrong with a row since it was written or redriven. */
+export const TROUBLE = { none: 0, died: 1, failed: 2 } as const
 
-/** What a worker is doing with a row. From `have` to `held` it holds it. */
-export const STEP = {
+/**
+ * A worker's progress with a row. From `toSend` to `held`, a sweeper has claimed the row. `accepted` to `held` are the
+ * outcomes of a delivery, which the worker still has to write.
+ */
+export const STAGE = {
   idle: 0,
   read: 1,
-  have: 2,
+  toSend: 2,
   accepted: 3,
   rejected: 4,
-  failed: 5,
+  attemptFailed: 5,
   postponed: 6,
   queuedBehind: 7,
   held: 8,
   owesNotice: 9,
   noticeSent: 10,
   done: 11,
-  again: 12,
+  /** The relay will ask the mapping to retry this record. */
+  retry: 12,
   archiving: 13,
+  /** Only reached by the mutation that sends the notice before the row is DEAD. */
   noticeFirst: 14,
 } as const
-export const STEP_NAMES: readonly string[] = Object.keys(STEP)
+export const STAGE_NAMES: readonly string[] = Object.keys(STAGE)
 
-/** `active`: in the midst of a batch or a sweep; a relay that has only taken its batch is `taken`. */
+/** A relay is `taken` until it has looked up its batch. Any other busy worker is `active`. */
 export const PHASE = { idle: 0, taken: 1, active: 2 } as const

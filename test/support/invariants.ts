@@ -1,22 +1,34 @@
-/** What must never happen, in the words of the reports. */
+/** The rules that test/model and test/interleaving check. Each text is the failure message for a broken rule. */
 export const INVARIANT = {
-  committed: 'V1 an event is published that was not committed',
-  noCreation: 'V2 a transition creates a row',
-  publishedStays: 'V3 a row leaves PUBLISHED',
-  deletedPublished: 'V3 a row is deleted that is not PUBLISHED',
-  noticeOwedOrSent: 'V4 the notice of a DEAD row is neither sent nor owed',
-  fence: 'V5 a worker changes a row that another one holds',
-  leaseStolen: 'V5 a claim steals a live lease',
-  oneRedelivery: 'V6 one redrive message redelivers twice',
-  deadForAReason: 'V7 a row is DEAD that was neither rejected nor given up',
-  duplicates: 'V8 more publications than faults and overlaps explain',
-  ownerFitsStatus: 'V9 the status and the owner of a row contradict each other',
-  noticeOfADeath: 'V10 a notice is sent of a death that never happened',
-  busSeen: 'V11 an event is published into a bus not seen within the last minute',
-  cleanAccount: 'V12 a redriven row is given up at its first failure',
-  droppedAsSeen: 'V13 a row is dropped that is not the dead letter that a person saw',
-  droppedAfterNotice: 'V14 a row is dropped before its notice was sent',
-  liveness: 'LIVENESS an event can no longer end PUBLISHED, or DEAD with its notice sent',
+  committed: 'An event was published without being committed',
+  noCreation: 'A transition created a row',
+  publishedStays: 'A PUBLISHED row changed its status or expires too early',
+  deletedPublished: 'A row was deleted before it was PUBLISHED',
+  noticeOwedOrSent: "A DEAD row's notice has not been sent and is not waiting to be sent",
+  fence: 'A worker changed a row that another worker holds',
+  leaseStolen: 'A worker claimed a row before it was due or its lease had expired',
+  oneRedelivery: 'A dead letter was redriven twice, or by a message for another death',
+  deadForAReason: 'A row is DEAD although its event was neither rejected nor failing for too long',
+  duplicates: 'An event was published more often than faults and overlapping workers justify',
+  ownerFitsStatus: "A row's owner does not match its status",
+  noticeOfADeath: 'A dead-letter notice was sent for a row that did not die',
+  busSeen: 'An event was sent to a missing bus that had not been checked in the last minute',
+  attemptsReset: 'A redriven row kept its earlier failures',
+  liveness: 'An event can no longer end up PUBLISHED, or DEAD with its notice sent',
+
+  // Only the model checks these.
+  droppedAsSeen: 'A drop deleted a row that is not the dead letter that the operator saw',
+  droppedAfterNotice: 'A dead letter was dropped before its notice was sent',
+
+  // Only the interleaving tests check these.
+  unchanged: "An event's content changed after it was committed",
+  order: 'The relay published an event before an earlier one of the same aggregate',
+  leavesIndex: 'A PUBLISHED row never leaves the index',
+  archivedBeforeDeleted: 'A row was deleted before it was archived',
+  markedAfterAccepted: 'A row is PUBLISHED although EventBridge never accepted its event',
+  attempts: 'A row counts more attempts than its event had failures',
+  atomic: 'A change and its events were not committed together',
+  noThrow: 'The sweeper or the redrive function threw an error',
 } as const
 
 export type Invariant = (typeof INVARIANT)[keyof typeof INVARIANT]

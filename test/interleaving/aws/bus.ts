@@ -1,32 +1,37 @@
-import { type PutEventsCommandInput, type PutEventsCommandOutput, type PutEventsResultEntry, ResourceNotFoundException } from '@aws-sdk/client-eventbridge'
+import {
+  type PutEventsCommandInput,
+  type PutEventsCommandOutput,
+  type PutEventsResultEntry,
+  ResourceNotFoundException,
+} from '@aws-sdk/client-eventbridge'
 import { HEARTBEAT } from '../../../lib/telemetry/names.js'
 import { awsError } from '../../support/delivery/event-bridge.js'
 import { INVARIANT } from '../../support/invariants.js'
-import type { Circumstances } from './calls.js'
 import type { EventRecord } from '../checks/event-record.js'
-import { idOf, type Ledger } from '../checks/observer.js'
-import type { Answer, Worker } from '../workers/workers.js'
+import { idOf, type Observer } from '../checks/observer.js'
+import type { EntryResult, Worker } from '../workers/workers.js'
+import type { CallContext } from './calls.js'
 
 /**
- * What is wrong with an event. `callBreaking`: the whole call that has it is refused. `lethal`: the process that sends it
- * ends.
+ * Why an event keeps failing. With `failsWholeCall`, EventBridge refuses every call that contains it. With
+ * `crashesSender`, the process that sends it dies.
  */
-export type Poison = 'malformed' | 'refused' | 'denied' | 'internal' | 'callBreaking' | 'lethal'
+export type Poison = 'malformed' | 'refused' | 'denied' | 'internal' | 'failsWholeCall' | 'crashesSender'
 
 export const POISONS: readonly Poison[] = [
   'malformed',
   'refused',
   'malformed',
-  'callBreaking',
+  'failsWholeCall',
   'refused',
   'internal',
   'malformed',
   'denied',
   'refused',
-  'lethal',
+  'crashesSender',
 ]
 
-const CODES: Readonly<Record<Exclude<Answer, 'accepted'>, string>> = {
+const CODES: Readonly<Record<Exclude<EntryResult, 'accepted'>, string>> = {
   malformed: 'MalformedDetail',
   refused: 'InvalidArgument',
   denied: 'NotAuthorizedForDetailTypeException',
@@ -34,29 +39,29 @@ const CODES: Readonly<Record<Exclude<Answer, 'accepted'>, string>> = {
   throttled: 'ThrottlingException',
 }
 
-/** No sighting of the bus may be older when an event is put into it. Milliseconds. */
-const SEEN_FOR = 60_000
+/** A worker may only publish if it saw that the bus exists within this many milliseconds. */
+const MAX_BUS_CHECK_AGE = 60_000
 
-/** EventBridge, with what can be wrong with it and with events. */
+/** A fake EventBridge, with outages and events that keep failing. */
 export class Bus {
   exists = true
   outage: 'none' | 'throttled' | 'down' | 'denied' = 'none'
   readonly poison: Map<string, Poison> = new Map()
-  readonly #ledger: Ledger
+  readonly #observer: Observer
   readonly #now: () => number
 
-  constructor(ledger: Ledger, now: () => number) {
-    this.#ledger = ledger
+  constructor(observer: Observer, now: () => number) {
+    this.#observer = observer
     this.#now = now
   }
 
-  isLethal({ Entries = [] }: PutEventsCommandInput): boolean {
-    return Entries.some((entry) => this.poison.get(idOf(entry)) === 'lethal')
+  crashesCaller({ Entries = [] }: PutEventsCommandInput): boolean {
+    return Entries.some((entry) => this.poison.get(idOf(entry)) === 'crashesSender')
   }
 
-  /** For people. */
+  /** Returns the events' short names, for the history. */
   namesOf({ Entries = [] }: PutEventsCommandInput): string {
-    return Entries.map((entry) => this.#ledger.ofId(idOf(entry))?.name ?? 'heartbeat').join(' ')
+    return Entries.map((entry) => this.#observer.findById(idOf(entry))?.name ?? 'heartbeat').join(' ')
   }
 
   describe(): object {
@@ -64,66 +69,71 @@ export class Bus {
     return {}
   }
 
-  /** @param seenAt when the caller was last shown the bus */
+  /** @param seenAt when the caller last saw that the bus exists */
   put(
     { Entries = [] }: PutEventsCommandInput,
-    { worker, bits, isAnswered, isOrphan }: Circumstances,
+    { worker, failureBits, getsResponse, isOrphan }: CallContext,
     seenAt: number,
   ): PutEventsCommandOutput {
     if (this.outage !== 'none') throw outageError(this.outage)
-    const events = Entries.map((entry) => this.#ledger.ofId(idOf(entry)))
-    const breaks = events.some((event) => event !== undefined && this.poison.get(event.id) === 'callBreaking')
+    const events = Entries.map((entry) => this.#observer.findById(idOf(entry)))
+    const breaks = events.some(
+      (event) => event !== undefined && this.poison.get(event.id) === 'failsWholeCall',
+    )
     if (breaks) {
-      if (isAnswered && events.length === 1) this.#tell(worker, events[0], 'refused')
+      if (getsResponse && events.length === 1) this.#reportResult(worker, events[0], 'refused')
       throw awsError('ValidationException', 400, 'Something is wrong')
     }
-    const answers = events.map((event, index) => this.#answerTo(event, index, bits))
-    this.#noteParts(events, answers)
-    const results = Entries.map((entry, index): PutEventsResultEntry => {
-      const answer = answers[index] ?? 'internal'
-      if (answer !== 'accepted') {
-        if (isAnswered) this.#tell(worker, events[index], answer)
-        return { ErrorCode: CODES[answer], ErrorMessage: 'Not this one' }
+    const entryResults = events.map((event, index) => this.#resultFor(event, index, failureBits))
+    this.#markPartialFailures(events, entryResults)
+    const entries = Entries.map((entry, index): PutEventsResultEntry => {
+      const result = entryResults[index] ?? 'internal'
+      if (result !== 'accepted') {
+        if (getsResponse) this.#reportResult(worker, events[index], result)
+        return { ErrorCode: CODES[result], ErrorMessage: 'Not this one' }
       }
       if (entry.DetailType !== HEARTBEAT.detailType) {
-        if (this.exists) this.#ledger.published(worker, entry, isAnswered || isOrphan)
-        else if (isAnswered) this.#swallow(worker, events[index], seenAt)
-        if (isAnswered) this.#tell(worker, events[index], answer)
+        if (this.exists) this.#observer.published(worker, entry, !getsResponse && !isOrphan)
+        else if (getsResponse) this.#sendToMissingBus(worker, events[index], seenAt)
+        if (getsResponse) this.#reportResult(worker, events[index], result)
       }
       return { EventId: `accepted-${index}` }
     })
-    const failed = answers.filter((answer) => answer !== 'accepted').length
-    return { FailedEntryCount: failed, Entries: results, $metadata: {} }
+    const failed = entryResults.filter((result) => result !== 'accepted').length
+    return { FailedEntryCount: failed, Entries: entries, $metadata: {} }
   }
 
-  #answerTo(event: EventRecord | undefined, index: number, bits: number): Answer {
+  #resultFor(event: EventRecord | undefined, index: number, failureBits: number): EntryResult {
     const poison = event === undefined ? undefined : this.poison.get(event.id)
-    if (poison !== undefined && poison !== 'callBreaking' && poison !== 'lethal') return poison
-    if (((bits >> index) & 1) === 0) return 'accepted'
-    return (bits >> 10) % 2 === 0 ? 'throttled' : 'internal'
+    if (poison !== undefined && poison !== 'failsWholeCall' && poison !== 'crashesSender') return poison
+    if (((failureBits >> index) & 1) === 0) return 'accepted'
+    return (failureBits >> 10) % 2 === 0 ? 'throttled' : 'internal'
   }
 
-  #tell(worker: Worker, event: EventRecord | undefined, answer: Answer): void {
+  #reportResult(worker: Worker, event: EventRecord | undefined, result: EntryResult): void {
     if (event === undefined) return
-    this.#ledger.told(worker, event, answer)
-    // What can never be delivered stops nobody, even before its row says so.
-    if (answer === 'malformed') event.hasLeftRelay = true
+    this.#observer.receivedResult(worker, event, result)
+    // A malformed event no longer blocks later ones, even before its row is DEAD.
+    if (result === 'malformed') event.hasLeftRelay = true
   }
 
-  /** What fails while another of its call passes may be passed by its followers. */
-  #noteParts(events: readonly (EventRecord | undefined)[], answers: readonly Answer[]): void {
-    if (!answers.includes('accepted')) return
+  /** If an entry fails while others in its call succeed, later events may overtake it. */
+  #markPartialFailures(
+    events: readonly (EventRecord | undefined)[],
+    entryResults: readonly EntryResult[],
+  ): void {
+    if (!entryResults.includes('accepted')) return
     for (const [index, event] of events.entries())
-      if (event !== undefined && answers[index] !== 'accepted') event.failedInPart = true
+      if (event !== undefined && entryResults[index] !== 'accepted') event.failedInPart = true
   }
 
-  /** PutEvents to a bus that is not there answers success. */
-  #swallow(worker: Worker, event: EventRecord | undefined, seenAt: number): void {
+  /** PutEvents to a missing bus reports success, but the event is lost. */
+  #sendToMissingBus(worker: Worker, event: EventRecord | undefined, seenAt: number): void {
     if (event === undefined) return
-    event.swallowed += 1
-    this.#ledger.count('swallowed')
-    if (this.#now() - seenAt > SEEN_FOR)
-      this.#ledger.findings.violate(INVARIANT.busSeen, `${worker.name}: ${event.name}`)
+    event.sentToMissingBus += 1
+    this.#observer.count('sent to a missing bus')
+    if (this.#now() - seenAt > MAX_BUS_CHECK_AGE)
+      this.#observer.violate(INVARIANT.busSeen, `${worker.name}: ${event.name}`)
   }
 }
 

@@ -1,52 +1,57 @@
 import type { Worker } from '../workers/workers.js'
 
-export interface Circumstances {
+export interface CallContext {
   readonly worker: Worker
-  /** Which entries of the call fail: bit by bit. */
-  readonly bits: number
-  /** The caller gets the answer. */
-  readonly isAnswered: boolean
-  /** The caller died before the call was carried out. */
+  /** A bit mask of the entries that fail. It also selects the kind of error. */
+  readonly failureBits: number
+  /** Whether the response reaches the caller. */
+  readonly getsResponse: boolean
+  /** Whether the caller died before the call took effect. */
   readonly isOrphan: boolean
 }
 
-/** A call to the world outside a worker. */
+/** A worker's call to AWS, or a sleep. */
 export interface CallSpec<T> {
   readonly name: string
-  /** What it is about, for people. */
+  /** The events involved, for the history. */
   readonly about?: string
-  /** Carries it out; an error is the answer. */
-  readonly effect: (circumstances: Circumstances) => Promise<T> | T
-  /** What the caller gets when the call fails as a whole. Without it the call cannot fail. */
-  readonly failure?: (bits: number) => Error
-  /** Of a sleep: when it ends. Milliseconds since the epoch. */
+  /** Executes the call. The caller gets what this returns or throws. */
+  readonly effect: (context: CallContext) => Promise<T> | T
+  /** The error for the caller if the whole call fails. Without this, the call cannot fail. */
+  readonly failure?: (failureBits: number) => Error
+  /** When a sleep ends, in milliseconds since the epoch. */
   readonly wakesAt?: number
-  /** The caller's process ends by it. */
-  readonly isLethal?: () => boolean
+  /** Whether the call kills the caller's process. */
+  readonly crashesCaller?: () => boolean
+}
+
+/** Suspends a call on behalf of the worker that is running in an environment. */
+export interface CallGate {
+  readonly suspend: <T>(spec: CallSpec<T>) => Promise<T>
 }
 
 /**
- * `refused`: fails without effect. `lost`: takes effect, fails for the caller. `late`: fails for the caller, and takes
- * effect some time later, or never.
+ * How a call fails. The caller gets an error in all three cases. A `refused` call has no effect, a `lost` one takes
+ * effect immediately, and a `late` one takes effect later or never.
  */
 export type Fault = 'none' | 'refused' | 'lost' | 'late'
 
 export interface PendingCall {
   readonly worker: Worker
   readonly name: string
-  /** Worker, name and what it is about, for people. */
+  /** Describes the call in the history. */
   readonly text: string
   readonly since: number
   readonly wakesAt?: number
   readonly canFail: boolean
-  /** It does something, it does not only ask. */
-  readonly changes: boolean
-  readonly isLethal: () => boolean
-  readonly release: (fault: Fault, bits: number) => Promise<void>
-  readonly carryOut: (circumstances: Omit<Circumstances, 'worker'>) => Promise<void>
+  /** Whether the call is more than a read. */
+  readonly isWrite: boolean
+  readonly crashesCaller: () => boolean
+  readonly release: (fault: Fault, failureBits: number) => Promise<void>
+  readonly execute: (context: Omit<CallContext, 'worker'>) => Promise<void>
 }
 
-const READING: ReadonlySet<string> = new Set([
+const READS: ReadonlySet<string> = new Set([
   'BatchGetItem',
   'DescribeEventBus',
   'GetEventSourceMapping',
@@ -54,11 +59,11 @@ const READING: ReadonlySet<string> = new Set([
   'Scan',
 ])
 
-/** Calls that wait to be released, in the order in which they were made. Nothing in a worker goes on without it. */
+/** The calls that wait to be released, oldest first. They let the simulation control the order of all work. */
 export class Calls {
   readonly pending: PendingCall[] = []
-  /** Calls without a caller who waits for them: they may still arrive. */
-  readonly underWay: { readonly call: PendingCall; readonly isOrphan: boolean }[] = []
+  /** Calls whose caller has given up or died. They can still take effect. */
+  readonly inFlight: { readonly call: PendingCall; readonly isOrphan: boolean }[] = []
   readonly #now: () => number
 
   constructor(now: () => number) {
@@ -67,25 +72,25 @@ export class Calls {
 
   suspend<T>(worker: Worker, spec: CallSpec<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const release = async (fault: Fault, bits: number): Promise<void> => {
+      const release = async (fault: Fault, failureBits: number): Promise<void> => {
         this.#remove(call)
         if (fault === 'none' || spec.failure === undefined) {
           try {
-            resolve(await spec.effect({ worker, bits, isAnswered: true, isOrphan: false }))
+            resolve(await spec.effect({ worker, failureBits, getsResponse: true, isOrphan: false }))
           } catch (error) {
             reject(error)
           }
           return
         }
-        if (fault === 'lost') await carryOut({ bits, isAnswered: false, isOrphan: false })
-        if (fault === 'late') this.underWay.push({ call, isOrphan: false })
-        reject(spec.failure(bits))
+        if (fault === 'lost') await execute({ failureBits, getsResponse: false, isOrphan: false })
+        if (fault === 'late') this.inFlight.push({ call, isOrphan: false })
+        reject(spec.failure(failureBits))
       }
-      const carryOut = async (circumstances: Omit<Circumstances, 'worker'>): Promise<void> => {
+      const execute = async (context: Omit<CallContext, 'worker'>): Promise<void> => {
         try {
-          await spec.effect({ ...circumstances, worker })
+          await spec.effect({ ...context, worker })
         } catch {
-          // An answer that nobody gets.
+          // No caller is waiting for this error.
         }
       }
       const call: PendingCall = {
@@ -95,20 +100,20 @@ export class Calls {
         since: this.#now(),
         wakesAt: spec.wakesAt,
         canFail: spec.failure !== undefined,
-        changes: !READING.has(spec.name),
-        isLethal: spec.isLethal ?? (() => false),
+        isWrite: !READS.has(spec.name),
+        crashesCaller: spec.crashesCaller ?? (() => false),
         release,
-        carryOut,
+        execute,
       }
       this.pending.push(call)
     })
   }
 
-  /** The worker is gone: what it has called may arrive, but nobody hears the answer. */
+  /** The worker has died, but its pending calls can still take effect. */
   orphan(worker: Worker): void {
     for (const call of this.pending.filter((candidate) => candidate.worker === worker)) {
       this.#remove(call)
-      if (call.wakesAt === undefined) this.underWay.push({ call, isOrphan: true })
+      if (call.wakesAt === undefined) this.inFlight.push({ call, isOrphan: true })
     }
   }
 
@@ -121,24 +126,24 @@ export class Calls {
   }
 }
 
-/** A command of the SDK, as its client gets it. */
+/** An SDK command. */
 interface Command {
   readonly input: object
 }
 
-/** What becomes of a request, by the name of its command's class. */
-export type Answers = Readonly<Record<string, (input: never) => Promise<object>>>
+/** A handler for each command, by the name of its class. */
+export type Handlers = Readonly<Record<string, (input: never) => Promise<object>>>
 
 /**
- * The client, but its requests are answered here. It shares all else with the given one, for a world has hundreds of
- * clients and the SDK takes milliseconds to make one.
+ * Returns a client whose requests go to the handlers. It inherits everything else from `client`, because a simulation
+ * needs hundreds of clients and the SDK takes milliseconds to create one.
  */
-export function answeringClient<Client extends object>(client: Client, answers: Answers): Client {
+export function stubClient<Client extends object>(client: Client, handlers: Handlers): Client {
   const send = async (command: Command): Promise<object> => {
     const { name } = command.constructor
-    const answer = answers[name] as ((input: object) => Promise<object>) | undefined
-    if (answer === undefined) throw new TypeError(`Nobody answers to ${name}`)
-    return answer(command.input)
+    const handler = handlers[name] as ((input: object) => Promise<object>) | undefined
+    if (handler === undefined) throw new TypeError(`The stubbed client has no handler for ${name}`)
+    return handler(command.input)
   }
   return Object.assign(Object.create(client), { send })
 }

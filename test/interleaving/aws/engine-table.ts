@@ -1,46 +1,77 @@
-import { BatchExecuteStatementCommand, type BatchExecuteStatementCommandInput, type BatchExecuteStatementCommandOutput, BatchGetItemCommand, type BatchGetItemCommandInput, type BatchGetItemCommandOutput, UpdateItemCommand, type UpdateItemCommandInput } from '@aws-sdk/client-dynamodb'
-import { BatchGetCommand, DeleteCommand, type DynamoDBDocumentClient, GetCommand, QueryCommand, type QueryCommandInput, ScanCommand, type ScanCommandInput, TransactWriteCommand, type TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
+import {
+  BatchExecuteStatementCommand,
+  type BatchExecuteStatementCommandInput,
+  type BatchExecuteStatementCommandOutput,
+  BatchGetItemCommand,
+  type BatchGetItemCommandInput,
+  type BatchGetItemCommandOutput,
+  UpdateItemCommand,
+  type UpdateItemCommandInput,
+} from '@aws-sdk/client-dynamodb'
+import {
+  BatchGetCommand,
+  DeleteCommand,
+  type DynamoDBDocumentClient,
+  GetCommand,
+  QueryCommand,
+  type QueryCommandInput,
+  ScanCommand,
+  type ScanCommandInput,
+  TransactWriteCommand,
+  type TransactWriteCommandInput,
+} from '@aws-sdk/lib-dynamodb'
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { keyAttributes, keyOf, keyText, type RowKey } from '../../../lib/store/row.js'
 import type { EngineTable } from '../../support/dynamodb-engine.js'
-import { answeringClient } from './calls.js'
-import { chance } from '../random.js'
 import type { EventRecord, Item } from '../checks/event-record.js'
-import type { Ledger } from '../checks/observer.js'
-import { aggregatePartition, DOCUMENTS, failsAt, isRow, LAG_RATE, type Line, namesOf, type Table, type TableOptions, tableFailure, transactionFailure } from './table.js'
+import type { Observer } from '../checks/observer.js'
+import { seeded } from '../random.js'
 import type { Worker } from '../workers/workers.js'
+import { type CallGate, stubClient } from './calls.js'
+import {
+  aggregatePartition,
+  DOCUMENTS,
+  failsAt,
+  isRow,
+  LAG_RATE,
+  namesOf,
+  type Table,
+  type TableOptions,
+  tableFailure,
+  transactionFailure,
+} from './table.js'
 
 const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
 
-/** Answers of the index that it may give once more, though they are old. */
+/** How many old results to keep for each query. Returning one of them simulates index lag. */
 const KEPT_PAGES = 5
 
-/** Rows in a real engine, by the code's own requests. */
-export class EngineRows implements Table {
+/** A table in a real DynamoDB engine, which receives the code's real requests. */
+export class EngineBackedTable implements Table {
   readonly tableName: string
   readonly #table: EngineTable
-  readonly #ledger: Ledger
+  readonly #observer: Observer
   readonly #committed: (rows: readonly Item[]) => void
   readonly #tokens = new Set<string>()
-  /** By what was asked, the latest last. */
+  /** Earlier results for each query, oldest first. */
   readonly #pages = new Map<string, object[]>()
   #lagRate = LAG_RATE
 
-  constructor(table: EngineTable, { ledger, committed }: TableOptions) {
+  constructor(table: EngineTable, { observer, committed }: TableOptions) {
     this.tableName = table.tableName
     this.#table = table
-    this.#ledger = ledger
+    this.#observer = observer
     this.#committed = committed
   }
 
-  readonly store = (line: Line): OutboxStore => new OutboxStore(this.#client(line), this.#table)
+  readonly store = (gate: CallGate): OutboxStore => new OutboxStore(this.#client(gate), this.#table)
 
-  readonly index = (line: Line): OwnerIndex => new OwnerIndex(this.#client(line), this.#table)
+  readonly index = (gate: CallGate): OwnerIndex => new OwnerIndex(this.#client(gate), this.#table)
 
-  readonly transact = (line: Line, input: TransactWriteCommandInput): Promise<object> =>
-    line.suspend({
+  readonly transact = (gate: CallGate, input: TransactWriteCommandInput): Promise<object> =>
+    gate.suspend({
       name: 'TransactWriteItems',
       effect: () => this.#transact(input),
       failure: transactionFailure,
@@ -52,7 +83,7 @@ export class EngineRows implements Table {
     )
   }
 
-  /** Here the index lags by old answers that come once more, not by writes that it has not seen. */
+  /** There is nothing to catch up on, because this table simulates lag by repeating old results. */
   readonly catchUp = (): void => undefined
 
   readonly stopLagging = (): void => {
@@ -67,15 +98,15 @@ export class EngineRows implements Table {
     return Number(Item?.['version'] ?? 0)
   }
 
-  #client(line: Line): DynamoDBDocumentClient {
+  #client(gate: CallGate): DynamoDBDocumentClient {
     const failure = tableFailure
-    return answeringClient(DOCUMENTS, {
+    return stubClient(DOCUMENTS, {
       BatchGetItemCommand: (input: BatchGetItemCommandInput) => {
         const keys = this.#keysOf(input)
-        return line.suspend({
+        return gate.suspend({
           name: 'BatchGetItem',
-          about: namesOf(this.#ledger, keys),
-          effect: ({ bits, worker }) => this.#get(input, keys, bits, worker),
+          about: namesOf(this.#observer, keys),
+          effect: ({ failureBits, worker }) => this.#get(input, keys, failureBits, worker),
           failure,
         })
       },
@@ -83,35 +114,37 @@ export class EngineRows implements Table {
         const keys = (input.Statements ?? []).map(({ Parameters = [] }) =>
           keyAmong(Parameters.map(({ S }) => S)),
         )
-        return line.suspend({
+        return gate.suspend({
           name: 'BatchExecuteStatement',
-          about: namesOf(this.#ledger, keys),
-          effect: ({ bits, worker }) => this.#execute(input, keys, bits, worker),
+          about: namesOf(this.#observer, keys),
+          effect: ({ failureBits, worker }) => this.#execute(input, keys, failureBits, worker),
           failure,
         })
       },
       UpdateItemCommand: (input: UpdateItemCommandInput) => {
         const keys = [keyOf(unmarshall(input.Key ?? {}), KEYS)]
-        return line.suspend({
+        return gate.suspend({
           name: 'UpdateItem',
-          about: namesOf(this.#ledger, keys),
+          about: namesOf(this.#observer, keys),
           effect: ({ worker }) =>
-            this.#table.client.send(new UpdateItemCommand(input)).finally(() => this.#look(worker, keys)),
+            this.#table.client
+              .send(new UpdateItemCommand(input))
+              .finally(() => this.#reportRows(worker, keys)),
           failure,
         })
       },
       QueryCommand: (input: QueryCommandInput) => {
         const { ':shard': shard, ':before': before } = input.ExpressionAttributeValues ?? {}
-        const question = `${shard} ${before === undefined} ${input.Select}`
-        const ask = (): Promise<object> => this.#table.client.send(new QueryCommand(input))
+        const query = `${shard} ${before === undefined} ${input.Select}`
+        const runQuery = (): Promise<object> => this.#table.client.send(new QueryCommand(input))
         const mayBeOld = input.ExclusiveStartKey === undefined
-        const effect = (): Promise<object> => (mayBeOld ? this.#lagging(question, ask) : ask())
-        return line.suspend({ name: 'Query', effect, failure })
+        const effect = (): Promise<object> => (mayBeOld ? this.#withLag(query, runQuery) : runQuery())
+        return gate.suspend({ name: 'Query', effect, failure })
       },
       ScanCommand: (input: ScanCommandInput) =>
-        line.suspend({
+        gate.suspend({
           name: 'Scan',
-          effect: () => this.#lagging('all', () => this.#table.client.send(new ScanCommand(input))),
+          effect: () => this.#withLag('all', () => this.#table.client.send(new ScanCommand(input))),
           failure,
         }),
     })
@@ -124,21 +157,21 @@ export class EngineRows implements Table {
   async #get(
     input: BatchGetItemCommandInput,
     keys: readonly RowKey[],
-    bits: number,
+    failureBits: number,
     worker: Worker,
   ): Promise<Omit<BatchGetItemCommandOutput, '$metadata'>> {
-    const asked = input.RequestItems?.[this.tableName]
-    const unread = keys.filter((_, index) => failsAt(bits, index))
-    const read = keys.filter((_, index) => !failsAt(bits, index))
+    const request = input.RequestItems?.[this.tableName]
+    const unread = keys.filter((_, index) => failsAt(failureBits, index))
+    const read = keys.filter((_, index) => !failsAt(failureBits, index))
     const items = []
     if (read.length > 0) {
       const Keys = read.map((key) => marshall(keyAttributes(key, KEYS)))
-      const answer = await this.#table.client.send(
-        new BatchGetItemCommand({ RequestItems: { [this.tableName]: { ...asked, Keys } } }),
+      const response = await this.#table.client.send(
+        new BatchGetItemCommand({ RequestItems: { [this.tableName]: { ...request, Keys } } }),
       )
-      items.push(...(answer.Responses?.[this.tableName] ?? []))
+      items.push(...(response.Responses?.[this.tableName] ?? []))
     }
-    this.#ledger.lookedUp(worker, read)
+    this.#observer.lookedUp(worker, read)
     const Keys = unread.map((key) => marshall(keyAttributes(key, KEYS)))
     return {
       Responses: { [this.tableName]: items },
@@ -149,29 +182,29 @@ export class EngineRows implements Table {
   async #execute(
     { Statements = [] }: BatchExecuteStatementCommandInput,
     keys: readonly RowKey[],
-    bits: number,
+    failureBits: number,
     worker: Worker,
   ): Promise<Omit<BatchExecuteStatementCommandOutput, '$metadata'>> {
-    const made = Statements.filter((_, index) => !failsAt(bits, index))
-    const answers: NonNullable<BatchExecuteStatementCommandOutput['Responses']> = []
-    if (made.length > 0) {
+    const executed = Statements.filter((_, index) => !failsAt(failureBits, index))
+    const responses: NonNullable<BatchExecuteStatementCommandOutput['Responses']> = []
+    if (executed.length > 0) {
       const { Responses = [] } = await this.#table.client.send(
-        new BatchExecuteStatementCommand({ Statements: made }),
+        new BatchExecuteStatementCommand({ Statements: executed }),
       )
-      answers.push(...Responses)
+      responses.push(...Responses)
     }
-    await this.#look(worker, keys)
+    await this.#reportRows(worker, keys)
     return {
       Responses: Statements.map((_, index) =>
-        failsAt(bits, index)
+        failsAt(failureBits, index)
           ? { Error: { Code: 'ThrottlingError', Message: 'Slow down' } }
-          : (answers.shift() ?? {}),
+          : (responses.shift() ?? {}),
       ),
     }
   }
 
-  /** Shows the ledger the rows as they are now. */
-  async #look(worker: Worker, keys: readonly RowKey[]): Promise<void> {
+  /** Reports the current state of these rows to the observer. */
+  async #reportRows(worker: Worker, keys: readonly RowKey[]): Promise<void> {
     const distinct = [...new Map(keys.map((key) => [keyText(key), key])).values()]
     const Keys = distinct.map((key) => keyAttributes(key, KEYS))
     const { Responses } = await this.#table.client.send(
@@ -179,16 +212,16 @@ export class EngineRows implements Table {
     )
     const items = Responses?.[this.tableName] ?? []
     const found = new Map(items.map((item) => [keyText(keyOf(item, KEYS)), item]))
-    for (const key of distinct) this.#ledger.wrote(worker, key, found.get(keyText(key)))
+    for (const key of distinct) this.#observer.wrote(worker, key, found.get(keyText(key)))
   }
 
-  /** The answer as it is now, or as it was some questions ago. */
-  async #lagging(question: string, ask: () => Promise<object>): Promise<object> {
-    const pages = this.#pages.get(question) ?? []
-    this.#pages.set(question, pages)
-    const old = pages[Math.floor(chance.next() * pages.length)]
-    if (old !== undefined && chance.next() < this.#lagRate) return { ...old, LastEvaluatedKey: undefined }
-    const page = await ask()
+  /** Returns the current result of a query, or sometimes an earlier one. */
+  async #withLag(query: string, runQuery: () => Promise<object>): Promise<object> {
+    const pages = this.#pages.get(query) ?? []
+    this.#pages.set(query, pages)
+    const old = pages[Math.floor(seeded.next() * pages.length)]
+    if (old !== undefined && seeded.next() < this.#lagRate) return { ...old, LastEvaluatedKey: undefined }
+    const page = await runQuery()
     pages.push(page)
     if (pages.length > KEPT_PAGES) pages.shift()
     return page
@@ -196,7 +229,7 @@ export class EngineRows implements Table {
 
   async #transact(input: TransactWriteCommandInput): Promise<object> {
     const { TransactItems = [], ClientRequestToken = '' } = input
-    // Engines do not remember tokens as DynamoDB does.
+    // Unlike DynamoDB, the engines do not deduplicate by token.
     if (this.#tokens.has(ClientRequestToken)) return {}
     await this.#table.client.send(new TransactWriteCommand(input))
     this.#tokens.add(ClientRequestToken)
@@ -205,8 +238,8 @@ export class EngineRows implements Table {
   }
 }
 
-/** The key among a statement's parameters, where it stands behind what is set. */
+/** Finds the row's key among a statement's parameters. It comes after the values that are set. */
 function keyAmong(parameters: readonly unknown[]): RowKey {
-  const place = parameters.findIndex((parameter) => isRow({ pk: parameter }))
-  return { partition: String(parameters[place]), sort: String(parameters[place + 1]) }
+  const position = parameters.findIndex((parameter) => isRow({ pk: parameter }))
+  return { partition: String(parameters[position]), sort: String(parameters[position + 1]) }
 }

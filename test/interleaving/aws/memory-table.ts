@@ -10,11 +10,23 @@ import { chunk } from '../../../lib/util/collections.js'
 import { MemoryIndex } from '../../support/delivery/memory-index.js'
 import { MemoryStore } from '../../support/delivery/memory-store.js'
 import { canceled } from '../../support/mocked-outbox.js'
-import { chance } from '../random.js'
 import type { EventRecord, Item } from '../checks/event-record.js'
-import type { Ledger } from '../checks/observer.js'
-import { aggregatePartition, DOCUMENTS, failsAt, isRow, LAG_RATE, type Line, namesOf, type Table, type TableOptions, tableFailure, transactionFailure } from './table.js'
+import type { Observer } from '../checks/observer.js'
+import { seeded } from '../random.js'
 import type { Worker } from '../workers/workers.js'
+import type { CallGate } from './calls.js'
+import {
+  aggregatePartition,
+  DOCUMENTS,
+  failsAt,
+  isRow,
+  LAG_RATE,
+  namesOf,
+  type Table,
+  type TableOptions,
+  tableFailure,
+  transactionFailure,
+} from './table.js'
 
 const LAYOUT = {
   tableName: 'shop-table',
@@ -23,32 +35,32 @@ const LAYOUT = {
 }
 const CONCURRENT_CALLS = 4
 
-/** Rows in memory, under the code's own transitions. */
+/** A table in memory that applies the code's real transitions. */
 export class MemoryTable implements Table {
   readonly tableName = LAYOUT.tableName
-  readonly #ledger: Ledger
+  readonly #observer: Observer
   readonly #committed: (rows: readonly Item[]) => void
   readonly #rows = new MemoryStore()
   /** The rows as the index shows them. */
-  readonly #shown = new MemoryStore()
-  readonly #index = new MemoryIndex(this.#shown)
+  readonly #indexed = new MemoryStore()
+  readonly #index = new MemoryIndex(this.#indexed)
   readonly #aggregates = new Map<string, Item>()
   readonly #tokens = new Set<string>()
-  #unshown: RowKey[] = []
+  #notIndexed: RowKey[] = []
   #lagRate = LAG_RATE
 
-  constructor({ ledger, committed }: TableOptions) {
-    this.#ledger = ledger
+  constructor({ observer, committed }: TableOptions) {
+    this.#observer = observer
     this.#committed = committed
   }
 
-  readonly store = (line: Line): OutboxStore =>
-    new SuspendedStore(line, this.#rows, this.#ledger, (worker, keys) => this.#written(worker, keys))
+  readonly store = (gate: CallGate): OutboxStore =>
+    new SuspendedStore(gate, this.#rows, this.#observer, (worker, keys) => this.#written(worker, keys))
 
-  readonly index = (line: Line): OwnerIndex => new SuspendedIndex(line, this.#index)
+  readonly index = (gate: CallGate): OwnerIndex => new SuspendedIndex(gate, this.#index)
 
-  readonly transact = (line: Line, input: TransactWriteCommandInput): Promise<object> =>
-    line.suspend({
+  readonly transact = (gate: CallGate, input: TransactWriteCommandInput): Promise<object> =>
+    gate.suspend({
       name: 'TransactWriteItems',
       effect: () => this.#transact(input),
       failure: transactionFailure,
@@ -56,42 +68,42 @@ export class MemoryTable implements Table {
 
   readonly remove = async ({ key }: EventRecord): Promise<void> => {
     this.#rows.items.delete(keyText(key))
-    this.#show(key)
+    this.#updateIndex(key)
   }
 
   readonly catchUp = (number: number): void => {
-    const [key] = this.#unshown.splice(number % Math.max(1, this.#unshown.length), 1)
-    if (key !== undefined) this.#show(key)
+    const [key] = this.#notIndexed.splice(number % Math.max(1, this.#notIndexed.length), 1)
+    if (key !== undefined) this.#updateIndex(key)
   }
 
   readonly stopLagging = (): void => {
     this.#lagRate = 0
-    for (const key of this.#unshown.splice(0)) this.#show(key)
+    for (const key of this.#notIndexed.splice(0)) this.#updateIndex(key)
   }
 
   readonly versionOf = async (aggregate: string): Promise<number> =>
     Number(this.#aggregates.get(aggregatePartition(aggregate))?.['version'] ?? 0)
 
   #written(worker: Worker, keys: readonly RowKey[]): void {
-    // What was tried and asked is of no use here, and a long history has much of it.
+    // The fakes record their calls. This test does not read those lists, and they would grow large.
     this.#rows.applied.length = 0
     this.#rows.lookedUp.length = 0
     this.#index.asked.length = 0
     for (const key of keys) {
       const item = this.#rows.get(key)
-      this.#ledger.wrote(worker, key, item === undefined ? undefined : { ...item })
-      if (chance.next() < this.#lagRate) this.#unshown.push(key)
-      else this.#show(key)
+      this.#observer.wrote(worker, key, item === undefined ? undefined : { ...item })
+      if (seeded.next() < this.#lagRate) this.#notIndexed.push(key)
+      else this.#updateIndex(key)
     }
   }
 
-  #show(key: RowKey): void {
+  #updateIndex(key: RowKey): void {
     const item = this.#rows.get(key)
-    if (item === undefined) this.#shown.items.delete(keyText(key))
-    else this.#shown.put(key, item)
+    if (item === undefined) this.#indexed.items.delete(keyText(key))
+    else this.#indexed.put(key, item)
   }
 
-  /** All or nothing; the same token once. */
+  /** Commits all items or none, and ignores a token that it has seen before. */
   #transact({ TransactItems = [], ClientRequestToken = '' }: TransactWriteCommandInput): object {
     if (this.#tokens.has(ClientRequestToken)) return {}
     const puts = TransactItems.flatMap(({ Put }) => Put ?? [])
@@ -109,13 +121,16 @@ export class MemoryTable implements Table {
     for (const row of rows) {
       const key = { partition: String(row['pk']), sort: String(row['sk']) }
       this.#rows.put(key, row)
-      if (chance.next() < this.#lagRate) this.#unshown.push(key)
-      else this.#show(key)
+      if (seeded.next() < this.#lagRate) this.#notIndexed.push(key)
+      else this.#updateIndex(key)
     }
     return {}
   }
 
-  /** An outbox row has no version: one that is there must not be. */
+  /**
+   * Returns the stored item. An existing outbox row gets a version that matches nothing, so that putting it again
+   * fails.
+   */
   #find(item: Item): Item | undefined {
     if (!isRow(item)) return this.#aggregates.get(String(item['pk']))
     const found = this.#rows.get({ partition: String(item['pk']), sort: String(item['sk']) })
@@ -123,32 +138,32 @@ export class MemoryTable implements Table {
   }
 }
 
-/** Cut into the calls that the real store makes. */
+/** Splits its work into the same calls as the real store, and suspends each one. */
 class SuspendedStore extends OutboxStore {
-  readonly #line: Line
+  readonly #gate: CallGate
   readonly #rows: MemoryStore
-  readonly #ledger: Ledger
+  readonly #observer: Observer
   readonly #written: (worker: Worker, keys: readonly RowKey[]) => void
 
   constructor(
-    line: Line,
+    gate: CallGate,
     rows: MemoryStore,
-    ledger: Ledger,
+    observer: Observer,
     written: (worker: Worker, keys: readonly RowKey[]) => void,
   ) {
     super(DOCUMENTS, LAYOUT)
-    this.#line = line
+    this.#gate = gate
     this.#rows = rows
-    this.#ledger = ledger
+    this.#observer = observer
     this.#written = written
   }
 
   override lookUp(keys: readonly RowKey[]): ReturnType<OutboxStore['lookUp']> {
-    return this.#reading(keys, () => this.#rows.lookUp(keys))
+    return this.#suspendRead(keys, () => this.#rows.lookUp(keys))
   }
 
   override read(keys: readonly RowKey[]): ReturnType<OutboxStore['read']> {
-    return this.#reading(keys, () => this.#rows.read(keys))
+    return this.#suspendRead(keys, () => this.#rows.read(keys))
   }
 
   override async apply(changes: readonly RowChange[]): Promise<ChangeResult[]> {
@@ -170,17 +185,17 @@ class SuspendedStore extends OutboxStore {
 
   async #write(part: readonly RowChange[]): Promise<ChangeResult[]> {
     try {
-      return await this.#line.suspend({
+      return await this.#gate.suspend({
         name: [...new Set(part.map(({ transition }) => transition))].join(' '),
         about: namesOf(
-          this.#ledger,
+          this.#observer,
           part.map(({ key }) => key),
         ),
-        effect: async ({ bits, worker }) => {
-          this.#rows.fail((change) => failsAt(bits, part.indexOf(change)))
+        effect: async ({ failureBits, worker }) => {
+          this.#rows.fail((change) => failsAt(failureBits, part.indexOf(change)))
           const results = await this.#rows.apply(part)
           for (const [index, { kind }] of results.entries())
-            this.#ledger.count(`${part[index]?.transition}: ${kind}`)
+            this.#observer.count(`${part[index]?.transition}: ${kind}`)
           this.#written(
             worker,
             part.map(({ key }) => key),
@@ -195,21 +210,21 @@ class SuspendedStore extends OutboxStore {
     }
   }
 
-  #reading<T extends { readonly unread: ReadonlySet<string> }>(
+  #suspendRead<T extends { readonly unread: ReadonlySet<string> }>(
     keys: readonly RowKey[],
     read: () => Promise<T>,
   ): Promise<T> {
-    return this.#line.suspend({
+    return this.#gate.suspend({
       name: 'BatchGetItem',
-      about: namesOf(this.#ledger, keys),
-      effect: async ({ bits, worker }) => {
-        this.#rows.onLookUp = (asked) => asked.filter((_, index) => failsAt(bits, index))
-        const answer = await read()
-        this.#ledger.lookedUp(
+      about: namesOf(this.#observer, keys),
+      effect: async ({ failureBits, worker }) => {
+        this.#rows.onLookUp = (asked) => asked.filter((_, index) => failsAt(failureBits, index))
+        const response = await read()
+        this.#observer.lookedUp(
           worker,
-          keys.filter((key) => !answer.unread.has(keyText(key))),
+          keys.filter((key) => !response.unread.has(keyText(key))),
         )
-        return answer
+        return response
       },
       failure: tableFailure,
     })
@@ -217,32 +232,32 @@ class SuspendedStore extends OutboxStore {
 }
 
 class SuspendedIndex extends OwnerIndex {
-  readonly #line: Line
+  readonly #gate: CallGate
   readonly #index: MemoryIndex
 
-  constructor(line: Line, index: MemoryIndex) {
+  constructor(gate: CallGate, index: MemoryIndex) {
     super(DOCUMENTS, LAYOUT)
-    this.#line = line
+    this.#gate = gate
     this.#index = index
   }
 
   override page(request: PageRequest): ReturnType<OwnerIndex['page']> {
-    return this.#asking('Query', () => this.#index.page(request))
+    return this.#suspendQuery('Query', () => this.#index.page(request))
   }
 
   override all(...request: Parameters<OwnerIndex['all']>): ReturnType<OwnerIndex['all']> {
-    return this.#asking('Scan', () => this.#index.all(...request))
+    return this.#suspendQuery('Scan', () => this.#index.all(...request))
   }
 
   override part(...request: Parameters<OwnerIndex['part']>): ReturnType<OwnerIndex['part']> {
-    return this.#asking('Scan', () => this.#index.part(...request))
+    return this.#suspendQuery('Scan', () => this.#index.part(...request))
   }
 
   override count(shard: string, maxPages: number): ReturnType<OwnerIndex['count']> {
-    return this.#asking('Query', () => this.#index.count(shard, maxPages))
+    return this.#suspendQuery('Query', () => this.#index.count(shard, maxPages))
   }
 
-  #asking<T>(name: string, ask: () => Promise<T>): Promise<T> {
-    return this.#line.suspend({ name, effect: ask, failure: tableFailure })
+  #suspendQuery<T>(name: string, runQuery: () => Promise<T>): Promise<T> {
+    return this.#gate.suspend({ name, effect: runQuery, failure: tableFailure })
   }
 }

@@ -1,7 +1,7 @@
 import type { SQSEvent } from 'aws-lambda'
 import { sqsRecord } from '../../support/delivery/dead-letters.js'
 import { awsError } from '../../support/delivery/event-bridge.js'
-import type { Ledger } from '../checks/observer.js'
+import type { Observer } from '../checks/observer.js'
 
 interface Message {
   readonly id: string
@@ -11,27 +11,27 @@ interface Message {
 }
 
 const MAX_RECEIVES = 5
-/** Notices that people can still find. */
+/** How many notices operators can choose from. */
 const KEPT = 40
 
-/** The dead-letter queue, and the redrive queue into which people move its messages. */
+/** The dead-letter queue, and the redrive queue to which operators send its messages. */
 export class Queues {
-  /** The dead-letter queue takes nothing. */
+  /** Whether sending to the dead-letter queue fails. */
   isDown = false
-  /** Latest last. Messages stay: people copy them. */
+  /** Oldest first. A redrive copies a notice and leaves it here. */
   readonly notices: string[] = []
   readonly redrives: Message[] = []
-  readonly #ledger: Ledger
+  readonly #observer: Observer
   #sent = 0
 
-  constructor(ledger: Ledger) {
-    this.#ledger = ledger
+  constructor(observer: Observer) {
+    this.#observer = observer
   }
 
-  takeNotice(body: string): void {
+  sendNotice(body: string): void {
     if (this.isDown) throw awsError('ServiceUnavailable', 503)
     const { row, diedAt } = readNotice(body)
-    this.#ledger.noticed({ partition: row.partitionKey, sort: row.sortKey }, diedAt)
+    this.#observer.noticeSent({ partition: row.partitionKey, sort: row.sortKey }, diedAt)
     this.notices.push(body)
     if (this.notices.length > KEPT) this.notices.shift()
   }
@@ -41,20 +41,20 @@ export class Queues {
     this.redrives.push({ id: `message-${this.#sent}`, body, receives: 0, isTaken: false })
   }
 
-  /** What a person writes who has the row, but not its notice any more. */
-  handWritten(row: ReadNotice['row'], diedAt: string): string {
-    return JSON.stringify({ row, diedAt, requestedBy: 'somebody' })
+  /** Builds a redrive message from a row, for an operator who does not have its notice. */
+  messageFor(row: ReadNotice['row'], diedAt: string): string {
+    return JSON.stringify({ row, diedAt, requestedBy: 'operator' })
   }
 
-  /** The next messages, as Lambda gets them. */
-  receive(most: number): SQSEvent | undefined {
-    const messages = this.redrives.filter(({ isTaken }) => !isTaken).slice(0, most)
+  /** Returns the next redrive messages as a Lambda event. */
+  receive(limit: number): SQSEvent | undefined {
+    const messages = this.redrives.filter(({ isTaken }) => !isTaken).slice(0, limit)
     if (messages.length === 0) return undefined
     for (const message of messages) message.isTaken = true
     return { Records: messages.map(({ id, body }) => sqsRecord(body, { messageId: id })) }
   }
 
-  /** What failed comes again, five times; the rest is done. */
+  /** Deletes the messages that succeeded. A failed one is retried until it has been received five times. */
   received(event: SQSEvent, failed: readonly string[]): void {
     for (const { messageId } of event.Records) {
       const index = this.redrives.findIndex(({ id }) => id === messageId)

@@ -1,47 +1,47 @@
 import type { DynamoDBRecord } from 'aws-lambda'
 import type { EventRecord } from '../checks/event-record.js'
 
-export interface LaneRecord {
+export interface ShardRecord {
   readonly event: EventRecord
   readonly record: DynamoDBRecord
-  /** When it came into the stream. Milliseconds since the epoch. */
+  /** When it entered the stream, in milliseconds since the epoch. */
   readonly at: number
 }
 
 export interface Batch {
-  /** Places in the log; `to` is the first one after it. */
+  /** Positions in the log. `to` is exclusive. */
   readonly from: number
   readonly to: number
-  readonly records: readonly LaneRecord[]
+  readonly records: readonly ShardRecord[]
 }
 
 export interface TakeOptions {
   readonly size: number
   readonly now: number
-  /** Older records are given up. Milliseconds. */
+  /** Records older than this many milliseconds are discarded. */
   readonly maxAge: number
   readonly gaveUp: (event: EventRecord) => void
 }
 
-/** How often a record that fails the function by itself is tried. */
+/** How often a batch of one record is tried if the function fails. */
 const MAX_TRIES = 4
 
 /**
- * One shard of the stream and what Lambda's mapping makes of it: batches from a checkpoint, which comes back to the first
- * failed record, halves what fails the function, and gives up what is too old or fails alone too often.
+ * One stream shard and its event source mapping. It reads batches from a checkpoint, retries from the first failed
+ * record, and halves a batch when the function fails. It discards records that are too old or fail too often.
  * https://docs.aws.amazon.com/lambda/latest/dg/services-dynamodb-eventsourcemapping.html
  */
-export class Lane {
-  readonly log: LaneRecord[] = []
+export class StreamShard {
+  readonly log: ShardRecord[] = []
   #checkpoint = 0
-  /** Where the batch ends that is to be repeated. */
+  /** The end of the batch that has to be retried. */
   #end: number | undefined
   #tries = 0
   #current: Batch | undefined
   #last: Batch | undefined
 
-  append(record: LaneRecord): void {
-    record.event.place = this.log.length
+  append(record: ShardRecord): void {
+    record.event.position = this.log.length
     this.log.push(record)
   }
 
@@ -68,10 +68,10 @@ export class Lane {
     return this.#current
   }
 
-  /** The function answered; everything before the first failed record is done. */
-  answered(batch: Batch, firstFailed: string | undefined): void {
+  /** The function responded. Everything before the first failed record is done. */
+  responded(batch: Batch, firstFailed: string | undefined): void {
     if (this.#current !== batch) return
-    this.#over(batch)
+    this.#finishBatch(batch)
     if (firstFailed === undefined) {
       this.#moveTo(batch.to)
       return
@@ -81,10 +81,10 @@ export class Lane {
     this.#end = batch.to
   }
 
-  /** The function failed, or ran out of time. */
+  /** The function failed or timed out. */
   failed(batch: Batch, gaveUp: (event: EventRecord) => void): void {
     if (this.#current !== batch) return
-    this.#over(batch)
+    this.#finishBatch(batch)
     const [first, second] = batch.records
     if (second !== undefined) {
       this.#end = batch.from + Math.ceil(batch.records.length / 2)
@@ -99,7 +99,7 @@ export class Lane {
     this.#moveTo(batch.to)
   }
 
-  /** The checkpoint was not kept: the last batch comes once more, whatever became of it. */
+  /** Simulates a lost checkpoint: the last batch is delivered again, even if it succeeded. */
   repeatLast(): boolean {
     if (this.#current !== undefined || this.#last === undefined) return false
     this.#checkpoint = Math.min(this.#checkpoint, this.#last.from)
@@ -108,7 +108,7 @@ export class Lane {
     return true
   }
 
-  /** The mapping is replaced: whoever has the present batch is not heard any more. */
+  /** Replaces the mapping. The response to the current batch will be ignored. */
   replace(checkpoint: number = this.#checkpoint): void {
     this.#current = undefined
     this.#end = undefined
@@ -116,30 +116,32 @@ export class Lane {
     this.#checkpoint = Math.min(this.#checkpoint, checkpoint)
   }
 
-  #over(batch: Batch): void {
+  #finishBatch(batch: Batch): void {
     this.#current = undefined
     this.#last = batch
     this.#end = undefined
   }
 
-  #moveTo(place: number): void {
-    this.#checkpoint = place
+  #moveTo(position: number): void {
+    this.#checkpoint = position
     this.#tries = 0
-    if (this.#end !== undefined && this.#end <= place) this.#end = undefined
+    if (this.#end !== undefined && this.#end <= position) this.#end = undefined
   }
 }
 
-/** Events of one transaction that this batch separates have no order among each other any more. */
-function markSplit(records: readonly LaneRecord[], log: readonly LaneRecord[]): void {
+/** Marks the transactions that this batch splits, because the order of their events is no longer guaranteed. */
+function markSplit(records: readonly ShardRecord[], log: readonly ShardRecord[]): void {
   const inside = new Set(records.map(({ event }) => event))
   const ends = [records[0], records.at(-1)].flatMap((record) => record ?? [])
   for (const { event } of ends) {
-    const siblings = around(event.place, log).filter((other) => other.transaction === event.transaction)
+    const siblings = nearbyEvents(event.position, log).filter(
+      (other) => other.transaction === event.transaction,
+    )
     if (siblings.some((other) => !inside.has(other))) for (const other of siblings) other.isSplit = true
   }
 }
 
-/** A transaction's records stand together. */
-function around(place: number, log: readonly LaneRecord[]): EventRecord[] {
-  return log.slice(Math.max(0, place - 20), place + 21).map(({ event }) => event)
+/** A transaction's records are adjacent, so it is enough to look nearby. */
+function nearbyEvents(position: number, log: readonly ShardRecord[]): EventRecord[] {
+  return log.slice(Math.max(0, position - 20), position + 21).map(({ event }) => event)
 }

@@ -5,69 +5,64 @@ import type { OwnerIndex } from '../../../lib/store/owner-index.js'
 import type { RowKey } from '../../../lib/store/row.js'
 import { awsError } from '../../support/delivery/event-bridge.js'
 import { canceled, rawClient } from '../../support/mocked-outbox.js'
-import type { CallSpec } from './calls.js'
 import type { EventRecord, Item } from '../checks/event-record.js'
-import type { Ledger } from '../checks/observer.js'
+import type { Observer } from '../checks/observer.js'
+import type { CallGate } from './calls.js'
 
-/** The way of one process into the world. */
-export interface Line {
-  readonly suspend: <T>(spec: CallSpec<T>) => Promise<T>
-}
-
-/** Where the rows are. Each call that reaches it is suspended until the world releases it. */
+/** The outbox table. Each call to it waits until the simulation releases it. */
 export interface Table {
   readonly tableName: string
-  readonly store: (line: Line) => OutboxStore
-  readonly index: (line: Line) => OwnerIndex
-  /** A request of the write path. */
-  readonly transact: (line: Line, input: TransactWriteCommandInput) => Promise<object>
-  /** TTL deletes the row. */
+  readonly store: (gate: CallGate) => OutboxStore
+  readonly index: (gate: CallGate) => OwnerIndex
+  /** Sends a writer's transaction. */
+  readonly transact: (gate: CallGate, input: TransactWriteCommandInput) => Promise<object>
+  /** Deletes the row, as TTL would. */
   readonly remove: (event: EventRecord) => Promise<void>
-  /** The index learns of one more write. */
+  /** Applies one delayed write to the index. */
   readonly catchUp: (number: number) => void
-  /** The index lags no more. */
+  /** Brings the index up to date, and keeps it so. */
   readonly stopLagging: () => void
-  /** The version of an aggregate as its item has it; 0 when there is none. */
+  /** Returns the version in the aggregate's item, or 0 if it has no item. */
   readonly versionOf: (aggregate: string) => Promise<number>
 }
 
 export interface TableOptions {
-  readonly ledger: Ledger
+  readonly observer: Observer
   readonly committed: (rows: readonly Item[]) => void
 }
 
-/** How much of what is written the index learns of later only. */
+/** The share of writes that reach the index late. */
 export const LAG_RATE = 0.3
 
-/** For clients whose requests are all answered by the world. */
+/** The base for stubbed clients. It never sends a request. */
 export const DOCUMENTS: DynamoDBDocumentClient = DynamoDBDocumentClient.from(rawClient())
 
-export function transactionFailure(bits: number): Error {
-  return bits % 3 === 0 ? canceled('TransactionConflict') : tableFailure(bits)
+export function transactionFailure(failureBits: number): Error {
+  return failureBits % 3 === 0 ? canceled('TransactionConflict') : tableFailure(failureBits)
 }
 
-export function tableFailure(bits: number): Error {
-  return bits % 2 === 0
+export function tableFailure(failureBits: number): Error {
+  return failureBits % 2 === 0
     ? awsError('ProvisionedThroughputExceededException', 400, 'Slow down')
     : Object.assign(new Error('socket hang up'), { name: 'TimeoutError' })
 }
 
-/** The failures among so many, bit by bit. */
-export function failsAt(bits: number, index: number): boolean {
-  return ((bits >> (index % 24)) & 1) === 1
+/** Whether the bit mask makes the entry at this index fail. */
+export function failsAt(failureBits: number, index: number): boolean {
+  return ((failureBits >> (index % 24)) & 1) === 1
 }
 
-/** The partition key of the aggregate's own item. */
+/** The partition key of the aggregate's item. */
 export function aggregatePartition(aggregate: string): string {
   return `THING#${aggregate}`
 }
 
-/** An outbox row, not an aggregate's own item. */
+/** Whether the item is an outbox row, and not an aggregate's item. */
 export function isRow(item: Item): boolean {
   return String(item['pk']).startsWith(PARTITION_PREFIX)
 }
 
-/** For people. */
-export function namesOf(ledger: Ledger, keys: readonly RowKey[]): string {
-  return keys.map((key) => ledger.ofKey(key)?.name ?? '?').join(' ')
+/** Returns the events' short names, for the history. */
+export function namesOf(observer: Observer, keys: readonly RowKey[]): string {
+  return keys.map((key) => observer.findByKey(key)?.name ?? '?').join(' ')
 }

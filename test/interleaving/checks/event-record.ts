@@ -1,48 +1,54 @@
+import { ATTRIBUTE } from '../../../lib/store/layout.js'
 import type { RowKey } from '../../../lib/store/row.js'
 import type { Worker } from '../workers/workers.js'
 
 export type Item = Readonly<Record<string, unknown>>
 
-/** What a world knows of an event that was committed. */
+/** What the observer knows about a committed event. */
 export interface EventRecord {
   readonly id: string
-  /** The aggregate and a number, for people. */
+  /** A short name for the history, such as `a3` for the third event of aggregate `a`. */
   readonly name: string
   readonly key: RowKey
   readonly aggregate: string
   /** The row as it was committed. */
-  readonly born: Item
-  /** The transaction's number, and the event's place in it. */
+  readonly committedRow: Item
+  /** The transaction's number, and the event's position in it. */
   readonly transaction: number
   readonly index: number
-  /** The row as it is; undefined once it is deleted. */
+  /** The current row, or undefined after it is deleted. */
   row: Item | undefined
-  /** Who has claimed it and not settled it. */
+  /** The worker that has claimed the row and not yet written an outcome. */
   holder: Worker | undefined
   acceptances: number
-  /** Put into a bus that was deleted less than a minute after it was seen. */
-  swallowed: number
-  /** How many acceptances more than one what happened explains. */
-  allowance: number
-  /** Handed over, given up by the mapping, taken over, dead or delayed: it has no order any more. */
+  /** How often it was sent to a missing bus, which reports success. */
+  sentToMissingBus: number
+  /** How many duplicates the faults and overlaps so far justify. */
+  allowedDuplicates: number
+  /** Whether it was handed over, discarded, claimed, dead or scheduled, so that its order is not guaranteed. */
   hasLeftRelay: boolean
-  /** Its entry failed in a call of which another passed. */
+  /** Whether its entry failed in a call where another entry succeeded. */
   failedInPart: boolean
-  /** The stream gave it in another batch than others of its transaction. */
+  /** Whether the stream split its transaction across batches. */
   isSplit: boolean
-  /** Where it stands in its lane's log. */
-  place: number
-  /** How often it is in the archive. */
+  /** Its position in its stream shard. */
+  position: number
+  /** How often it was written to the archive. */
   archived: number
   readonly deaths: Set<string>
   readonly notices: Set<string>
   readonly redriven: Set<string>
-  /** Since it was written or redriven: failures of its own that a worker was told, and the time of the first. */
+  /** The event's own failures since it was written or redriven, and the time of the first refusal. */
   failures: number
   refusedAt: number | undefined
 }
 
-/** A death by its event and its time. */
-export function nameOfDeath(eventId: string, diedAt: string): string {
+/** Identifies one death of an event. */
+export function deathId(eventId: string, diedAt: string): string {
   return `${eventId} ${diedAt}`
+}
+
+/** Returns the row's `OWNER`, or an empty string if the row is not in the index. */
+export function ownerOf(row: Item | undefined): string {
+  return String(row?.[ATTRIBUTE.shard] ?? '').slice(0, 1)
 }

@@ -1,71 +1,75 @@
-import { ATTRIBUTE } from '../../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { fenceTime } from '../../../lib/store/row.js'
 import { INVARIANT } from '../../support/invariants.js'
-import type { EventRecord } from './event-record.js'
-import { FINDING } from './row-checker.js'
-import { ownerOf } from './observer.js'
 import { MINUTE, SECOND, TIMES } from '../settings.js'
-import type { World } from '../simulation.js'
+import type { Simulation } from '../simulation.js'
+import { type EventRecord, ownerOf } from './event-record.js'
 
-/** Sweeps until everything must have an end; each waits until something is due. */
+/** Every event must have finished after this many rounds. */
 const MAX_ROUNDS = 200
-const MAX_CLEARINGS = 3
+const MAX_ARCHIVE_SWEEPS = 3
 
-/** Ends all faults, lets the world go on fairly until nothing changes, and asks what became of every event. */
-export async function settleWorld(world: World, note: (line: string) => void): Promise<void> {
+/**
+ * Ends all faults, and lets the system run until it is idle. Then it checks that every event is published or dead, that
+ * a redrive publishes the dead ones, that the index empties, and that replaying the stream publishes nothing.
+ */
+export async function runFinalChecks(simulation: Simulation, note: (line: string) => void): Promise<void> {
   note('all faults end')
-  world.endFaults()
-  for (const { call, isOrphan } of world.calls.underWay.splice(0)) {
-    await call.carryOut({ bits: 0, isAnswered: false, isOrphan })
+  simulation.endFaults()
+  for (const { call, isOrphan } of simulation.calls.inFlight.splice(0)) {
+    await call.execute({ failureBits: 0, getsResponse: false, isOrphan })
     note(`${call.text} arrives late`)
   }
-  await untilSettled(world, note)
-  for (const event of world.ledger.events) requireEnd(world, event)
-  note('what became of the events')
+  await untilSettled(simulation, note)
+  for (const event of simulation.observer.events) checkFinished(simulation, event)
+  note('check: every event is published, or dead with a notice')
 
-  for (const body of lastNotices(world)) world.queues.redrive(body)
-  await untilSettled(world, note)
-  for (const event of world.ledger.events)
+  for (const body of redriveMessages(simulation)) simulation.queues.redrive(body)
+  await untilSettled(simulation, note)
+  for (const event of simulation.observer.events)
     if (event.row !== undefined && event.row[ATTRIBUTE.status] !== 'PUBLISHED')
-      world.findings.violate(INVARIANT.liveness, `${event.name} is redriven in vain`)
-  note('all dead letters are redriven')
+      simulation.observer.violate(INVARIANT.liveness, `${event.name} is not PUBLISHED after its redrive`)
+  note('check: a redrive publishes every dead letter')
 
-  await clearAway(world, note)
-  await replayAll(world, note)
-  await requireVersions(world)
-  note('the end')
+  await checkIndexEmpties(simulation, note)
+  await checkReplay(simulation, note)
+  await checkVersions(simulation)
+  note('check: the aggregates match their events')
 }
 
-async function untilSettled(world: World, note: (line: string) => void): Promise<void> {
+async function untilSettled(simulation: Simulation, note: (line: string) => void): Promise<void> {
   for (let round = 0; round < MAX_ROUNDS; round += 1) {
-    await work(world, note)
-    if (world.lanes.some((lane) => world.deliver(lane, 10, false) !== undefined)) continue
-    if (world.consume(10, false)) continue
-    const waiting = world.ledger.events.filter((event) => !isSettled(event))
+    await runWorkers(simulation, note)
+    if (simulation.shards.some((shard) => simulation.deliver(shard, 10, false) !== undefined)) continue
+    if (simulation.consume(10, false)) continue
+    const waiting = simulation.observer.events.filter((event) => !isSettled(event))
     if (waiting.length === 0) return
-    const due = Math.min(...waiting.map(actedUponAt))
-    world.pass(Math.max(MINUTE, due - world.now + SECOND))
-    note(`${waiting.length} events wait; a sweep`)
-    world.sweep(false)
+    const due = Math.min(...waiting.map(dueAt))
+    simulation.advanceTime(Math.max(MINUTE, due - simulation.now + SECOND))
+    note(`${waiting.length} events are waiting, so a sweep starts`)
+    simulation.sweep(false)
   }
-  const waiting = world.ledger.events.filter((event) => !isSettled(event))
-  world.findings.violate(INVARIANT.liveness, `${waiting.map(({ name }) => name)} after ${MAX_ROUNDS} rounds`)
-  note('it never ends')
+  const waiting = simulation.observer.events.filter((event) => !isSettled(event))
+  simulation.observer.violate(
+    INVARIANT.liveness,
+    `${waiting.map(({ name }) => name)} after ${MAX_ROUNDS} rounds`,
+  )
+  note('check: every event finishes')
 }
 
-/** Releases what is called, first come, first served, until nobody is at work. */
-async function work(world: World, note: (line: string) => void): Promise<void> {
-  await world.quiet()
-  for (let call = next(world); call !== undefined; call = next(world)) {
-    world.pass(10)
-    if (!world.calls.pending.includes(call)) continue
-    await world.release(call, 'none', 0)
+/** Releases the waiting calls in order, without faults, until all workers are done. */
+async function runWorkers(simulation: Simulation, note: (line: string) => void): Promise<void> {
+  await simulation.untilBlocked()
+  for (let call = nextCall(simulation); call !== undefined; call = nextCall(simulation)) {
+    simulation.advanceTime(10)
+    if (!simulation.calls.pending.includes(call)) continue
+    await simulation.release(call, 'none', 0)
     note(call.text)
   }
 }
 
-/** Whoever sleeps waits until nobody else has anything to do. */
-function next({ calls }: World) {
+/** A sleep only ends when no other call is waiting. */
+function nextCall({ calls }: Simulation) {
   const sleeps = calls.pending.filter(({ wakesAt }) => wakesAt !== undefined)
   const earliest = sleeps.sort((a, b) => (a.wakesAt ?? 0) - (b.wakesAt ?? 0))[0]
   return calls.pending.find(({ wakesAt }) => wakesAt === undefined) ?? earliest
@@ -73,74 +77,76 @@ function next({ calls }: World) {
 
 export function isSettled({ row }: EventRecord): boolean {
   if (row === undefined || row[ATTRIBUTE.status] === 'PUBLISHED') return true
-  return row[ATTRIBUTE.status] === 'DEAD' && ownerOf(row) === 'D'
+  return row[ATTRIBUTE.status] === 'DEAD' && ownerOf(row) === OWNER.operator
 }
 
-/** When a sweep can do something for the row at the latest. */
-export function actedUponAt({ row }: EventRecord): number {
+/** Returns the latest time from which a sweep must act on the row. */
+export function dueAt({ row }: EventRecord): number {
   const due = fenceTime(String(row?.[ATTRIBUTE.due]))
-  if (ownerOf(row) === 'P') return due + TIMES.grace
-  if (ownerOf(row) === 'A') return due + TIMES.archiveWait
-  return ownerOf(row) === 'N' ? due + TIMES.relayTimeout : due
+  if (ownerOf(row) === OWNER.relay) return due + TIMES.grace
+  if (ownerOf(row) === OWNER.archive) return due + TIMES.archiveWait
+  return ownerOf(row) === OWNER.notice ? due + TIMES.relayTimeout : due
 }
 
-function requireEnd({ findings }: World, event: EventRecord): void {
-  const { row, acceptances, swallowed } = event
+function checkFinished({ observer }: Simulation, event: EventRecord): void {
+  const { row, acceptances, sentToMissingBus } = event
   if (row === undefined || row[ATTRIBUTE.status] === 'PUBLISHED') {
-    if (acceptances + swallowed === 0) findings.violate(FINDING.published, event.name)
+    if (acceptances + sentToMissingBus === 0) observer.violate(INVARIANT.markedAfterAccepted, event.name)
   } else if (!event.notices.has(String(row[ATTRIBUTE.diedAt])))
-    findings.violate(INVARIANT.noticeOwedOrSent, event.name)
+    observer.violate(INVARIANT.noticeOwedOrSent, event.name)
 }
 
-/** The notice of each event that is dead now. */
-function lastNotices({ ledger, queues }: World): string[] {
-  const dead = ledger.events.filter(({ row }) => row?.[ATTRIBUTE.status] === 'DEAD')
+/** Returns a redrive message for each DEAD row. */
+function redriveMessages({ observer, queues }: Simulation): string[] {
+  const dead = observer.events.filter(({ row }) => row?.[ATTRIBUTE.status] === 'DEAD')
   return dead.map(({ key, row }) =>
-    queues.handWritten(
+    queues.messageFor(
       { partitionKey: key.partition, sortKey: key.sort ?? '' },
       String(row?.[ATTRIBUTE.diedAt]),
     ),
   )
 }
 
-/** Whatever was switched when: no published row stays in the index for ever. */
-async function clearAway(world: World, note: (line: string) => void): Promise<void> {
-  const waiting = (): EventRecord[] => world.ledger.events.filter(({ row }) => ownerOf(row) === 'A')
-  for (let round = 0; round < MAX_CLEARINGS && waiting().length > 0; round += 1) {
-    world.pass(TIMES.retentionSeconds * SECOND + TIMES.archiveWait)
-    world.sweep(true)
-    await work(world, note)
+/** No published row may stay in the index, however often the archive was turned on and off. */
+async function checkIndexEmpties(simulation: Simulation, note: (line: string) => void): Promise<void> {
+  const waiting = (): EventRecord[] =>
+    simulation.observer.events.filter(({ row }) => ownerOf(row) === OWNER.archive)
+  for (let round = 0; round < MAX_ARCHIVE_SWEEPS && waiting().length > 0; round += 1) {
+    simulation.advanceTime(TIMES.retentionSeconds * SECOND + TIMES.archiveWait)
+    simulation.sweep(true)
+    await runWorkers(simulation, note)
   }
   const stranded = waiting().map(({ name }) => name)
-  if (stranded.length > 0) world.findings.violate(FINDING.stranded, stranded.join(' '))
-  note('what was published is archived, or expires')
+  if (stranded.length > 0) simulation.observer.violate(INVARIANT.leavesIndex, stranded.join(' '))
+  note('check: published rows leave the index')
 }
 
-/** The whole stream once more, and a sweep: nothing may happen. */
-async function replayAll(world: World, note: (line: string) => void): Promise<void> {
-  const before = accepted(world)
-  for (const lane of world.lanes) {
-    lane.replace(0)
-    while (lane.hasMore) {
-      world.deliver(lane, 100, true, Number.POSITIVE_INFINITY)
-      await work(world, note)
+/** Replaying the whole stream and sweeping again must not publish anything. */
+async function checkReplay(simulation: Simulation, note: (line: string) => void): Promise<void> {
+  const before = totalAcceptances(simulation)
+  for (const shard of simulation.shards) {
+    shard.replace(0)
+    while (shard.hasMore) {
+      simulation.deliver(shard, 100, true, Number.POSITIVE_INFINITY)
+      await runWorkers(simulation, note)
     }
   }
-  world.sweep(true)
-  await work(world, note)
-  if (accepted(world) !== before) world.findings.violate(INVARIANT.duplicates, 'a replayed stream')
-  note('the stream is replayed')
+  simulation.sweep(true)
+  await runWorkers(simulation, note)
+  if (totalAcceptances(simulation) !== before)
+    simulation.observer.violate(INVARIANT.duplicates, 'the stream was replayed')
+  note('check: replaying the stream publishes nothing')
 }
 
-function accepted({ ledger }: World): number {
-  return ledger.events.reduce((sum, { acceptances }) => sum + acceptances, 0)
+function totalAcceptances({ observer }: Simulation): number {
+  return observer.events.reduce((sum, { acceptances }) => sum + acceptances, 0)
 }
 
-/** The changes that are there are those whose events are. */
-async function requireVersions(world: World): Promise<void> {
+/** Each aggregate's stored version must match its committed events. */
+async function checkVersions(simulation: Simulation): Promise<void> {
   const versions = new Map<string, Set<number>>()
-  for (const { aggregate, born } of world.ledger.events) {
-    const { metadata } = JSON.parse(String(born[ATTRIBUTE.detail])) as {
+  for (const { aggregate, committedRow } of simulation.observer.events) {
+    const { metadata } = JSON.parse(String(committedRow[ATTRIBUTE.detail])) as {
       metadata: { aggregateVersion?: number }
     }
     if (metadata.aggregateVersion === undefined) continue
@@ -148,8 +154,11 @@ async function requireVersions(world: World): Promise<void> {
     versions.set(aggregate, known.add(metadata.aggregateVersion))
   }
   for (const [aggregate, known] of versions) {
-    const version = await world.table.versionOf(aggregate)
+    const version = await simulation.table.versionOf(aggregate)
     if (version !== known.size || !known.has(version))
-      world.findings.violate(FINDING.atomic, `${aggregate} is at ${version}, its events at ${known.size}`)
+      simulation.observer.violate(
+        INVARIANT.atomic,
+        `${aggregate} has version ${version}, but events for ${known.size} versions`,
+      )
   }
 }

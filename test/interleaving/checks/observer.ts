@@ -1,78 +1,80 @@
 import type { PutEventsRequestEntry } from '@aws-sdk/client-eventbridge'
-import { ATTRIBUTE } from '../../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { keyText, type RowKey, rowIdentity } from '../../../lib/store/row.js'
-import { INVARIANT } from '../../support/invariants.js'
-import { type EventRecord, type Item, nameOfDeath } from './event-record.js'
-import { FINDING, type Findings } from './row-checker.js'
-import { RowWatch, type RowWatchOptions } from './row-checker.js'
-import type { Answer, Worker } from '../workers/workers.js'
+import { INVARIANT, type Invariant } from '../../support/invariants.js'
+import type { EntryResult, Worker } from '../workers/workers.js'
+import { type EventRecord, type Item, ownerOf } from './event-record.js'
+import { RowChecker, type RowCheckerOptions } from './row-checker.js'
 
-export interface LedgerOptions extends Omit<RowWatchOptions, 'findings' | 'take' | 'count'> {
+export interface ObserverOptions extends Omit<RowCheckerOptions, 'violate' | 'take' | 'count'> {
   readonly strictOrder: boolean
 }
 
 /**
- * Sees everything that has an effect, when it has it, and judges it by what was committed and by what happened to the
- * workers. It knows nothing of the code's fences and conditions.
+ * Sees every effect as it happens, and checks it against what was committed and what happened to the workers. It does
+ * not use the code's conditions, so it cannot share their bugs.
  */
-export class Ledger {
+export class Observer {
   readonly events: EventRecord[] = []
-  readonly findings: Findings
-  /** How often what happened. */
+  readonly violations: string[] = []
+  /** How often each situation has come up. */
   readonly counts: Map<string, number> = new Map()
   readonly #byKey = new Map<string, EventRecord>()
   readonly #byId = new Map<string, EventRecord>()
   readonly #byAggregate = new Map<string, EventRecord[]>()
-  readonly #rows: RowWatch
-  readonly #options: LedgerOptions
+  readonly #rows: RowChecker
+  readonly #options: ObserverOptions
   #transactions = 0
 
-  constructor(findings: Findings, options: LedgerOptions) {
-    this.findings = findings
+  constructor(options: ObserverOptions) {
     this.#options = options
-    this.#rows = new RowWatch({
+    this.#rows = new RowChecker({
       ...options,
-      findings,
+      violate: (invariant, details) => this.violate(invariant, details),
       take: (worker, event) => this.#take(worker, event),
       count: (what) => this.count(what),
     })
+  }
+
+  violate(invariant: Invariant, details: string): void {
+    this.violations.push(`${invariant}: ${details}`)
   }
 
   count(what: string): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1)
   }
 
-  ofKey(key: RowKey): EventRecord | undefined {
+  findByKey(key: RowKey): EventRecord | undefined {
     return this.#byKey.get(keyText(key))
   }
 
-  ofId(id: string): EventRecord | undefined {
+  findById(id: string): EventRecord | undefined {
     return this.#byId.get(id)
   }
 
-  /** A transaction took effect with these rows; in their order. */
+  /** A transaction committed these rows, in this order. */
   committed(rows: readonly Item[]): EventRecord[] {
     this.#transactions += 1
-    return rows.map((born, index) => {
-      const key = { partition: String(born['pk']), sort: String(born['sk']) }
+    return rows.map((committedRow, index) => {
+      const key = { partition: String(committedRow['pk']), sort: String(committedRow['sk']) }
       const identity = rowIdentity(key)
       const event: EventRecord = {
         id: key.sort,
         name: `${identity?.aggregateId}${(this.#byAggregate.get(String(identity?.aggregateId))?.length ?? 0) + 1}`,
         key,
         aggregate: String(identity?.aggregateId),
-        born,
+        committedRow,
         transaction: this.#transactions,
         index,
-        row: born,
+        row: committedRow,
         holder: undefined,
         acceptances: 0,
-        swallowed: 0,
-        allowance: 0,
-        hasLeftRelay: String(born[ATTRIBUTE.shard]).startsWith('S'),
+        sentToMissingBus: 0,
+        allowedDuplicates: 0,
+        hasLeftRelay: String(committedRow[ATTRIBUTE.shard]).startsWith(OWNER.schedule),
         failedInPart: false,
         isSplit: false,
-        place: 0,
+        position: 0,
         archived: 0,
         deaths: new Set(),
         notices: new Set(),
@@ -90,37 +92,38 @@ export class Ledger {
     })
   }
 
-  /** A relay learns by its look-up that the rows are still its own. */
+  /** A worker read these rows. A relay now holds those that it still owns. */
   lookedUp(worker: Worker, keys: readonly RowKey[]): void {
     for (const key of keys) {
-      const event = this.ofKey(key)
-      const isFresh = event?.row?.[ATTRIBUTE.status] === 'PENDING' && ownerOf(event.row) === 'P'
+      const event = this.findByKey(key)
+      const isFresh = event?.row?.[ATTRIBUTE.status] === 'PENDING' && ownerOf(event.row) === OWNER.relay
       if (event !== undefined && isFresh && worker.role === 'relay') this.#take(worker, event)
     }
   }
 
-  /** A row as it is after a write of the worker. */
+  /** A worker wrote to a row, and `after` is the result. */
   wrote(worker: Worker, key: RowKey, after: Item | undefined): void {
-    const event = this.ofKey(key)
+    const event = this.findByKey(key)
     if (event === undefined) {
-      if (after !== undefined) this.findings.violate(INVARIANT.noCreation, keyText(key))
+      if (after !== undefined) this.violate(INVARIANT.noCreation, keyText(key))
       return
     }
     this.#rows.wrote(worker, event, after)
   }
 
-  /** The archive holds an event. */
+  /** A worker wrote an event to the archive. */
   archived(
     worker: Worker,
     { eventId, detail }: { readonly eventId: string; readonly detail: unknown },
   ): void {
-    const event = this.ofId(eventId)
+    const event = this.findById(eventId)
     if (event === undefined) {
-      this.findings.violate(INVARIANT.committed, `${worker.name} archives ${eventId}`)
+      this.violate(INVARIANT.committed, `${worker.name} archives ${eventId}`)
       return
     }
-    if (event.acceptances + event.swallowed === 0) this.findings.violate(FINDING.published, event.name)
-    if (detail !== event.born[ATTRIBUTE.detail]) this.findings.violate(FINDING.bytes, event.name)
+    if (event.acceptances + event.sentToMissingBus === 0)
+      this.violate(INVARIANT.markedAfterAccepted, event.name)
+    if (detail !== event.committedRow[ATTRIBUTE.detail]) this.violate(INVARIANT.unchanged, event.name)
     event.archived += 1
     if (event.archived > 1) this.count('archived again')
   }
@@ -129,110 +132,103 @@ export class Ledger {
     event.row = undefined
   }
 
-  /** EventBridge takes an entry. */
-  published(worker: Worker, entry: PutEventsRequestEntry, explained: boolean): void {
-    const event = this.ofId(idOf(entry))
+  /** EventBridge accepted an entry. If its response is lost, one more duplicate is allowed. */
+  published(worker: Worker, entry: PutEventsRequestEntry, isResponseLost: boolean): void {
+    const event = this.findById(idOf(entry))
     if (event === undefined) {
-      this.findings.violate(INVARIANT.committed, idOf(entry))
+      this.violate(INVARIANT.committed, idOf(entry))
       return
     }
-    if (!explained) event.allowance += 1
+    if (isResponseLost) event.allowedDuplicates += 1
     this.#compareBytes(event, entry)
-    const passed = overtaken(event, this.#byAggregate.get(event.aggregate) ?? [], worker, this.#options)
-    if (event.acceptances === 0 && passed !== undefined)
-      this.findings.violate(FINDING.order, `${worker.name}: ${event.name} before ${passed.name}`)
+    const overtaken = findOvertaken(
+      event,
+      this.#byAggregate.get(event.aggregate) ?? [],
+      worker,
+      this.#options,
+    )
+    if (event.acceptances === 0 && overtaken !== undefined)
+      this.violate(INVARIANT.order, `${worker.name}: ${event.name} before ${overtaken.name}`)
     event.acceptances += 1
     if (event.acceptances > 1) this.count('duplicate')
-    if (event.acceptances > 1 + event.allowance)
-      this.findings.violate(
+    if (event.acceptances > 1 + event.allowedDuplicates)
+      this.violate(
         INVARIANT.duplicates,
-        `${worker.name}: ${event.name}, number ${event.acceptances} where ${1 + event.allowance} are explained`,
+        `${worker.name}: ${event.name} was published ${event.acceptances} times, expected at most ${1 + event.allowedDuplicates}`,
       )
   }
 
-  /** The worker is told what became of an entry. */
-  told(worker: Worker, event: EventRecord, answer: Answer): void {
-    worker.answers.set(event, answer)
-    if (answer === 'accepted') worker.accepted.add(event)
-    if (answer !== 'refused' && answer !== 'malformed') return
+  /** The worker received EventBridge's result for an entry. */
+  receivedResult(worker: Worker, event: EventRecord, result: EntryResult): void {
+    worker.entryResults.set(event, result)
+    if (result === 'accepted') worker.accepted.add(event)
+    if (result !== 'refused' && result !== 'malformed') return
     event.failures += 1
-    if (answer === 'refused') event.refusedAt ??= this.#options.now()
+    if (result === 'refused') event.refusedAt ??= this.#options.now()
   }
 
-  /** The queue takes a notice. */
-  noticed(key: RowKey, diedAt: string): void {
-    const event = this.ofKey(key)
+  /** The dead-letter queue accepted a notice. */
+  noticeSent(key: RowKey, diedAt: string): void {
+    const event = this.findByKey(key)
     if (event?.deaths.has(diedAt) !== true)
-      this.findings.violate(INVARIANT.noticeOfADeath, `${keyText(key)} ${diedAt}`)
+      this.violate(INVARIANT.noticeOfADeath, `${keyText(key)} ${diedAt}`)
     else event.notices.add(diedAt)
   }
 
-  /** The worker's process is gone: what it held may be published once more. */
+  /** The worker died, so each event that it held may be published once more. */
   died(worker: Worker): void {
-    for (const event of worker.holds) event.allowance += 1
+    for (const event of worker.holds) event.allowedDuplicates += 1
     worker.holds.clear()
   }
 
-  /** The worker has answered: what it could not mark may be published once more. */
+  /** The worker finished. Each event that it published but could not mark may be published once more. */
   ended(worker: Worker): void {
     for (const event of worker.accepted) {
       if (event.row?.[ATTRIBUTE.status] !== 'PENDING' && event.row?.[ATTRIBUTE.status] !== 'DEAD') continue
-      event.allowance += 1
+      event.allowedDuplicates += 1
       this.count('failed mark')
     }
     worker.holds.clear()
-  }
-
-  isDead({ id }: EventRecord, diedAt: string, worker: Worker): boolean {
-    return worker.messages.has(nameOfDeath(id, diedAt))
   }
 
   #take(worker: Worker, event: EventRecord): void {
     if (worker.holds.has(event)) return
     for (const other of this.#options.workers())
       if (other !== worker && other.holds.has(event)) {
-        event.allowance += 1
-        this.count('held by two')
+        event.allowedDuplicates += 1
+        this.count('held by two workers')
       }
     worker.holds.add(event)
   }
 
   #compareBytes(event: EventRecord, entry: PutEventsRequestEntry): void {
     const { source, type, detail, time, trace } = ATTRIBUTE
-    const expected = [source, type, detail, time, trace].map((name) => event.born[name])
+    const expected = [source, type, detail, time, trace].map((name) => event.committedRow[name])
     const sent = [entry.Source, entry.DetailType, entry.Detail, entry.Time?.toISOString(), entry.TraceHeader]
-    if (JSON.stringify(sent) !== JSON.stringify(expected)) this.findings.violate(FINDING.bytes, event.name)
+    if (JSON.stringify(sent) !== JSON.stringify(expected)) this.violate(INVARIANT.unchanged, event.name)
   }
 }
 
-export function ownerOf(row: Item | undefined): string {
-  return String(row?.[ATTRIBUTE.shard] ?? '').slice(0, 1)
-}
-
-/** The id in an entry's detail. */
+/** Returns the event ID in an entry's detail. */
 export function idOf(entry: PutEventsRequestEntry): string {
   return (JSON.parse(entry.Detail ?? '{}') as { metadata?: { eventId?: string } }).metadata?.eventId ?? ''
 }
 
-
-/**
- * An earlier event of the aggregate that this one passes although both are the relay's alone, and nothing happened that
- * may change their order.
- */
-export function overtaken(
+/** Returns an earlier event of the aggregate that this one overtakes although their order is still guaranteed. */
+function findOvertaken(
   event: EventRecord,
   siblings: readonly EventRecord[],
   worker: Worker,
   { strictOrder }: { readonly strictOrder: boolean },
 ): EventRecord | undefined {
   if (event.hasLeftRelay || worker.role !== 'relay') return undefined
-  const sequenced = siblings.filter(({ born }) => born['obSeq'] !== undefined).length
-  // A relay that has not the sequence of all it knows of an aggregate takes the stream's word for its order.
+  const sequenced = siblings.filter(({ committedRow }) => committedRow['obSeq'] !== undefined).length
+  // The relay sorts by sequence number only if all the events have one. Otherwise it keeps the stream's order.
   const order = sequenced === siblings.length ? 'sequence' : sequenced === 0 ? 'stream' : 'none'
   return siblings.find(
     (earlier) =>
       earlier.acceptances === 0 &&
-      earlier.swallowed === 0 &&
+      earlier.sentToMissingBus === 0 &&
       !earlier.hasLeftRelay &&
       earlier.row !== undefined &&
       (strictOrder || !earlier.failedInPart) &&
@@ -240,9 +236,9 @@ export function overtaken(
   )
 }
 
-/** `order` is that of the events of one transaction, as far as they came together. */
+/** `order` says how the events of one transaction are ordered when they arrive in the same batch. */
 function isEarlier(a: EventRecord, b: EventRecord, order: 'sequence' | 'stream' | 'none'): boolean {
-  if (a.transaction !== b.transaction) return a.place < b.place
+  if (a.transaction !== b.transaction) return a.position < b.position
   if (a.isSplit || b.isSplit || order === 'none') return false
-  return order === 'sequence' ? a.index < b.index : a.place < b.place
+  return order === 'sequence' ? a.index < b.index : a.position < b.position
 }

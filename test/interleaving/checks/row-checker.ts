@@ -1,35 +1,34 @@
-import { ATTRIBUTE } from '../../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { fenceTime } from '../../../lib/store/row.js'
-import { INVARIANT } from '../../support/invariants.js'
-import { type EventRecord, type Item, nameOfDeath } from './event-record.js'
+import { INVARIANT, type Invariant } from '../../support/invariants.js'
 import type { Worker } from '../workers/workers.js'
-import type { Invariant } from '../../support/invariants.js'
+import { deathId, type EventRecord, type Item, ownerOf } from './event-record.js'
 
-export interface RowWatchOptions {
-  readonly findings: Findings
+export interface RowCheckerOptions {
+  readonly violate: (invariant: Invariant, details: string) => void
   readonly now: () => number
   /** Milliseconds. */
   readonly giveUpAfter: number
-  /** How old a row of the relay must be before this sweeper may take it now. Milliseconds. */
+  /** How many milliseconds this sweeper must wait before it may claim a relay's row. */
   readonly graceOf: (worker: Worker) => number
-  /** Those whose process goes on. */
+  /** The workers that are still running. */
   readonly workers: () => Iterable<Worker>
-  /** The worker has the event in its hands from now on. */
+  /** Records that the worker holds the event. */
   readonly take: (worker: Worker, event: EventRecord) => void
   readonly count: (what: string) => void
 }
 
 const OWNERS: Readonly<Record<string, readonly string[]>> = {
-  PENDING: ['P', 'S', 'R'],
-  PUBLISHED: ['', 'A'],
-  DEAD: ['N', 'D'],
+  PENDING: [OWNER.relay, OWNER.schedule, OWNER.retry],
+  PUBLISHED: ['', OWNER.archive],
+  DEAD: [OWNER.notice, OWNER.operator],
 }
 
-/** Judges each change of a row by the row before it, whatever condition the code has for it. */
-export class RowWatch {
-  readonly #options: RowWatchOptions
+/** Checks each change to a row against the row's previous state, without using the code's conditions. */
+export class RowChecker {
+  readonly #options: RowCheckerOptions
 
-  constructor(options: RowWatchOptions) {
+  constructor(options: RowCheckerOptions) {
     this.#options = options
   }
 
@@ -37,28 +36,29 @@ export class RowWatch {
     const before = event.row
     if (isSame(before, after)) return
     event.row = after
-    const violate = (finding: Finding): void =>
-      this.#options.findings.violate(
-        finding,
-        `${worker.name}: ${event.name} from ${told(before)} to ${told(after)}`,
+    const violate = (invariant: Invariant): void =>
+      this.#options.violate(
+        invariant,
+        `${worker.name}: ${event.name} from ${describeRow(before)} to ${describeRow(after)}`,
       )
     if (before === undefined) violate(INVARIANT.noCreation)
     else if (after === undefined) this.#archived(event, before, violate)
     else if (before[ATTRIBUTE.status] === 'PUBLISHED') this.#expires(before, after, violate)
     else {
-      if (!OWNERS[String(after[ATTRIBUTE.status])]?.includes(owner(after))) violate(INVARIANT.ownerFitsStatus)
-      if (Number(after[ATTRIBUTE.attempts] ?? 0) > event.failures) violate(FINDING.attempts)
-      this.#step(worker, event, before, after, violate)
+      if (!OWNERS[String(after[ATTRIBUTE.status])]?.includes(ownerOf(after)))
+        violate(INVARIANT.ownerFitsStatus)
+      if (Number(after[ATTRIBUTE.attempts] ?? 0) > event.failures) violate(INVARIANT.attempts)
+      this.#checkTransition(worker, event, before, after, violate)
     }
-    if (!['P', 'A', ''].includes(owner(after))) event.hasLeftRelay = true
+    if (![OWNER.relay, OWNER.archive, ''].includes(ownerOf(after))) event.hasLeftRelay = true
   }
 
-  #step(
+  #checkTransition(
     worker: Worker,
     event: EventRecord,
     before: Item,
     after: Item,
-    violate: (finding: Finding) => void,
+    violate: (invariant: Invariant) => void,
   ): void {
     const status = `${before[ATTRIBUTE.status]} ${after[ATTRIBUTE.status]}`
     if (status === 'PENDING PENDING') {
@@ -72,38 +72,37 @@ export class RowWatch {
           violate,
           isReleased(after, this.#options.now()) ? 'released' : 'handed over',
         )
-    } else if (status === 'PENDING DEAD') this.#buried(worker, event, before, after, violate)
-    else if (status === 'DEAD DEAD') this.#noticed(event, before, after, violate)
+    } else if (status === 'PENDING DEAD') this.#died(worker, event, before, after, violate)
+    else if (status === 'DEAD DEAD') this.#noticeSent(event, before, after, violate)
     else if (status === 'DEAD PENDING') this.#redriven(worker, event, before, after, violate)
     else {
-      this.#options.count(before[ATTRIBUTE.status] === 'DEAD' ? 'marked though dead' : 'marked')
-      if (event.acceptances + event.swallowed === 0) violate(FINDING.published)
+      this.#options.count(before[ATTRIBUTE.status] === 'DEAD' ? 'marked while DEAD' : 'marked')
+      if (event.acceptances + event.sentToMissingBus === 0) violate(INVARIANT.markedAfterAccepted)
       event.holder = undefined
       worker.holds.delete(event)
     }
   }
 
-  #archived(event: EventRecord, before: Item, violate: (finding: Finding) => void): void {
+  #archived(event: EventRecord, before: Item, violate: (invariant: Invariant) => void): void {
     this.#options.count('archived')
     if (before[ATTRIBUTE.status] !== 'PUBLISHED') violate(INVARIANT.deletedPublished)
-    if (event.archived === 0) violate(FINDING.archived)
+    if (event.archived === 0) violate(INVARIANT.archivedBeforeDeleted)
   }
 
-  /** All that may still happen to a published row: it waits for the archive no longer. A call that
-   * comes late may say so once more. */
-  #expires(before: Item, after: Item, violate: (finding: Finding) => void): void {
+  /** The only allowed update to a published row is a TTL in place of archiving. A late call may repeat that update. */
+  #expires(before: Item, after: Item, violate: (invariant: Invariant) => void): void {
     this.#options.count('archive off')
     const isKept = Number(after['expiresAt']) * 1_000 >= fenceTime(String(before[ATTRIBUTE.due]))
-    if (after[ATTRIBUTE.status] !== 'PUBLISHED' || owner(after) !== '' || !isKept)
+    if (after[ATTRIBUTE.status] !== 'PUBLISHED' || ownerOf(after) !== '' || !isKept)
       violate(INVARIANT.publishedStays)
   }
 
-  #claimed(worker: Worker, event: EventRecord, before: Item, violate: (finding: Finding) => void): void {
+  #claimed(worker: Worker, event: EventRecord, before: Item, violate: (invariant: Invariant) => void): void {
     const { now, graceOf, take, count } = this.#options
-    const wait = owner(before) === 'P' ? graceOf(worker) : 0
+    const wait = ownerOf(before) === OWNER.relay ? graceOf(worker) : 0
     if (worker.role !== 'sweeper' || fenceTime(String(before[ATTRIBUTE.due])) + wait > now())
       violate(INVARIANT.leaseStolen)
-    count(event.holder === undefined ? `claimed from ${owner(before)}` : 'claimed after a lapse')
+    count(event.holder === undefined ? `claimed from ${ownerOf(before)}` : 'claimed after a lease expired')
     event.holder = worker
     take(worker, event)
   }
@@ -112,40 +111,40 @@ export class RowWatch {
     worker: Worker,
     event: EventRecord,
     before: Item,
-    violate: (finding: Finding) => void,
+    violate: (invariant: Invariant) => void,
     as: string,
   ): void {
-    // Nobody but the relay settles its rows; what is with the sweepers must be claimed, and by this very one.
-    const isOwn = owner(before) === 'P' ? worker.role === 'relay' : event.holder === worker
+    // Only a relay may settle a relay's row. Any other row must have been claimed by this same worker.
+    const isOwn = ownerOf(before) === OWNER.relay ? worker.role === 'relay' : event.holder === worker
     if (!isOwn) violate(INVARIANT.fence)
     this.#options.count(`${as} by ${worker.role}`)
     event.holder = undefined
     worker.holds.delete(event)
   }
 
-  #buried(
+  #died(
     worker: Worker,
     event: EventRecord,
     before: Item,
     after: Item,
-    violate: (finding: Finding) => void,
+    violate: (invariant: Invariant) => void,
   ): void {
     const { now, giveUpAfter } = this.#options
     this.#settled(worker, event, before, violate, 'died')
-    const answer = worker.answers.get(event)
+    const result = worker.entryResults.get(event)
     const isGivenUp =
-      answer === 'refused' && event.refusedAt !== undefined && now() - event.refusedAt >= giveUpAfter
+      result === 'refused' && event.refusedAt !== undefined && now() - event.refusedAt >= giveUpAfter
     if (isGivenUp) this.#options.count('given up')
-    if (answer !== 'malformed' && !isGivenUp) violate(INVARIANT.deadForAReason)
+    if (result !== 'malformed' && !isGivenUp) violate(INVARIANT.deadForAReason)
     const diedAt = String(after[ATTRIBUTE.diedAt])
-    if (event.deaths.has(diedAt) || owner(after) !== 'N') violate(INVARIANT.noticeOwedOrSent)
+    if (event.deaths.has(diedAt) || ownerOf(after) !== OWNER.notice) violate(INVARIANT.noticeOwedOrSent)
     event.deaths.add(diedAt)
     if (event.deaths.size > 1) this.#options.count('died again')
   }
 
-  #noticed(event: EventRecord, before: Item, after: Item, violate: (finding: Finding) => void): void {
+  #noticeSent(event: EventRecord, before: Item, after: Item, violate: (invariant: Invariant) => void): void {
     const diedAt = String(after[ATTRIBUTE.diedAt])
-    this.#options.count('notice noted')
+    this.#options.count('notice recorded')
     if (diedAt !== before[ATTRIBUTE.diedAt] || !event.notices.has(diedAt)) violate(INVARIANT.noticeOwedOrSent)
   }
 
@@ -154,30 +153,26 @@ export class RowWatch {
     event: EventRecord,
     before: Item,
     after: Item,
-    violate: (finding: Finding) => void,
+    violate: (invariant: Invariant) => void,
   ): void {
     const diedAt = String(before[ATTRIBUTE.diedAt])
     this.#options.count('redriven')
-    if (!worker.messages.has(nameOfDeath(event.id, diedAt)) || event.redriven.has(diedAt))
+    if (!worker.messages.has(deathId(event.id, diedAt)) || event.redriven.has(diedAt))
       violate(INVARIANT.oneRedelivery)
     event.redriven.add(diedAt)
     event.failures = 0
     event.refusedAt = undefined
     if (after[ATTRIBUTE.attempts] !== undefined || after[ATTRIBUTE.failedAt] !== undefined)
-      violate(INVARIANT.cleanAccount)
+      violate(INVARIANT.attemptsReset)
   }
 }
 
-/** Given back untried: due at once. */
+/** A released row is due immediately. */
 function isReleased(after: Item, now: number): boolean {
   return fenceTime(String(after[ATTRIBUTE.due])) <= now
 }
 
-function owner(row: Item | undefined): string {
-  return String(row?.[ATTRIBUTE.shard] ?? '').slice(0, 1)
-}
-
-function told(row: Item | undefined): string {
+function describeRow(row: Item | undefined): string {
   if (row === undefined) return 'nothing'
   const names = [ATTRIBUTE.status, ATTRIBUTE.shard, ATTRIBUTE.due, ATTRIBUTE.claims, ATTRIBUTE.diedAt]
   return names.map((name) => String(row[name] ?? '-')).join(' ')
@@ -187,28 +182,4 @@ function isSame(a: Item | undefined, b: Item | undefined): boolean {
   if (a === undefined || b === undefined) return a === b
   const names = new Set([...Object.keys(a), ...Object.keys(b)])
   return [...names].every((name) => a[name] === b[name])
-}
-
-
-/** What must not happen beside the model's invariants. */
-export const FINDING = {
-  bytes: 'an event is published with other bytes than it was committed with',
-  order: 'an event that only the relay delivered passes an earlier one of its aggregate',
-  stranded: 'a published row waits in the index for ever',
-  archived: 'a row is deleted that is not in the archive',
-  published: 'a row is PUBLISHED whose event was not accepted',
-  attempts: 'a row counts more failures than its event had',
-  atomic: 'a change and its events did not commit together',
-  thrown: 'a sweep or a redrive throws',
-} as const
-
-export type Finding = Invariant | (typeof FINDING)[keyof typeof FINDING]
-
-/** What was seen that must not happen. */
-export class Findings {
-  readonly list: string[] = []
-
-  violate(finding: Finding, what: string): void {
-    this.list.push(`${finding}: ${what}`)
-  }
 }

@@ -8,25 +8,23 @@ import { LambdaRelayMapping } from '../../../lib/sweeper/grace.js'
 import type { TelemetrySink } from '../../../lib/telemetry/sink.js'
 import type { Clock } from '../../../lib/util/clock.js'
 import { awsError, BUS, CALL_TIMEOUT } from '../../support/delivery/event-bridge.js'
-import { answeringClient } from '../aws/calls.js'
 import type { Bus } from '../aws/bus.js'
-import type { Calls } from '../aws/calls.js'
+import { type CallGate, type Calls, stubClient } from '../aws/calls.js'
 import type { Queues } from '../aws/queues.js'
-import type { Line } from '../aws/table.js'
+import type { Observer } from '../checks/observer.js'
 import type { Worker } from './workers.js'
-import type { Ledger } from '../checks/observer.js'
 
-/** What all processes share. */
-export interface Surroundings {
+/** The fake services that all workers share. */
+export interface Services {
   readonly calls: Calls
   readonly bus: Bus
   readonly queues: Queues
-  readonly mapping: MappingModel
-  readonly archive: ArchiveModel
+  readonly mapping: FakeMapping
+  readonly archive: FakeArchive
   readonly now: () => number
 }
 
-export interface MappingModel {
+export interface FakeMapping {
   state: 'Enabled' | 'Disabled'
   changedAt: number
 }
@@ -35,7 +33,7 @@ const REGION = 'eu-west-1'
 const EVENT_BRIDGE = new EventBridgeClient({ region: REGION })
 const SQS = new SQSClient({ region: REGION })
 const LAMBDA = new LambdaClient({ region: REGION })
-const IDLE: TelemetrySink = {
+const NO_TELEMETRY: TelemetrySink = {
   count: () => undefined,
   level: () => undefined,
   milliseconds: () => undefined,
@@ -46,38 +44,38 @@ const IDLE: TelemetrySink = {
   error: () => undefined,
 }
 
-/** One execution environment, with clients whose calls wait until the world releases them. */
+/** One Lambda execution environment. Its clients' calls wait until the simulation releases them. */
 export class Environment {
-  readonly telemetry: TelemetrySink = IDLE
-  readonly line: Line
+  readonly telemetry: TelemetrySink = NO_TELEMETRY
+  readonly gate: CallGate
   readonly clock: Clock
   readonly destination: EventBridgeDestination
   readonly deadLetterQueue: DeadLetterQueue
   readonly mapping: LambdaRelayMapping
-  /** Undefined where it was off when this environment was started. */
+  /** Undefined if the archive was off when this environment started. */
   readonly archive: Archive | undefined
-  /** Whom it runs, or ran last. */
+  /** The current or most recent invocation. */
   worker: Worker
-  /** Its process is gone, or is not used any more. */
+  /** Whether its process has died or will not be reused. */
   isRetired = false
-  /** Since when it has been told without a break that the mapping is disabled. */
-  stoppedSince: number | undefined
-  #stoppedChange = 0
+  /** Since when every check by this environment has found the mapping disabled. */
+  disabledSince: number | undefined
+  #disabledAt = 0
   #busSeenAt = Number.NEGATIVE_INFINITY
-  readonly #surroundings: Surroundings
+  readonly #services: Services
 
-  constructor(worker: Worker, surroundings: Surroundings) {
-    const { calls, now, archive } = surroundings
+  constructor(worker: Worker, services: Services) {
+    const { calls, now, archive } = services
     this.worker = worker
-    this.#surroundings = surroundings
-    this.line = { suspend: (spec) => calls.suspend(this.worker, spec) }
+    this.#services = services
+    this.gate = { suspend: (spec) => calls.suspend(this.worker, spec) }
     this.clock = {
       now,
       sleep: (milliseconds) =>
-        this.line.suspend({ name: 'sleep', effect: () => undefined, wakesAt: now() + milliseconds }),
+        this.gate.suspend({ name: 'sleep', effect: () => undefined, wakesAt: now() + milliseconds }),
     }
     this.destination = new EventBridgeDestination({
-      client: this.#setUpEventBridge(),
+      client: this.#eventBridge(),
       eventBusArn: BUS,
       name: 'shop-outbox',
       callTimeout: CALL_TIMEOUT,
@@ -89,45 +87,45 @@ export class Environment {
   }
 
   #putObject(lines: Buffer): Promise<void> {
-    return this.line.suspend({
+    return this.gate.suspend({
       name: 'PutObject',
-      effect: ({ worker }) => this.#surroundings.archive.write(worker, lines),
+      effect: ({ worker }) => this.#services.archive.write(worker, lines),
       failure: () => awsError('SlowDown', 503),
     })
   }
 
-  #setUpEventBridge(): EventBridgeClient {
-    const { bus, now } = this.#surroundings
-    return answeringClient(EVENT_BRIDGE, {
+  #eventBridge(): EventBridgeClient {
+    const { bus, now } = this.#services
+    return stubClient(EVENT_BRIDGE, {
       DescribeEventBusCommand: () =>
-        this.line.suspend({
+        this.gate.suspend({
           name: 'DescribeEventBus',
-          effect: ({ isAnswered }) => {
-            const answer = bus.describe()
-            if (isAnswered) this.#busSeenAt = now()
-            return answer
+          effect: ({ getsResponse }) => {
+            const response = bus.describe()
+            if (getsResponse) this.#busSeenAt = now()
+            return response
           },
           failure: eventBridgeFailure,
         }),
       PutEventsCommand: (input: PutEventsCommandInput) =>
-        this.line.suspend({
+        this.gate.suspend({
           name: 'PutEvents',
           about: bus.namesOf(input),
-          effect: (circumstances) => bus.put(input, circumstances, this.#busSeenAt),
+          effect: (context) => bus.put(input, context, this.#busSeenAt),
           failure: eventBridgeFailure,
-          isLethal: () => bus.isLethal(input),
+          crashesCaller: () => bus.crashesCaller(input),
         }),
     })
   }
 
   #sqs(): SQSClient {
-    const { queues } = this.#surroundings
-    return answeringClient(SQS, {
+    const { queues } = this.#services
+    return stubClient(SQS, {
       SendMessageCommand: ({ MessageBody }: SendMessageCommandInput) =>
-        this.line.suspend({
+        this.gate.suspend({
           name: 'SendMessage',
           effect: () => {
-            queues.takeNotice(String(MessageBody))
+            queues.sendNotice(String(MessageBody))
             return {}
           },
           failure: () => awsError('ServiceUnavailable', 503),
@@ -136,17 +134,17 @@ export class Environment {
   }
 
   #lambda(): LambdaClient {
-    const { mapping, now } = this.#surroundings
-    return answeringClient(LAMBDA, {
+    const { mapping, now } = this.#services
+    return stubClient(LAMBDA, {
       GetEventSourceMappingCommand: () =>
-        this.line.suspend({
+        this.gate.suspend({
           name: 'GetEventSourceMapping',
           effect: () => {
             const { state, changedAt } = mapping
-            if (state === 'Enabled') this.stoppedSince = undefined
-            else if (this.stoppedSince === undefined || this.#stoppedChange !== changedAt) {
-              this.stoppedSince = now()
-              this.#stoppedChange = changedAt
+            if (state === 'Enabled') this.disabledSince = undefined
+            else if (this.disabledSince === undefined || this.#disabledAt !== changedAt) {
+              this.disabledSince = now()
+              this.#disabledAt = changedAt
             }
             return { State: state, LastModified: new Date(changedAt) }
           },
@@ -156,25 +154,24 @@ export class Environment {
   }
 }
 
-function eventBridgeFailure(bits: number): Error {
-  return bits % 2 === 0
+function eventBridgeFailure(failureBits: number): Error {
+  return failureBits % 2 === 0
     ? awsError('InternalException', 500, 'Service Unavailable')
     : Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' })
 }
 
-
-/** The bucket, and whether whoever is started now is told of it. */
-export class ArchiveModel {
+/** The archive bucket. `isOn` decides whether new execution environments are configured to use it. */
+export class FakeArchive {
   isOn: boolean
-  readonly #ledger: Ledger
+  readonly #observer: Observer
 
-  constructor(ledger: Ledger, isOn: boolean) {
-    this.#ledger = ledger
+  constructor(observer: Observer, isOn: boolean) {
+    this.#observer = observer
     this.isOn = isOn
   }
 
   write(worker: Worker, lines: Buffer): void {
     for (const line of lines.toString('utf8').trimEnd().split('\n'))
-      this.#ledger.archived(worker, JSON.parse(line))
+      this.#observer.archived(worker, JSON.parse(line))
   }
 }

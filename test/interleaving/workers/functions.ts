@@ -1,113 +1,111 @@
-import { Environment, type Surroundings } from './environment.js'
-import type { Staff } from './workers.js'
-import type { Role, Worker } from './workers.js'
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent, SQSBatchResponse, SQSEvent } from 'aws-lambda'
 import { Redrive } from '../../../lib/dead-letter/redrive.js'
 import { Delivery } from '../../../lib/delivery/delivery.js'
 import { Relay } from '../../../lib/relay/relay.js'
 import { Sweeper } from '../../../lib/sweeper/sweeper.js'
 import { CALL_TIMEOUT } from '../../support/delivery/event-bridge.js'
-import { chance } from '../random.js'
-import { TIMES, type WorldSettings } from '../settings.js'
 import type { Table } from '../aws/table.js'
+import { seeded } from '../random.js'
+import { type SimulationSettings, TIMES } from '../settings.js'
+import { Environment, type Services } from './environment.js'
+import type { Role, Worker, Workers } from './workers.js'
 
-export interface PoolOptions<Input, Answer> {
+export interface PoolOptions<Input, Output> {
   readonly role: Role
   /** Milliseconds. */
   readonly timeout: number
-  readonly start: (environment: Environment) => Process<Input, Answer>
-  /** An invocation that threw. */
-  readonly threw: (worker: Worker, error: unknown) => void
-  /** Each worker and where it runs. */
-  readonly runs: (worker: Worker, environment: Environment) => void
+  readonly start: (environment: Environment) => Handler<Input, Output>
+  /** Called when an invocation throws. */
+  readonly onError: (worker: Worker, error: unknown) => void
+  /** Called with each new invocation and its environment. */
+  readonly onStart: (worker: Worker, environment: Environment) => void
 }
 
-/** A function's execution environments: one invocation at a time in each. */
-export class Pool<Input, Answer> {
-  readonly #options: PoolOptions<Input, Answer>
-  readonly #staff: Staff
-  readonly #surroundings: Surroundings
-  #idle: Process<Input, Answer>[] = []
+/** A Lambda function's execution environments. Each runs one invocation at a time. */
+export class Pool<Input, Output> {
+  readonly #options: PoolOptions<Input, Output>
+  readonly #workers: Workers
+  readonly #services: Services
+  #idle: Handler<Input, Output>[] = []
 
-  constructor(options: PoolOptions<Input, Answer>, staff: Staff, surroundings: Surroundings) {
+  constructor(options: PoolOptions<Input, Output>, workers: Workers, services: Services) {
     this.#options = options
-    this.#staff = staff
-    this.#surroundings = surroundings
+    this.#workers = workers
+    this.#services = services
   }
 
-  /** @param over what the platform makes of the answer; without one the invocation failed */
+  /** @param onEnd receives the response, or nothing if the invocation failed */
   invoke(
     input: Input,
     {
       isCold,
-      over,
-    }: { readonly isCold: boolean; readonly over: (answer?: { readonly value: Answer }) => void },
+      onEnd,
+    }: { readonly isCold: boolean; readonly onEnd: (response?: { readonly value: Output }) => void },
   ): Worker {
-    const { role, timeout, threw, runs } = this.#options
-    const { now } = this.#surroundings
-    const worker = this.#staff.hire(role, timeout)
-    const process = (isCold ? undefined : this.#idle.pop()) ?? this.#start(worker)
-    const { environment } = process
-    this.#staff.begin(worker, environment, () => over())
-    runs(worker, environment)
-    const finish = (answer?: { readonly value: Answer }): void => {
+    const { role, timeout, onError, onStart } = this.#options
+    const { now } = this.#services
+    const worker = this.#workers.create(role, timeout)
+    const handler = (isCold ? undefined : this.#idle.pop()) ?? this.#start(worker)
+    const { environment } = handler
+    this.#workers.start(worker, environment, () => onEnd())
+    onStart(worker, environment)
+    const finish = (response?: { readonly value: Output }): void => {
       if (worker.state !== 'running') return
-      if (this.#staff.end(worker)) over(answer)
-      if (!environment.isRetired) this.#idle.push(process)
+      if (this.#workers.finish(worker)) onEnd(response)
+      if (!environment.isRetired) this.#idle.push(handler)
     }
-    process.handle(input, { getRemainingTimeInMillis: () => worker.deadline - now() }).then(
+    handler.handle(input, { getRemainingTimeInMillis: () => worker.deadline - now() }).then(
       (value) => finish({ value }),
       (error: unknown) => {
-        threw(worker, error)
+        onError(worker, error)
         finish()
       },
     )
     return worker
   }
 
-  #start(worker: Worker): Process<Input, Answer> {
-    return this.#options.start(new Environment(worker, this.#surroundings))
+  #start(worker: Worker): Handler<Input, Output> {
+    return this.#options.start(new Environment(worker, this.#services))
   }
 }
-
 
 export interface Context {
   readonly getRemainingTimeInMillis: () => number
 }
 
-/** A function's code in its environment. */
-export interface Process<Input, Answer> {
+/** A function's real code, loaded in one environment. */
+export interface Handler<Input, Output> {
   readonly environment: Environment
-  readonly handle: (input: Input, context: Context) => Promise<Answer>
+  readonly handle: (input: Input, context: Context) => Promise<Output>
 }
 
 const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
 
-export function relayProcess(
+export function relayHandler(
   environment: Environment,
   table: Table,
-  { strictOrder }: WorldSettings,
-): Process<DynamoDBStreamEvent, DynamoDBBatchResponse> {
+  { strictOrder }: SimulationSettings,
+): Handler<DynamoDBStreamEvent, DynamoDBBatchResponse> {
   const relay = new Relay({
-    ...common(environment, table),
+    ...commonOptions(environment, table),
     isArchived: environment.archive !== undefined,
-    delivery: new Delivery({ ...sending(environment), strictOrder }),
+    delivery: new Delivery({ ...deliveryOptions(environment), strictOrder }),
     keys: KEYS,
     region: 'eu-west-1',
   })
   return { environment, handle: (event, context) => relay.handle(event, context) }
 }
 
-export function sweeperProcess(
+export function sweeperHandler(
   environment: Environment,
   table: Table,
-  { strictOrder, maxPublishRate }: WorldSettings,
-): Process<undefined, void> {
+  { strictOrder, maxPublishRate }: SimulationSettings,
+): Handler<undefined, void> {
   const { grace, relayTimeout, lease, giveUpAfter, minAttempts } = TIMES
   const sweeper = new Sweeper({
-    ...common(environment, table),
-    index: table.index(environment.line),
-    delivery: new Delivery({ ...sending(environment), strictOrder, followers: 'overtake' }),
+    ...commonOptions(environment, table),
+    index: table.index(environment.gate),
+    delivery: new Delivery({ ...deliveryOptions(environment), strictOrder, followers: 'overtake' }),
     destination: environment.destination,
     mapping: environment.mapping,
     archive: environment.archive,
@@ -122,25 +120,25 @@ export function sweeperProcess(
   return { environment, handle: (_, context) => sweeper.sweep(context) }
 }
 
-export function redriveProcess(environment: Environment, table: Table): Process<SQSEvent, SQSBatchResponse> {
-  const redrive = new Redrive({ ...common(environment, table), keys: KEYS })
+export function redriveHandler(environment: Environment, table: Table): Handler<SQSEvent, SQSBatchResponse> {
+  const redrive = new Redrive({ ...commonOptions(environment, table), keys: KEYS })
   return { environment, handle: (event, context) => redrive.handle(event, context) }
 }
 
-function common(environment: Environment, table: Table) {
-  const { clock, line, telemetry, deadLetterQueue } = environment
+function commonOptions(environment: Environment, table: Table) {
+  const { clock, gate, telemetry, deadLetterQueue } = environment
   return {
-    store: table.store(line),
+    store: table.store(gate),
     deadLetterQueue,
     telemetry,
     clock,
-    random: chance.next,
+    random: seeded.next,
     tableName: table.tableName,
     retentionSeconds: TIMES.retentionSeconds,
     backoff: TIMES.backoff,
   }
 }
 
-function sending({ destination, clock }: Environment) {
-  return { destination, clock, random: chance.next, callTimeout: CALL_TIMEOUT }
+function deliveryOptions({ destination, clock }: Environment) {
+  return { destination, clock, random: seeded.next, callTimeout: CALL_TIMEOUT }
 }

@@ -1,32 +1,32 @@
-import type { EventRecord } from '../checks/event-record.js'
 import type { Calls } from '../aws/calls.js'
-import { chance } from '../random.js'
+import type { EventRecord } from '../checks/event-record.js'
+import type { Observer } from '../checks/observer.js'
+import { seeded } from '../random.js'
 import type { Environment } from './environment.js'
-import type { Ledger } from '../checks/observer.js'
 
 export type Role = 'writer' | 'relay' | 'sweeper' | 'redrive'
 
-/** What EventBridge said of an entry. */
-export type Answer = 'accepted' | 'malformed' | 'refused' | 'denied' | 'internal' | 'throttled'
+/** EventBridge's result for one entry. */
+export type EntryResult = 'accepted' | 'malformed' | 'refused' | 'denied' | 'internal' | 'throttled'
 
-/** One invocation, or one call of a writer. */
+/** One Lambda invocation, or one transaction of a writer. */
 export class Worker {
   readonly name: string
   readonly role: Role
   /** Milliseconds since the epoch. */
   readonly deadline: number
   state: 'running' | 'done' | 'dead' = 'running'
-  /** Others are mostly faster. */
+  /** A slow worker's calls are released less often. */
   readonly isSlow: boolean
-  /** The platform waits for it no more: it has answered, died, timed out, or was replaced. */
+  /** Whether Lambda has stopped waiting for it, because it responded, died, timed out or was frozen. */
   isOver = false
-  /** Events that it has taken and has not settled yet. */
+  /** The events that it has taken and not settled yet. */
   readonly holds: Set<EventRecord> = new Set()
-  /** Events of which it knows that EventBridge accepted them. */
+  /** The events that it knows EventBridge has accepted. */
   readonly accepted: Set<EventRecord> = new Set()
-  /** The last answers that reached it. */
-  readonly answers: Map<EventRecord, Answer> = new Map()
-  /** Of a redrive: what its messages name, as `nameOfDeath` does. */
+  /** The last result that it received for each event. */
+  readonly entryResults: Map<EventRecord, EntryResult> = new Map()
+  /** For a redrive, the `deathId` of each of its messages. */
   readonly messages: Set<string> = new Set()
 
   constructor(role: Role, number: number, deadline: number, isSlow: boolean) {
@@ -37,74 +37,73 @@ export class Worker {
   }
 }
 
+/** The share of workers that are slow. */
+const SLOW_SHARE = 0.15
 
-/** So many workers are slow. */
-const SLOW = 0.15
-
-interface Post {
+interface Invocation {
   readonly environment: Environment
-  /** Tells the platform that there will be no answer. */
+  /** Reports to Lambda that the invocation will not respond. */
   readonly failed: () => void
 }
 
-/** Everybody who works, and how a process ends. */
-export class Staff {
+/** Tracks the running workers, and the ways in which they stop. */
+export class Workers {
   readonly running: Worker[] = []
-  readonly #posts = new Map<Worker, Post>()
-  readonly #ledger: Ledger
+  readonly #invocations = new Map<Worker, Invocation>()
+  readonly #observer: Observer
   readonly #calls: Calls
   readonly #now: () => number
-  #hired = 0
+  #created = 0
 
-  constructor(ledger: Ledger, calls: Calls, now: () => number) {
-    this.#ledger = ledger
+  constructor(observer: Observer, calls: Calls, now: () => number) {
+    this.#observer = observer
     this.#calls = calls
     this.#now = now
   }
 
-  hire(role: Role, timeout: number): Worker {
-    this.#hired += 1
-    return new Worker(role, this.#hired, this.#now() + timeout, chance.next() < SLOW)
+  create(role: Role, timeout: number): Worker {
+    this.#created += 1
+    return new Worker(role, this.#created, this.#now() + timeout, seeded.next() < SLOW_SHARE)
   }
 
-  begin(worker: Worker, environment: Environment, failed: () => void): void {
+  start(worker: Worker, environment: Environment, failed: () => void): void {
     environment.worker = worker
     this.running.push(worker)
-    this.#posts.set(worker, { environment, failed })
+    this.#invocations.set(worker, { environment, failed })
   }
 
-  /** True when the platform still waits for the answer. */
-  end(worker: Worker): boolean {
+  /** The worker finished. Returns true if Lambda is still waiting for its response. */
+  finish(worker: Worker): boolean {
     worker.state = 'done'
-    this.#ledger.ended(worker)
-    this.#leave(worker)
-    const isHeard = !worker.isOver
+    this.#observer.ended(worker)
+    this.#remove(worker)
+    const isAwaited = !worker.isOver
     worker.isOver = true
-    return isHeard
+    return isAwaited
   }
 
-  /** The process is gone in the midst of what it did. */
+  /** Kills the worker's process, wherever it is. */
   kill(worker: Worker): void {
     if (worker.state !== 'running') return
     worker.state = 'dead'
-    this.#ledger.count(`killed ${worker.role}`)
-    this.#ledger.died(worker)
+    this.#observer.count(`killed ${worker.role}`)
+    this.#observer.died(worker)
     this.#calls.orphan(worker)
     this.abandon(worker)
-    this.#leave(worker)
+    this.#remove(worker)
   }
 
-  /** The platform waits no longer, but the process goes on; it is not used again. */
+  /** Lambda stops waiting, but the process keeps running. Its environment is not reused. */
   abandon(worker: Worker): void {
-    const post = this.#posts.get(worker)
-    if (post !== undefined) post.environment.isRetired = true
+    const invocation = this.#invocations.get(worker)
+    if (invocation !== undefined) invocation.environment.isRetired = true
     if (worker.isOver) return
     worker.isOver = true
-    post?.failed()
+    invocation?.failed()
   }
 
-  #leave(worker: Worker): void {
+  #remove(worker: Worker): void {
     this.running.splice(this.running.indexOf(worker), 1)
-    this.#posts.delete(worker)
+    this.#invocations.delete(worker)
   }
 }

@@ -1,18 +1,14 @@
+import type { TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import { defineEvent } from 'serverless-outbox'
 import { vi } from 'vitest'
 import { z } from 'zod'
-import type { Draw } from '../random.js'
-import { Environment } from './environment.js'
-import { PROFILES } from '../settings.js'
-import { MINUTE } from '../settings.js'
-import { aggregatePartition } from '../aws/table.js'
-import type { Worker } from './workers.js'
-import type { World } from '../simulation.js'
-import type { TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import { Outbox } from '../../../lib/outbox/outbox.js'
-import { answeringClient } from '../aws/calls.js'
-import { chance } from '../random.js'
-import { DOCUMENTS, type Table } from '../aws/table.js'
+import { stubClient } from '../aws/calls.js'
+import { aggregatePartition, DOCUMENTS, type Table } from '../aws/table.js'
+import { type Chooser, seeded } from '../random.js'
+import { MINUTE, PROFILES } from '../settings.js'
+import type { Simulation } from '../simulation.js'
+import { Environment } from './environment.js'
 
 const ThingHappened = defineEvent('ThingHappened', {
   version: 1,
@@ -20,16 +16,15 @@ const ThingHappened = defineEvent('ThingHappened', {
   schema: z.object({ number: z.number() }),
 })
 
-/** Aggregates with versions, without, and with both kinds of events. */
+/** The IDs of aggregates whose events have versions, have none, or are of both kinds. */
 const VERSIONED: readonly string[] = ['a', 'b']
 const UNVERSIONED: readonly string[] = ['c']
 const MIXED = 'f'
 
 export const MAX_WRITERS = 3
-const DESKS: readonly WriterDesk[] = Array.from({ length: MAX_WRITERS }, () => new WriterDesk())
 
-/** Nobody gives up a write by himself before this. Milliseconds. */
-const PATIENCE = 10 * MINUTE
+/** How many milliseconds a writer may run. */
+const WRITER_TIMEOUT = 10 * MINUTE
 
 interface Change {
   readonly aggregate: string
@@ -38,31 +33,27 @@ interface Change {
   readonly availableAt: Date | undefined
 }
 
-/** Writers commit changes of one or two aggregates with their events, and may be killed as any process. */
+/** Starts writers, which commit changes to one or two aggregates with their events, and can be killed. */
 export class Writers {
-  readonly #world: World
-  readonly #seats = new Map<WriterDesk, Worker>()
+  readonly #simulation: Simulation
   #numbers = 0
 
-  constructor(world: World) {
-    this.#world = world
+  constructor(simulation: Simulation) {
+    this.#simulation = simulation
   }
 
-  async write(draw: Draw): Promise<void> {
-    const changes = await this.#changes(draw)
-    const world = this.#world
-    const desk = this.#freeDesk()
-    const worker = world.staff.hire('writer', PATIENCE)
-    this.#seats.set(desk, worker)
-    const environment = new Environment(worker, world.surroundings)
-    world.staff.begin(worker, environment, () => undefined)
-    // The definition of an event asks the system for the time.
-    vi.setSystemTime(world.now)
+  async write(choose: Chooser): Promise<void> {
+    const changes = await this.#changes(choose)
+    const simulation = this.#simulation
+    const worker = simulation.workers.create('writer', WRITER_TIMEOUT)
+    const environment = new Environment(worker, simulation.services)
+    simulation.workers.start(worker, environment, () => undefined)
+    // `ThingHappened.create` reads the system clock.
+    vi.setSystemTime(simulation.now)
     const finish = (): void => {
-      if (worker.state === 'running') world.staff.end(worker)
+      if (worker.state === 'running') simulation.workers.finish(worker)
     }
-    desk
-      .sit(environment, world.table)
+    makeOutbox(environment, simulation.table)
       .transact((tx) => {
         for (const { aggregate, version, events, availableAt } of changes) {
           if (version !== undefined) tx.put(versionPut(aggregate, version))
@@ -75,28 +66,22 @@ export class Writers {
           }
         }
       })
-      // Whether it took effect is what the ledger sees; the writer may never learn.
+      // The observer sees whether the transaction committed. The writer may never find out.
       .then(finish, finish)
   }
 
-  #freeDesk(): WriterDesk {
-    const desk = DESKS.find((candidate) => this.#seats.get(candidate)?.state !== 'running')
-    if (desk === undefined) throw new TypeError('All desks are taken')
-    return desk
-  }
-
-  async #changes(draw: Draw): Promise<Change[]> {
+  async #changes(choose: Chooser): Promise<Change[]> {
     const all = [...VERSIONED, ...UNVERSIONED, MIXED]
-    const first = draw.take(all.length)
-    const count = draw.oneIn(3) ? 2 : 1
+    const first = choose.below(all.length)
+    const count = choose.oneIn(3) ? 2 : 1
     const changes: Change[] = []
     for (let index = 0; index < count; index += 1) {
       const aggregate = all[(first + index) % all.length] ?? MIXED
-      const isVersioned = VERSIONED.includes(aggregate) || (aggregate === MIXED && draw.oneIn(2))
-      const version = isVersioned ? (await this.#world.table.versionOf(aggregate)) + 1 : undefined
-      const isDelayed = !isVersioned && draw.oneIn(PROFILES[this.#world.settings.profile].delayedOneIn)
-      const availableAt = isDelayed ? new Date(this.#world.now + draw.take(10) * MINUTE) : undefined
-      changes.push({ aggregate, version, events: 1 + draw.take(4), availableAt })
+      const isVersioned = VERSIONED.includes(aggregate) || (aggregate === MIXED && choose.oneIn(2))
+      const version = isVersioned ? (await this.#simulation.table.versionOf(aggregate)) + 1 : undefined
+      const isDelayed = !isVersioned && choose.oneIn(PROFILES[this.#simulation.settings.profile].delayedOneIn)
+      const availableAt = isDelayed ? new Date(this.#simulation.now + choose.below(10) * MINUTE) : undefined
+      changes.push({ aggregate, version, events: 1 + choose.below(4), availableAt })
     }
     return changes
   }
@@ -113,47 +98,15 @@ function versionPut(aggregate: string, version: number) {
   }
 }
 
-
-interface Visitor {
-  readonly environment: Environment
-  readonly table: Table
-}
-
-/**
- * An outbox of the write path at which one writer after the other takes place, of whatever world. Each outbox has a storage
- * that Node asks at every promise of the process, for ever; an outbox for each writer would make all slow.
- */
-export class WriterDesk {
-  readonly #outboxes = new Map<string, Outbox>()
-  #visitor: Visitor | undefined
-
-  /** The outbox, in the hands of this writer until the next one comes. */
-  sit(environment: Environment, table: Table): Outbox {
-    this.#visitor = { environment, table }
-    const known = this.#outboxes.get(table.tableName)
-    if (known !== undefined) return known
-    const outbox = new Outbox({
-      tableName: table.tableName,
-      source: 'shop',
-      client: answeringClient(DOCUMENTS, {
-        TransactWriteCommand: (input: TransactWriteCommandInput) => {
-          const { environment: own, table: ownTable } = this.#present()
-          return ownTable.transact(own.line, input)
-        },
-      }),
-      clock: {
-        now: () => this.#present().environment.clock.now(),
-        sleep: (milliseconds) => this.#present().environment.clock.sleep(milliseconds),
-      },
-      random: chance.next,
-      traceHeader: () => 'Root=1-67f2a4b1-0123456789abcdef01234567;Parent=0123456789abcdef;Sampled=1',
-    })
-    this.#outboxes.set(table.tableName, outbox)
-    return outbox
-  }
-
-  #present(): Visitor {
-    if (this.#visitor === undefined) throw new TypeError('Nobody writes')
-    return this.#visitor
-  }
+function makeOutbox({ gate, clock }: Environment, table: Table): Outbox {
+  return new Outbox({
+    tableName: table.tableName,
+    source: 'shop',
+    client: stubClient(DOCUMENTS, {
+      TransactWriteCommand: (input: TransactWriteCommandInput) => table.transact(gate, input),
+    }),
+    clock,
+    random: seeded.next,
+    traceHeader: () => 'Root=1-67f2a4b1-0123456789abcdef01234567;Parent=0123456789abcdef;Sampled=1',
+  })
 }

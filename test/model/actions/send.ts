@@ -1,30 +1,25 @@
-import { at, HELD, type State, WORLD } from '../state.js'
-import type { Model } from '../model.js'
-import type { Emit } from '../model.js'
-import { BUS, STEP } from '../state.js'
+import type { Emit, Model } from '../model.js'
+import { at, BUS, GLOBAL, STAGE, type State, TASK } from '../state.js'
 
-/** One way in which an entry of a call can end, and whether that is a fault of the services. */
-interface EntryEnd {
-  readonly step: number
+/** One possible result for an entry of a call, and whether it uses up a fault. */
+interface EntryResult {
+  readonly stage: number
   readonly isFault: boolean
 }
 
-/**
- * The next call of a worker: one to all of the events that it has in hand of one aggregate, in order. False when
- * there is nothing to send.
- */
+/** A worker sends one or more of an aggregate's waiting events, in order. Returns false if none are waiting. */
 export function sendNext(model: Model, state: State, worker: number, emit: Emit): boolean {
   const { layout, config } = model
   const waiting: number[] = []
   for (let row = 0; row < layout.rows; row += 1)
-    if (state[layout.held(worker, row) + HELD.step] === STEP.have) waiting.push(row)
+    if (state[layout.task(worker, row) + TASK.stage] === STAGE.toSend) waiting.push(row)
   const first = waiting[0]
   if (first === undefined) return false
   const aggregate = waiting.filter((row) => config.events[row]?.aggregate === config.events[first]?.aggregate)
-  if (state[WORLD.bus] === BUS.missing && config.protocol.checksBusAgain) {
+  if (state[GLOBAL.bus] === BUS.missing && config.protocol.checksBusAgain) {
     const next = model.next(state)
-    setSteps(model, next, worker, aggregate, STEP.held)
-    emit({ verb: 'checks the bus again, sees none, holds', worker, rows: aggregate }, next)
+    setStages(model, next, worker, aggregate, STAGE.held)
+    emit({ verb: 'finds the bus missing and holds', worker, rows: aggregate }, next)
     return true
   }
   for (let size = 1; size <= aggregate.length; size += 1)
@@ -40,105 +35,112 @@ function call(
   rest: readonly number[],
   emit: Emit,
 ): void {
-  for (const kind of ['outage', 'answerLost'] as const) {
-    if (!model.may(state, kind)) continue
-    const next = model.faulty(state)
-    if (kind === 'answerLost')
+  for (const kind of ['outage', 'responseLost'] as const) {
+    if (!model.canHappen(state, kind)) continue
+    const next = model.nextWithFault(state)
+    if (kind === 'responseLost')
       for (const row of sent) {
         model.publish(next, row)
-        model.charge(next, row)
+        model.allowDuplicate(next, row)
       }
-    setSteps(model, next, worker, [...sent, ...rest], STEP.held)
-    const verb = kind === 'outage' ? 'meets an outage with' : 'publishes, without hearing of it,'
+    setStages(model, next, worker, [...sent, ...rest], STAGE.held)
+    const verb = kind === 'outage' ? 'hits an outage when sending' : 'loses the response after publishing'
     emit({ verb, worker, rows: sent }, next, true)
   }
-  for (const ends of answersTo(model, sent, at(state, WORLD.faultsLeft)))
-    answered(model, state, worker, sent, rest, ends, emit)
+  for (const results of possibleResponses(model, sent, at(state, GLOBAL.faultsLeft)))
+    readResponse(model, state, worker, sent, rest, results, emit)
 }
 
-/** The answer is read entry by entry; what is behind a failure of its aggregate is not sent. */
-function answered(
+/** The worker reads the response entry by entry. A failure can stop the aggregate's later events from being sent. */
+function readResponse(
   model: Model,
   state: State,
   worker: number,
   sent: readonly number[],
   rest: readonly number[],
-  ends: readonly EntryEnd[],
+  results: readonly EntryResult[],
   emit: Emit,
 ): void {
-  const steps = judged(
+  const stages = applyHealthCheck(
     model,
-    ends.map(({ step }) => step),
+    results.map(({ stage }) => stage),
   )
   const next = model.next(state)
-  const faults = ends.filter(({ isFault }) => isFault).length
-  next[WORLD.faultsLeft] = at(state, WORLD.faultsLeft) - faults
+  const faults = results.filter(({ isFault }) => isFault).length
+  next[GLOBAL.faultsLeft] = at(state, GLOBAL.faultsLeft) - faults
   for (const [index, row] of sent.entries()) {
-    const step = steps[index] as number
-    if (step === STEP.accepted) model.publish(next, row)
-    next[model.layout.held(worker, row) + HELD.step] = step
+    const stage = stages[index] as number
+    if (stage === STAGE.accepted) model.publish(next, row)
+    next[model.layout.task(worker, row) + TASK.stage] = stage
   }
-  if (steps.includes(STEP.held)) setSteps(model, next, worker, rest, STEP.held)
-  else if ((steps.includes(STEP.failed) || steps.includes(STEP.postponed)) && goAlong(model, worker))
-    setSteps(model, next, worker, rest, STEP.queuedBehind)
-  emit({ verb: 'sends', worker, rows: sent, outcomes: steps }, next, faults > 0)
+  if (stages.includes(STAGE.held)) setStages(model, next, worker, rest, STAGE.held)
+  else if (
+    (stages.includes(STAGE.attemptFailed) || stages.includes(STAGE.postponed)) &&
+    queuesFollowers(model, worker)
+  )
+    setStages(model, next, worker, rest, STAGE.queuedBehind)
+  emit({ verb: 'sends', worker, rows: sent, outcomes: stages }, next, faults > 0)
 }
 
-function goAlong(model: Model, worker: number): boolean {
+function queuesFollowers(model: Model, worker: number): boolean {
   return model.layout.isRelay(worker) || !model.config.protocol.sweeperSendsFollowers
 }
 
-/** Without a health check, a call of which no entry passes looks like an outage, also when it is one entry's fault. */
-function judged(model: Model, steps: readonly number[]): readonly number[] {
-  if (model.config.protocol.healthChecks) return steps
-  const isNobodys = steps.every((step) => step !== STEP.accepted && step !== STEP.rejected)
-  return isNobodys ? steps.map(() => STEP.held) : steps
+/** Without a health check, a call in which every entry fails looks like an outage, even if an event is the cause. */
+function applyHealthCheck(model: Model, stages: readonly number[]): readonly number[] {
+  if (model.config.protocol.healthChecks) return stages
+  const looksLikeOutage = stages.every((stage) => stage !== STAGE.accepted && stage !== STAGE.rejected)
+  return looksLikeOutage ? stages.map(() => STAGE.held) : stages
 }
 
-function entryEnds(model: Model, row: number): EntryEnd[] {
+function entryResults(model: Model, row: number): EntryResult[] {
   switch (model.config.events[row]?.kind) {
     case 'bad':
-      return [{ step: STEP.rejected, isFault: false }]
+      return [{ stage: STAGE.rejected, isFault: false }]
     case 'poison':
-      return [{ step: STEP.failed, isFault: false }]
+      return [{ stage: STAGE.attemptFailed, isFault: false }]
     default: {
-      const ends: EntryEnd[] = [{ step: STEP.accepted, isFault: false }]
-      if (model.allows('rejected')) ends.push({ step: STEP.rejected, isFault: true })
-      if (model.allows('recordFails')) ends.push({ step: STEP.failed, isFault: true })
-      if (model.allows('postponed')) ends.push({ step: STEP.postponed, isFault: true })
-      if (model.allows('throttled')) ends.push({ step: STEP.held, isFault: true })
-      return ends
+      const results: EntryResult[] = [{ stage: STAGE.accepted, isFault: false }]
+      if (model.allows('rejected')) results.push({ stage: STAGE.rejected, isFault: true })
+      if (model.allows('attemptFails')) results.push({ stage: STAGE.attemptFailed, isFault: true })
+      if (model.allows('postponed')) results.push({ stage: STAGE.postponed, isFault: true })
+      if (model.allows('throttled')) results.push({ stage: STAGE.held, isFault: true })
+      return results
     }
   }
 }
 
-/** By model, call and number of faults: they are asked for at every step. */
-const answers = new WeakMap<Model, Map<string, EntryEnd[][]>>()
+/** Caches `possibleResponses`, because the search needs it for almost every state. */
+const responseCache = new WeakMap<Model, Map<string, EntryResult[][]>>()
 
-/** Every mix of ends that the run's faults still allow. */
-function answersTo(model: Model, sent: readonly number[], faultsLeft: number): readonly EntryEnd[][] {
-  const known = answers.get(model) ?? new Map<string, EntryEnd[][]>()
-  answers.set(model, known)
+/** Returns every combination of entry results that the remaining faults allow. */
+function possibleResponses(
+  model: Model,
+  sent: readonly number[],
+  faultsLeft: number,
+): readonly EntryResult[][] {
+  const known = responseCache.get(model) ?? new Map<string, EntryResult[][]>()
+  responseCache.set(model, known)
   const name = `${sent.join()} ${faultsLeft}`
   const found =
     known.get(name) ??
-    mixes(
-      sent.map((row) => entryEnds(model, row)),
+    combinations(
+      sent.map((row) => entryResults(model, row)),
       faultsLeft,
     )
   known.set(name, found)
   return found
 }
 
-function mixes(ends: readonly (readonly EntryEnd[])[], faultsLeft: number): EntryEnd[][] {
-  return ends
-    .reduce<EntryEnd[][]>(
-      (known, choices) => known.flatMap((mix) => choices.map((choice) => [...mix, choice])),
+function combinations(results: readonly (readonly EntryResult[])[], faultsLeft: number): EntryResult[][] {
+  return results
+    .reduce<EntryResult[][]>(
+      (known, choices) => known.flatMap((combination) => choices.map((choice) => [...combination, choice])),
       [[]],
     )
-    .filter((mix) => mix.filter(({ isFault }) => isFault).length <= faultsLeft)
+    .filter((combination) => combination.filter(({ isFault }) => isFault).length <= faultsLeft)
 }
 
-function setSteps(model: Model, state: State, worker: number, rows: readonly number[], step: number): void {
-  for (const row of rows) state[model.layout.held(worker, row) + HELD.step] = step
+function setStages(model: Model, state: State, worker: number, rows: readonly number[], stage: number): void {
+  for (const row of rows) state[model.layout.task(worker, row) + TASK.stage] = stage
 }

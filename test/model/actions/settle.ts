@@ -1,116 +1,111 @@
 import type { Outcome } from '../../../lib/delivery/outcome.js'
 import type { TransitionName } from '../../../lib/store/transitions.js'
-import { STEP } from '../state.js'
-import { archiveMove } from './sweeper.js'
-import { at, HELD, ROW, type State, WORLD } from '../state.js'
-import type { Model } from '../model.js'
-import type { Emit } from '../model.js'
-import { BLAME, OWNER, STATUS } from '../state.js'
 import { INVARIANT } from '../../support/invariants.js'
-import type { StepValues } from '../compile-transition.js'
+import type { ModelValues } from '../compile-transition.js'
+import type { Emit, Model } from '../model.js'
+import { at, GLOBAL, OWNER, ROW, STAGE, STATUS, type State, TASK, TROUBLE } from '../state.js'
+import { archiveRow } from './sweeper.js'
 
-/** The transition by which a worker settles each way in which a delivery can end; a relay leaves a held row alone. */
-export const SETTLING = {
-  [STEP.accepted]: 'publish',
-  [STEP.rejected]: 'die',
-  [STEP.failed]: 'handOverFailed',
-  [STEP.postponed]: 'handOver',
-  [STEP.queuedBehind]: 'handOver',
-  [STEP.held]: 'release',
+/** The transition that a worker writes for each outcome. Only a sweeper writes one for `held`. */
+export const TRANSITION_FOR = {
+  [STAGE.accepted]: 'publish',
+  [STAGE.rejected]: 'die',
+  [STAGE.attemptFailed]: 'handOverFailed',
+  [STAGE.postponed]: 'handOver',
+  [STAGE.queuedBehind]: 'handOver',
+  [STAGE.held]: 'release',
 } as const satisfies Record<number, TransitionName>
 
-/** What the model calls the outcomes of the code. An event that is denied is, to the state machine, isolated. */
-export const STEP_OF_OUTCOME: Readonly<Record<Outcome['kind'], keyof typeof SETTLING>> = {
-  published: STEP.accepted,
-  rejected: STEP.rejected,
-  'attempt-failed': STEP.failed,
-  postponed: STEP.postponed,
-  denied: STEP.postponed,
-  'queued-behind': STEP.queuedBehind,
-  held: STEP.held,
+/** The model's stage for each of the code's outcomes. `denied` changes a row exactly as `postponed` does. */
+export const STAGE_OF_OUTCOME: Readonly<Record<Outcome['kind'], keyof typeof TRANSITION_FOR>> = {
+  published: STAGE.accepted,
+  rejected: STAGE.rejected,
+  'attempt-failed': STAGE.attemptFailed,
+  postponed: STAGE.postponed,
+  denied: STAGE.postponed,
+  'queued-behind': STAGE.queuedBehind,
+  held: STAGE.held,
 }
 
-
-/** Failures after which an event may be given up; how much time that takes is not modelled. */
+/** An event may become a dead letter after this many failures. The time limit is not modelled. */
 const GIVE_UP_AT = 1
 
 const VERBS = {
   handOver: 'hands over',
-  handOverFailed: 'hands over, with a failure,',
+  handOverFailed: 'counts a failure and hands over',
   release: 'releases',
 } as const
 
-/** The next row that a worker settles, then its notices. False when there is nothing left. */
+/** A worker writes its next outcome, or else sends a notice or archives. Returns false if nothing is left. */
 export function settleNext(model: Model, state: State, worker: number, emit: Emit): boolean {
   for (let row = 0; row < model.layout.rows; row += 1) {
-    const step = at(state, model.layout.held(worker, row) + HELD.step)
-    const isOutcome = (step >= STEP.accepted && step <= STEP.held) || step === STEP.noticeFirst
+    const stage = at(state, model.layout.task(worker, row) + TASK.stage)
+    const isOutcome = (stage >= STAGE.accepted && stage <= STAGE.held) || stage === STAGE.noticeFirst
     if (!isOutcome) continue
-    settle(model, state, worker, row, step, emit)
+    settle(model, state, worker, row, stage, emit)
     return true
   }
   for (let row = 0; row < model.layout.rows; row += 1) {
-    const step = at(state, model.layout.held(worker, row) + HELD.step)
-    if (step === STEP.owesNotice || step === STEP.noticeSent)
-      noticeMove(model, state, worker, row, step, emit)
-    else if (step === STEP.archiving) archiveMove(model, state, worker, row, emit)
+    const stage = at(state, model.layout.task(worker, row) + TASK.stage)
+    if (stage === STAGE.owesNotice || stage === STAGE.noticeSent)
+      sendNotice(model, state, worker, row, stage, emit)
+    else if (stage === STAGE.archiving) archiveRow(model, state, worker, row, emit)
     else continue
     return true
   }
   return false
 }
 
-function settle(model: Model, state: State, worker: number, row: number, step: number, emit: Emit): void {
-  switch (step) {
-    case STEP.accepted:
+function settle(model: Model, state: State, worker: number, row: number, stage: number, emit: Emit): void {
+  switch (stage) {
+    case STAGE.accepted:
       mark(model, state, worker, row, emit)
       break
-    case STEP.rejected:
+    case STAGE.rejected:
       die(model, state, worker, row, 'rejected', emit)
       break
-    case STEP.noticeFirst:
+    case STAGE.noticeFirst:
       die(model, state, worker, row, 'after its notice', emit)
       break
-    case STEP.held:
+    case STAGE.held:
       hold(model, state, worker, row, emit)
       break
-    case STEP.failed:
-    case STEP.postponed:
-    case STEP.queuedBehind:
-      if (step === STEP.failed && attempts(model, state, row) >= GIVE_UP_AT)
+    case STAGE.attemptFailed:
+    case STAGE.postponed:
+    case STAGE.queuedBehind:
+      if (stage === STAGE.attemptFailed && attempts(model, state, row) >= GIVE_UP_AT)
         die(model, state, worker, row, 'given up', emit)
-      fencedStep(model, state, worker, row, SETTLING[step], step, emit)
+      writeFenced(model, state, worker, row, TRANSITION_FOR[stage], stage, emit)
   }
 }
 
 function mark(model: Model, state: State, worker: number, row: number, emit: Emit): void {
   const next = model.next(state)
   const before = at(state, model.layout.row(row) + ROW.status)
-  const isArchived = at(next, WORLD.archive) === 1
-  const values = { newOwner: OWNER.A, newDue: model.freshFence(next, row) }
-  const made = model.write(next, row, isArchived ? 'publishForArchive' : SETTLING[STEP.accepted], values, {
-    worker,
-    isMark: true,
-  })
-  // Rows that stay keep a run small.
+  const isArchived = at(next, GLOBAL.archive) === 1
+  const values = { newOwner: OWNER.archive, newDue: model.freshFence(next, row) }
+  const name = isArchived ? 'publishForArchive' : TRANSITION_FOR[STAGE.accepted]
+  const succeeded = model.write(next, row, name, values, { worker, isMark: true })
+  // Without a TTL the row is never deleted, which keeps the run small.
   if (!model.config.ttl) next[model.layout.row(row) + ROW.ttl] = 0
-  if (made && before === STATUS.DEAD) model.cover('delivered beats dead')
-  if (model.allows('tableAnswerLost')) answerLost(model, state, next, worker, row, emit)
+  if (succeeded && before === STATUS.DEAD) model.cover('a DEAD row is marked PUBLISHED')
+  if (model.allows('tableResponseLost')) loseResponse(model, state, next, worker, row, emit)
   model.finish(next, worker, row)
-  emit({ verb: made ? 'marks as published' : 'need not mark', worker, row }, next)
-  if (!model.may(state, 'markFails')) return
-  for (const comesAgain of model.layout.isRelay(worker) ? [false, true] : [false]) {
-    const failed = model.faulty(state)
-    model.charge(failed, row)
-    model.finish(failed, worker, row, comesAgain)
-    emit({ verb: comesAgain ? 'cannot mark, and reports,' : 'cannot mark', worker, row }, failed, true)
+  emit({ verb: succeeded ? 'marks as PUBLISHED' : 'fails the condition to mark', worker, row }, next)
+  if (!model.canHappen(state, 'markFails')) return
+  for (const isRetried of model.layout.isRelay(worker) ? [false, true] : [false]) {
+    const failed = model.nextWithFault(state)
+    model.allowDuplicate(failed, row)
+    model.finish(failed, worker, row, isRetried)
+    const verb = isRetried ? 'cannot mark, and asks for a retry of' : 'cannot mark'
+    emit({ verb, worker, row }, failed, true)
   }
 }
 
-/** Released by a sweeper, left alone by the relay, whose record comes again. */
+/** A sweeper releases a held row. A relay leaves it unchanged, and its record is retried. */
 function hold(model: Model, state: State, worker: number, row: number, emit: Emit): void {
   if (!model.layout.isRelay(worker)) {
-    fencedStep(model, state, worker, row, SETTLING[STEP.held], STEP.held, emit)
+    writeFenced(model, state, worker, row, TRANSITION_FOR[STAGE.held], STAGE.held, emit)
     return
   }
   const next = model.next(state)
@@ -118,140 +113,138 @@ function hold(model: Model, state: State, worker: number, row: number, emit: Emi
   emit({ verb: 'holds', worker, row }, next)
 }
 
-function fencedStep(
+function writeFenced(
   model: Model,
   state: State,
   worker: number,
   row: number,
   name: 'handOver' | 'handOverFailed' | 'release',
-  step: number,
+  stage: number,
   emit: Emit,
 ): void {
   const next = model.next(state)
-  const made = model.write(
+  const succeeded = model.write(
     next,
     row,
     name,
     {
-      ...seen(model, state, worker, row),
-      newOwner: OWNER.R,
+      ...expectedFence(model, state, worker, row),
+      newOwner: OWNER.retry,
       newDue: model.freshFence(next, row),
       dueNow: name === 'release',
       attempts: attempts(model, state, row) + 1,
     },
     { worker },
   )
-  if (made && step === STEP.failed) next[model.layout.row(row) + ROW.blame] = BLAME.failed
-  if (model.allows('tableAnswerLost')) answerLost(model, state, next, worker, row, emit)
+  if (succeeded && stage === STAGE.attemptFailed) next[model.layout.row(row) + ROW.trouble] = TROUBLE.failed
+  if (model.allows('tableResponseLost')) loseResponse(model, state, next, worker, row, emit)
   model.finish(next, worker, row)
-  emit({ verb: made ? VERBS[name] : 'is too late to settle', worker, row }, next)
-  writeFails(model, state, worker, row, emit)
+  emit({ verb: succeeded ? VERBS[name] : 'fails the condition to settle', worker, row }, next)
+  failWrite(model, state, worker, row, emit)
 }
 
-
-/** A worker writes the death of a row that it holds; the notice comes after it. */
-export function die(model: Model, state: State, worker: number, row: number, why: string, emit: Emit): void {
+/** A worker marks a row as DEAD. Sending the notice is a separate, later action. */
+function die(model: Model, state: State, worker: number, row: number, why: string, emit: Emit): void {
   const { layout, config } = model
   const offset = layout.row(row)
-  const held = layout.held(worker, row)
+  const task = layout.task(worker, row)
   const isAfterNotice = why === 'after its notice'
   const next = model.next(state)
-  const death = isAfterNotice ? at(state, held + HELD.death) : model.freshDeath(state, row)
+  const death = isAfterNotice ? at(state, task + TASK.death) : model.freshDeath(state, row)
   if (!config.protocol.rowDiesFirst && !isAfterNotice) {
     next[offset + ROW.messages] = at(next, offset + ROW.messages) | death
-    next[offset + ROW.told] = at(next, offset + ROW.told) | death
-    next[held + HELD.death] = death
-    next[held + HELD.step] = STEP.noticeFirst
-    emit({ verb: 'sends, before the row dies, the notice of', worker, row }, next)
+    next[offset + ROW.notified] = at(next, offset + ROW.notified) | death
+    next[task + TASK.death] = death
+    next[task + TASK.stage] = STAGE.noticeFirst
+    emit({ verb: 'sends the notice too early for', worker, row }, next)
     return
   }
-  const isGivenUpAtOnce =
-    why === 'given up' && at(state, offset + ROW.redriven) !== 0 && state[offset + ROW.blame] !== BLAME.failed
-  const made = model.write(
+  const isFirstFailureAfterRedrive =
+    why === 'given up' &&
+    at(state, offset + ROW.redriven) !== 0 &&
+    state[offset + ROW.trouble] !== TROUBLE.failed
+  const succeeded = model.write(
     next,
     row,
-    SETTLING[STEP.rejected],
+    TRANSITION_FOR[STAGE.rejected],
     {
-      ...seen(model, state, worker, row),
-      newOwner: isAfterNotice ? OWNER.D : OWNER.N,
+      ...expectedFence(model, state, worker, row),
+      newOwner: isAfterNotice ? OWNER.operator : OWNER.notice,
       newDue: model.freshFence(next, row),
       diedAt: death,
       attempts: attempts(model, state, row) + 1,
     },
     { worker },
   )
-  if (made) {
-    if (isGivenUpAtOnce) model.violate(INVARIANT.cleanAccount)
-    next[offset + ROW.blame] = BLAME.died
+  if (succeeded) {
+    if (isFirstFailureAfterRedrive) model.violate(INVARIANT.attemptsReset)
+    next[offset + ROW.trouble] = TROUBLE.died
     next[offset + ROW.redriven] = at(next, offset + ROW.redriven) & ~death
-    if (!isAfterNotice) next[offset + ROW.told] = at(next, offset + ROW.told) & ~death
-    if (model.allows('tableAnswerLost')) answerLost(model, state, next, worker, row, emit)
+    if (!isAfterNotice) next[offset + ROW.notified] = at(next, offset + ROW.notified) & ~death
+    if (model.allows('tableResponseLost')) loseResponse(model, state, next, worker, row, emit)
   } else if (isAfterNotice) model.violate(INVARIANT.noticeOfADeath)
-  if (made && !isAfterNotice) {
-    next[held + HELD.step] = STEP.owesNotice
-    next[held + HELD.fence] = 0
-    next[held + HELD.death] = death
+  if (succeeded && !isAfterNotice) {
+    next[task + TASK.stage] = STAGE.owesNotice
+    next[task + TASK.fence] = 0
+    next[task + TASK.death] = death
   } else model.finish(next, worker, row)
-  emit({ verb: made ? `writes the death (${why}) of` : 'need not write the death of', worker, row }, next)
-  if (why === 'rejected') writeFails(model, state, worker, row, emit)
+  const verb = succeeded ? `marks as DEAD (${why})` : 'fails the condition to mark as DEAD'
+  emit({ verb, worker, row }, next)
+  if (why === 'rejected') failWrite(model, state, worker, row, emit)
 }
 
-
-/** A worker sends the notice of a death, then writes that it is out. */
-export function noticeMove(
+/** A worker sends a dead letter's notice, and in a second action records that on the row. */
+function sendNotice(
   model: Model,
   state: State,
   worker: number,
   row: number,
-  step: number,
+  stage: number,
   emit: Emit,
 ): void {
   const offset = model.layout.row(row)
-  const held = model.layout.held(worker, row)
-  const death = at(state, held + HELD.death)
+  const task = model.layout.task(worker, row)
+  const death = at(state, task + TASK.death)
   const next = model.next(state)
-  if (step === STEP.owesNotice) {
+  if (stage === STAGE.owesNotice) {
     next[offset + ROW.messages] = at(next, offset + ROW.messages) | death
-    next[offset + ROW.told] = at(next, offset + ROW.told) | death
-    next[held + HELD.step] = STEP.noticeSent
+    next[offset + ROW.notified] = at(next, offset + ROW.notified) | death
+    next[task + TASK.stage] = STAGE.noticeSent
     emit({ verb: 'sends the notice of', worker, row }, next)
-    if (!model.may(state, 'queueFails')) return
-    const failed = model.faulty(state)
+    if (!model.canHappen(state, 'queueFails')) return
+    const failed = model.nextWithFault(state)
     model.finish(failed, worker, row)
     emit({ verb: 'cannot send the notice of', worker, row }, failed, true)
     return
   }
-  const made = model.write(next, row, 'noticeSent', { diedAt: death, newOwner: OWNER.D })
+  const succeeded = model.write(next, row, 'noticeSent', { diedAt: death, newOwner: OWNER.operator })
   model.finish(next, worker, row)
-  emit(
-    { verb: made ? 'writes that the notice is out of' : 'has no notice to write down of', worker, row },
-    next,
-  )
-  writeFails(model, state, worker, row, emit)
+  const verb = succeeded ? 'records the notice of' : 'fails the condition to record the notice of'
+  emit({ verb, worker, row }, next)
+  failWrite(model, state, worker, row, emit)
 }
 
-
-/** The relay has seen the fence of the row's birth in the stream, a sweeper has written its own. */
-export function seen(model: Model, state: State, worker: number, row: number): StepValues {
+/** A relay expects the row's first fence, from the stream. A sweeper expects the one that it wrote. */
+function expectedFence(model: Model, state: State, worker: number, row: number): ModelValues {
   return {
-    seenDue: model.layout.isRelay(worker) ? 0 : at(state, model.layout.held(worker, row) + HELD.fence),
+    seenDue: model.layout.isRelay(worker) ? 0 : at(state, model.layout.task(worker, row) + TASK.fence),
   }
 }
 
-export function attempts(model: Model, state: State, row: number): number {
+function attempts(model: Model, state: State, row: number): number {
   return at(state, model.layout.row(row) + ROW.attempts)
 }
 
-/** The relay's record comes again, the sweeper's claim lapses. */
-export function writeFails(model: Model, state: State, worker: number, row: number, emit: Emit): void {
-  if (!model.may(state, 'tableFails')) return
-  const next = model.faulty(state)
+/** The write fails. A relay's record is retried, and a sweeper's lease runs out. */
+function failWrite(model: Model, state: State, worker: number, row: number, emit: Emit): void {
+  if (!model.canHappen(state, 'tableFails')) return
+  const next = model.nextWithFault(state)
   model.finish(next, worker, row, true)
   emit({ verb: 'cannot write', worker, row }, next, true)
 }
 
-/** The write is made, and the worker takes it for failed. */
-export function answerLost(
+/** The write succeeds, but its response is lost, so the worker treats it as failed. */
+function loseResponse(
   model: Model,
   state: State,
   written: State,
@@ -259,9 +252,9 @@ export function answerLost(
   row: number,
   emit: Emit,
 ): void {
-  if (!model.may(state, 'tableAnswerLost')) return
+  if (!model.canHappen(state, 'tableResponseLost')) return
   const next = written.slice()
-  next[WORLD.faultsLeft] = at(next, WORLD.faultsLeft) - 1
+  next[GLOBAL.faultsLeft] = at(next, GLOBAL.faultsLeft) - 1
   model.finish(next, worker, row, true)
-  emit({ verb: 'writes, without hearing of it,', worker, row }, next, true)
+  emit({ verb: 'loses the response to its write of', worker, row }, next, true)
 }

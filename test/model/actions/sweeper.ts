@@ -1,42 +1,55 @@
-import { at, HELD, ROW, type State, WORKER, WORLD } from '../state.js'
-import type { Model } from '../model.js'
-import type { Emit } from '../model.js'
-import { AGE, BUS, MAPPING, OWNER, PHASE, STATUS, STEP, THERE } from '../state.js'
+import type { Emit, Model } from '../model.js'
+import {
+  AGE,
+  at,
+  BUS,
+  GLOBAL,
+  MAPPING,
+  OWNER,
+  PHASE,
+  PRESENCE,
+  ROW,
+  STAGE,
+  STATUS,
+  type State,
+  TASK,
+  WORKER,
+} from '../state.js'
 
-/** Rows that one look at the index may show. */
+/** The most rows that one query of the index returns. */
 const CHUNK = 2
 
-/** A sweep begins: with rows to deliver, with a notice that is owed, or with a row to archive. */
+/** A sweep starts with rows to deliver, a notice to send or a row to archive. */
 export function startSweep(model: Model, state: State, worker: number, emit: Emit): void {
-  if (state[WORLD.bus] !== BUS.missing) readDueRows(model, state, worker, emit)
+  if (state[GLOBAL.bus] !== BUS.missing) readDueRows(model, state, worker, emit)
   for (let row = 0; row < model.layout.rows; row += 1) {
     const offset = model.layout.row(row)
-    if (state[offset + ROW.there] !== THERE.yes) continue
+    if (state[offset + ROW.presence] !== PRESENCE.present) continue
     const owner = state[offset + ROW.owner]
     if (
-      owner === OWNER.N &&
+      owner === OWNER.notice &&
       state[offset + ROW.status] === STATUS.DEAD &&
       model.config.protocol.sweeperSendsNotices
     ) {
       const next = begin(model, state, worker)
-      const held = model.layout.held(worker, row)
-      next[held + HELD.step] = STEP.owesNotice
-      next[held + HELD.death] = at(state, offset + ROW.diedAt)
-      emit({ verb: 'finds the notice owed of', worker, row }, next)
+      const task = model.layout.task(worker, row)
+      next[task + TASK.stage] = STAGE.owesNotice
+      next[task + TASK.death] = at(state, offset + ROW.diedAt)
+      emit({ verb: 'finds the unsent notice of', worker, row }, next)
     }
-    if (owner === OWNER.A && state[offset + ROW.age] === AGE.due) {
-      const isOff = state[WORLD.archive] === 0
+    if (owner === OWNER.archive && state[offset + ROW.age] === AGE.due) {
+      const isOff = state[GLOBAL.archive] === 0
       const next = begin(model, state, worker)
-      const held = model.layout.held(worker, row)
-      next[held + HELD.step] = STEP.archiving
-      next[held + HELD.fence] = at(state, offset + ROW.due)
+      const task = model.layout.task(worker, row)
+      next[task + TASK.stage] = STAGE.archiving
+      next[task + TASK.fence] = at(state, offset + ROW.due)
       next[model.layout.worker(worker) + WORKER.cursor] = isOff ? 1 : 0
       emit({ verb: isOff ? 'finds no archive for' : 'writes to the archive', worker, row }, next)
     }
   }
 }
 
-/** The index lags: it may show any rows. What counts is the consistent read of those rows. */
+/** The index lags, so it may return any rows. The sweeper relies on a consistent read of those rows. */
 function readDueRows(model: Model, state: State, worker: number, emit: Emit): void {
   const { rows } = model.layout
   const isShort = graceIsShort(model, state)
@@ -47,9 +60,9 @@ function readDueRows(model: Model, state: State, worker: number, emit: Emit): vo
     if (due.length === 0) continue
     const next = begin(model, state, worker)
     for (const row of due) {
-      const held = model.layout.held(worker, row)
-      next[held + HELD.step] = STEP.read
-      next[held + HELD.fence] = at(state, model.layout.row(row) + ROW.due)
+      const task = model.layout.task(worker, row)
+      next[task + TASK.stage] = STAGE.read
+      next[task + TASK.fence] = at(state, model.layout.row(row) + ROW.due)
     }
     emit({ verb: 'reads due rows', worker, rows: due }, next)
   }
@@ -57,14 +70,15 @@ function readDueRows(model: Model, state: State, worker: number, emit: Emit): vo
 
 function isDue(model: Model, state: State, row: number, graceIsShort: boolean): boolean {
   const offset = model.layout.row(row)
-  if (state[offset + ROW.there] !== THERE.yes || state[offset + ROW.status] !== STATUS.PENDING) return false
+  if (state[offset + ROW.presence] !== PRESENCE.present || state[offset + ROW.status] !== STATUS.PENDING)
+    return false
   const age = at(state, offset + ROW.age)
   switch (state[offset + ROW.owner]) {
-    case OWNER.P:
-      return age === AGE.grace || (graceIsShort && age >= AGE.due)
-    case OWNER.S:
+    case OWNER.relay:
+      return age === AGE.pastGrace || (graceIsShort && age >= AGE.due)
+    case OWNER.schedule:
       return age === AGE.due
-    case OWNER.R:
+    case OWNER.retry:
       return age === AGE.due || !model.config.protocol.checksDue
     default:
       return false
@@ -73,9 +87,9 @@ function isDue(model: Model, state: State, row: number, graceIsShort: boolean): 
 
 function graceIsShort(model: Model, state: State): boolean {
   const { protocol } = model.config
-  if (state[WORLD.mapping] === MAPPING.updating) return protocol.updatingIsDisabled
-  if (state[WORLD.mapping] !== MAPPING.disabled) return false
-  if (!protocol.waitsForQuiet) return true
+  if (state[GLOBAL.mapping] === MAPPING.updating) return protocol.updatingIsDisabled
+  if (state[GLOBAL.mapping] !== MAPPING.disabled) return false
+  if (!protocol.waitsForIdleRelays) return true
   for (let relay = 0; relay < model.layout.relays; relay += 1)
     if (state[model.layout.worker(relay) + WORKER.phase] !== PHASE.idle) return false
   return true
@@ -87,48 +101,50 @@ function begin(model: Model, state: State, worker: number): State {
   return next
 }
 
-/** The next row that was read is claimed under the fence that was seen. False when there is none left. */
+/** The sweeper claims the next row under the fence that it read. Returns false if no row is left. */
 export function claimNext(model: Model, state: State, worker: number, emit: Emit): boolean {
   for (let row = 0; row < model.layout.rows; row += 1) {
-    const held = model.layout.held(worker, row)
-    if (state[held + HELD.step] !== STEP.read) continue
+    const task = model.layout.task(worker, row)
+    if (state[task + TASK.stage] !== STAGE.read) continue
     const next = model.next(state)
     const newDue = model.freshFence(state, row)
-    const values = { seenDue: at(state, held + HELD.fence), newOwner: OWNER.R, newDue }
+    const values = { seenDue: at(state, task + TASK.fence), newOwner: OWNER.retry, newDue }
     if (!model.write(next, row, 'claim', values, { worker })) {
       model.finish(next, worker, row)
       emit({ verb: 'loses the claim of', worker, row }, next)
       return true
     }
-    next[held + HELD.step] = STEP.have
-    next[held + HELD.fence] = newDue
-    // The lost answer is taken from the row as it is claimed, but nobody works on it: no overlap.
-    const unaware = model.may(state, 'tableFails') ? next.slice() : undefined
+    next[task + TASK.stage] = STAGE.toSend
+    next[task + TASK.fence] = newDue
+    // If the response is lost, the row is claimed but not sent. So copy the state before an overlap is counted.
+    const responseLost = model.canHappen(state, 'tableFails') ? next.slice() : undefined
     model.acquire(next, worker, row)
     emit({ verb: 'claims', worker, row }, next)
-    if (unaware === undefined) return true
+    if (responseLost === undefined) return true
     model.violation = undefined
-    unaware[WORLD.faultsLeft] = at(state, WORLD.faultsLeft) - 1
-    model.finish(unaware, worker, row)
-    emit({ verb: 'claims, without hearing of it,', worker, row }, unaware, true)
+    responseLost[GLOBAL.faultsLeft] = at(state, GLOBAL.faultsLeft) - 1
+    model.finish(responseLost, worker, row)
+    emit({ verb: 'loses the response to its claim of', worker, row }, responseLost, true)
     return true
   }
   return false
 }
 
-
-/** A published row is in the archive and goes, or there is no archive any more and TTL shall take it. */
-export function archiveMove(model: Model, state: State, worker: number, row: number, emit: Emit): void {
+/** The sweeper deletes a row that it has archived. If the archive is off, it gives the row a TTL instead. */
+export function archiveRow(model: Model, state: State, worker: number, row: number, emit: Emit): void {
   const next = model.next(state)
   if (at(state, model.layout.worker(worker) + WORKER.cursor) === 1) {
-    const made = model.write(next, row, 'expire', {})
+    const succeeded = model.write(next, row, 'expire', {})
     model.finish(next, worker, row)
-    emit({ verb: made ? 'gives a TTL to' : 'need not give a TTL to', worker, row }, next)
+    emit({ verb: succeeded ? 'sets the TTL of' : 'fails the condition to set the TTL of', worker, row }, next)
     return
   }
-  const made = model.write(next, row, 'archive', {
-    seenDue: at(state, model.layout.held(worker, row) + HELD.fence),
+  const succeeded = model.write(next, row, 'archive', {
+    seenDue: at(state, model.layout.task(worker, row) + TASK.fence),
   })
   model.finish(next, worker, row)
-  emit({ verb: made ? 'deletes, archived,' : 'need not delete, archived,', worker, row }, next)
+  emit(
+    { verb: succeeded ? 'deletes the archived row of' : 'fails the condition to delete', worker, row },
+    next,
+  )
 }
