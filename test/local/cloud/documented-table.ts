@@ -8,7 +8,7 @@ export function page(name: string): Promise<string> {
 
 /** The cells of the table under a heading of docs/local-cloud.md, row by row, without the marks of code. */
 export async function documentedTable(heading: string): Promise<readonly (readonly string[])[]> {
-  const [, section = ''] = (await page('local-cloud.md')).split(`\n## ${heading}\n`)
+  const [, section = ''] = (await page('local-cloud/README.md')).split(`\n## ${heading}\n`)
   const [text = ''] = section.split(/^## /m)
   return text
     .split('\n')

@@ -28,7 +28,7 @@ it('every condition key that is supplied is in the table, and the table has no o
       'kms:EncryptionContext',
     ],
   ])
-  const text = await readFile('docs/iam-conditions.md', 'utf8')
+  const text = await readFile('docs/local-cloud/iam.md', 'utf8')
   const table = text.slice(text.search(/\| key +\| present/), text.indexOf('Where AWS'))
   const firstColumn = table.split('\n').map((line) => line.split('|')[1] ?? '')
   const documented = new Set(firstColumn.flatMap((cell) => cell.match(KEY) ?? []))

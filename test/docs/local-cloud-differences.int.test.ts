@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { startCloud } from '../../support/local/start-cloud.js'
-import { TABLE } from '../../support/local/templates.js'
-import { documentedTable, list } from './documented-table.js'
-import { ASSETS, FUNCTION, serviceRole } from './events/fixture/target-resources.js'
+import { startCloud } from '../support/local/start-cloud.js'
+import { TABLE } from '../support/local/templates.js'
+import { documentedTable, list } from '../local/cloud/documented-table.js'
+import { ASSETS, FUNCTION, serviceRole } from '../local/cloud/events/fixture/target-resources.js'
 
 /** One resource of each type that the page says to leave properties out of, with what it needs to exist. */
 const NEEDED: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {

@@ -1,12 +1,12 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { emulatedOperations } from '../../../local/cloud/emulated-operations.js'
-import { IGNORED_BUS_PROPERTIES } from '../../../local/cloud/events/providers.js'
-import { NEW_MAPPING_MEMBERS } from '../../../local/cloud/lambda/event-source-mapping/mapping-settings.js'
-import { UNSUPPORTED } from '../../../local/cloud/lambda/function/providers.js'
-import { streamSettings } from '../../../local/cloud/streams/stream-options.js'
-import { documentedTable, list, page } from './documented-table.js'
+import { emulatedOperations } from '../../local/cloud/emulated-operations.js'
+import { IGNORED_BUS_PROPERTIES } from '../../local/cloud/events/providers.js'
+import { NEW_MAPPING_MEMBERS } from '../../local/cloud/lambda/event-source-mapping/mapping-settings.js'
+import { UNSUPPORTED } from '../../local/cloud/lambda/function/providers.js'
+import { streamSettings } from '../../local/cloud/streams/stream-options.js'
+import { documentedTable, list, page } from '../local/cloud/documented-table.js'
 
 describe('the table of operations in docs/local-cloud.md', () => {
   it('has a row for each service, and says what the code does', async () => {
@@ -53,7 +53,7 @@ describe('what docs/local-cloud.md says is not like AWS', () => {
     ['Event source mappings', ['on-failure destinations are queues', 'tumbling windows']],
     ['CloudWatch', ['Anomaly alarms', 'actions do not run']],
   ])('tells it for %s', async (subject, parts) => {
-    const [, section = ''] = (await page('local-cloud.md')).split('## What is not like AWS\n')
+    const [, section = ''] = (await page('local-cloud/README.md')).split('## What is not like AWS\n')
     const [item = ''] = section
       .split(/^- /m)
       .filter((text) => text.startsWith(`${subject}:`))
@@ -63,7 +63,7 @@ describe('what docs/local-cloud.md says is not like AWS', () => {
 })
 
 describe('the tests that docs/iam-conditions.md names as run without IAM', () => {
-  const TESTS = fileURLToPath(new URL('../..', import.meta.url))
+  const TESTS = fileURLToPath(new URL('..', import.meta.url))
   /** A local cloud, or the program, that is started without an authoriser. */
   const UNENFORCED =
     /\b(?:LocalCloud\.start|localCloudTest)\((?!(?:\([^()]*\)|[^()])*authoriser)|\boutbox\(\s*'local'/
@@ -75,7 +75,7 @@ describe('the tests that docs/iam-conditions.md names as run without IAM', () =>
       if (UNENFORCED.test(await readFile(`${TESTS}/${name}`, 'utf8')))
         found.push(`test/${name.replaceAll('\\', '/')}`)
     }
-    const [, text = ''] = (await page('iam-conditions.md')).split('except these:')
+    const [, text = ''] = (await page('local-cloud/iam.md')).split('except these:')
     const [exceptions = ''] = text.split(/^## /m)
     const said = [...exceptions.matchAll(/^- `([^`]+)`:/gm)].map(([, name]) => name)
     expect(found.sort()).toEqual(said)
