@@ -1,11 +1,30 @@
 import { expect, it } from 'vitest'
 import { startCloud } from '../support/local/start-cloud.js'
-import { TABLE } from '../support/local/templates.js'
-import { documentedTable, list } from '../local/cloud/documented-table.js'
-import { ASSETS, FUNCTION, serviceRole } from '../local/cloud/events/fixture/target-resources.js'
+import { arnOf, TABLE } from '../support/local/templates.js'
+import { documentedIgnoredProperties } from './local-cloud-differences.js'
 
-/** One resource of each type that the page says to leave properties out of, with what it needs to exist. */
-const NEEDED: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
+const FUNCTION_PROPERTIES = {
+  Runtime: 'nodejs24.x',
+  Handler: 'index.handler',
+  Role: 'arn:aws:iam::000000000000:role/worker',
+  Code: { ZipFile: 'exports.handler = async () => {}' },
+}
+
+const SCHEDULE_ROLE = {
+  Type: 'AWS::IAM::Role',
+  Properties: {
+    AssumeRolePolicyDocument: {
+      Statement: {
+        Effect: 'Allow',
+        Principal: { Service: 'scheduler.amazonaws.com' },
+        Action: 'sts:AssumeRole',
+      },
+    },
+  },
+}
+
+/** The properties that each resource type on the page needs in order to deploy. */
+const REQUIRED_PROPERTIES: Readonly<Record<string, object>> = {
   'AWS::Events::Archive': { SourceArn: 'arn:aws:events:us-east-1:000000000000:event-bus/default' },
   'AWS::Events::EventBus': { Name: 'orders' },
   'AWS::Lambda::EventInvokeConfig': { FunctionName: { Ref: 'Worker' }, Qualifier: '$LATEST' },
@@ -14,44 +33,36 @@ const NEEDED: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
     EventSourceArn: { 'Fn::GetAtt': ['Table', 'StreamArn'] },
     StartingPosition: 'LATEST',
   },
-  'AWS::Lambda::Function': Object(FUNCTION['Worker']).Properties,
+  'AWS::Lambda::Function': FUNCTION_PROPERTIES,
   'AWS::Lambda::Url': { TargetFunctionArn: { Ref: 'Worker' }, AuthType: 'NONE' },
   'AWS::Scheduler::Schedule': {
     ScheduleExpression: 'rate(1 day)',
     FlexibleTimeWindow: { Mode: 'OFF' },
-    Target: {
-      Arn: { 'Fn::GetAtt': ['Worker', 'Arn'] },
-      RoleArn: { 'Fn::GetAtt': ['ScheduleRole', 'Arn'] },
-    },
+    Target: { Arn: arnOf('Worker'), RoleArn: arnOf('ScheduleRole') },
   },
 }
 
-it('each property that docs/local-cloud.md says has no effect is warned of by its name', async () => {
-  const rows = (await documentedTable('What is not like AWS')).map(
-    ([type = '', properties = '']) => [type, list(properties)] as const,
-  )
-  expect(rows.map(([type]) => type)).toEqual(Object.keys(NEEDED))
-  const resources = rows.map(([Type, properties], index): [string, unknown] => [
-    `Subject${index}`,
-    {
-      Type,
-      Properties: { ...Object.fromEntries(properties.map((name) => [name, {}])), ...NEEDED[Type] },
-    },
-  ])
-  const cloud = await startCloud(
-    {
-      ...FUNCTION,
-      Table: TABLE,
-      ScheduleRole: serviceRole('scheduler.amazonaws.com', ['lambda:InvokeFunction']),
-      ...Object.fromEntries(resources),
-    },
-    { assets: ASSETS },
-  )
-  const warnings = cloud.warnings()
+it('the local cloud warns about each property that docs/local-cloud/differences.md lists as ignored', async () => {
+  const rows = [...documentedIgnoredProperties()]
+  expect(rows.map(([type]) => type)).toEqual(Object.keys(REQUIRED_PROPERTIES))
+  const resources = rows.map(([type, properties], index) => {
+    const ignored = Object.fromEntries(properties.map((name) => [name, {}]))
+    return [`Resource${index}`, { Type: type, Properties: { ...ignored, ...REQUIRED_PROPERTIES[type] } }]
+  })
+
+  const cloud = await startCloud({
+    Worker: { Type: 'AWS::Lambda::Function', Properties: FUNCTION_PROPERTIES },
+    Table: TABLE,
+    ScheduleRole: SCHEDULE_ROLE,
+    ...Object.fromEntries(resources),
+  })
+
   for (const [index, [type, properties]] of rows.entries()) {
     for (const name of properties) {
-      const told = warnings.filter((text) => text.includes(`Subject${index}`) && text.includes(name))
-      expect(told, `${name} of ${type}`).toHaveLength(1)
+      const warnings = cloud
+        .warnings()
+        .filter((text) => text.includes(`Resource${index}`) && text.includes(name))
+      expect(warnings, `${name} of ${type}`).toHaveLength(1)
     }
   }
 })

@@ -43,7 +43,7 @@ const NOT_EMULATED: ReadonlySet<string | undefined> = new Set([
   'InvalidAction',
 ])
 
-/** What paths are made of. */
+/** The input members that REST clients need in order to build a request's path. */
 const PATH_MEMBERS = {
   Bucket: 'bucket',
   ClientToken: 'token',
@@ -60,16 +60,16 @@ const PATH_MEMBERS = {
   UUID: 'uuid',
   UploadId: 'upload',
 }
-/** An upload needs it; a download that has it asks for something else. */
+/** Only uploads get a part number, because it would turn a download into a different request. */
 const PARTS = { PartNumber: 1 }
-const WITH_PATHS: ReadonlySet<string> = new Set(['lambda', 's3', 'scheduler'])
+const REST_SERVICES: ReadonlySet<string> = new Set(['lambda', 's3', 'scheduler'])
 
 let cloud: LocalCloud
 let assembly: WrittenAssembly
 
 beforeAll(async () => {
   assembly = await writeAssembly({ stacks: { Shop: { template: { Resources: {} } } } })
-  // Without an authoriser, so that the services themselves say what they know.
+  // There is no authoriser, because IAM would reject an unknown operation before its service could.
   cloud = await LocalCloud.start({ assembly: assembly.directory })
 })
 
@@ -78,60 +78,67 @@ afterAll(async () => {
   await assembly?.remove()
 })
 
-const found = new Map<string, Promise<ReadonlySet<string>>>()
+const recognisedByService = new Map<string, Promise<ReadonlySet<string>>>()
 
-/** The operations that the service knew when every command of its SDK was sent, once. */
-function known(service: string): Promise<ReadonlySet<string>> {
-  const operations = found.get(service) ?? ask(service)
-  found.set(service, operations)
+/** The operations that a service recognises. Each service is only tried once. */
+function recognisedOperations(service: string): Promise<ReadonlySet<string>> {
+  const operations = recognisedByService.get(service) ?? sendEveryCommand(service)
+  recognisedByService.set(service, operations)
   return operations
 }
 
-async function ask(service: string): Promise<ReadonlySet<string>> {
+async function sendEveryCommand(service: string): Promise<ReadonlySet<string>> {
   const before = cloud.calls().length
   for (const [sdk, clientName] of SDKS[service] ?? []) {
     const client = new (sdk[clientName] as ClientClass)({ ...cloud.clientConfig, maxAttempts: 1 })
     for (const name of Object.keys(sdk).filter((each) => each.endsWith('Command') && each !== '$Command')) {
       const parts = name.startsWith('UploadPart') ? PARTS : {}
-      const input = WITH_PATHS.has(service) ? { ...PATH_MEMBERS, ...parts } : {}
-      // A command that lacks a part of its path never leaves the client.
+      const input = REST_SERVICES.has(service) ? { ...PATH_MEMBERS, ...parts } : {}
+      // Most calls fail on their input, which still shows that the operation exists. A command without all parts of its
+      // path fails in the client, and is not recorded.
       await client.send(new (sdk[name] as CommandClass)(input)).catch(() => undefined)
     }
     client.destroy()
   }
-  const answered = cloud
+  const recognised = cloud
     .calls()
     .slice(before)
     .filter(({ errorCode }) => !NOT_EMULATED.has(errorCode))
-  return new Set(answered.map(({ operation }) => operation))
+  return new Set(recognised.map(({ operation }) => operation))
 }
 
-describe('the operations that are said to be emulated', () => {
-  it('are of all services that the local cloud has', () => {
+describe('emulatedOperations', () => {
+  it('lists every service of the local cloud', () => {
     expect(emulatedOperations().map(({ service }) => service)).toEqual(Object.keys(SDKS))
   })
 
-  it.each(emulatedOperations())('of $service are those that it knows', async ({ service, operations }) => {
-    const answered = await known(service)
-    expect(operations.filter((operation) => !answered.has(operation))).toEqual([])
-    // Another DynamoDB engine may know more, and each refuses what it does not know in its own words.
-    if (service === 'dynamodb') return
-    // Refused with a reason of its own, which is not emulation.
-    const refused = service === 'sts' ? ['AssumeRole', 'GetFederationToken', 'GetSessionToken'] : []
-    const unsaid = [...answered].filter(
-      (operation) => !operations.includes(operation) && !refused.some((name) => operation.startsWith(name)),
-    )
-    expect(unsaid).toEqual([])
-  })
+  it.each(emulatedOperations())(
+    'lists exactly the operations that $service recognises',
+    async ({ service, operations }) => {
+      const recognised = await recognisedOperations(service)
+      expect(operations.filter((operation) => !recognised.has(operation))).toEqual([])
+      // Another DynamoDB engine may support more operations, and each engine has a different error for unknown ones.
+      if (service === 'dynamodb') return
+      // STS recognises these only to reject them with a helpful message.
+      const refused = service === 'sts' ? ['AssumeRole', 'GetFederationToken', 'GetSessionToken'] : []
+      const unlisted = [...recognised].filter(
+        (operation) => !operations.includes(operation) && !refused.some((name) => operation.startsWith(name)),
+      )
+      expect(unlisted).toEqual([])
+    },
+  )
 
-  it.each(emulatedOperations())('of $service have permissions each', async ({ service }) => {
-    const without = [...(await known(service))].filter(
-      (operation) => PERMISSIONS[service]?.[operation] === undefined && !isElementwise(service, operation),
-    )
-    expect(without).toEqual([])
-  })
+  it.each(emulatedOperations())(
+    'has IAM permissions defined for every operation of $service',
+    async ({ service }) => {
+      const withoutPermissions = [...(await recognisedOperations(service))].filter(
+        (operation) => PERMISSIONS[service]?.[operation] === undefined && !isElementwise(service, operation),
+      )
+      expect(withoutPermissions).toEqual([])
+    },
+  )
 
-  it('are sorted and named once', () => {
+  it('sorts the operations, and lists each one once', () => {
     for (const { operations } of emulatedOperations()) {
       expect(operations).toEqual([...new Set(operations)].sort())
     }
