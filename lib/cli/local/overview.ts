@@ -73,7 +73,7 @@ export function overviewLines(shown: Overview): readonly string[] {
     `  export AWS_ENDPOINT_URL=${endpoint} AWS_REGION=${region} AWS_DEFAULT_REGION=${region} AWS_ACCESS_KEY_ID=${credentials.accessKeyId} AWS_SECRET_ACCESS_KEY=${credentials.secretAccessKey}`,
     '  # Version 1 of the AWS CLI also needs --endpoint-url "$AWS_ENDPOINT_URL", or it may call the real AWS.',
     ...(shown.console === undefined ? [] : [`Console: ${shown.console}`]),
-    'Permissions are not checked here. A missing grant will fail on AWS (see docs/iam-conditions.md in serverless-outbox).',
+    'Permissions are not checked here. A missing grant will fail on AWS (see docs/local-cloud/iam.md in serverless-outbox).',
     'Running. Ctrl-C ends it.',
   ]
 }
