@@ -5,10 +5,9 @@ import { expect, onTestFinished, vi } from 'vitest'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
 import { AwsCli } from './aws-cli.js'
-import { DEAD_LETTERS } from './parts.js'
-import { queueLength } from './queue-length.js'
-import { runbookCloud } from './runbook-cloud.js'
-import { walk } from './walker.js'
+import { DEAD_LETTERS } from './headings.js'
+import { queueLength, runbookCloud } from './set-up.js'
+import { walk } from './test-sections.js'
 
 // Minutes of the cloud's time in each.
 vi.setConfig({ testTimeout: 240_000 })

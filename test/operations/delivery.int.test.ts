@@ -5,9 +5,9 @@ import { newFence } from '../../lib/store/row.js'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
 import { AwsCli } from './aws-cli.js'
-import { DELIVERY } from './parts.js'
-import { runbookCloud } from './runbook-cloud.js'
-import { walk } from './walker.js'
+import { DELIVERY } from './headings.js'
+import { runbookCloud } from './set-up.js'
+import { walk } from './test-sections.js'
 
 // Minutes of the cloud's time in each.
 vi.setConfig({ testTimeout: 240_000 })

@@ -12,9 +12,9 @@ import { ENVIRONMENT } from '../../lib/environment.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { AwsCli, type StandIns } from './aws-cli.js'
-import { PROCEDURES } from './parts.js'
-import { runbookCloud } from './runbook-cloud.js'
-import { walk } from './walker.js'
+import { PROCEDURES } from './headings.js'
+import { runbookCloud } from './set-up.js'
+import { walk } from './test-sections.js'
 
 // Minutes of the cloud's time in each.
 vi.setConfig({ testTimeout: 240_000 })

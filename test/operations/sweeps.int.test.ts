@@ -5,9 +5,9 @@ import { expect, onTestFinished, vi } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
-import { SWEEPS } from './parts.js'
-import { runbookCloud } from './runbook-cloud.js'
-import { walk } from './walker.js'
+import { SWEEPS } from './headings.js'
+import { runbookCloud } from './set-up.js'
+import { walk } from './test-sections.js'
 
 // Minutes of the cloud's time in each.
 vi.setConfig({ testTimeout: 240_000 })

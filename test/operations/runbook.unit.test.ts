@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
 import { type AlarmProperties, alarmsOf, setUpMonitoredStack } from '../support/cdk/monitored-stack.js'
 import { readRunbook } from '../support/docs/runbook.js'
-import { DEAD_LETTERS, DELIVERY, PROCEDURES, SWEEPS } from './parts.js'
+import { DEAD_LETTERS, DELIVERY, PROCEDURES, SWEEPS } from './headings.js'
 import { slug } from './slug.js'
 
 const sections = readRunbook()
