@@ -8,8 +8,8 @@ import * as sqs from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
 
 type Input = Readonly<Record<string, unknown>>
-/** What stands in for an operation that the local cloud does not have, by `<service> <operation>`. */
-export type StandIns = Readonly<Record<string, (input: Input) => Promise<unknown>>>
+/** Replacements for operations that the local cloud lacks, keyed by `<service> <operation>`. */
+export type Stubs = Readonly<Record<string, (input: Input) => Promise<unknown>>>
 
 const SERVICES: Readonly<Record<string, { readonly module: object; readonly client: string }>> = {
   cloudformation: { module: cloudformation, client: 'CloudFormationClient' },
@@ -21,58 +21,45 @@ const SERVICES: Readonly<Record<string, { readonly module: object; readonly clie
   sqs: { module: sqs, client: 'SQSClient' },
 }
 
-/** The AWS CLI on a local cloud: each command is the SDK's of the same operation, whose model says what its flags are. */
-export class AwsCli {
-  readonly #cloud: LocalCloud
-  readonly #standIns: StandIns
-
-  constructor(cloud: LocalCloud, standIns: StandIns) {
-    this.#cloud = cloud
-    this.#standIns = standIns
-  }
-
-  /**
-   * @param words without the program's name
-   * @returns the answer
-   * @throws for a command or a flag that AWS does not have; the SDK's error
-   */
-  async run([service = '', operation = '', ...flags]: readonly string[]): Promise<unknown> {
-    const known = SERVICES[service]
-    if (known === undefined) throw new Error(`Expected a service that is known here, got ${service}`)
-    const name = operation.replace(/(?:^|-)([a-z])/g, (_, letter: string) => letter.toUpperCase())
-    const command = constructed(known.module, `${name}Command`, (schemaOf) => cliInput(schemaOf, flags))
-    const standIn = this.#standIns[`${service} ${operation}`]
-    if (standIn !== undefined) return standIn(command.input)
-    const client = constructed(known.module, known.client, () => this.#cloud.clientConfig).instance
-    try {
-      return await called(client, 'send', command.instance)
-    } finally {
-      called(client, 'destroy')
-    }
+/**
+ * Runs an AWS CLI command against a local cloud, by sending the SDK's command for the same operation.
+ * @param words the command without `aws`
+ * @throws the service's error, or if AWS has no such operation or flag
+ */
+export async function runAwsCli(
+  cloud: LocalCloud,
+  [service = '', operation = '', ...flags]: readonly string[],
+  stubs: Stubs = {},
+): Promise<unknown> {
+  const sdk = SERVICES[service]
+  if (sdk === undefined)
+    throw new Error(`Expected one of ${Object.keys(SERVICES).join(', ')}, got ${service}`)
+  const commandName = `${operation.replace(/(?:^|-)([a-z])/g, (_, letter: string) => letter.toUpperCase())}Command`
+  const input = parseFlags(Reflect.get(construct(sdk.module, commandName, {}), 'schema'), flags)
+  const stub = stubs[`${service} ${operation}`]
+  if (stub !== undefined) return stub(input)
+  const client = construct(sdk.module, sdk.client, cloud.clientConfig)
+  try {
+    return await callMethod(client, 'send', construct(sdk.module, commandName, input))
+  } finally {
+    callMethod(client, 'destroy')
   }
 }
 
-/** Of a class that is known by its name only. */
-function constructed(
-  module: object,
-  className: string,
-  argument: (schema: unknown) => object,
-): { readonly instance: object; readonly input: Input } {
-  const made: unknown = Reflect.get(module, className)
-  if (typeof made !== 'function')
-    throw new Error(`Expected AWS to have ${className}, got nothing of that name`)
-  const build = (given: object): object => Reflect.construct(made, [given])
-  const input = argument(className.endsWith('Command') ? Reflect.get(build({}), 'schema') : undefined)
-  return { instance: build(input), input: { ...input } }
+function construct(module: object, className: string, argument: object): object {
+  const found: unknown = Reflect.get(module, className)
+  if (typeof found !== 'function') throw new Error(`Expected the SDK to have ${className}, got none`)
+  return Reflect.construct(found, [argument])
 }
 
-function called(target: object, method: string, ...args: readonly unknown[]): unknown {
+function callMethod(target: object, method: string, ...args: readonly unknown[]): unknown {
   const found: unknown = Reflect.get(target, method)
   if (typeof found !== 'function') throw new Error(`Expected a method ${method}, got none`)
   return Reflect.apply(found, target, args)
 }
 
-/** Types in the SDK's model of an operation: [..., names of members, their types]. */
+// The codes for types in the SDK's schema of an operation.
+const STRING = 0
 const NUMBER = 1
 const BOOLEAN = 2
 const TIMESTAMPS: ReadonlySet<unknown> = new Set([4, 5, 6, 7])
@@ -80,24 +67,25 @@ const LIST = 64
 const MAP = 128
 
 /**
- * The operation's input that flags of the AWS CLI say: JSON, or `Key=value,Key=value`.
- * @param schema the SDK's model of the operation
+ * Turns AWS CLI flags into an operation's input. A structure can be JSON, or `Key=value,Key=value`.
  * @throws for a flag that the operation does not have
  */
-export function cliInput(schema: unknown, flags: readonly string[]): Record<string, unknown> {
+function parseFlags(schema: unknown, flags: readonly string[]): Record<string, unknown> {
   const members = membersOf(schema)
   const input: Record<string, unknown> = {}
-  for (let place = 0; place < flags.length; ) {
-    const flag = flags[place] ?? ''
-    const end = flags.findIndex((word, at) => at > place && word.startsWith('--'))
-    const values = flags.slice(place + 1, end === -1 ? undefined : end)
-    place = end === -1 ? flags.length : end
+  for (let index = 0; index < flags.length; ) {
+    const flag = flags[index] ?? ''
+    const end = flags.findIndex((word, at) => at > index && word.startsWith('--'))
+    const values = flags.slice(index + 1, end === -1 ? undefined : end)
+    index = end === -1 ? flags.length : end
     const member = members.find(
-      ({ flag: own, type }) => own === flag || (type === BOOLEAN && flag === no(own)),
+      ({ flag: candidate, type }) => candidate === flag || (type === BOOLEAN && flag === negate(candidate)),
     )
     if (member === undefined)
-      throw new Error(`Expected one of ${members.map(({ flag: own }) => own).join(', ')}, got ${flag}`)
-    input[member.name] = value(member.type, values, flag === member.flag)
+      throw new Error(
+        `Expected one of ${members.map(({ flag: candidate }) => candidate).join(', ')}, got ${flag}`,
+      )
+    input[member.name] = parseValue(member.type, values, flag === member.flag)
   }
   return input
 }
@@ -114,33 +102,33 @@ function membersOf(schema: unknown): readonly Member[] {
   const [, , , , names, types]: readonly unknown[] = Array.isArray(shape) ? shape : []
   if (!Array.isArray(names) || !Array.isArray(types))
     throw new Error(`Expected the SDK's model of an operation, got ${JSON.stringify(schema)}`)
-  return names.map((name: string, place) => {
-    const typed: unknown = types[place]
+  return names.map((name: string, index) => {
+    const typed: unknown = types[index]
     return { name, flag: flagOf(name), type: Array.isArray(typed) ? typed[0] : typed }
   })
 }
 
-/** `--queue-url` of `QueueUrl`, `--uuid` of `UUID` */
+/** Turns `QueueUrl` into `--queue-url`, and `UUID` into `--uuid`. */
 function flagOf(name: string): string {
   return `--${name.replace(/([a-z0-9])([A-Z])/g, '$1-$2').toLowerCase()}`
 }
 
-function no(flag: string): string {
+function negate(flag: string): string {
   return flag.replace('--', '--no-')
 }
 
-function value(type: unknown, words: readonly string[], isOn: boolean): unknown {
+function parseValue(type: unknown, words: readonly string[], isOn: boolean): unknown {
   const [word = ''] = words
   if (type === BOOLEAN) return isOn
   if (/^[[{]/.test(word)) return JSON.parse(word)
   if (typeof type === 'number' && type >= LIST && type < MAP) return words
   if (type === NUMBER) return Number(word)
   if (TIMESTAMPS.has(type)) return new Date(word)
-  return type === 0 ? word : shorthand(word)
+  return type === STRING ? word : parseShorthand(word)
 }
 
 /** https://docs.aws.amazon.com/cli/latest/userguide/cli-usage-shorthand.html */
-function shorthand(word: string): Record<string, unknown> {
+function parseShorthand(word: string): Record<string, unknown> {
   return Object.fromEntries(
     word.split(',').map((part) => {
       const [key = '', text = ''] = part.split('=')
@@ -149,14 +137,13 @@ function shorthand(word: string): Record<string, unknown> {
   )
 }
 
-const PATTERN = /^\{ \$\.(\w+) = "([^"]+)" \}$/
+const FILTER_PATTERN = /^\{ \$\.(\w+) = "([^"]+)" \}$/
 
 /**
- * `aws logs tail` of a function's log group: CloudWatch Logs has no place in the local cloud, but what functions write is
- * kept.
- * @param before how many lines each function had written before: they are older than what is asked for
+ * Imitates `aws logs tail`. The local cloud has no CloudWatch Logs, but it keeps each function's output.
+ * @param before how many lines of each function to skip, because earlier tests wrote them
  */
-export function logTail(
+export function tailLog(
   cloud: LocalCloud,
   words: readonly string[],
   before: ReadonlyMap<string, number>,
@@ -166,23 +153,23 @@ export function logTail(
   if (logicalId === undefined) throw new Error(`Expected the name of a log group, got ${group}`)
   const found = cloud
     .resources('AWS::Lambda::Function')
-    .find(({ logicalId: own }) => own.slice(0, -8) === logicalId.replace(/Logs[0-9A-F]{8}$/, ''))
+    .find(({ logicalId: candidate }) => candidate.slice(0, -8) === logicalId.replace(/Logs[0-9A-F]{8}$/, ''))
   const name = found?.ref ?? group
   const lines = cloud.logLines(name).slice(before.get(name))
   const [since, hour, flag, pattern = ''] = flags
   if (since !== '--since' || hour !== '1h') throw new Error(`Expected --since 1h, got ${flags.join(' ')}`)
   if (flag === undefined) return lines.join('\n')
-  const [, key = '', wanted] = PATTERN.exec(pattern) ?? []
+  const [, key = '', wanted] = FILTER_PATTERN.exec(pattern) ?? []
   if (flag !== '--filter-pattern' || wanted === undefined)
     throw new Error(`Expected --filter-pattern '{ $.key = "value" }', got ${flags.join(' ')}`)
-  return lines.filter((line) => isMatch(member(line, key), wanted)).join('\n')
+  return lines.filter((line) => isMatch(logField(line, key), wanted)).join('\n')
 }
 
 function isMatch(found: unknown, wanted: string): boolean {
   return wanted === '*' ? found !== undefined : found === wanted
 }
 
-function member(line: string, key: string): unknown {
+function logField(line: string, key: string): unknown {
   try {
     return Reflect.get(Object(JSON.parse(line)), key)
   } catch {

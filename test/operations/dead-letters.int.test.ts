@@ -4,48 +4,48 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { expect, onTestFinished, vi } from 'vitest'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
-import { AwsCli } from './aws-cli.js'
+import { runAwsCli } from './aws-cli.js'
 import { DEAD_LETTERS } from './headings.js'
-import { queueLength, runbookCloud } from './set-up.js'
-import { walk } from './test-sections.js'
+import { queueLength, setUpRunbook } from './set-up.js'
+import { testSections } from './test-sections.js'
 
-// Minutes of the cloud's time in each.
+// Each test simulates many minutes.
 vi.setConfig({ testTimeout: 240_000 })
 
 const SWEEPER = 'Shop/Outbox/Sweeper'
 const REDRIVE = 'Shop/Outbox/Redrive'
 const RELAY = 'Shop/Outbox/Relay'
 
-const fixture = await runbookCloud({ keyed: true })
-const { cloud, write, writeBroken, rowOf, ringing, wholeDetail, queues } = fixture
+const setup = await setUpRunbook({ hasKey: true })
+const { cloud, write, writeBroken, rowOf, firingAlarms, validDetail, queues } = setup
 const deadLetterQueue = cloud.physicalId('Shop/Outbox/DeadLetterQueue')
 const redriveQueue = cloud.physicalId('Shop/Outbox/RedriveQueue')
 
 const idOf = ({ eventId }: OutboxEvent) => ({ names: { eventId } })
-const repair = async (event: OutboxEvent) => editRow(fixture, event, { obDetail: await wholeDetail(event) })
+const repair = async (event: OutboxEvent) => editRow(setup, event, { obDetail: await validDetail(event) })
 
-async function writeDead(text: string): Promise<OutboxEvent> {
+async function writeDeadLetter(text: string): Promise<OutboxEvent> {
   const event = await writeBroken(text)
   await cloud.clock.advance('3m')
   expect(await rowOf(event)).toMatchObject({ obStatus: 'DEAD' })
   return event
 }
 
-/** As the console does with a custom destination. */
+/** Does what "Start DLQ redrive" in the SQS console does. */
 async function moveNotices(): Promise<void> {
   const arn = (id: string) => cloud.attribute(`Shop/Outbox/${id}`, 'Arn')
-  await new AwsCli(cloud, {}).run([
+  await runAwsCli(cloud, [
     ...['sqs', 'start-message-move-task', '--source-arn', arn('DeadLetterQueue')],
     ...['--destination-arn', arn('RedriveQueue')],
   ])
 }
 
-walk(fixture, DEAD_LETTERS, {
+testSections(setup, DEAD_LETTERS, {
   'bus-dead-letters': async (step) => {
     const [event] = await write('unreadable')
     const { eventId = '' } = event ?? {}
     await cloud.clock.advance('1m')
-    // As it looks once it is decrypted.
+    // The message as it looks after decryption.
     await queues.send(
       new SendMessageCommand({
         QueueUrl: cloud.physicalId('Shop/Outbox/EventBusDeadLetterQueue'),
@@ -54,7 +54,7 @@ walk(fixture, DEAD_LETTERS, {
       }),
     )
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('bus-dead-letters')
+    expect(await firingAlarms()).toContain('bus-dead-letters')
     expect(
       await step(
         'aws sqs receive-message --queue-url <EventBusDeadLetterQueue> --visibility-timeout 0 --message-attribute-names All',
@@ -67,35 +67,35 @@ walk(fixture, DEAD_LETTERS, {
     ).toContain('1 sent')
     await step('aws sqs purge-queue --queue-url <EventBusDeadLetterQueue>')
     await cloud.clock.advance('11m')
-    expect(await ringing()).not.toContain('bus-dead-letters')
+    expect(await firingAlarms()).not.toContain('bus-dead-letters')
   },
 
   'dead-letters': async (step) => {
-    const mended = await writeDead('mended')
-    const unwanted = await writeDead('unwanted')
-    expect(await ringing()).toContain('dead-letters')
-    expect(await step('outbox list --stack <stack> --status dead')).toMatch(/Thing\/mended .*InvalidRow\n/)
-    expect(await step('outbox show <eventId> --stack <stack>', idOf(mended))).toMatch(
+    const repaired = await writeDeadLetter('repaired')
+    const unwanted = await writeDeadLetter('unwanted')
+    expect(await firingAlarms()).toContain('dead-letters')
+    expect(await step('outbox list --stack <stack> --status dead')).toMatch(/Thing\/repaired .*InvalidRow\n/)
+    expect(await step('outbox show <eventId> --stack <stack>', idOf(repaired))).toMatch(
       /\nerror +InvalidRow: .*/,
     )
-    await repair(mended)
-    expect(await step('outbox redrive <eventId> --stack <stack>', idOf(mended))).toContain(
+    await repair(repaired)
+    expect(await step('outbox redrive <eventId> --stack <stack>', idOf(repaired))).toContain(
       '1 redriven, 0 skipped, 0 failed, 0 missing\n1 notice deleted',
     )
     await step('outbox drop <eventId> --stack <stack>', idOf(unwanted))
     await cloud.clock.advance('5m')
-    expect(await rowOf(mended)).toMatchObject({ obStatus: 'PUBLISHED' })
+    expect(await rowOf(repaired)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(await rowOf(unwanted)).toBeUndefined()
-    expect(await ringing()).not.toContain('dead-letters')
+    expect(await firingAlarms()).not.toContain('dead-letters')
     expect(await queueLength(queues, deadLetterQueue)).toBe(0)
   },
 
   'notices-waiting': async (step) => {
     for (const caller of [RELAY, SWEEPER])
       cloud.faults.inject({ service: 'sqs', operation: 'SendMessage', caller, kind: 'unavailable' })
-    const event = await writeDead('without a notice')
+    const event = await writeDeadLetter('without a notice')
     await cloud.clock.advance('10m')
-    expect(await ringing()).toContain('notices-waiting')
+    expect(await firingAlarms()).toContain('notices-waiting')
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(
       /\nok +dead-letter queue (.|\n)*1 event is dead, 1 without a notice yet/,
     )
@@ -110,19 +110,19 @@ walk(fixture, DEAD_LETTERS, {
   },
 
   'redrive-errors': async (step) => {
-    const heal = cloud.intercept(async (call, next) =>
+    const stopCrashing = cloud.intercept(async (call, next) =>
       call.caller.name === cloud.logicalId(REDRIVE) ? killCaller(cloud, call) : next(),
     )
-    onTestFinished(heal)
-    const event = await writeDead('redriven in vain')
+    onTestFinished(stopCrashing)
+    const event = await writeDeadLetter('crashing redrive')
     await moveNotices()
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('redrive-errors')
+    expect(await firingAlarms()).toContain('redrive-errors')
     await step('aws logs tail <RedriveLogs> --since 1h')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nredrive queue +[12] messages?\n/)
     await repair(event)
     expect(await step('outbox redrive <eventId> --stack <stack>', idOf(event))).toContain('1 redriven')
-    heal()
+    stopCrashing()
     await cloud.clock.advance('16m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(await queueLength(queues, redriveQueue)).toBe(0)
@@ -130,11 +130,11 @@ walk(fixture, DEAD_LETTERS, {
 
   'redrives-failed': async (step) => {
     const stop = cloud.faults.inject({ service: 'dynamodb', caller: REDRIVE, kind: 'server-error' })
-    const event = await writeDead('throttled')
+    const event = await writeDeadLetter('throttled')
     await repair(event)
     await moveNotices()
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('redrives-failed')
+    expect(await firingAlarms()).toContain('redrives-failed')
     expect(
       await step(`aws logs tail <RedriveLogs> --since 1h --filter-pattern '{ $.errorCode = "*" }'`),
     ).toContain(event.eventId)
@@ -148,19 +148,19 @@ walk(fixture, DEAD_LETTERS, {
   },
 
   'redrives-refused': async (step) => {
-    const [orphan, unwanted] = [await writeBroken('orphan'), await writeDead('unwanted orphan')]
+    const [orphan, unwanted] = [await writeBroken('orphan'), await writeDeadLetter('unwanted orphan')]
     for (const { aggregateId, eventId } of [orphan, unwanted])
-      await fixture.documents.send(
+      await setup.documents.send(
         new DeleteCommand({
-          TableName: fixture.tableName,
+          TableName: setup.tableName,
           Key: { pk: `OUTBOX#Thing#${aggregateId}`, sk: eventId },
         }),
       )
     await moveNotices()
-    const event = await writeDead('edited notice')
+    const event = await writeDeadLetter('edited notice')
     await queues.send(new SendMessageCommand({ QueueUrl: redriveQueue, MessageBody: 'not a notice' }))
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('redrives-refused')
+    expect(await firingAlarms()).toContain('redrives-refused')
     expect(
       await step(`aws logs tail <RedriveLogs> --since 1h --filter-pattern '{ $.messageId = "*" }'`),
     ).toMatch(/A redrive message was refused\. Expected/)
@@ -171,30 +171,30 @@ walk(fixture, DEAD_LETTERS, {
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(await step('outbox orphans list --stack <stack>')).toContain(orphan.eventId)
     expect(await step('outbox orphans drop <eventId> --stack <stack>', idOf(unwanted))).toContain('1 dropped')
-    // Its detail is what killed it. test/cli/grant-operate.int.test.ts sends a corrected one.
+    // The broken detail made it a dead letter, so the command asks for a corrected one.
     expect(
       await step('outbox orphans send <eventId> --stack <stack>', { ...idOf(orphan), code: 1 }),
     ).toContain('--detail <file>')
   },
 
   'consumer-dead-letters': async (step) => {
-    await fixture.breakConsumer(true)
-    await write('in vain')
+    await setup.setConsumerFailing(true)
+    await write('failing')
     const [unwanted] = await write('unhandled')
     await cloud.clock.advance('8m')
-    expect(await ringing()).toContain('consumer-dead-letters')
+    expect(await firingAlarms()).toContain('consumer-dead-letters')
     const names = { consumer: 'Idle', eventId: unwanted?.eventId ?? '' }
     expect(
       await step('outbox list --stack <stack> --consumer <consumer> --status dead', { names }),
-    ).toContain('in vain')
-    await fixture.breakConsumer(false)
+    ).toContain('failing')
+    await setup.setConsumerFailing(false)
     await cloud.clock.advance('1m')
     await step('outbox drop <eventId> --stack <stack> --consumer <consumer>', { names })
     expect(await step('outbox redrive --stack <stack> --consumer <consumer> --all', { names })).toContain(
       '1 redriven',
     )
     await cloud.clock.advance('1m')
-    await expectConsumerIsDone()
+    await expectEmptyConsumerQueues()
   },
 
   'consumer-undelivered': async (step) => {
@@ -208,7 +208,7 @@ walk(fixture, DEAD_LETTERS, {
       }),
     )
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('consumer-undelivered')
+    expect(await firingAlarms()).toContain('consumer-undelivered')
     expect(
       await step(
         'aws sqs receive-message --queue-url <consumer UndeliveredQueue> --visibility-timeout 0 --max-number-of-messages 10 --message-attribute-names All',
@@ -219,11 +219,11 @@ walk(fixture, DEAD_LETTERS, {
       'aws sqs start-message-move-task --source-arn <consumer UndeliveredQueue ARN> --destination-arn <consumer Queue ARN>',
     )
     await cloud.clock.advance('1m')
-    await expectConsumerIsDone()
+    await expectEmptyConsumerQueues()
   },
 })
 
-async function expectConsumerIsDone(): Promise<void> {
+async function expectEmptyConsumerQueues(): Promise<void> {
   for (const name of ['Queue', 'DeadLetterQueue', 'UndeliveredQueue'])
     expect(await queueLength(queues, cloud.physicalId(`Shop/Outbox/Idle/${name}`))).toBe(0)
 }

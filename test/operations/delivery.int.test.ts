@@ -4,26 +4,25 @@ import { expect, onTestFinished, vi } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
-import { AwsCli } from './aws-cli.js'
+import { runAwsCli } from './aws-cli.js'
 import { DELIVERY } from './headings.js'
-import { runbookCloud } from './set-up.js'
-import { walk } from './test-sections.js'
+import { setUpRunbook } from './set-up.js'
+import { testSections } from './test-sections.js'
 
-// Minutes of the cloud's time in each.
+// Each test simulates many minutes.
 vi.setConfig({ testTimeout: 240_000 })
 
 const RELAY = 'Shop/Outbox/Relay'
 const SWEEPER = 'Shop/Outbox/Sweeper'
 
-const fixture = await runbookCloud()
-const { cloud, write, ringing, refuse, outboxName } = fixture
-const rowOf = (event: OutboxEvent | undefined) => fixture.rowOf(event ?? missing())
+const setup = await setUpRunbook()
+const { cloud, write, writeOne, rowOf, firingAlarms, refuse, outboxName } = setup
 
 const DAY = 24 * 60 * 60_000
 
-const idOf = (event: OutboxEvent | undefined) => ({ names: { eventId: row(event).eventId } })
+const idOf = ({ eventId }: OutboxEvent) => ({ names: { eventId } })
 
-walk(fixture, DELIVERY, {
+testSections(setup, DELIVERY, {
   'Not sure? Start here': async (step) => {
     await cloud.clock.advance('3m')
     expect(await step('outbox doctor --stack <stack>')).toContain(' ok, 0 problems, 0 unknown')
@@ -41,17 +40,17 @@ walk(fixture, DELIVERY, {
       await step('aws sqs get-queue-attributes --queue-url <DeadLetterQueue> --attribute-names QueueArn'),
     ).toMatch(/"QueueArn": "arn:aws:sqs:/)
     await step(`aws logs tail <RelayLogs> --since 1h --filter-pattern '{ $.level = "ERROR" }'`)
-    const [asked] = await write('asked')
+    const asked = await writeOne('asked')
     await cloud.clock.advance('5s')
-    const names = { 'Type/id': `${asked?.aggregateType}/${asked?.aggregateId}` }
-    expect(await step('outbox history <Type/id> --stack <stack>', { names })).toContain(asked?.eventId)
+    const names = { 'Type/id': `${asked.aggregateType}/${asked.aggregateId}` }
+    expect(await step('outbox history <Type/id> --stack <stack>', { names })).toContain(asked.eventId)
   },
 
   'oldest-pending-age': async (step) => {
-    const pass = refuse('InternalFailure', 'unlucky')
-    const [, unlucky] = await write('lucky', 'unlucky')
+    const stopRefusing = refuse('InternalFailure', 'unlucky')
+    const unlucky = await writeWithHealthyEvent('unlucky')
     await cloud.clock.advance('7m')
-    expect(await ringing()).toContain('oldest-pending-age')
+    expect(await firingAlarms()).toContain('oldest-pending-age')
     expect(await step('outbox status --stack <stack>')).toMatch(/\npending +1, the oldest for \d+ min/)
     expect(await step('outbox list --stack <stack>')).toContain('Thing/unlucky')
     expect(await step('outbox show <eventId> --stack <stack>', idOf(unlucky))).toMatch(
@@ -60,11 +59,11 @@ walk(fixture, DELIVERY, {
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(
       /\nproblem +pending events +1 waits, the oldest for \d+ min/,
     )
-    pass()
-    // A backoff and a sweep to be delivered, and another sweep to be told of.
+    stopRefusing()
+    // Delivery takes a backoff and a sweep, and the next sweep updates the metric.
     await cloud.clock.advance('10m')
     expect(await rowOf(unlucky)).toMatchObject({ obStatus: 'PUBLISHED' })
-    expect(await ringing()).not.toContain('oldest-pending-age')
+    expect(await firingAlarms()).not.toContain('oldest-pending-age')
   },
 
   'no-heartbeat': async (step) => {
@@ -73,13 +72,13 @@ walk(fixture, DELIVERY, {
     const isOurs = ({ Description: text }: { readonly Description?: string }) =>
       text === `Counts the heartbeats of the outbox ${outboxName}`
     const { Name: ruleName } = (await rules()).find(isOurs)
-    await new AwsCli(cloud, {}).run([
+    await runAwsCli(cloud, [
       ...['events', 'disable-rule', '--name', ruleName],
       ...['--event-bus-name', cloud.physicalId('Shop/Outbox/EventBus')],
     ])
     await stopSweeper()
     await cloud.clock.advance('20m')
-    expect(await ringing()).toContain('no-heartbeat')
+    expect(await firingAlarms()).toContain('no-heartbeat')
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(
       /\nproblem +sweeps +None for \d+ min/,
     )
@@ -95,12 +94,12 @@ walk(fixture, DELIVERY, {
       names: { HeartbeatRule: ruleName },
     })
     await cloud.clock.advance('5m')
-    expect(await ringing()).not.toContain('no-heartbeat')
+    expect(await firingAlarms()).not.toContain('no-heartbeat')
   },
 
   'iterator-age': async (step) => {
     await setMapping(false)
-    const [late] = await write('late')
+    const late = await writeOne('late')
     await cloud.clock.advance('90s')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nrelay mapping +Disabled\n/)
     expect(await step('aws lambda get-event-source-mapping --uuid <RelayMapping>')).toContain(
@@ -113,81 +112,81 @@ walk(fixture, DELIVERY, {
     await cloud.clock.advance('1m')
     expect(await rowOf(late)).toMatchObject({ obStatus: 'PUBLISHED' })
     await cloud.clock.advance('4m')
-    expect(await ringing()).toContain('iterator-age')
+    expect(await firingAlarms()).toContain('iterator-age')
   },
 
   'relay-errors': async (step) => {
-    // Each death costs an execution environment: a few are enough for an alarm.
+    // Each kill costs a new execution environment, and three are enough for the alarm.
     let kills = 0
-    const heal = cloud.intercept(async (call, next) => {
+    const stopCrashing = cloud.intercept(async (call, next) => {
       if (call.caller.name !== cloud.logicalId(RELAY)) return next()
       kills += 1
       if (kills > 3) throw new ConnectionReset()
       return killCaller(cloud, call)
     })
-    onTestFinished(heal)
-    const [deadly] = await write('deadly')
+    onTestFinished(stopCrashing)
+    const poison = await writeOne('poison')
     await cloud.clock.advance('5m')
     kills = 0
-    await write('deadly, too')
+    await write('poison, too')
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('relay-errors')
-    expect(await step('outbox list --stack <stack>')).toContain('Thing/deadly')
+    expect(await firingAlarms()).toContain('relay-errors')
+    expect(await step('outbox list --stack <stack>')).toContain('Thing/poison')
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(/\nok +functions /)
     await step('aws logs tail <RelayLogs> --since 1h')
-    heal()
-    // As a sweep leaves it that died of it.
-    await editRow(fixture, row(deadly), {
+    stopCrashing()
+    // Make the row look as if two sweeps had crashed on it.
+    await editRow(setup, poison, {
       obShard: `R#${cloud.region}#00`,
       obDue: newFence(Date.now() + DAY),
       obClaims: 2,
     })
-    expect(await step('outbox list --stack <stack> --status retrying')).toContain('Thing/deadly')
-    expect(await step('outbox show <eventId> --stack <stack>', idOf(deadly))).toContain(
+    expect(await step('outbox list --stack <stack> --status retrying')).toContain('Thing/poison')
+    expect(await step('outbox show <eventId> --stack <stack>', idOf(poison))).toContain(
       'claimed 2 times without a result',
     )
-    await editRow(fixture, row(deadly), { obDue: newFence(cloud.clock.now()) })
+    await editRow(setup, poison, { obDue: newFence(cloud.clock.now()) })
     await cloud.clock.advance('5m')
-    expect(await rowOf(deadly)).toMatchObject({ obStatus: 'PUBLISHED' })
+    expect(await rowOf(poison)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
 
   'relay-failures': async (step) => {
-    // Of the records that the relay died of before; their events are delivered since.
-    await write('told before')
+    // One event is written before the outage begins, and one during it.
+    await write('before the outage')
     const stop = cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'server-error' })
-    const [given] = await write('given up')
+    const givenUp = await writeOne('given up')
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('relay-failures')
-    const told = await step(
+    expect(await firingAlarms()).toContain('relay-failures')
+    const messages = await step(
       'aws sqs receive-message --queue-url <RelayFailureQueue> --visibility-timeout 0 --max-number-of-messages 10',
     )
-    expect(told).toMatch(/RecordAgeExceeded|RetryAttemptsExhausted/)
+    expect(messages).toMatch(/RecordAgeExceeded|RetryAttemptsExhausted/)
     expect(await step('outbox list --stack <stack> --status pending')).toContain('Thing/given up')
     stop()
     await cloud.clock.advance('16m')
-    expect(await rowOf(given)).toMatchObject({ obStatus: 'PUBLISHED' })
+    expect(await rowOf(givenUp)).toMatchObject({ obStatus: 'PUBLISHED' })
     await step('aws sqs purge-queue --queue-url <RelayFailureQueue>')
   },
 
   'handed-over': async (step) => {
-    const pass = refuse('InternalFailure', 'passed on')
-    const [, passedOn] = await write('fine', 'passed on')
+    const stopRefusing = refuse('InternalFailure', 'passed on')
+    const passedOn = await writeWithHealthyEvent('passed on')
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('handed-over')
+    expect(await firingAlarms()).toContain('handed-over')
     expect(await step('outbox list --stack <stack> --status retrying')).toMatch(/Thing\/passed on .* 0 +-\n/)
     expect(
       await step(`aws logs tail <RelayLogs> --since 1h --filter-pattern '{ $.errorCode = "*" }'`),
-    ).toMatch(new RegExp(`${row(passedOn).eventId}.*"errorCode":"InternalFailure"`))
-    pass()
+    ).toMatch(new RegExp(`${passedOn.eventId}.*"errorCode":"InternalFailure"`))
+    stopRefusing()
     await cloud.clock.advance('5m')
     expect(await rowOf(passedOn)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
 
   outage: async (step) => {
     const stop = cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'server-error' })
-    const [waiting] = await write('in the outage')
+    const waiting = await writeOne('in the outage')
     await cloud.clock.advance('11m')
-    expect(await ringing()).toContain('outage')
+    expect(await firingAlarms()).toContain('outage')
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(/\nok +event bus/)
     expect(
       await step(`aws logs tail <SweeperLogs> --since 1h --filter-pattern '{ $.errorCode = "*" }'`),
@@ -201,9 +200,9 @@ walk(fixture, DELIVERY, {
 
   denied: async (step) => {
     const allow = refuse('NotAuthorizedForDetailTypeException', 'forbidden')
-    const [, forbidden] = await write('allowed', 'forbidden')
+    const forbidden = await writeWithHealthyEvent('forbidden')
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('denied')
+    expect(await firingAlarms()).toContain('denied')
     expect(
       await step(`aws logs tail <RelayLogs> --since 1h --filter-pattern '{ $.errorCode = "*" }'`),
     ).toMatch(/NotAuthorizedForDetailTypeException/)
@@ -215,20 +214,20 @@ walk(fixture, DELIVERY, {
 
   rescued: async (step) => {
     await setMapping(false)
-    const [rescued] = await write('rescued')
-    // Two sweeps that see it, one that delivers, and an alarm that looks at what that told.
+    const rescued = await writeOne('rescued')
+    // Two sweeps notice the disabled mapping, the next one delivers, and then the alarm is evaluated.
     await cloud.clock.advance('10m')
     expect(await rowOf(rescued)).toMatchObject({ obStatus: 'PUBLISHED' })
-    expect(await ringing()).toContain('rescued')
+    expect(await firingAlarms()).toContain('rescued')
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(
       /\nproblem +relay mapping +It is Disabled: events wait for the sweeper\n/,
     )
     await step('aws lambda update-event-source-mapping --uuid <RelayMapping> --enabled')
-    const [relayed] = await write('by the relay')
+    const relayed = await writeOne('by the relay')
     await cloud.clock.advance('1m')
     expect(await rowOf(relayed)).toMatchObject({ obStatus: 'PUBLISHED' })
-    // Those that it was given while nobody read the stream are too old for it now.
-    await new AwsCli(cloud, {}).run([
+    // The records that arrived while the mapping was disabled have expired, and would keep an alarm firing.
+    await runAwsCli(cloud, [
       'sqs',
       'purge-queue',
       '--queue-url',
@@ -237,23 +236,22 @@ walk(fixture, DELIVERY, {
   },
 })
 
-function row({ eventId, aggregateId }: OutboxEvent = missing()) {
-  return { eventId, aggregateId }
-}
-
-function missing(): never {
-  throw new Error('Expected an event, got none')
+/** The healthy event in the same call shows the relay that a failure of this one is not an outage. */
+async function writeWithHealthyEvent(text: string): Promise<OutboxEvent> {
+  const [, event] = await write('healthy', text)
+  if (event === undefined) throw new Error('Expected an event, got none')
+  return event
 }
 
 async function stopSweeper(): Promise<void> {
-  await new AwsCli(cloud, {}).run([
+  await runAwsCli(cloud, [
     ...['lambda', 'put-function-concurrency', '--function-name', cloud.physicalId(SWEEPER)],
     ...['--reserved-concurrent-executions', '0'],
   ])
 }
 
 async function setMapping(isEnabled: boolean): Promise<void> {
-  await new AwsCli(cloud, {}).run([
+  await runAwsCli(cloud, [
     ...['lambda', 'update-event-source-mapping', '--uuid', cloud.physicalId('Shop/Outbox/RelayMapping')],
     isEnabled ? '--enabled' : '--no-enabled',
   ])

@@ -1,4 +1,5 @@
-/** Which headings of the page are walked together, in one local cloud. */
+// The sections of docs/operations.md that have commands. Each list is tested by one file, in one local cloud.
+
 export const DELIVERY = [
   'Not sure? Start here',
   'oldest-pending-age',

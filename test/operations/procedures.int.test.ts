@@ -11,34 +11,30 @@ import { expect, vi } from 'vitest'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
-import { AwsCli, type StandIns } from './aws-cli.js'
+import { runAwsCli, type Stubs } from './aws-cli.js'
 import { PROCEDURES } from './headings.js'
-import { runbookCloud } from './set-up.js'
-import { walk } from './test-sections.js'
+import { setUpRunbook } from './set-up.js'
+import { testSections } from './test-sections.js'
 
-// Minutes of the cloud's time in each.
+// Each test simulates many minutes.
 vi.setConfig({ testTimeout: 240_000 })
 
 const SWEEPER = 'Shop/Outbox/Sweeper'
 const LOST_REGION = 'eu-west-1'
 
-const fixture = await runbookCloud()
-const { cloud, write, writeBroken, ringing, wholeDetail, documents, lambda, tableName, outbox } = fixture
+const setup = await setUpRunbook()
+const { cloud, writeOne, writeBroken, firingAlarms, validDetail, documents, lambda, tableName, outbox } =
+  setup
 
-async function writeOne(text: string): Promise<OutboxEvent> {
-  const [event] = await write(text)
-  if (event === undefined) throw new Error('Expected an event, got none')
-  return event
-}
-const statusOf = async (event: OutboxEvent) => (await fixture.rowOf(event))?.['obStatus']
+const statusOf = async (event: OutboxEvent) => (await setup.rowOf(event))?.['obStatus']
 
 const purgeRelayFailures = () =>
-  new AwsCli(cloud, {}).run([
+  runAwsCli(cloud, [
     ...['sqs', 'purge-queue', '--queue-url'],
     cloud.physicalId('Shop/Outbox/RelayFailureQueue'),
   ])
 
-walk(fixture, PROCEDURES, {
+testSections(setup, PROCEDURES, {
   'Pause and resume delivery': async (step) => {
     await cloud.clock.advance('3m')
     await step('aws lambda update-event-source-mapping --uuid <RelayMapping> --no-enabled')
@@ -58,7 +54,7 @@ walk(fixture, PROCEDURES, {
     await cloud.clock.advance('2h')
     expect(await statusOf(held)).toBe('PENDING')
     expect(await step('outbox status --stack <stack>')).toMatch(/\npending +1, the oldest for 2 h/)
-    expect(await ringing()).toContain('no-heartbeat')
+    expect(await firingAlarms()).toContain('no-heartbeat')
 
     await step('aws lambda update-event-source-mapping --uuid <RelayMapping> --enabled')
     await step('aws lambda delete-function-concurrency --function-name <Sweeper>')
@@ -68,7 +64,7 @@ walk(fixture, PROCEDURES, {
     expect(await statusOf(fresh)).toBe('PUBLISHED')
     await purgeRelayFailures()
     expect(await step('outbox doctor --stack <stack>')).toMatch(/\nok +relay mapping +Enabled\n/)
-    expect(sentTimes(held)).toBe(1)
+    expect(timesSent(held)).toBe(1)
   },
 
   'Drain after an outage': async (step) => {
@@ -95,7 +91,7 @@ walk(fixture, PROCEDURES, {
     const names = { code: 'InvalidRow', eventId: first.eventId, 'Type/id': 'Thing/dead 1' }
     const dead = await step('outbox list --stack <stack> --status dead --error <code>', { names })
     for (const { aggregateId } of events) expect(dead).toContain(`Thing/${aggregateId} `)
-    for (const event of events) await editRow(fixture, event, { obDetail: await wholeDetail(event) })
+    for (const event of events) await editRow(setup, event, { obDetail: await validDetail(event) })
     expect(await step('outbox redrive <eventId> --stack <stack>', { names })).toContain('1 redriven')
     await cloud.clock.advance('3m')
     expect(
@@ -139,7 +135,7 @@ walk(fixture, PROCEDURES, {
   },
 
   'Restore from a backup': async (step) => {
-    // Nothing is delivered then: the row waits at the restore point.
+    // The outage keeps the row pending at the restore point.
     cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'unavailable' })
     const event = await writeOne('at the restore point')
     const names = {
@@ -147,10 +143,10 @@ walk(fixture, PROCEDURES, {
       'TTL attribute': 'expiresAt',
       time: new Date(cloud.clock.now()).toISOString(),
     }
-    const standIns = restoring()
+    const stubs = restoreStubs()
     await step(
       'aws dynamodb restore-table-to-point-in-time --source-table-name <table> --target-table-name <new table> --restore-date-time <time>',
-      { names, standIns },
+      { names, stubs },
     )
     expect(await step('aws dynamodb describe-table --table-name <new table>', { names })).toContain(
       '"TableStatus": "ACTIVE"',
@@ -171,22 +167,22 @@ walk(fixture, PROCEDURES, {
     )
     await step(
       'aws dynamodb update-continuous-backups --table-name <new table> --point-in-time-recovery-specification PointInTimeRecoveryEnabled=true',
-      { names, standIns },
+      { names, stubs },
     )
     expect(await problems(1)).toEqual(expect.arrayContaining(['mapping source']))
     expect(await problems(1)).not.toContain('time to live')
     cloud.faults.clear()
     await cloud.clock.advance('20m')
-    expect(sentTimes(event)).toBe(1)
+    expect(timesSent(event)).toBe(1)
 
     await pointSweeperAt(names['new table'])
     await cloud.clock.advance('5m')
-    expect(sentTimes(event)).toBe(2)
-    expect(new Set(details(event)).size).toBe(1)
+    expect(timesSent(event)).toBe(2)
+    expect(new Set(sentDetails(event)).size).toBe(1)
     const restored = await readRows({ documents, tableName: names['new table'] })
     expect(restored.find(({ sk }) => sk === event.eventId)).toMatchObject({ obStatus: 'PUBLISHED' })
     await cloud.clock.advance('3m')
-    expect(await ringing()).toContain('rescued')
+    expect(await firingAlarms()).toContain('rescued')
     await pointSweeperAt(tableName)
 
     await purgeRelayFailures()
@@ -195,7 +191,7 @@ walk(fixture, PROCEDURES, {
   },
 
   'Take over the rows of a lost Region': async (step) => {
-    const event = await writeFor(LOST_REGION, 'stranded')
+    const event = await writeInRegion(LOST_REGION, 'stranded')
     await cloud.clock.advance('5m')
     expect(await statusOf(event)).toBe('PENDING')
     const names = { 'lost region': LOST_REGION }
@@ -204,7 +200,7 @@ walk(fixture, PROCEDURES, {
     )
     const takeOver = (code: number) =>
       step('outbox takeover --from <lost region> --stack <stack>', { names, code })
-    // The next sweep, at most a minute away, would take the row before anybody has looked.
+    // Stop the sweeper, or it could deliver the row before `status` shows it.
     const sweeper = { FunctionName: cloud.physicalId(SWEEPER) }
     await lambda.send(new PutFunctionConcurrencyCommand({ ...sweeper, ReservedConcurrentExecutions: 0 }))
     expect(await takeOver(0)).toMatch(
@@ -216,7 +212,7 @@ walk(fixture, PROCEDURES, {
     await cloud.clock.advance('3m')
     expect(await statusOf(event)).toBe('PUBLISHED')
     expect(await step('outbox status --stack <stack>')).toMatch(/\npending +0\n/)
-    expect(sentTimes(event)).toBe(1)
+    expect(timesSent(event)).toBe(1)
   },
 
   'Reconnect the stream': async (step) => {
@@ -229,13 +225,13 @@ walk(fixture, PROCEDURES, {
       'aws dynamodb update-table --table-name <table> --stream-specification StreamEnabled=true,StreamViewType=NEW_IMAGE',
     )
     const waiting = await writeOne('on the new stream')
-    await fixture.deploy({})
+    await setup.deploy({})
     await cloud.clock.advance('10s')
     expect(await statusOf(waiting)).toBe('PENDING')
 
     const advice = await step('outbox doctor --stack <stack>', { code: 1 })
     const [, tableStreamArn] = /tableStreamArn: '(.+?)'/.exec(advice) ?? []
-    await fixture.deploy({ tableStreamArn })
+    await setup.deploy({ tableStreamArn })
     const fresh = await writeOne('after the deployment')
     await cloud.clock.advance('10s')
     expect(await Promise.all([waiting, fresh, missed].map(statusOf))).toEqual([
@@ -244,22 +240,22 @@ walk(fixture, PROCEDURES, {
       'PENDING',
     ])
     await cloud.clock.advance('20m')
-    expect([missed, waiting, fresh].map(sentTimes)).toEqual([1, 1, 1])
+    expect([missed, waiting, fresh].map(timesSent)).toEqual([1, 1, 1])
     expect(await step('outbox doctor --stack <stack>')).toContain(' 0 problems, ')
   },
 
   'Upgrade and roll back': async (step) => {
-    // As a writer of another version left it: a time that is no fence, and something that nobody knows.
+    // Imitate a writer of another version, with a plain time in `obDue` and an unknown attribute.
     const obDue = new Date(cloud.clock.now()).toISOString()
-    const event = await writeFor(cloud.region, 'older', { obDue, obLegacy: 'kept' })
+    const event = await writeInRegion(cloud.region, 'older', { obDue, obLegacy: 'kept' })
     await cloud.clock.advance('1m')
-    expect(await fixture.rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED', obLegacy: 'kept' })
+    expect(await setup.rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED', obLegacy: 'kept' })
     await cloud.clock.advance('2m')
     expect(await step('outbox doctor --stack <stack>')).toContain(' 0 problems, ')
   },
 
   'Remove an outbox': async (step) => {
-    const later = await scheduled('later')
+    const later = await writeScheduled('later')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nscheduled +1\n/)
     expect(await step('outbox list --stack <stack> --status scheduled')).toContain('Thing/later')
     await cloud.clock.advance('65m')
@@ -270,16 +266,16 @@ walk(fixture, PROCEDURES, {
   },
 })
 
-function details({ eventId }: OutboxEvent): readonly string[] {
+function sentDetails({ eventId }: OutboxEvent): readonly string[] {
   const texts = cloud.events().map(({ detailText }) => detailText)
   return texts.filter((text) => text.includes(eventId))
 }
 
-function sentTimes(event: OutboxEvent): number {
-  return details(event).length
+function timesSent(event: OutboxEvent): number {
+  return sentDetails(event).length
 }
 
-/** What a deployment with this table tells the sweeper, and lets it do. */
+/** Gives the sweeper the settings and permissions that a deployment with this table would. */
 async function pointSweeperAt(table: string): Promise<void> {
   const FunctionName = cloud.physicalId(SWEEPER)
   const arn = `arn:aws:dynamodb:${cloud.region}:${cloud.accountId}:table/${table}`
@@ -295,8 +291,8 @@ async function itemOf(event: OutboxEvent): Promise<Readonly<Record<string, unkno
   return (await outbox.batch().add(event).items())[0]?.Put?.Item ?? {}
 }
 
-/** As a writer in that Region commits it, with other attributes. */
-async function writeFor(
+/** Commits an event as a writer in that Region would, and applies `changes` to its row. */
+async function writeInRegion(
   region: string,
   text: string,
   changes: Readonly<Record<string, unknown>> = {},
@@ -308,15 +304,15 @@ async function writeFor(
   return event
 }
 
-async function scheduled(text: string): Promise<OutboxEvent> {
+async function writeScheduled(text: string): Promise<OutboxEvent> {
   const availableAt = new Date(cloud.clock.now() + 60 * 60_000)
   const event = thingHappened.create({ aggregateId: text, data: { text }, availableAt })
   await outbox.transact((tx) => tx.publish(event))
   return event
 }
 
-/** What AWS restores: data, keys and indexes; no stream, no time to live. The local cloud has no backups. */
-function restoring(): StandIns {
+/** The local cloud has no backups. Like AWS, these stubs restore the data, keys and indexes, but no stream or TTL. */
+function restoreStubs(): Stubs {
   return {
     'dynamodb restore-table-to-point-in-time': async ({
       SourceTableName,
@@ -340,7 +336,7 @@ function restoring(): StandIns {
           })),
         }),
       )
-      for (const Item of await readRows(fixture)) await documents.send(new PutCommand({ TableName, Item }))
+      for (const Item of await readRows(setup)) await documents.send(new PutCommand({ TableName, Item }))
     },
     'dynamodb update-continuous-backups': async ({ TableName, PointInTimeRecoverySpecification: wanted }) => {
       expect({ TableName, wanted }).toEqual({

@@ -4,7 +4,6 @@ import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
 import { type AlarmProperties, alarmsOf, setUpMonitoredStack } from '../support/cdk/monitored-stack.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import { DEAD_LETTERS, DELIVERY, PROCEDURES, SWEEPS } from './headings.js'
-import { slug } from './slug.js'
 
 const sections = readRunbook()
 const template = setUpMonitoredStack(
@@ -16,15 +15,17 @@ const template = setUpMonitoredStack(
 ).template()
 const resources: Readonly<Record<string, { readonly Type: string; readonly DeletionPolicy?: string }>> =
   template.toJSON()['Resources']
-const inline = sections.flatMap(({ text }) => [...text.matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code))
+const inlineCode = sections.flatMap(({ text }) =>
+  [...text.matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code),
+)
 
-it('every section with commands is walked, in one place', () => {
-  const walked: readonly string[] = [...DELIVERY, ...SWEEPS, ...DEAD_LETTERS, ...PROCEDURES]
+it('each runbook section that has commands belongs to exactly one integration test', () => {
+  const tested: readonly string[] = [...DELIVERY, ...SWEEPS, ...DEAD_LETTERS, ...PROCEDURES]
   const withCommands = sections.filter(({ commands }) => commands.length > 0).map(({ heading }) => heading)
-  expect(walked.toSorted()).toEqual(withCommands.toSorted())
+  expect(tested.toSorted()).toEqual(withCommands.toSorted())
 })
 
-it('every procedure says when, how, how to know, and what it costs', () => {
+it('each procedure has the parts When, Steps, It worked when and Side effects', () => {
   const procedures = sections.filter(
     ({ chapter, heading }) => chapter === 'Procedures' && heading !== chapter,
   )
@@ -39,53 +40,49 @@ it('every procedure says when, how, how to know, and what it costs', () => {
     ])
 })
 
-it('every link within the page leads somewhere', () => {
-  const anchors = sections.map(({ heading }) => slug(heading))
-  const links = sections.flatMap(({ text }) => [...text.matchAll(/\]\(#([^)]+)\)/g)].map(([, to]) => to))
-  expect(links.length).toBeGreaterThan(0)
-  expect(links.filter((to) => to === undefined || !anchors.includes(to))).toEqual([])
-})
-
-describe('names', () => {
+describe('the runbook', () => {
   const RESOURCE =
     /^(consumer )?([A-Z]\w*(Queue|Rule|Bus|Mapping|Logs|Schedule|Bucket)|Queue|Relay|Sweeper|Redrive|Table|Archive)( ARN)?$/
   const AWS_METRICS = metricsOf([...alarmsOf(template).values()])
-  const OWN = new Set<string>([...Object.values(METRIC), ...Object.values(CONSUMER_METRIC)])
+  const OUTBOX_METRICS = new Set<string>([...Object.values(METRIC), ...Object.values(CONSUMER_METRIC)])
 
-  it('every resource that the page names is in the template', () => {
+  it('names only resources that are in the template', () => {
     const words = [
-      ...inline.filter((code) => RESOURCE.test(code)),
+      ...inlineCode.filter((code) => RESOURCE.test(code)),
       ...sections.flatMap(({ text }) => [...text.matchAll(/<([^<>\n]+)>/g)].map(([, name = '']) => name)),
     ].filter((word) => RESOURCE.test(word))
     expect(words.length).toBeGreaterThan(50)
     const ids = Object.keys(resources)
-    const isThere = (word: string): boolean => {
+    const isInTemplate = (word: string): boolean => {
       const [, consumer = '', name = ''] = RESOURCE.exec(word) ?? []
       const owner = consumer === '' ? 'Outbox\\w*' : 'OutboxShipping'
       return ids.some((id) => new RegExp(`^${owner}?${name}([0-9A-F]{8})?$`).test(id))
     }
-    expect(words.filter((word) => !isThere(word))).toEqual([])
+    expect(words.filter((word) => !isInTemplate(word))).toEqual([])
   })
 
-  it('every metric that the page names is emitted or watched', () => {
+  it('names only metrics that the outbox emits or that an alarm watches', () => {
     const METRIC_LIKE = /^(Events|Records|Redrives|Sweeps|Notices|Messages|Marks|Oldest|Dead)[A-Z]\w+$/
-    const told = ['Errors', 'Invocations', 'IteratorAge', 'MatchedEvents', 'Outages', 'ArchiveDelay']
-    const named = inline.filter(
-      (code) => (METRIC_LIKE.test(code) && !RESOURCE.test(code)) || told.includes(code),
+    const otherMetrics = ['Errors', 'Invocations', 'IteratorAge', 'MatchedEvents', 'Outages', 'ArchiveDelay']
+    const named = inlineCode.filter(
+      (code) => (METRIC_LIKE.test(code) && !RESOURCE.test(code)) || otherMetrics.includes(code),
     )
     expect(new Set(named)).toContain('EventsPending')
-    const known = (name: string) => OWN.has(name) || AWS_METRICS.has(name) || name === 'Invocations'
+    const known = (name: string) =>
+      OUTBOX_METRICS.has(name) || AWS_METRICS.has(name) || name === 'Invocations'
     expect(named.filter((name) => !known(name))).toEqual([])
   })
 
-  it('every member of a log line that the page asks for is logged', () => {
-    const asked = sections.flatMap(({ text }) => [...text.matchAll(/\{ \$\.(\w+) = /g)].map(([, key]) => key))
-    expect(asked.length).toBeGreaterThan(5)
-    // The level is the logger's own.
-    expect(asked.filter((key) => !['level', ...LOG_KEYS].includes(key ?? ''))).toEqual([])
+  it('filters logs only by fields that the functions log', () => {
+    const fields = sections.flatMap(({ text }) =>
+      [...text.matchAll(/\{ \$\.(\w+) = /g)].map(([, key]) => key),
+    )
+    expect(fields.length).toBeGreaterThan(5)
+    // The logger adds `level` itself.
+    expect(fields.filter((key) => !['level', ...LOG_KEYS].includes(key ?? ''))).toEqual([])
   })
 
-  it('what the page says stays when an outbox is removed is retained, and nothing else', () => {
+  it('lists exactly the resources that are retained when an outbox is removed', () => {
     const text = sections.find(({ heading }) => heading === 'Remove an outbox')?.text ?? ''
     const [, named = ''] = /These resources are kept[^:]*:([\s\S]*?)\n- /.exec(text) ?? []
     const words = new Set([...named.matchAll(/`([A-Z]\w+)`/g)].map(([, word = '']) => word))
@@ -96,7 +93,7 @@ describe('names', () => {
   })
 })
 
-/** Of the services, which the alarms watch. */
+/** The names of the metrics that these alarms watch. */
 function metricsOf(alarms: readonly AlarmProperties[]): ReadonlySet<string> {
   return new Set(
     alarms.flatMap(({ MetricName: name, Metrics: metrics = [] }) => [

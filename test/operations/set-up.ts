@@ -24,34 +24,35 @@ import { thingHappened } from '../support/events.js'
 
 const CONSUMER = 'Shop/IdleHandler'
 
-export interface RunbookCloud {
+export interface RunbookSetup {
   readonly cloud: LocalCloud
   readonly outboxName: string
   readonly tableName: string
   readonly documents: DynamoDBDocumentClient
   readonly queues: SQSClient
   readonly lambda: LambdaClient
-  /** Writers, by the cloud's time. */
+  /** A writer that uses the cloud's clock. */
   readonly outbox: Outbox
-  /** Commits events, one for each text, of the aggregate `Thing/<text>`. */
+  /** Commits one event for each text, in the aggregate `Thing/<text>`. */
   readonly write: (...texts: string[]) => Promise<readonly OutboxEvent[]>
-  /** Commits one whose detail somebody broke: it dies at once. */
+  readonly writeOne: (text: string) => Promise<OutboxEvent>
+  /** Commits an event with an invalid detail, which the relay turns into a dead letter. */
   readonly writeBroken: (text: string) => Promise<OutboxEvent>
   readonly rowOf: (event: OutboxEvent) => Promise<Row | undefined>
-  /** The row's detail as it should be. */
-  readonly wholeDetail: (event: OutboxEvent) => Promise<unknown>
-  /** Alarms that ring, by their own part of their names. */
-  readonly ringing: () => Promise<readonly string[]>
-  /** Whether the consumer's handler throws. */
-  readonly breakConsumer: (isBroken: boolean) => Promise<void>
+  /** The detail that repairs a row from `writeBroken`. */
+  readonly validDetail: (event: OutboxEvent) => Promise<unknown>
+  /** The alarms in the state ALARM, without the outbox's prefix. */
+  readonly firingAlarms: () => Promise<readonly string[]>
+  /** Makes the consumer's handler throw, or work again. */
+  readonly setConsumerFailing: (isBroken: boolean) => Promise<void>
   /** Deploys the stack again, with these props added to the outbox's. */
   readonly deploy: (props: TransactionalOutboxProps) => Promise<void>
-  /** Refuses the entries with one of these texts, while the others of their calls pass. */
+  /** Fails the PutEvents entries that contain one of these texts, until the returned function is called. */
   readonly refuse: (code: string, ...texts: string[]) => () => void
 }
 
-/** A stack `Shop` with an outbox that has short patience, an archive, a key if it is asked for, and a consumer `Idle`, for all tests of a file. */
-export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud> {
+/** Deploys the stack `Shop` for all tests of a file. Its outbox has short timings, an archive and the consumer `Idle`. */
+export async function setUpRunbook({ hasKey = false } = {}): Promise<RunbookSetup> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-runbook-'))
   const code = join(folder, 'idle')
   await mkdir(code)
@@ -62,7 +63,7 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
   const outdir = join(folder, 'assembly')
   const synth = (props: TransactionalOutboxProps): TransactionalOutbox =>
     synthShop(outdir, code, (stack) => ({
-      ...(keyed ? { encryptionKey: new Key(stack, 'Key') } : {}),
+      ...(hasKey ? { encryptionKey: new Key(stack, 'Key') } : {}),
       ...props,
     }))
   const construct = synth({})
@@ -99,6 +100,11 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
       await outbox.transact((tx) => tx.publish(...events))
       return events
     },
+    writeOne: async (text) => {
+      const event = create(text)
+      await outbox.transact((tx) => tx.publish(event))
+      return event
+    },
     writeBroken: async (text) => {
       const event = create(text)
       const item = await itemOf(event)
@@ -106,8 +112,8 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
       return event
     },
     rowOf: async ({ eventId }) => (await readRows({ documents, tableName })).find(({ sk }) => sk === eventId),
-    wholeDetail: async (event) => (await itemOf(event))?.['obDetail'],
-    ringing: async () => {
+    validDetail: async (event) => (await itemOf(event))?.['obDetail'],
+    firingAlarms: async () => {
       const names: string[] = []
       for await (const { MetricAlarms = [] } of paginateDescribeAlarms(
         { client: alarms },
@@ -117,7 +123,7 @@ export async function runbookCloud({ keyed = false } = {}): Promise<RunbookCloud
           names.push(AlarmName.replace(/^Shop-Outbox(-Idle)?-[0-9A-F]{8}-/, ''))
       return names
     },
-    breakConsumer: async (isBroken) => {
+    setConsumerFailing: async (isBroken) => {
       const FunctionName = cloud.physicalId(CONSUMER)
       const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
       await lambda.send(
@@ -178,7 +184,7 @@ function synthShop(
   return construct
 }
 
-/** Messages in a queue, seen by nobody or somebody's just now. */
+/** Counts a queue's messages, including those that are in flight. */
 export async function queueLength(queues: SQSClient, QueueUrl: string): Promise<number> {
   const { Attributes = {} } = await queues.send(
     new GetQueueAttributesCommand({

@@ -6,50 +6,44 @@ import { newFence } from '../../lib/store/row.js'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
 import { SWEEPS } from './headings.js'
-import { runbookCloud } from './set-up.js'
-import { walk } from './test-sections.js'
+import { setUpRunbook } from './set-up.js'
+import { testSections } from './test-sections.js'
 
-// Minutes of the cloud's time in each.
+// Each test simulates many minutes.
 vi.setConfig({ testTimeout: 240_000 })
 
 const SWEEPER = 'Shop/Outbox/Sweeper'
 const HOUR = 60 * 60_000
 
-const fixture = await runbookCloud()
-const { cloud, write, rowOf, ringing, refuse, tableName } = fixture
+const setup = await setUpRunbook()
+const { cloud, write, writeOne, rowOf, firingAlarms, refuse, tableName } = setup
 
-async function writeOne(text: string): Promise<OutboxEvent> {
-  const [event] = await write(text)
-  if (event === undefined) throw new Error('Expected an event, got none')
-  return event
-}
-
-/** An event that was handed over to the sweeper, and nothing keeps it from being delivered. */
+/** Writes an event that fails in the relay, and that the sweeper can deliver. */
 async function writeHandedOver(text: string): Promise<OutboxEvent> {
-  const pass = refuse('InternalFailure', text)
-  const [, event] = await write(`beside ${text}`, text)
+  const stopRefusing = refuse('InternalFailure', text)
+  const [, event] = await write(`before ${text}`, text)
   await cloud.clock.advance('20s')
-  pass()
+  stopRefusing()
   if (event === undefined) throw new Error('Expected an event, got none')
   expect(await rowOf(event)).toMatchObject({ obShard: expect.stringMatching(/^R#/) })
   return event
 }
 
-walk(fixture, SWEEPS, {
+testSections(setup, SWEEPS, {
   'sweeper-errors': async (step) => {
-    const heal = cloud.intercept(async (call, next) =>
+    const stopCrashing = cloud.intercept(async (call, next) =>
       call.caller.name === cloud.logicalId(SWEEPER) ? killCaller(cloud, call) : next(),
     )
-    onTestFinished(heal)
+    onTestFinished(stopCrashing)
     const event = await writeHandedOver('for the sweeper')
     await cloud.clock.advance('11m')
-    expect(await ringing()).toContain('sweeper-errors')
+    expect(await firingAlarms()).toContain('sweeper-errors')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +1\n/)
     await step('aws logs tail <SweeperLogs> --since 1h')
     expect(await step('outbox list --stack <stack> --status retrying')).toContain('Thing/for the sweeper')
     const names = { eventId: event.eventId }
     expect(await step('outbox show <eventId> --stack <stack>', { names })).toMatch(/\nnext +the sweeper/)
-    heal()
+    stopCrashing()
     await cloud.clock.advance('6m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
@@ -59,7 +53,7 @@ walk(fixture, SWEEPS, {
       cloud.faults.inject({ service: 'dynamodb', operation, caller: SWEEPER, kind: 'throttle' })
     const event = await writeHandedOver('not looked for')
     await cloud.clock.advance('16m')
-    expect(await ringing()).toContain('sweeps-incomplete')
+    expect(await firingAlarms()).toContain('sweeps-incomplete')
     expect(
       await step(`aws logs tail <SweeperLogs> --since 1h --filter-pattern '{ $.level = "ERROR" }'`),
     ).toMatch(/"phase":"(levels|due|notices|archive)"/)
@@ -71,9 +65,9 @@ walk(fixture, SWEEPS, {
 
   'records-unreadable': async (step) => {
     const event = await writeHandedOver('edited')
-    await editRow(fixture, event, { obShard: `R#${cloud.region}#99` })
+    await editRow(setup, event, { obShard: `R#${cloud.region}#99` })
     await cloud.clock.advance('6m')
-    expect(await ringing()).toContain('records-unreadable')
+    expect(await firingAlarms()).toContain('records-unreadable')
     const { eventId } = event
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toContain(`${eventId} of Thing/edited`)
     expect(
@@ -96,9 +90,9 @@ walk(fixture, SWEEPS, {
     cloud.faults.inject({ service: 's3', operation: 'PutObject', kind: 'error', code: 'AccessDenied' })
     const event = await writeOne('for the archive')
     await cloud.clock.advance('1m')
-    await editRow(fixture, event, { obDue: newFence(cloud.clock.now() - 7 * HOUR) })
+    await editRow(setup, event, { obDue: newFence(cloud.clock.now() - 7 * HOUR) })
     await cloud.clock.advance('5m')
-    expect(await ringing()).toContain('archive-delay')
+    expect(await firingAlarms()).toContain('archive-delay')
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(
       /\nproblem +waiting for archive /,
     )
@@ -109,18 +103,18 @@ walk(fixture, SWEEPS, {
     const list = () => step('outbox archive ls --stack <stack> --since 2d')
     expect(await list()).not.toContain('.ndjson.gz')
     cloud.faults.clear()
-    // One sweep archives, the next reports no delay, and the alarm's period has to pass the first.
+    // One sweep archives, the next reports no delay, and then the alarm's period must end.
     await cloud.clock.advance('7m')
     expect(await list()).toContain('.ndjson.gz')
     expect(await rowOf(event)).toBeUndefined()
-    expect(await ringing()).not.toContain('archive-delay')
+    expect(await firingAlarms()).not.toContain('archive-delay')
   },
 
   'table-throttles': async (step) => {
     await throttledReads((reader) =>
       reader.send(new GetCommand({ TableName: tableName, Key: { pk: 'a', sk: 'b' } })),
     )
-    expect(await ringing()).toContain('table-throttles')
+    expect(await firingAlarms()).toContain('table-throttles')
     expect(await step('aws dynamodb describe-table --table-name <table>')).toMatch(/PAY_PER_REQUEST/)
   },
 
@@ -135,14 +129,14 @@ walk(fixture, SWEEPS, {
         }),
       ),
     )
-    expect(await ringing()).toContain('index-throttles')
+    expect(await firingAlarms()).toContain('index-throttles')
     expect(await step('aws dynamodb describe-table --table-name <table>')).toContain(
       '"IndexName": "outbox-by-owner"',
     )
   },
 })
 
-/** Somebody reads again and again, and is throttled each time. */
+/** Makes throttled reads for twelve minutes, which is long enough for an alarm. */
 async function throttledReads(read: (reader: DynamoDBDocumentClient) => Promise<unknown>): Promise<void> {
   // The SDK would wait between its retries in real time.
   const client = new DynamoDBClient({ ...cloud.clientConfig, maxAttempts: 1 })

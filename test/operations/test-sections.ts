@@ -4,83 +4,82 @@ import type { CliResult } from '../support/cli/run-cli.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import { shellWords } from '../support/docs/shell.js'
-import { AwsCli, logTail, type StandIns } from './aws-cli.js'
-import type { RunbookCloud } from './set-up.js'
+import { runAwsCli, type Stubs, tailLog } from './aws-cli.js'
+import type { RunbookSetup } from './set-up.js'
 
-export interface StepOptions {
-  /** What stands in angle brackets, beside the names of the stack. */
+interface StepOptions {
+  /** Values for the placeholders that are not resources of the stack. */
   readonly names?: Readonly<Record<string, string>>
-  /** @default 0 */
+  /** The expected exit code. @default 0 */
   readonly code?: number
-  readonly standIns?: StandIns
+  readonly stubs?: Stubs
 }
 
-/** Types a command of the section, letter by letter but for the names in it; gives what it shows. */
-export type Step = (command: string, options?: StepOptions) => Promise<string>
-export type Scenario = (step: Step) => Promise<void>
+/** Fills in the placeholders of one of the section's commands, runs it, and returns its output. */
+type Step = (command: string, options?: StepOptions) => Promise<string>
+type Scenario = (step: Step) => Promise<void>
 
-/** A test for each section: it must type each of the section's commands, and no other. In the end all is mended. */
-export function walk<Heading extends string>(
-  fixture: RunbookCloud,
+/**
+ * Adds a test for each section of the runbook. Its scenario must run every command of that section, and no other.
+ * The tests share one cloud, and a last test checks that their fixes cleared every alarm.
+ */
+export function testSections<Heading extends string>(
+  setup: RunbookSetup,
   headings: readonly Heading[],
   scenarios: Readonly<Record<Heading, Scenario>>,
 ): void {
   const sections = readRunbook()
   for (const heading of headings)
-    it(heading, async () => {
+    it(`the runbook's commands work as described: ${heading}`, async () => {
       const commands = sections.find((section) => section.heading === heading)?.commands ?? []
-      const typed = new Set<string>()
-      const linesBefore = new Map(
-        functionsOf(fixture).map((name) => [name, fixture.cloud.logLines(name).length]),
-      )
+      const executed = new Set<string>()
+      const linesBefore = new Map(functionsOf(setup).map((name) => [name, setup.cloud.logLines(name).length]))
       try {
         await scenarios[heading](async (command, options = {}) => {
           expect(commands, 'the section has no such command').toContain(command)
-          typed.add(command)
-          return type(fixture, command, options, linesBefore)
+          executed.add(command)
+          return runCommand(setup, command, options, linesBefore)
         })
       } finally {
-        // What a scenario that failed left broken is no reason for the next one to fail.
-        fixture.cloud.faults.clear()
+        // Faults that a failed scenario left behind must not fail the next one.
+        setup.cloud.faults.clear()
       }
       expect(
-        commands.filter((command) => !typed.has(command)),
-        'nobody has tried these commands of the section',
+        commands.filter((command) => !executed.has(command)),
+        'the scenario did not run these commands of the section',
       ).toEqual([])
     })
 
-  it('nothing rings any more', async () => {
-    // As long as CloudWatch looks back for data that is missing.
-    await fixture.cloud.clock.advance('30m')
-    expect(await fixture.ringing()).toEqual([])
+  it('no alarm fires after all fixes have been applied', async () => {
+    // Wait out the longest period that an alarm evaluates.
+    await setup.cloud.clock.advance('30m')
+    expect(await setup.firingAlarms()).toEqual([])
   })
 }
 
-function functionsOf({ cloud }: RunbookCloud): readonly string[] {
+function functionsOf({ cloud }: RunbookSetup): readonly string[] {
   return cloud.resources('AWS::Lambda::Function').map(({ ref }) => ref)
 }
 
-async function type(
-  fixture: RunbookCloud,
+async function runCommand(
+  setup: RunbookSetup,
   command: string,
-  { names = {}, code = 0, standIns = {} }: StepOptions,
+  { names = {}, code = 0, stubs = {} }: StepOptions,
   linesBefore: ReadonlyMap<string, number>,
 ): Promise<string> {
-  const [program, ...words] = shellWords(await placeholders(fixture, command, names))
-  const ran =
-    program === 'outbox'
-      ? await runCliProcess(fixture, words)
-      : await runAws(fixture, words, standIns, linesBefore)
-  expect({ command, code: ran.code, error: ran.code === code ? '' : ran.error }).toEqual({
+  const [program, ...words] = shellWords(await fillPlaceholders(setup, command, names))
+  const result =
+    program === 'outbox' ? await runOutbox(setup, words) : await runAws(setup, words, stubs, linesBefore)
+  expect({ command, code: result.code, error: result.code === code ? '' : result.error }).toEqual({
     command,
     code,
     error: '',
   })
-  return `${ran.out}${ran.error}`
+  return `${result.out}${result.error}`
 }
 
-/** With the credentials of somebody in the environment, as on AWS; they say yes when they are asked. */
-async function runCliProcess({ cloud }: RunbookCloud, words: readonly string[]): Promise<CliResult> {
+/** Takes its credentials from the environment, as on AWS, and confirms every prompt. */
+async function runOutbox({ cloud }: RunbookSetup, words: readonly string[]): Promise<CliResult> {
   const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
   Object.assign(process.env, {
     AWS_REGION: cloud.region,
@@ -91,18 +90,18 @@ async function runCliProcess({ cloud }: RunbookCloud, words: readonly string[]):
 }
 
 async function runAws(
-  { cloud }: RunbookCloud,
+  { cloud }: RunbookSetup,
   [service = '', operation = '', ...flags]: readonly string[],
-  standIns: StandIns,
+  stubs: Stubs,
   linesBefore: ReadonlyMap<string, number>,
 ): Promise<CliResult> {
   if (service === 'logs' && operation === 'tail')
-    return { code: 0, out: logTail(cloud, flags, linesBefore), error: '' }
+    return { code: 0, out: tailLog(cloud, flags, linesBefore), error: '' }
   try {
-    const answer = await new AwsCli(cloud, standIns).run([service, operation, ...flags])
-    return { code: 0, out: JSON.stringify(answer, undefined, 1), error: '' }
+    const response = await runAwsCli(cloud, [service, operation, ...flags], stubs)
+    return { code: 0, out: JSON.stringify(response, undefined, 1), error: '' }
   } catch (error) {
-    // As the AWS CLI ends when the service answers an error.
+    // The AWS CLI exits with 254 when a service returns an error.
     return { code: 254, out: '', error: String(error) }
   }
 }
@@ -112,16 +111,15 @@ const CONSUMER = 'consumer '
 const ARN = ' ARN'
 
 /**
- * A command with the names of the stack in place of those in angle brackets, as the page says how to find them.
- * @param names others, by what stands in the brackets
- * @throws for a name that nobody gives and that is no resource of the stack
+ * Replaces the names in angle brackets, in the way that the runbook describes.
+ * @throws for a name that is neither in `names` nor a resource of the stack
  */
-export async function placeholders(
-  fixture: RunbookCloud,
+async function fillPlaceholders(
+  setup: RunbookSetup,
   command: string,
   names: Readonly<Record<string, string>>,
 ): Promise<string> {
-  const { cloud, outboxName, tableName } = fixture
+  const { cloud, outboxName, tableName } = setup
   const known: Readonly<Record<string, string>> = {
     stack: 'Shop',
     outbox: outboxName,
@@ -132,22 +130,22 @@ export async function placeholders(
   }
   let filled = command
   for (const [text, name = ''] of command.matchAll(PLACEHOLDER))
-    filled = filled.replace(text, known[name] ?? (await physical(fixture, name)))
+    filled = filled.replace(text, known[name] ?? (await physicalIdOf(setup, name)))
   return filled
 }
 
-async function physical(fixture: RunbookCloud, name: string): Promise<string> {
-  if (name.endsWith(ARN)) return queueArn(fixture, await physical(fixture, name.slice(0, -ARN.length)))
+async function physicalIdOf(setup: RunbookSetup, name: string): Promise<string> {
+  if (name.endsWith(ARN)) return queueArn(setup, await physicalIdOf(setup, name.slice(0, -ARN.length)))
   const owner = name.startsWith(CONSUMER) ? 'OutboxIdle' : 'Outbox'
   const logicalId = new RegExp(`^${owner}${name.replace(CONSUMER, '')}[0-9A-F]{8}$`)
-  const found = allResources(fixture).filter((resource) => logicalId.test(resource.logicalId))
+  const found = allResources(setup).filter((resource) => logicalId.test(resource.logicalId))
   const [only, ...others] = found
   if (only === undefined || others.length > 0)
     throw new Error(`Expected one resource of the stack to be <${name}>, got ${found.length}`)
   return only.ref
 }
 
-function allResources({ cloud }: RunbookCloud) {
+function allResources({ cloud }: RunbookSetup) {
   return [
     'AWS::DynamoDB::GlobalTable',
     'AWS::Events::EventBus',
@@ -159,7 +157,7 @@ function allResources({ cloud }: RunbookCloud) {
   ].flatMap((type) => cloud.resources(type))
 }
 
-async function queueArn({ queues }: RunbookCloud, QueueUrl: string): Promise<string> {
+async function queueArn({ queues }: RunbookSetup, QueueUrl: string): Promise<string> {
   const { Attributes = {} } = await queues.send(
     new GetQueueAttributesCommand({ QueueUrl, AttributeNames: ['QueueArn'] }),
   )

@@ -1,20 +1,20 @@
 import { readFileSync } from 'node:fs'
 import { shellLines } from './shell.js'
 
-/** A heading of the page, with what stands below it until the next one. */
+/** A heading of the runbook, with the text up to the next heading. */
 export interface Section {
   readonly heading: string
-  /** The heading of the second level that it is in, or is. */
+  /** The second-level heading above this section, or the section's heading if it is on that level. */
   readonly chapter: string
   readonly text: string
-  /** What somebody types: inline code and lines of shell blocks, as they stand there, without comments. */
+  /** The `outbox` and `aws` commands in its inline code and shell blocks, without comments. */
   readonly commands: readonly string[]
 }
 
 const BLOCK = /^ *```(\w*)\n([\s\S]*?)^ *```$/gm
 const INLINE = /`([^`\n]+)`/g
 const COMMAND = /^(outbox|aws) /
-/** `outbox status` names the command and is no way to call it. */
+/** A bare name such as `outbox status` only mentions a command, so the tests don't run it. */
 const MENTION = /^outbox [a-z]+$/
 
 /** The sections of docs/operations.md, in order. */
@@ -34,8 +34,8 @@ export function readRunbook(): readonly Section[] {
 
 function commandsOf(text: string): string[] {
   const blocks = [...text.matchAll(BLOCK)].filter(([, language]) => language === 'sh')
-  const typed = blocks.flatMap(([, , code = '']) => shellLines(code))
+  const inBlocks = blocks.flatMap(([, , code = '']) => shellLines(code))
   const inline = [...text.replace(BLOCK, '').matchAll(INLINE)].map(([, code = '']) => code)
-  const commands = [...inline.filter((code) => !MENTION.test(code)), ...typed]
+  const commands = [...inline.filter((code) => !MENTION.test(code)), ...inBlocks]
   return [...new Set(commands.filter((command) => COMMAND.test(command)))]
 }
