@@ -63,7 +63,10 @@ function isOfOlderSdk(client: DynamoDBClient | DynamoDBDocumentClient): boolean 
  */
 export const ANY_NUMBER: { readonly wrapNumbers: (text: string) => number } = { wrapNumbers: Number }
 
-/** Creates a client for outbox rows. Don't use it for a service's own items, because it rounds large numbers. */
+/**
+ * Creates a client for outbox rows. It rounds large numbers, and shares that setting with the client that it wraps. So
+ * don't use it for a service's own items, or with a client that a user passed in.
+ */
 export function storeDocumentClient(client: DynamoDBClient): DynamoDBDocumentClient {
   // Pass a copy, because the SDK adds its own options to the object.
   return DynamoDBDocumentClient.from(client, { unmarshallOptions: { ...ANY_NUMBER } })
