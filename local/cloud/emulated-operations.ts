@@ -11,8 +11,6 @@ import { SCHEDULER_OPERATIONS } from './scheduler/scheduler-service.js'
 export interface EmulatedService {
   /** The service's name in IAM. */
   readonly service: string
-  /** The implementation that handles the service's calls. */
-  readonly engine: 'this project' | 'DynamoDB engine' | 'fauxqs'
   /** The operation names, sorted. */
   readonly operations: readonly string[]
 }
@@ -86,22 +84,21 @@ const SQS_OPERATIONS: readonly string[] = [
 
 /** The AWS API operations that the local cloud supports, by service. Any other fails with an error that names it. */
 export function emulatedOperations(): readonly EmulatedService[] {
-  const own = (service: string, operations: readonly string[]): EmulatedService => ({
+  const emulated = (service: string, operations: readonly string[]): EmulatedService => ({
     service,
-    engine: 'this project',
     operations: [...operations].sort(),
   })
   return [
-    own('cloudformation', CLOUDFORMATION_OPERATIONS),
-    own('cloudwatch', CLOUDWATCH_OPERATIONS),
-    { service: 'dynamodb', engine: 'DynamoDB engine', operations: DYNAMODB_OPERATIONS },
-    own('events', EVENTS_OPERATIONS),
-    own('eventsv2', EVENTS_V2_OPERATIONS),
-    own('lambda', LAMBDA_OPERATIONS),
-    { service: 's3', engine: 'fauxqs', operations: S3_OPERATIONS },
-    own('scheduler', SCHEDULER_OPERATIONS),
-    { service: 'sqs', engine: 'fauxqs', operations: SQS_OPERATIONS },
-    own('sts', STS_OPERATIONS),
+    emulated('cloudformation', CLOUDFORMATION_OPERATIONS),
+    emulated('cloudwatch', CLOUDWATCH_OPERATIONS),
+    emulated('dynamodb', DYNAMODB_OPERATIONS),
+    emulated('events', EVENTS_OPERATIONS),
+    emulated('eventsv2', EVENTS_V2_OPERATIONS),
+    emulated('lambda', LAMBDA_OPERATIONS),
+    emulated('s3', S3_OPERATIONS),
+    emulated('scheduler', SCHEDULER_OPERATIONS),
+    emulated('sqs', SQS_OPERATIONS),
+    emulated('sts', STS_OPERATIONS),
   ]
 }
 

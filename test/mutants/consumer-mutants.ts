@@ -112,14 +112,14 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
     file: 'lib/consumer/message.ts',
     text: 'eventId: String(id),',
     instead: 'eventId: String(Math.random()),',
-    killedBy: 'test/consumer/without-metadata.unit.test.ts',
+    killedBy: 'test/consumer/message.without-metadata.unit.test.ts',
   },
   {
     without: 'the index within a version',
     file: 'lib/consumer/order.ts',
     text: 'if (versionIndex > 0) return false',
     instead: '',
-    killedBy: 'test/consumer/hold-in-any-order.unit.test.ts',
+    killedBy: 'test/consumer/order.unit.test.ts',
   },
   {
     without: "giving up before the queue's retention ends",

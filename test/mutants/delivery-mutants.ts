@@ -112,14 +112,14 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     file: 'lib/store/transitions.ts',
     text: "isOneOf: ['PENDING', 'DEAD']",
     instead: "isOneOf: ['PENDING']",
-    killedBy: 'test/model/passes.unit.test.ts',
+    killedBy: 'test/model/runs.unit.test.ts',
   },
   {
     without: "the condition that a notice matches the row's `obDiedAt`",
     file: 'lib/store/transitions.ts',
     text: "const isThisDeath: Clause<'diedAt'> = { attribute: 'diedAt', equals: given('diedAt') }",
     instead: "const isThisDeath: Clause<'diedAt'> = { attribute: 'status', equals: literal('DEAD') }",
-    killedBy: 'test/model/passes.unit.test.ts',
+    killedBy: 'test/model/runs.unit.test.ts',
   },
   {
     without: 'the condition under which an archived row is deleted',

@@ -7,7 +7,7 @@ import { arnOf, TABLE } from '../../support/local/templates.js'
 import { type WrittenAssembly, writeAssembly } from '../../support/local/write-assembly.js'
 import { enginesOf } from '../../support/processes.js'
 import { collectGarbage, heldBytes } from './collect-garbage.js'
-import { ASSETS, FUNCTION, queues } from './events/fixture/target-resources.js'
+import { ASSETS, FUNCTION, queues } from './events/target-resources.js'
 
 const mapping = (source: unknown, more: object): unknown => ({
   Type: 'AWS::Lambda::EventSourceMapping',

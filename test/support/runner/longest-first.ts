@@ -11,10 +11,10 @@ const LONG = [
   'test/docs/getting-started.int.test.ts',
   'test/consumer/effects.int.test.ts',
   'test/operations/sweeps.int.test.ts',
-  'test/docs/examples-pages.int.test.ts',
+  'test/docs/minimal-example.int.test.ts',
   'test/guarantees/outages/permission-removed.int.test.ts',
   'test/guarantees/outages/wrong-bus-name.int.test.ts',
-  'test/interleaving/random-worlds.unit.test.ts',
+  'test/interleaving/in-memory.unit.test.ts',
 ]
 
 /**

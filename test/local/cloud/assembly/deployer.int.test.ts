@@ -10,7 +10,7 @@ import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../support/cloud/enforced-cloud.js'
 import { arnOf, QUEUES, TABLE } from '../../../support/local/templates.js'
 import { writeAssembly } from '../../../support/local/write-assembly.js'
-import { queues, serviceRole } from '../events/fixture/target-resources.js'
+import { queues, serviceRole } from '../events/target-resources.js'
 
 /** Logs stream records, responds as a custom resource, or waits ten minutes if asked to. */
 const code = (version: string): Record<string, string> => ({

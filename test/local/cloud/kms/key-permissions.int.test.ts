@@ -17,7 +17,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { ClientConfig } from '../../../../local/cloud/index.js'
 import type { StacksSetup } from '../../../support/local/start-cloud.js'
 import { arnOf } from '../../../support/local/templates.js'
-import { queues } from '../events/fixture/target-resources.js'
+import { queues } from '../events/target-resources.js'
 import { accessResult, functionWithRole, type Statement, setUpRoles } from '../iam/set-up.js'
 
 const ACCOUNT = '000000000000'

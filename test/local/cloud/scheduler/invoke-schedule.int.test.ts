@@ -8,8 +8,8 @@ import {
 import { describe, expect, it } from 'vitest'
 import { AwsError, type LocalCloud } from '../../../../local/cloud/index.js'
 import { startCloud } from '../../../support/local/start-cloud.js'
-import { receiveMessages } from '../events/fixture/receive-messages.js'
-import { ASSETS, FUNCTION, queues, serviceRole } from '../events/fixture/target-resources.js'
+import { receiveMessages } from '../events/receive-messages.js'
+import { ASSETS, FUNCTION, queues, serviceRole } from '../events/target-resources.js'
 
 const ACTIONS = ['lambda:InvokeFunction', 'sqs:SendMessage', 'events:PutEvents']
 const ROLE = { Role: serviceRole('scheduler.amazonaws.com', ACTIONS) }

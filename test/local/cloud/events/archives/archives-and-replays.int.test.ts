@@ -15,8 +15,8 @@ import {
 import { describe, expect, it } from 'vitest'
 import { startCloud } from '../../../../support/local/start-cloud.js'
 import { arnOf } from '../../../../support/local/templates.js'
-import { receiveMessages } from '../fixture/receive-messages.js'
-import { queues } from '../fixture/target-resources.js'
+import { receiveMessages } from '../receive-messages.js'
+import { queues } from '../target-resources.js'
 
 const BUS = 'arn:aws:events:us-east-1:000000000000:event-bus/orders'
 const ARCHIVE = 'arn:aws:events:us-east-1:000000000000:archive/all'

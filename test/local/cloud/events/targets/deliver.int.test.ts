@@ -11,8 +11,8 @@ import {
 import { describe, expect, it } from 'vitest'
 import { AwsError, type LocalCloud } from '../../../../../local/cloud/index.js'
 import { startCloud } from '../../../../support/local/start-cloud.js'
-import { receiveMessages } from '../fixture/receive-messages.js'
-import { ASSETS, FUNCTION, queues, serviceRole } from '../fixture/target-resources.js'
+import { receiveMessages } from '../receive-messages.js'
+import { ASSETS, FUNCTION, queues, serviceRole } from '../target-resources.js'
 
 const DETAIL = '{ "z": 1.0, "a": 1e2, "group": "g-7" }'
 const COMPACT = '{"z":1.0,"a":1e2,"group":"g-7"}'
