@@ -10,7 +10,7 @@ import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 const HANDLER = `export const handler = async ({ Records }) =>
-  Records.forEach(({ body }) => console.log('got <' + JSON.parse(body)['detail-type'] + '>'))`
+    Records.forEach(({ body }) => console.log('received <' + JSON.parse(body)['detail-type'] + '>'))`
 
 const invoiceSent = defineEvent('InvoiceSent', {
   version: 1,
@@ -23,7 +23,7 @@ it.each([
   ['classic', {}],
   ['custom', { customEventBus: true }],
 ])(
-  "on a %s bus, allEvents gets events of any shape but no heartbeat, even under the heartbeat's source",
+  'a consumer with allEvents on a %s bus gets events of any shape but no heartbeat, even if they share a source',
   async (_, bus) => {
     const code = await mkdtemp(join(tmpdir(), 'outbox-all-events-'))
     onTestFinished(() => rm(code, { recursive: true }))
@@ -51,7 +51,7 @@ it.each([
       ),
     )
     await cloud.clock.advance('2m')
-    const got = cloud.logLines('Shop/Handler').flatMap((line) => /got <(.*)>/.exec(line)?.[1] ?? [])
-    expect(got.toSorted()).toEqual(['InvoiceSent', thingHappened.type])
+    const received = cloud.logLines('Shop/Handler').flatMap((line) => /got <(.*)>/.exec(line)?.[1] ?? [])
+    expect(received.toSorted()).toEqual(['InvoiceSent', thingHappened.type])
   },
 )

@@ -5,8 +5,8 @@ import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
 it('writes nothing and publishes nothing when a condition fails', async () => {
-  const fixture = await setUpOutboxCloud()
-  const { outbox, ledger } = fixture
+  const setup = await setUpOutboxCloud()
+  const { outbox, ledger } = setup
   const aggregateId = randomUUID()
   const refused = thingHappened.create({ aggregateId, data: { text: 'refused' } })
   const accepted = thingHappened.create({ aggregateId, data: { text: 'accepted' } })
@@ -18,9 +18,9 @@ it('writes nothing and publishes nothing when a condition fails', async () => {
       tx.publish(refused)
     }),
   ).rejects.toMatchObject({ code: 'CONDITION_FAILED', details: { action: 1 } })
-  expect(await readRows(fixture)).toEqual([])
+  expect(await readRows(setup)).toEqual([])
 
-  // A later event of the same aggregate comes by the same shard: had the first one been written, it would be here.
+  // A later event of the aggregate goes through the same shard, so the refused event would arrive before it.
   await outbox.transact((tx) => {
     tx.put({ Item: { pk: 'THING#1', sk: 'THING' } })
     tx.publish(accepted)
@@ -37,15 +37,15 @@ it('writes nothing and publishes nothing when a condition fails', async () => {
   })
 })
 
-it('publishes nothing of a transaction whose function throws', async () => {
-  const fixture = await setUpOutboxCloud()
-  const { outbox, cloud } = fixture
+it('writes nothing when the callback of transact throws', async () => {
+  const setup = await setUpOutboxCloud()
+  const { outbox, cloud } = setup
   await expect(
     outbox.transact((tx) => {
       tx.publish(thingHappened.create({ aggregateId: '1', data: { text: 'never' } }))
       throw new Error('the domain says no')
     }),
   ).rejects.toThrow('the domain says no')
-  expect(await readRows(fixture)).toEqual([])
+  expect(await readRows(setup)).toEqual([])
   expect(cloud.calls().filter(({ operation }) => operation === 'TransactWriteItems')).toEqual([])
 })

@@ -5,10 +5,10 @@ import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
-// A replica of a global table has the rows of all Regions in its stream; only the Region of the writer publishes.
-it('leaves rows of another Region to that Region', async () => {
-  const fixture = await setUpOutboxCloud()
-  const { cloud, outbox, ledger, tableName } = fixture
+// A replica's stream has the rows of all Regions of a global table, but only the writer's Region publishes them.
+it('the relay skips rows that were written in another Region', async () => {
+  const setup = await setUpOutboxCloud()
+  const { cloud, outbox, ledger, tableName } = setup
   const client = new DynamoDBClient({ ...cloud.clientConfig, region: 'eu-west-1' })
   const elsewhere = new Outbox({ tableName, source: 'guarantees', client })
   const foreign = thingHappened.create({ aggregateId: '1', data: { text: 'written in Ireland' } })
@@ -17,11 +17,11 @@ it('leaves rows of another Region to that Region', async () => {
   await outbox.transact((tx) => tx.publish(own))
   client.destroy()
 
-  // The second one comes by the same shard: had the first one been let through, it would be here.
+  // Both events go through the same shard, so the foreign event would arrive first.
   ledger.acknowledge(own.eventId)
   await ledger.complete()
   expect(ledger.balance()).toMatchObject({ lost: [], phantom: [] })
-  const row = (await readRows(fixture)).find(({ sk }) => sk === foreign.eventId)
+  const row = (await readRows(setup)).find(({ sk }) => sk === foreign.eventId)
   expect(row).toMatchObject({ obStatus: 'PENDING' })
   expect(row?.['obShard']).toMatch(/^P#eu-west-1#/)
 })

@@ -3,12 +3,12 @@ import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
-import { published } from './published.js'
+import { published } from './calls.js'
 
 // Round by round: three good events and one that can never be sent; the relay dies before or after its nth call.
 it('the relay killed before and after each of its calls loses nothing', { timeout: 180_000 }, async () => {
-  const fixture = await setUpOutboxCloud()
-  const { cloud, outbox, ledger, documents, relay } = fixture
+  const setup = await setUpOutboxCloud()
+  const { cloud, outbox, ledger, documents, relay } = setup
   let plan: { readonly operation: string; readonly nth: number; readonly after: boolean } | undefined
   let seen = 0
   const killedAt = new Set<string>()
@@ -58,13 +58,13 @@ it('the relay killed before and after each of its calls loses nothing', { timeou
     await untilSettled(
       cloud,
       async () =>
-        plan === undefined && (await readRows(fixture)).every(({ obStatus }) => obStatus !== 'PENDING'),
+        plan === undefined && (await readRows(setup)).every(({ obStatus }) => obStatus !== 'PENDING'),
     )
   }
   plan = undefined
   await ledger.complete()
   await ledger.arrived(published(cloud).filter(({ detailText }) => detailText.includes('metadata')).length)
-  const rows = await readRows(fixture)
+  const rows = await readRows(setup)
   const dead = rows.filter(({ obStatus }) => obStatus === 'DEAD')
   expect(new Set(dead.map(({ sk }) => sk))).toEqual(poisoned)
   const notices = cloud

@@ -4,19 +4,18 @@ import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
-// U+FFFE and U+FFFF are legal in JSON and in DynamoDB, and SQS refuses a message that holds one.
-it.each(['\ufffe', '\uffff'])(
-  'an event with %j in its data arrives in a queue behind a rule',
-  async (text) => {
-    const { outbox, ledger } = await setUpOutboxCloud()
+// U+FFFE and U+FFFF are legal in JSON and in DynamoDB, but SQS refuses a message that contains one.
+it('events with U+FFFE and U+FFFF in their data arrive in a queue', async () => {
+  const { outbox, ledger } = await setUpOutboxCloud()
+  for (const text of ['\ufffe', '\uffff']) {
     const event = thingHappened.create({ aggregateId: '1', data: { text } })
     await outbox.transact((tx) => tx.publish(event))
     ledger.acknowledge(event.eventId)
-    await ledger.complete({ timeoutMs: 8_000 })
-  },
-)
+  }
+  await ledger.complete({ timeoutMs: 8_000 })
+})
 
-it('an order of a customer whose id holds U+FFFF reaches the queue of shipping', async () => {
+it('the example app delivers an order whose customer ID contains U+FFFF', async () => {
   const cloud = await startEnforcedCloud({ assembly: 'cdk.out' })
   onTestFinished(() => cloud.stop())
   const { OrdersUrl = '', AuditQueueUrl = '' } = cloud.outputs['Orders'] ?? {}

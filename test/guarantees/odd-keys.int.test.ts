@@ -1,13 +1,14 @@
 import { DeleteCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
-import { AttributeType, Billing, ProjectionType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { Billing, ProjectionType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { defineEvent } from 'serverless-outbox'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
-import { readRows, untilSettled } from '../support/cloud/rows.js'
+import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
+import { untilAllPublished } from './set-up.js'
 
-const IDS = [
+const ODD_IDS = [
   '#',
   '##',
   'a#b',
@@ -27,14 +28,12 @@ const IDS = [
   'constructor',
 ]
 
-const STRING = AttributeType.STRING
-
 it.each([
-  ['pk', 'sk'],
-  ['hash.key', undefined],
-])('odd aggregate ids, keys %s %s', async (partitionKey, sortKey) => {
+  { table: 'the default table', partitionKey: 'pk', sortKey: 'sk' },
+  { table: 'a table whose only key is hash.key', partitionKey: 'hash.key', sortKey: undefined },
+])('delivers events with unusual aggregate IDs unchanged from $table', async ({ partitionKey, sortKey }) => {
   const keys = { partitionKey, sortKey }
-  const fixture = await setUpOutboxCloud(
+  const setup = await setUpOutboxCloud(
     (stack) =>
       sortKey !== undefined
         ? {}
@@ -57,9 +56,9 @@ it.each([
           },
     { keys },
   )
-  const { cloud, outbox, ledger } = fixture
+  const { cloud, outbox, ledger } = setup
   const odd = defineEvent('Odd "type" ünï🚚\n', { version: 1, aggregateType: 'T ünï"', schema: z.any() })
-  const events = IDS.map((aggregateId) =>
+  const events = ODD_IDS.map((aggregateId) =>
     odd.create({
       aggregateId,
       aggregateVersion: 0,
@@ -69,9 +68,7 @@ it.each([
   await outbox.transact((tx) => tx.publish(...events))
   for (const { eventId } of events) ledger.acknowledge(eventId)
   await ledger.complete()
-  await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
-  )
+  await untilAllPublished(setup)
   expect(ledger.balance()).toMatchObject({ lost: [], phantom: [], altered: [], duplicates: 0 })
   for (const { eventId, dataText, aggregateId } of events) {
     const body = ledger.arrivalsOf(eventId)[0]?.body ?? ''
@@ -80,9 +77,9 @@ it.each([
   }
 })
 
-it('rows deleted, written anew and changed before and while the relay looks: nothing uncommitted goes out, nothing blocks', async () => {
-  const fixture = await setUpOutboxCloud()
-  const { cloud, outbox, documents, tableName, ledger } = fixture
+it('the relay skips a deleted row, and sends a recreated row once, when both change just before its look-up', async () => {
+  const setup = await setUpOutboxCloud()
+  const { cloud, outbox, documents, tableName, ledger } = setup
   const event = thingHappened.create({ aggregateId: 'a', data: { text: 'gone' } })
   const twice = thingHappened.create({ aggregateId: 'a', data: { text: 'twice' } })
   const key = (id: string) => ({ pk: 'OUTBOX#Thing#a', sk: id })
@@ -91,7 +88,7 @@ it('rows deleted, written anew and changed before and while the relay looks: not
     if (call.operation === 'BatchGetItem' && !once) {
       once = true
       await documents.send(new DeleteCommand({ TableName: tableName, Key: key(event.eventId) }))
-      const [row] = (await readRows(fixture)).filter(({ sk }) => sk === twice.eventId)
+      const [row] = (await readRows(setup)).filter(({ sk }) => sk === twice.eventId)
       await documents.send(new DeleteCommand({ TableName: tableName, Key: key(twice.eventId) }))
       await documents.send(
         new PutCommand({ TableName: tableName, Item: { ...row, obDue: '2027-01-01T00:00:00.000Z#other' } }),

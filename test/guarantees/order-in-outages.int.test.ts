@@ -2,26 +2,20 @@ import { AwsError, ConnectionReset } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
-import { published } from './published.js'
+import { IN_COMMIT_ORDER, seededRandom } from './set-up.js'
 
-/** An answer of BatchGetItem on the wire. */
-interface Answer {
+interface BatchGetResponse {
   readonly Responses: Record<string, Record<string, unknown>[]>
   UnprocessedKeys: Record<string, unknown>
 }
 
-// No event fails by itself here: calls fail as a whole, look-ups leave rows out, marks fail, the relay is killed. The
-// first acceptance of each event must then be in the order of the versions, as long as the stream is in that order.
-it.each([11])('seed %i: outages reverse nothing', { timeout: 120_000 }, async (seed) => {
-  let state = seed
-  const random = () => {
-    state = (state * 1664525 + 1013904223) % 2 ** 32
-    return state / 2 ** 32
-  }
+// No single event fails here. Whole calls fail, look-ups leave rows unprocessed, marks fail and the relay is killed.
+it('keeps the order of an aggregate through failed calls, lost responses and kills', async () => {
+  const random = seededRandom(11)
   const { cloud, outbox, ledger, relay } = await setUpOutboxCloud(
     () => ({ relay: { batchSize: 15 } }),
     {},
-    { streams: { shuffle: false, delayedTransactions: 0 } },
+    { streams: IN_COMMIT_ORDER },
   )
   let faults = 40
   cloud.intercept(async (call, next) => {
@@ -39,15 +33,15 @@ it.each([11])('seed %i: outages reverse nothing', { timeout: 120_000 }, async (s
       await cloud.kill(relay)
       return new Promise(() => undefined)
     }
-    const answer = await next()
-    if (call.operation !== 'BatchGetItem') return answer
-    const body = JSON.parse(answer.body.toString()) as Answer
+    const response = await next()
+    if (call.operation !== 'BatchGetItem') return response
+    const body = JSON.parse(response.body.toString()) as BatchGetResponse
     const [table = '', items = []] = Object.entries(body.Responses)[0] ?? []
-    const [taken] = items.splice(Math.floor(random() * items.length), 1)
-    if (taken === undefined) return answer
-    body.UnprocessedKeys = { [table]: { Keys: [{ pk: taken['pk'], sk: taken['sk'] }] } }
+    const [unprocessed] = items.splice(Math.floor(random() * items.length), 1)
+    if (unprocessed === undefined) return response
+    body.UnprocessedKeys = { [table]: { Keys: [{ pk: unprocessed['pk'], sk: unprocessed['sk'] }] } }
     return {
-      ...answer,
+      ...response,
       headers: { 'content-type': 'application/x-amz-json-1.0' },
       body: Buffer.from(JSON.stringify(body)),
     }
@@ -71,12 +65,7 @@ it.each([11])('seed %i: outages reverse nothing', { timeout: 120_000 }, async (s
     }
   }
   await ledger.complete({ timeoutMs: 90_000 })
-  const accepted = new Map<string, string[]>()
-  for (const { detailText } of published(cloud)) {
-    const { metadata } = JSON.parse(detailText) as { metadata?: { aggregateId: string; eventId: string } }
-    if (metadata === undefined) continue
-    const known = accepted.get(metadata.aggregateId) ?? []
-    if (!known.includes(metadata.eventId)) accepted.set(metadata.aggregateId, [...known, metadata.eventId])
-  }
-  expect(Object.fromEntries(accepted)).toEqual(Object.fromEntries(expected))
+  // A fault can repeat an event, so only its first acceptance counts.
+  const firstAccepted = [...acceptedByAggregate(cloud)].map(([id, eventIds]) => [id, [...new Set(eventIds)]])
+  expect(Object.fromEntries(firstAccepted)).toEqual(Object.fromEntries(expected))
 })

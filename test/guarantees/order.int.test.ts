@@ -1,13 +1,25 @@
+import type { LocalCloud } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
-import { published } from './published.js'
+import { published } from './calls.js'
+import { IN_COMMIT_ORDER } from './set-up.js'
 
-it('sends the events of an aggregate in the order of its versions', async () => {
-  // The order of the stream is what the relay keeps: here it is that of the commits, which AWS does not promise for
-  // transactions.
-  const streams = { shuffle: false, delayedTransactions: 0 }
-  const { cloud, outbox, ledger } = await setUpOutboxCloud(undefined, {}, { streams })
+/**
+ * Returns each aggregate's event IDs in the order in which the bus accepted them. Its targets get them in any order.
+ */
+function acceptedByAggregate(cloud: LocalCloud): Map<string, string[]> {
+  const accepted = new Map<string, string[]>()
+  for (const { detailText } of published(cloud)) {
+    const { aggregateId, eventId } = JSON.parse(detailText).metadata
+    accepted.set(aggregateId, [...(accepted.get(aggregateId) ?? []), eventId])
+  }
+  return accepted
+}
+
+it('sends the events of an aggregate in the order of their versions', async () => {
+  // The relay keeps the stream's order. Here that is the commit order, which AWS does not promise for transactions.
+  const { cloud, outbox, ledger } = await setUpOutboxCloud(undefined, {}, { streams: IN_COMMIT_ORDER })
   const aggregates = ['a', 'b', 'c']
   const expected = new Map<string, string[]>(aggregates.map((id) => [id, []]))
   for (let version = 0; version < 12; version += 1) {
@@ -28,12 +40,6 @@ it('sends the events of an aggregate in the order of its versions', async () => 
   }
   await ledger.complete()
 
-  // As the bus accepted them: what comes after, EventBridge does not order.
-  const accepted = new Map<string, string[]>(aggregates.map((id) => [id, []]))
-  for (const { detailText } of published(cloud)) {
-    const { metadata } = JSON.parse(detailText) as { metadata: { aggregateId: string; eventId: string } }
-    accepted.get(metadata.aggregateId)?.push(metadata.eventId)
-  }
   expect(ledger.balance()).toMatchObject({ lost: [], duplicates: 0 })
-  expect(accepted).toEqual(expected)
+  expect(acceptedByAggregate(cloud)).toEqual(expected)
 })

@@ -6,11 +6,11 @@ import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
 const AGGREGATES = 10
-const POISON = 'this is no JSON, and cannot be sent'
+const POISON = 'this is not JSON, and cannot be sent'
 
-it('delivers every good event and makes each poisoned one a dead letter with its whole event', async () => {
-  const fixture = await setUpOutboxCloud()
-  const { cloud, outbox, ledger, documents, deadLetterQueueUrl } = fixture
+it('delivers every good event, and turns each broken one into a dead letter whose notice has the event', async () => {
+  const setup = await setUpOutboxCloud()
+  const { cloud, outbox, ledger, documents, deadLetterQueueUrl } = setup
   const poisoned: string[] = []
   for (let aggregate = 0; aggregate < AGGREGATES; aggregate += 1) {
     const events = Array.from({ length: 5 }, (_, index) =>
@@ -24,7 +24,7 @@ it('delivers every good event and makes each poisoned one a dead letter with its
       .batch()
       .add(...events)
       .items()
-    // As if somebody had edited the row of the middle one.
+    // Breaks the middle row, as an edit by hand could.
     const middle = items[2]
     if (middle?.Put.Item !== undefined) middle.Put.Item['obDetail'] = `${POISON} ${aggregate}`
     await documents.send(new TransactWriteCommand({ TransactItems: items }))
@@ -36,11 +36,11 @@ it('delivers every good event and makes each poisoned one a dead letter with its
 
   await ledger.complete()
   await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(
+    (await readRows(setup)).every(
       ({ obStatus, obShard }) => obStatus === 'PUBLISHED' || String(obShard).startsWith('D#'),
     ),
   )
-  const rows = await readRows(fixture)
+  const rows = await readRows(setup)
   expect(ledger.balance()).toMatchObject({ arrived: 4 * AGGREGATES, lost: [], phantom: [], duplicates: 0 })
   const dead = rows.filter(({ obStatus }) => obStatus === 'DEAD')
   expect(dead.map(({ sk }) => sk).sort()).toEqual([...poisoned].sort())
@@ -50,7 +50,7 @@ it('delivers every good event and makes each poisoned one a dead letter with its
     expect(row['obError']).not.toMatch(POISON)
   }
 
-  const notices = await receiveNotices(fixture, deadLetterQueueUrl)
+  const notices = await receiveNotices(setup, deadLetterQueueUrl)
   expect(notices.map(({ event }) => event.eventId).sort()).toEqual([...poisoned].sort())
   for (const { event, diedAt } of notices) {
     expect(event.detail).toMatch(POISON)

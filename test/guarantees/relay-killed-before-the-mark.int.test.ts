@@ -1,45 +1,12 @@
 import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
-import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
-import { published } from './published.js'
+import { published } from './calls.js'
+import { untilAllPublished } from './set-up.js'
 
-it('delivers an event again, with the same id and bytes, when the relay dies after PutEvents', async () => {
-  const fixture = await setUpOutboxCloud()
-  const { cloud, outbox, ledger, relay } = fixture
-  let kills = 0
-  let killed = 0
-  cloud.intercept(async (call, next) => {
-    if (call.operation !== 'BatchExecuteStatement' || kills > 0) return next()
-    kills += 1
-    // The mark is in flight, but it never reaches the table: the process that sent it is gone.
-    await cloud.kill(relay)
-    killed += 1
-    return new Promise(() => undefined)
-  })
-
-  const events = Array.from({ length: 5 }, (_, index) =>
-    thingHappened.create({ aggregateId: `thing-${index}`, data: { text: 'ünïcode 🚚' } }),
-  )
-  await outbox.transact((tx) => tx.publish(...events))
-  for (const { eventId } of events) ledger.acknowledge(eventId)
-  await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
-  )
-  // All that the bus accepted, the repetitions included, is on its way to the queue.
-  await ledger.arrived(published(cloud).length)
-
-  const { lost, phantom, altered, duplicates } = ledger.balance()
-  expect(killed).toBe(1)
-  expect({ lost, phantom, altered }).toEqual({ lost: [], phantom: [], altered: [] })
-  // Not one more than the records that were in that invocation.
-  expect(duplicates).toBeGreaterThan(0)
-  expect(duplicates).toBeLessThanOrEqual(events.length)
-})
-
-it('repeats nothing of a rewound batch that was marked', async () => {
-  const fixture = await setUpOutboxCloud()
-  const { cloud, outbox, ledger, relay } = fixture
+it('a relay that is killed halfway through its marks does not repeat the events that it had marked', async () => {
+  const setup = await setUpOutboxCloud()
+  const { cloud, outbox, ledger, relay } = setup
   let marked: Promise<unknown> | undefined
   let kills = 0
   let killed = 0
@@ -48,7 +15,7 @@ it('repeats nothing of a rewound batch that was marked', async () => {
     if (marked === undefined) {
       marked = next()
       await marked
-      // The first 25 rows are marked, the answer is lost with the process.
+      // The first 25 rows are marked, but the process dies before it gets the response.
       return new Promise(() => undefined)
     }
     await marked
@@ -59,15 +26,13 @@ it('repeats nothing of a rewound batch that was marked', async () => {
     return new Promise(() => undefined)
   })
 
-  // One aggregate, so one shard: a batch of 60 rows needs three marking calls.
+  // One aggregate uses one shard, and a batch of 60 rows needs three calls to mark them.
   const events = Array.from({ length: 60 }, (_, index) =>
     thingHappened.create({ aggregateId: 'one', aggregateVersion: 1, data: { text: String(index) } }),
   )
   await outbox.transact((tx) => tx.publish(...events))
   for (const { eventId } of events) ledger.acknowledge(eventId)
-  await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
-  )
+  await untilAllPublished(setup)
   await ledger.arrived(published(cloud).length)
 
   const { lost, altered, duplicates } = ledger.balance()

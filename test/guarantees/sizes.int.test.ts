@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
-// AWS counts PutEvents by a formula of its own and refuses a call of 1 MB or more for all its entries.
+// EventBridge has a formula for an entry's size, and refuses a call whose entries add up to 1 MB or more.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html#eb-putevent-size
 interface Entry {
   readonly Source: string
@@ -10,7 +10,7 @@ interface Entry {
   readonly Detail: string
 }
 
-it('delivers events from the smallest to the largest in calls below the limit', async () => {
+it('events of every allowed size arrive unchanged, in calls below the limits of PutEvents', async () => {
   const { cloud, outbox, ledger } = await setUpOutboxCloud()
   const texts = [
     'x',
@@ -22,7 +22,7 @@ it('delivers events from the smallest to the largest in calls below the limit', 
   const events = texts.map((text, index) =>
     thingHappened.create({ aggregateId: `thing-${index % 3}`, data: { text } }),
   )
-  // Ten of 99 KB are one transaction; the rest go one by one.
+  // The ten events of 99 KB are one transaction. The others are committed one by one.
   for (const event of events.slice(0, 4)) await outbox.transact((tx) => tx.publish(event))
   await outbox.transact((tx) => tx.publish(...events.slice(4)))
   for (const { eventId } of events) ledger.acknowledge(eventId)
@@ -44,15 +44,4 @@ it('delivers events from the smallest to the largest in calls below the limit', 
     expect(entries.length).toBeLessThanOrEqual(10)
     expect(bytes).toBeLessThan(1_000_000)
   }
-})
-
-it('refuses an event over the limit before anything is sent', async () => {
-  const { cloud, outbox } = await setUpOutboxCloud()
-  const event = thingHappened.create({ aggregateId: '1', data: { text: 'x'.repeat(390_000) } })
-  await expect(
-    outbox.transact((tx) => {
-      tx.publish(event)
-    }),
-  ).rejects.toMatchObject({ code: 'EVENT_TOO_LARGE', details: { eventId: event.eventId, maximum: 390_000 } })
-  expect(cloud.calls().filter(({ caller }) => caller.kind === 'user')).toEqual([])
 })

@@ -3,14 +3,13 @@ import { expect, it, vi } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
-import { published } from './published.js'
+import { published } from './calls.js'
 
-// A sweep asks the table some 160 times, and an hour has many.
 vi.setConfig({ testTimeout: 240_000 })
 
-it('an event that EventBridge fails on alone is handed over, and swept once it passes', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
-  const { cloud, outbox, ledger } = fixture
+it('the sweeper takes over an event that keeps failing with InternalFailure, and delivers it later', async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
+  const { cloud, outbox, ledger } = setup
   cloud.faults.inject({
     service: 'events',
     operation: 'PutEvents',
@@ -26,7 +25,7 @@ it('an event that EventBridge fails on alone is handed over, and swept once it p
   }
   await cloud.clock.advance('20m')
   const status = async (): Promise<unknown[]> =>
-    (await readRows(fixture)).map(({ obStatus, obShard }) => [obStatus, String(obShard).slice(0, 1)]).sort()
+    (await readRows(setup)).map(({ obStatus, obShard }) => [obStatus, String(obShard).slice(0, 1)]).sort()
   expect(await status()).toEqual([
     ['PENDING', 'R'],
     ['PUBLISHED', 'u'],
@@ -35,16 +34,16 @@ it('an event that EventBridge fails on alone is handed over, and swept once it p
 
   await cloud.clock.advance('40m')
   await ledger.complete()
-  const rows = await readRows(fixture)
+  const rows = await readRows(setup)
   expect(rows.map(({ obStatus }) => obStatus)).toEqual(['PUBLISHED', 'PUBLISHED', 'PUBLISHED'])
-  // Nobody's fault: no attempt was charged to it.
+  // A server error does not count as an attempt.
   for (const row of rows) expect(row).not.toHaveProperty('obAttempts')
   expect(ledger.balance()).toMatchObject({ lost: [], phantom: [], duplicates: 0 })
 })
 
-it('a delayed event is sent when it is due', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(10) } }))
-  const { cloud, outbox, ledger } = fixture
+it('the sweeper sends a scheduled event when it is due, and not before', async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(10) } }))
+  const { cloud, outbox, ledger } = setup
   const availableAt = new Date(cloud.clock.now() + 3 * 60 * 60_000)
   const event = thingHappened.create({ aggregateId: 'later', data: { text: 'later' }, availableAt })
   await outbox.transact((tx) => tx.publish(event))

@@ -4,21 +4,21 @@ import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
-// Rows that somebody edited into something whose step cannot be written. One aggregate each: they share a batch.
+// These rows were edited so that their next update fails. Each event has a different aggregate, and they share a batch.
 it.each([
   {
-    title: 'a count of attempts that cannot grow',
+    title: 'whose attempt count is at its maximum',
     edit: { obAttempts: Number.MAX_SAFE_INTEGER, obDetail: 'no JSON' },
   },
   {
-    title: 'a count of deaths that cannot grow',
+    title: 'whose death count is at its maximum',
     edit: { obDeaths: Number.MAX_SAFE_INTEGER, obDetail: 'no JSON' },
   },
-  // Its own bytes leave no room for the marks.
-  { title: 'a row that fills its item', edit: { note: '' }, big: true },
-])('$title: the other aggregates’ rows are marked, and later events come', async ({ edit, big }) => {
-  const fixture = await setUpOutboxCloud()
-  const { cloud, outbox, documents } = fixture
+  // The item has no room for the attributes that a mark adds.
+  { title: 'at the size limit of an item', edit: { note: '' }, big: true },
+])('a row $title does not block the marks or later events of other aggregates', async ({ edit, big }) => {
+  const setup = await setUpOutboxCloud()
+  const { cloud, outbox, documents } = setup
   const good = Array.from({ length: 10 }, (_, index) =>
     thingHappened.create({ aggregateId: `good-${index}`, data: { text: 'x' } }),
   )
@@ -39,13 +39,13 @@ it.each([
   }
   await documents.send(new TransactWriteCommand({ TransactItems: items }))
   const ids = new Set(good.map(({ eventId }) => eventId))
-  const goodRows = async () => (await readRows(fixture)).filter(({ sk }) => ids.has(String(sk)))
+  const goodRows = async () => (await readRows(setup)).filter(({ sk }) => ids.has(String(sk)))
   await untilSettled(
     cloud,
     async () => (await goodRows()).every(({ obStatus }) => obStatus === 'PUBLISHED'),
     15_000,
   )
-  // Another aggregate, in the same shard of the stream as the bad one.
+  // This event has another aggregate than the bad one, but the same stream shard.
   const later = thingHappened.create({ aggregateId: 'good-1', data: { text: 'later' } })
   await outbox.transact((tx) => tx.publish(later))
   await cloud.waitForEvent(({ detailText }) => detailText.includes(later.eventId), { timeoutMs: 15_000 })

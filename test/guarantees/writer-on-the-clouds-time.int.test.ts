@@ -5,8 +5,8 @@ import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
-it("a writer may take the local cloud's time: what it writes bears it, and its retries wait by it", async () => {
-  // The schedule catches up on every sweep that the jump skips.
+it("a writer that uses the local cloud's clock retries a conflict after the clock has jumped", async () => {
+  // The schedule catches up on every sweep that the jump skips, so a long interval saves time.
   const sweeper = { interval: Duration.minutes(30) }
   const { cloud, documents, tableName, ledger } = await setUpOutboxCloud(() => ({ sweeper }))
   cloud.clock.jump('3d')

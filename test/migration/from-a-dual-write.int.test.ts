@@ -9,7 +9,7 @@ import { shopInSteps } from './shop-in-steps.js'
 const steps = await shopInSteps()
 afterAll(steps.remove)
 
-async function startShop() {
+async function setUp() {
   const cloud = await startEnforcedCloud({ assembly: steps.assemblyOf(0) })
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   onTestFinished(async () => {
@@ -36,9 +36,11 @@ async function startShop() {
 const sorted = (orders: readonly Record<string, unknown>[]) =>
   orders.toSorted((a, b) => String(a['orderId']).localeCompare(String(b['orderId'])))
 
-it('each step of the guide, and its rollback, loses no order under load', { timeout: 180_000 }, async () => {
-  const { cloud, expected, checkOut, scan } = await startShop()
-  const ofAnalytics = () =>
+it('no order is lost under load at any step of the guide, or when a step is rolled back', {
+  timeout: 180_000,
+}, async () => {
+  const { cloud, expected, checkOut, scan } = await setUp()
+  const analyticsEvents = () =>
     cloud
       .calls({ service: 'sqs' })
       .filter(({ input }) => input['QueueUrl'] === cloud.outputs['Shop']?.['AnalyticsQueue'])
@@ -46,7 +48,7 @@ it('each step of the guide, and its rollback, loses no order under load', { time
       .map(({ MessageBody }) => JSON.parse(String(MessageBody)).detail)
 
   for (const step of [1, 0, 1, 2, 1, 2, 3, 2, 3, 4, 3, 4, 5, 4]) {
-    // Each change waits for one checkout, and the next one runs beside the following change.
+    // Each resource change waits for one checkout, and runs concurrently with the next.
     let running = checkOut()
     await cloud.deploy(steps.assemblyOf(step), {
       onChange: async ({ type }) => {
@@ -60,17 +62,17 @@ it('each step of the guide, and its rollback, loses no order under load', { time
     await cloud.clock.advance('1m')
 
     expect(sorted(await scan('Shop/Orders')), `orders at step ${step}`).toEqual(expected)
-    expect(sorted(ofAnalytics().map(({ _outbox, ...order }) => order))).toEqual(expected)
-    expect('_outbox' in ofAnalytics().at(-1), `the outbox writes at step ${step}`).toBe(step >= 2)
+    expect(sorted(analyticsEvents().map(({ _outbox, ...order }) => order))).toEqual(expected)
+    expect('_outbox' in analyticsEvents().at(-1), `the outbox writes at step ${step}`).toBe(step >= 2)
     expect(await scan('Shop/Baskets')).toEqual([])
   }
   expect(cloud.invocations('Shop/CreateOrder').filter(({ outcome }) => outcome === 'error')).toEqual([])
 })
 
-it('the new handler takes over old messages and dead letters, with retries and the commands', {
+it('the new handler processes old messages with retries, and the CLI redrives old dead letters', {
   timeout: 120_000,
 }, async () => {
-  const { cloud, expected, checkOut, scan } = await startShop()
+  const { cloud, expected, checkOut, scan } = await setUp()
   const outbox = async (...args: string[]) => {
     const { accessKeyId, secretAccessKey } = (await cloud.clientConfigAs('Shop/Operator')).credentials
     vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)

@@ -30,32 +30,27 @@ const definitions = (['flat', 'bare'] as const).map((shape) =>
 describe.each([
   ['classic', {}],
   ['custom', { customEventBus: true }],
-] as const)('on a %s bus, flat and bare events keep their bytes', async (_, bus) => {
-  const fixture = await setUpCliCloud({
-    ...bus,
-    archive: true,
-
-    monitoring: false,
-  })
-  const { cloud, documents, tableName } = fixture
+] as const)('flat and bare events on a %s bus', async (_, bus) => {
+  const setup = await setUpCliCloud({ ...bus, archive: true, monitoring: false })
+  const { cloud, documents, tableName } = setup
   const outbox = new Outbox({ tableName, source: 'shop', client: documents, clock: cloud.clock })
   const create = (aggregateId: string) =>
     definitions.map((definition) => definition.create({ aggregateId, data }))
   const written = async (aggregateId: string) =>
-    (await readRows(fixture))
+    (await readRows(setup))
       .filter(({ pk }) => pk === `OUTBOX#Thing#${aggregateId}`)
       .map(({ obDetail }) => obDetail)
   async function sentDuring(work: () => Promise<unknown>) {
     const before = cloud.events().length
     await work()
     await cloud.clock.advance('1m')
-    const ofShop = cloud
+    const shopEvents = cloud
       .events()
       .slice(before)
       .filter(({ envelope }) => envelope['source'] === 'shop')
-    return ofShop.map(({ detailText }) => detailText).toSorted()
+    return shopEvents.map(({ detailText }) => detailText).toSorted()
   }
-  async function command(...args: string[]) {
+  async function runCommand(...args: string[]) {
     vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
     const ran = await runInShop(cloud, [...args, '--yes'])
@@ -63,7 +58,7 @@ describe.each([
     expect(ran.code, ran.error).toBe(0)
   }
 
-  it('through a redrive, and a replay from the archive', async () => {
+  it('keep their bytes through a redrive and a replay from the archive', async () => {
     const events = create('dead')
     const items = (
       await outbox
@@ -78,17 +73,17 @@ describe.each([
         for (const item of items) tx.put({ Item: { ...item, obSource: 'aws.broken' } })
       })
     expect(await sentDuring(broken)).toEqual([])
-    for (const event of events) await editRow(fixture, event, { obSource: 'shop' })
+    for (const event of events) await editRow(setup, event, { obSource: 'shop' })
 
-    expect(await sentDuring(() => command('redrive', '--all'))).toEqual(details)
+    expect(await sentDuring(() => runCommand('redrive', '--all'))).toEqual(details)
 
-    for (const event of events) await editRow(fixture, event, { obDue: '2020-01-01T00:00:00.000Z#00000000' })
+    for (const event of events) await editRow(setup, event, { obDue: '2020-01-01T00:00:00.000Z#00000000' })
     await cloud.clock.advance('1m')
     expect(await written('dead')).toEqual([])
-    expect(await sentDuring(() => command('replay', '--since', '1h'))).toEqual(details)
+    expect(await sentDuring(() => runCommand('replay', '--since', '1h'))).toEqual(details)
   })
 
-  it('through a retry by the relay of 0.2.0', async () => {
+  it('keep their bytes when the relay of 0.2.0 retries them', async () => {
     const replaced = cloud.replaceCode((folder) =>
       readFileSync(join(folder, 'index.mjs'), 'utf8') === relayCode ? oldRelay : folder,
     )

@@ -22,29 +22,28 @@ import { moveNotices } from '../support/cloud/queues.js'
 import { editRow } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
-// Sweep by sweep through an hour.
 vi.setConfig({ testTimeout: 240_000 })
 
-const OF_CONSUMER = ['consumer-dead-letters', 'consumer-undelivered']
+const CONSUMER_ALARMS = ['consumer-dead-letters', 'consumer-undelivered']
 
-interface MonitoredCloud extends OutboxCloudSetup {
+interface MonitoredSetup extends OutboxCloudSetup {
   readonly undeliveredQueueUrl: string
-  /** The names of the alarms of the template, without their owner's. */
-  readonly ringing: () => Promise<string[]>
-  readonly all: () => Promise<string[]>
+  /** Returns alarm names without the prefix of their outbox or consumer. */
+  readonly firingAlarms: () => Promise<string[]>
+  readonly allAlarms: () => Promise<string[]>
 }
 
-/** An outbox with short patience, and a consumer that handles nothing. */
-async function startMonitoredCloud(): Promise<MonitoredCloud> {
+/** Starts an outbox with low alarm thresholds, and a consumer whose handler always fails. */
+async function setUp(): Promise<MonitoredSetup> {
   const code = await mkdtemp(join(tmpdir(), 'outbox-monitoring-'))
   onTestFinished(() => rm(code, { recursive: true }))
   await writeFile(join(code, 'index.mjs'), "export const handler = () => { throw new Error('no') }")
-  const fixture = await setUpOutboxCloud(
+  const setup = await setUpOutboxCloud(
     (stack) => ({
       relay: { maxRecordAge: Duration.minutes(3) },
       archive: true,
       monitoring: {
-        topic: new Topic(stack, 'Bell'),
+        topic: new Topic(stack, 'Alerts'),
         dashboard: true,
         oldestPendingAge: Duration.minutes(2),
         iteratorAge: Duration.minutes(1),
@@ -67,7 +66,7 @@ async function startMonitoredCloud(): Promise<MonitoredCloud> {
       new CfnOutput(stack, 'UndeliveredQueueUrl', { value: undeliveredQueue.queueUrl })
     },
   )
-  const client = new CloudWatchClient(fixture.cloud.clientConfig)
+  const client = new CloudWatchClient(setup.cloud.clientConfig)
   onTestFinished(() => client.destroy())
   const names = async (state?: 'ALARM'): Promise<string[]> => {
     const found: string[] = []
@@ -77,32 +76,32 @@ async function startMonitoredCloud(): Promise<MonitoredCloud> {
     return found.sort()
   }
   return {
-    ...fixture,
-    undeliveredQueueUrl: fixture.cloud.outputs['Shop']?.['UndeliveredQueueUrl'] ?? '',
-    ringing: () => names('ALARM'),
-    all: () => names(),
+    ...setup,
+    undeliveredQueueUrl: setup.cloud.outputs['Shop']?.['UndeliveredQueueUrl'] ?? '',
+    firingAlarms: () => names('ALARM'),
+    allAlarms: () => names(),
   }
 }
 
-function happened(text: string): OutboxEvent {
+function makeEvent(text: string): OutboxEvent {
   return thingHappened.create({ aggregateId: text, data: { text } })
 }
 
-it('each alarm rings by the very metric that the template watches, and a quiet outbox rings none', async () => {
-  const fixture = await startMonitoredCloud()
-  const { cloud, outbox, documents, queues, tableName, ringing } = fixture
-  const rang = new Set<string>()
-  const listen = async (): Promise<string[]> => {
-    const names = await ringing()
-    for (const name of names) rang.add(name)
+it('every alarm fires on the failure that it watches, and none fires on an idle outbox', async () => {
+  const setup = await setUp()
+  const { cloud, outbox, documents, queues, tableName, firingAlarms } = setup
+  const fired = new Set<string>()
+  const recordFiring = async (): Promise<string[]> => {
+    const names = await firingAlarms()
+    for (const name of names) fired.add(name)
     return names
   }
 
-  // Nothing is committed, yet nothing is missed: the heartbeat tells.
+  // An idle outbox still sends heartbeats, so missing data raises no alarm.
   await cloud.clock.advance('10m')
-  expect(await listen()).toEqual([])
+  expect(await recordFiring()).toEqual([])
 
-  // Each failure strikes a part of a call, of which the rest passes.
+  // These faults fail single entries, and the rest of the call succeeds.
   const fail = (texts: readonly string[], code: string): (() => void) =>
     cloud.faults.inject({
       service: 'events',
@@ -112,28 +111,28 @@ it('each alarm rings by the very metric that the template watches, and a quiet o
       code,
     })
   const allow = fail(['forbidden'], 'NotAuthorizedForDetailTypeException')
-  await outbox.transact((tx) => tx.publish(happened('lucky'), happened('forbidden')))
+  await outbox.transact((tx) => tx.publish(makeEvent('lucky'), makeEvent('forbidden')))
   await cloud.clock.advance('6m')
-  expect(await listen()).toContain('denied')
+  expect(await recordFiring()).toContain('denied')
   allow()
 
-  const passAll = fail(['unlucky', 'edited'], 'InternalFailure')
+  const stopFailing = fail(['unlucky', 'edited'], 'InternalFailure')
   const noticesFail = [RELAY, SWEEPER].map((caller) =>
     cloud.faults.inject({ service: 'sqs', operation: 'SendMessage', caller, kind: 'unavailable' }),
   )
-  const [row] = await outbox.batch().add(happened('broken')).items()
+  const [row] = await outbox.batch().add(makeEvent('broken')).items()
   await outbox.transact((tx) => tx.put({ Item: { ...row?.Put?.Item, obDetail: 'broken' } }))
-  const edited = happened('edited')
-  await outbox.transact((tx) => tx.publish(happened('lucky'), happened('unlucky'), edited))
+  const edited = makeEvent('edited')
+  await outbox.transact((tx) => tx.publish(makeEvent('lucky'), makeEvent('unlucky'), edited))
   await cloud.clock.advance('3m')
-  await editRow(fixture, edited, { obShard: `R#${cloud.region}#99` })
+  await editRow(setup, edited, { obShard: `R#${cloud.region}#99` })
   await queues.send(
-    new SendMessageCommand({ QueueUrl: fixture.undeliveredQueueUrl, MessageBody: 'not delivered' }),
+    new SendMessageCommand({ QueueUrl: setup.undeliveredQueueUrl, MessageBody: 'not delivered' }),
   )
   await cloud.clock.advance('9m')
-  expect(await listen()).toEqual(
+  expect(await recordFiring()).toEqual(
     expect.arrayContaining([
-      ...OF_CONSUMER,
+      ...CONSUMER_ALARMS,
       'dead-letters',
       'handed-over',
       'notices-waiting',
@@ -141,30 +140,30 @@ it('each alarm rings by the very metric that the template watches, and a quiet o
       'records-unreadable',
     ]),
   )
-  for (const stop of [passAll, ...noticesFail]) stop()
+  for (const stop of [stopFailing, ...noticesFail]) stop()
 
-  // The archive takes nothing, and a row should have been there long ago.
+  // The archive refuses writes while a row is long overdue for it.
   const archiveFails = cloud.faults.inject({ service: 's3', operation: 'PutObject', kind: 'server-error' })
-  const delivered = happened('delivered')
+  const delivered = makeEvent('delivered')
   await outbox.transact((tx) => tx.publish(delivered))
   await cloud.clock.advance('1m')
-  await editRow(fixture, delivered, { obDue: newFence(cloud.clock.now() - 7 * 60 * 60_000) })
+  await editRow(setup, delivered, { obDue: newFence(cloud.clock.now() - 7 * 60 * 60_000) })
   await cloud.clock.advance('2m')
-  expect(await listen()).toContain('archive-delay')
+  expect(await recordFiring()).toContain('archive-delay')
   archiveFails()
 
-  // EventBridge is out of order for longer than the relay's records live.
-  await outbox.transact((tx) => tx.publish(happened('in the outage')))
+  // EventBridge is down for longer than the relay's record age.
+  await outbox.transact((tx) => tx.publish(makeEvent('in the outage')))
   const stopOutage = cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'server-error' })
   await cloud.clock.advance('1m')
-  await outbox.transact((tx) => tx.publish(happened('later in the outage')))
+  await outbox.transact((tx) => tx.publish(makeEvent('later in the outage')))
   await cloud.clock.advance('11m')
-  expect(await listen()).toEqual(
+  expect(await recordFiring()).toEqual(
     expect.arrayContaining(['iterator-age', 'no-heartbeat', 'outage', 'relay-failures']),
   )
   stopOutage()
 
-  // DynamoDB throttles the sweeper's looks at the index, and somebody who reads the table.
+  // DynamoDB throttles the sweeper's reads of the index, and a user's reads of the table.
   const throttles = [
     ...['Scan', 'Query'].map((operation) => ({ operation, caller: SWEEPER })),
     { operation: 'GetItem', caller: 'user' },
@@ -174,42 +173,40 @@ it('each alarm rings by the very metric that the template watches, and a quiet o
     await expect(read).rejects.toThrow()
     await cloud.clock.advance('4m')
   }
-  expect(await listen()).toEqual(
+  expect(await recordFiring()).toEqual(
     expect.arrayContaining(['index-throttles', 'sweeps-incomplete', 'table-throttles']),
   )
   for (const stop of throttles) stop()
 
-  // Relay and sweeper die at whatever they do; people redrive, and the redrive does no better.
+  // The relay and the sweeper crash at every call. The redrive crashes too, and later gets server errors.
   const functions = new Set([RELAY, SWEEPER].map((path) => cloud.logicalId(path)))
   const stopKilling = cloud.intercept(async (call, next) =>
     functions.has(call.caller.name) ? killCaller(cloud, call) : next(),
   )
-  // By itself: in a batch with a notice it would die with it, and come again too late to be refused in time.
-  await queues.send(
-    new SendMessageCommand({ QueueUrl: fixture.redriveQueueUrl, MessageBody: 'not a notice' }),
-  )
+  // This is sent alone. In a batch with a notice it would be part of the crash, and be refused too late for the test.
+  await queues.send(new SendMessageCommand({ QueueUrl: setup.redriveQueueUrl, MessageBody: 'not a notice' }))
   await cloud.quiet()
   cloud.faults.crash(REDRIVE, { call: 1, when: 'before' })
   cloud.faults.inject({ service: 'dynamodb', caller: REDRIVE, kind: 'server-error', from: '6m' })
-  await outbox.transact((tx) => tx.publish(happened('deadly')))
-  await moveNotices(fixture)
+  await outbox.transact((tx) => tx.publish(makeEvent('deadly')))
+  await moveNotices(setup)
   await cloud.clock.advance('6m')
-  expect(await listen()).toEqual(expect.arrayContaining(['redrive-errors', 'redrives-refused']))
-  await outbox.transact((tx) => tx.publish(happened('deadly, too')))
+  expect(await recordFiring()).toEqual(expect.arrayContaining(['redrive-errors', 'redrives-refused']))
+  await outbox.transact((tx) => tx.publish(makeEvent('deadly, too')))
   await cloud.clock.advance('6m')
-  expect(await listen()).toEqual(
+  expect(await recordFiring()).toEqual(
     expect.arrayContaining(['redrives-failed', 'relay-errors', 'sweeper-errors']),
   )
   stopKilling()
 
-  // What the relay gave up or died of is the sweeper's now.
+  // The sweeper rescues the events that the relay gave up on.
   await cloud.clock.advance('5m')
-  expect(await listen()).toContain('rescued')
-  expect([...rang].sort()).toEqual(await fixture.all())
+  expect(await recordFiring()).toContain('rescued')
+  expect([...fired].sort()).toEqual(await setup.allAlarms())
 
-  // What has been mended says so.
+  // Alarms clear once their cause is fixed.
   await cloud.clock.advance('25m')
-  const still = await listen()
+  const stillFiring = await recordFiring()
   for (const name of [
     'archive-delay',
     'denied',
@@ -219,5 +216,5 @@ it('each alarm rings by the very metric that the template watches, and a quiet o
     'sweeper-errors',
     'table-throttles',
   ])
-    expect(still).not.toContain(name)
+    expect(stillFiring).not.toContain(name)
 })

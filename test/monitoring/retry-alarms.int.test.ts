@@ -23,7 +23,7 @@ const HANDLER = `
     ],
   })`
 
-it('the alarms of a consumer with retry ring by the metrics that it and its keeper emit', async () => {
+it('the alarms of a consumer with retry fire on the metrics that it and its keeper emit', async () => {
   const code = await mkdtemp(join(tmpdir(), 'outbox-retry-alarms-'))
   onTestFinished(() => rm(code, { recursive: true }))
   const stdin = { contents: HANDLER, resolveDir: import.meta.dirname }
@@ -46,36 +46,36 @@ it('the alarms of a consumer with retry ring by the metrics that it and its keep
       })
     },
   )
-  const watch = new CloudWatchClient(cloud.clientConfig)
+  const cloudWatch = new CloudWatchClient(cloud.clientConfig)
   const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
   onTestFinished(() => {
-    watch.destroy()
+    cloudWatch.destroy()
     s3.destroy()
   })
   const publish = (text: string) =>
     outbox.transact((tx) => tx.publish(thingHappened.create({ aggregateId: text, data: { text } })))
-  const ringingAfter = async (minutes: number) => {
+  const firingAfter = async (minutes: number) => {
     await cloud.clock.advance(minutes * 60_000)
-    const { MetricAlarms = [] } = await watch.send(
+    const { MetricAlarms = [] } = await cloudWatch.send(
       new DescribeAlarmsCommand({ AlarmNamePrefix: 'Shop-Outbox-Mail-', StateValue: 'ALARM' }),
     )
     return MetricAlarms.map(({ AlarmName = '' }) => AlarmName.replace(/^.*-[0-9A-F]{8}-/, '')).sort()
   }
 
   await publish('fails')
-  expect(await ringingAfter(14)).toEqual([])
-  expect(await ringingAfter(18)).toEqual(['consumer-failing'])
+  expect(await firingAfter(14)).toEqual([])
+  expect(await firingAfter(18)).toEqual(['consumer-failing'])
 
-  // Only the bucket has a letter. Both alarms stay on between the values of their metrics.
+  // The only dead letter is in the bucket. Both alarms must stay on between two reports of their metrics.
   const letter = {
     Bucket: cloud.physicalId('Shop/Outbox/Mail/DeadLetterBucket'),
     Key: keptKey({ messageId: 'm-1', sentAt: '2026-01-01T00:00:00.000Z' }),
   }
   await s3.send(new PutObjectCommand({ ...letter, Body: '{}' }))
   for (const minutes of [16, 5, 5, 5])
-    expect(await ringingAfter(minutes)).toEqual(['consumer-dead-letters', 'consumer-failing'])
+    expect(await firingAfter(minutes)).toEqual(['consumer-dead-letters', 'consumer-failing'])
   await s3.send(new DeleteObjectCommand(letter))
-  expect(await ringingAfter(30)).toEqual(['consumer-failing'])
+  expect(await firingAfter(30)).toEqual(['consumer-failing'])
 
   cloud.faults.inject({
     service: 'sqs',
@@ -85,8 +85,8 @@ it('the alarms of a consumer with retry ring by the metrics that it and its keep
   })
   await publish('dies')
   await publish('crashes')
-  expect(await ringingAfter(10)).toEqual(['consumer-dead-letters', 'consumer-failing'])
-  expect(await ringingAfter(175)).toEqual([
+  expect(await firingAfter(10)).toEqual(['consumer-dead-letters', 'consumer-failing'])
+  expect(await firingAfter(175)).toEqual([
     'consumer-crashing',
     'consumer-dead-letters',
     'consumer-failing',

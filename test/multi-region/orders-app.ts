@@ -11,7 +11,7 @@ export type Region = (typeof REGIONS)[number]
 const [HOME, ...OTHERS] = REGIONS
 const TABLE_NAME = 'orders'
 
-/** The global table: made in one Region, with a replica in each other one. Its name is the same in all of them. */
+/** The global table. It is created in one Region, and has a replica with the same name in each other Region. */
 class OrdersTable extends Stack {
   constructor(scope: Construct, id: string, props: StackProps) {
     super(scope, id, props)
@@ -20,7 +20,7 @@ class OrdersTable extends Stack {
       partitionKey: { name: 'pk', type: AttributeType.STRING },
       sortKey: { name: 'sk', type: AttributeType.STRING },
       replicas: OTHERS.map((region) => ({ region })),
-      // Replicas have these, too.
+      // The replicas get these settings too.
       dynamoStream: StreamViewType.NEW_IMAGE,
       timeToLiveAttribute: 'expiresAt',
       globalSecondaryIndexes: [OUTBOX_INDEX],
@@ -33,7 +33,7 @@ export interface OrdersProps extends StackProps {
   readonly outbox?: Pick<TransactionalOutboxProps, 'relay' | 'retry' | 'sweeper'>
 }
 
-/** What each Region has of its own: relay, sweeper, bus, queues, and its table's stream. */
+/** Each Region has a relay, a sweeper, a bus and queues, and reads the stream of its replica. */
 export class Orders extends Stack {
   readonly outbox: TransactionalOutbox
 
@@ -42,14 +42,14 @@ export class Orders extends Stack {
     this.outbox = new TransactionalOutbox(this, 'Outbox', {
       ...props.outbox,
       source: 'orders',
-      table: replicaHere(this),
+      table: localReplica(this),
       tableHas: { ownerIndex: true, timeToLive: true, newImages: true },
     })
   }
 }
 
-/** The table of the stack's Region. Only a deployment can find its stream: the ARN ends in the time when it was made. */
-function replicaHere(stack: Stack): ITable {
+/** Imports the replica in the stack's Region. Its stream's ARN ends in a timestamp, so the deployment looks it up. */
+function localReplica(stack: Stack): ITable {
   const tableArn = stack.formatArn({ service: 'dynamodb', resource: 'table', resourceName: TABLE_NAME })
   const described = new AwsCustomResource(stack, 'TableStream', {
     onUpdate: {

@@ -16,11 +16,11 @@ const ACCOUNT = '111122223333'
 const app = new App()
 const orders = ordersApp(app, ACCOUNT)
 
-describe.each(REGIONS)('the stack of %s', (region) => {
+describe.each(REGIONS)('the stack in %s', (region) => {
   const stack = orders[region]
   const template = Template.fromStack(stack)
 
-  it('has an outbox of its own on the replica of its Region, whose stream it asks for when it is deployed', () => {
+  it("has an outbox on its Region's replica, and looks up the replica's stream during deployment", () => {
     template.resourceCountIs('AWS::DynamoDB::GlobalTable', 0)
     template.resourceCountIs('AWS::Events::EventBus', 1)
     const [stream] = Object.keys(template.findResources('Custom::AWS'))
@@ -34,14 +34,14 @@ describe.each(REGIONS)('the stack of %s', (region) => {
     expect(stack.outbox.table.tableName).toBe('orders')
   })
 
-  it('is warned of nothing', () => {
+  it('has no warnings', () => {
     expect(
       Annotations.fromStack(stack).findWarning('*', Match.stringLikeRegexp('serverless-outbox')),
     ).toEqual([])
   })
 })
 
-/** A table whose replica is in another Region than the stack. */
+/** Creates a table with replicas in other Regions than the stack's. */
 function globalTable(stack: Stack, multiRegionConsistency?: MultiRegionConsistency): TableV2 {
   const others = multiRegionConsistency === undefined ? ['eu-west-1'] : ['us-east-2', 'us-west-2']
   return new TableV2(stack, 'Table', {
@@ -57,29 +57,29 @@ function globalTable(stack: Stack, multiRegionConsistency?: MultiRegionConsisten
   })
 }
 
-const home = (id: string): Stack =>
+const homeStack = (id: string): Stack =>
   new Stack(new App(), id, { env: { account: ACCOUNT, region: 'us-east-1' } })
 
-it('`TableV2.replica` tells no stream that could be read: it is refused, with the command that prints the ARN', () => {
-  const table = globalTable(home('Home')).replica('eu-west-1')
+it('a table from `TableV2.replica` is refused, with the command that prints its stream ARN', () => {
+  const table = globalTable(homeStack('Home')).replica('eu-west-1')
   const tableHas = { ownerIndex: true, timeToLive: true, newImages: true }
-  expect(messageOf(() => new TransactionalOutbox(home('There'), 'Outbox', { table, tableHas }))).toMatch(
+  expect(messageOf(() => new TransactionalOutbox(homeStack('There'), 'Outbox', { table, tableHas }))).toMatch(
     /must be imported with `tableStreamArn`[\s\S]*describe-table[\s\S]*LatestStreamArn/,
   )
 })
 
-it('a replica of the table of another account takes its keys from there: its user says what it has', () => {
-  const there = (): { stack: Stack; table: TableV2MultiAccountReplica } => {
+it("a replica of another account's table needs `tableHas`, because the construct cannot see its indexes", () => {
+  const setUpReplica = (): { stack: Stack; table: TableV2MultiAccountReplica } => {
     const stack = new Stack(new App(), 'There', { env: { account: '444455556666', region: 'eu-west-1' } })
     const source = `arn:aws:dynamodb:us-east-1:${ACCOUNT}:table/orders`
     const replicaSourceTable = TableV2.fromTableArn(stack, 'Source', source)
     return { stack, table: new TableV2MultiAccountReplica(stack, 'Table', { replicaSourceTable }) }
   }
-  const untold = there()
-  expect(messageOf(() => new TransactionalOutbox(untold.stack, 'Outbox', { table: untold.table }))).toContain(
-    'set `tableHas.ownerIndex: true`',
-  )
-  const { stack, table } = there()
+  const undeclared = setUpReplica()
+  expect(
+    messageOf(() => new TransactionalOutbox(undeclared.stack, 'Outbox', { table: undeclared.table })),
+  ).toContain('set `tableHas.ownerIndex: true`')
+  const { stack, table } = setUpReplica()
   const tableHas = { ownerIndex: true, timeToLive: true, newImages: true }
   new TransactionalOutbox(stack, 'Outbox', { table, tableHas })
   Template.fromStack(stack).hasResourceProperties('AWS::Lambda::EventSourceMapping', {
@@ -87,8 +87,8 @@ it('a replica of the table of another account takes its keys from there: its use
   })
 })
 
-it('strong consistency is refused: it has no transactions', () => {
-  const stack = home('Strong')
+it('a table with strong multi-Region consistency is refused, because it has no transactions', () => {
+  const stack = homeStack('Strong')
   new TransactionalOutbox(stack, 'Outbox', { table: globalTable(stack, MultiRegionConsistency.STRONG) })
   expect(messageOf(() => Template.fromStack(stack))).toContain('strong multi-Region consistency')
 })

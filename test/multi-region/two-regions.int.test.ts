@@ -9,18 +9,15 @@ import { runCli } from '../support/cli/run-cli.js'
 import { editRow, type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { ordersApp } from './orders-app.js'
-import { type RegionCloud, regionCloud } from './region-cloud.js'
 import { Replication } from './replication.js'
-
-// Dozens of sweeps in each.
-vi.setConfig({ testTimeout: 120_000 })
+import { type RegionSetup, setUpRegion } from './set-up.js'
 
 const folder = await mkdtemp(join(tmpdir(), 'outbox-regions-'))
-// On AWS a function's runtime has the SDK; here whatever lies above the assembly.
+// On AWS the runtime provides the SDK. Here a function finds it in a folder above the assembly.
 await symlink(resolve('node_modules'), join(folder, 'node_modules'))
 const outdir = join(folder, 'cdk.out')
 const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
-// Patience as short as may be: then the sweeper takes fresh rows after 16 minutes.
+// With the shortest settings, the sweeper takes over fresh rows after 16 minutes.
 ordersApp(app, '111122223333', {
   relay: { maxRecordAge: Duration.minutes(1) },
   retry: { backoffCap: Duration.minutes(2) },
@@ -28,8 +25,8 @@ ordersApp(app, '111122223333', {
 })
 app.synth()
 
-const us = await regionCloud(outdir, 'us-east-1')
-const eu = await regionCloud(outdir, 'eu-west-1')
+const us = await setUpRegion(outdir, 'us-east-1')
+const eu = await setUpRegion(outdir, 'eu-west-1')
 const regions = [us, eu] as const
 const replication = new Replication(us, eu)
 const now = vi.spyOn(systemClock, 'now').mockImplementation(() => us.cloud.clock.now())
@@ -50,11 +47,11 @@ async function advance(duration: string): Promise<void> {
 }
 
 interface Written extends OutboxEvent {
-  readonly in: RegionCloud
+  readonly in: RegionSetup
 }
 
 /** Commits an event together with its aggregate. */
-async function write(where: RegionCloud, text: string, inMinutes?: number): Promise<Written> {
+async function write(where: RegionSetup, text: string, inMinutes?: number): Promise<Written> {
   const availableAt =
     inMinutes === undefined ? undefined : new Date(where.cloud.clock.now() + inMinutes * 60_000)
   const event = thingHappened.create({ aggregateId: text, data: { text }, availableAt })
@@ -65,36 +62,38 @@ async function write(where: RegionCloud, text: string, inMinutes?: number): Prom
   return { ...event, in: where }
 }
 
-/** Commits one that somebody broke; gives what it should have said. */
-async function writeBroken(where: RegionCloud, text: string): Promise<{ event: Written; whole: unknown }> {
+/** Commits an event with a broken detail. Also returns the correct detail. */
+async function writeBroken(where: RegionSetup, text: string): Promise<{ event: Written; detail: unknown }> {
   const event = thingHappened.create({ aggregateId: text, data: { text } })
   const [item] = await where.outbox.batch().add(event).items()
   await where.outbox.transact((tx) => tx.put({ Item: { ...item?.Put?.Item, obDetail: 'broken' } }))
-  return { event: { ...event, in: where }, whole: item?.Put?.Item?.['obDetail'] }
+  return { event: { ...event, in: where }, detail: item?.Put?.Item?.['obDetail'] }
 }
 
-async function rowOf(where: RegionCloud, { eventId }: OutboxEvent): Promise<Row | undefined> {
+async function rowOf(where: RegionSetup, { eventId }: OutboxEvent): Promise<Row | undefined> {
   return (await readRows(where)).find(({ sk }) => sk === eventId)
 }
 
-async function sorted(where: RegionCloud): Promise<readonly Row[]> {
+async function sortedRows(where: RegionSetup): Promise<readonly Row[]> {
   const name = ({ pk, sk }: Row): string => `${pk} ${sk}`
   return (await readRows(where)).sort((a, b) => (name(a) < name(b) ? -1 : 1))
 }
 
-const times = (event: OutboxEvent): readonly number[] => regions.map(({ published }) => published(event))
-const once = ({ in: where }: Written): readonly number[] => regions.map((one) => (one === where ? 1 : 0))
+const timesPublished = (event: OutboxEvent): readonly number[] =>
+  regions.map(({ published }) => published(event))
+const onceInItsRegion = ({ in: where }: Written): readonly number[] =>
+  regions.map((one) => (one === where ? 1 : 0))
 
-function relays(): readonly number[] {
+function relayInvocations(): readonly number[] {
   return regions.map(({ cloud, stack }) => cloud.invocations(`${stack}/Outbox/Relay`).length)
 }
 
-function outage({ cloud }: RegionCloud): () => void {
+function startOutage({ cloud }: RegionSetup): () => void {
   return cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'unavailable' })
 }
 
-/** EventBridge fails on the events whose texts begin so, one by one. */
-function failing({ cloud }: RegionCloud, ...texts: readonly string[]): () => void {
+/** Makes EventBridge fail each entry whose text starts with one of these. */
+function failEvents({ cloud }: RegionSetup, ...texts: readonly string[]): () => void {
   return cloud.faults.inject({
     service: 'events',
     operation: 'PutEvents',
@@ -104,7 +103,7 @@ function failing({ cloud }: RegionCloud, ...texts: readonly string[]): () => voi
   })
 }
 
-async function outboxIn({ cloud, stack, region }: RegionCloud, ...args: string[]): Promise<string> {
+async function runOutbox({ cloud, stack, region }: RegionSetup, ...args: string[]): Promise<string> {
   const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
   vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', secretAccessKey)
@@ -113,8 +112,8 @@ async function outboxIn({ cloud, stack, region }: RegionCloud, ...args: string[]
   return code === 0 ? out : `exit ${code}: ${out}${error}`
 }
 
-it('each Region delivers what was written there, once, however its changes reach the other one', async () => {
-  const stops = [outage(us), failing(us, 'handed over'), failing(eu, 'handed over')]
+it('each Region delivers its events once, however their changes are replicated', async () => {
+  const stops = [startOutage(us), failEvents(us, 'handed over'), failEvents(eu, 'handed over')]
   const events: Written[] = []
   for (const where of regions) {
     events.push(await write(where, 'both'), await write(where, `own ${where.region}`))
@@ -123,41 +122,42 @@ it('each Region delivers what was written there, once, however its changes reach
       await write(where, `later ${where.region}`, 22),
     )
   }
-  const { event: dead, whole } = await writeBroken(eu, 'dies')
-  // Us is down: its fresh rows reach the other Region, and are old enough for any sweeper there.
+  const { event: dead, detail } = await writeBroken(eu, 'dies')
+  // EventBridge is down in the US. Its fresh rows reach Europe, and get old enough for a sweeper to take them.
   await replication.exchange()
   await advance('20m')
   const fromUs = events.filter(({ in: where }) => where === us)
-  expect(fromUs.map(times)).toEqual(fromUs.map(() => [0, 0]))
+  expect(fromUs.map(timesPublished)).toEqual(fromUs.map(() => [0, 0]))
   expect(await rowOf(us, dead)).toMatchObject({
     obStatus: 'DEAD',
     obShard: expect.stringMatching(/^D#eu-west-1#/),
   })
   for (const stop of stops) stop()
 
-  // Here, marks and hand-overs come in one; the item that both wrote has one last writer.
+  // This time each row's changes are replicated as one. For the item that both Regions wrote, the last writer wins.
   await advance('5m')
   await replication.exchange({ coalesce: true })
-  await editRow(eu, dead, { obDetail: whole })
-  expect(await outboxIn(us, 'redrive', '--all', '--yes')).toContain('0 redriven')
-  expect(await outboxIn(eu, 'redrive', '--all', '--yes')).toContain('1 redriven')
+  await editRow(eu, dead, { obDetail: detail })
+  expect(await runOutbox(us, 'redrive', '--all', '--yes')).toContain('0 redriven')
+  expect(await runOutbox(eu, 'redrive', '--all', '--yes')).toContain('1 redriven')
   await advance('10m')
-  const invoked = relays()
+  const invoked = relayInvocations()
   await replication.exchange()
   await advance('5m')
-  expect(relays(), 'what another Region did is nothing to a relay').toEqual(invoked)
+  expect(relayInvocations(), "another Region's changes must not invoke a relay").toEqual(invoked)
 
-  for (const event of [...events, dead]) expect([event.data, times(event)]).toEqual([event.data, once(event)])
-  const rows = await sorted(us)
-  expect(await sorted(eu)).toEqual(rows)
-  const ofOutbox = rows.filter(({ pk }) => String(pk).startsWith('OUTBOX#'))
-  expect(ofOutbox.map(({ obStatus, obShard }) => [obStatus, obShard])).toEqual(
+  for (const event of [...events, dead])
+    expect([event.data, timesPublished(event)]).toEqual([event.data, onceInItsRegion(event)])
+  const rows = await sortedRows(us)
+  expect(await sortedRows(eu)).toEqual(rows)
+  const outboxRows = rows.filter(({ pk }) => String(pk).startsWith('OUTBOX#'))
+  expect(outboxRows.map(({ obStatus, obShard }) => [obStatus, obShard])).toEqual(
     [...events, dead].map(() => ['PUBLISHED', undefined]),
   )
 })
 
-it('the rows of a lost Region go out from another one; when it is back, each at most once more', async () => {
-  const stopEu = outage(eu)
+it("a takeover delivers a lost Region's events, and each is sent at most once more when that Region returns", async () => {
+  const stopEu = startOutage(eu)
   const sent = await write(eu, 'sent')
   const waiting = [await write(eu, 'waiting 1'), await write(eu, 'waiting 2')]
   const retried = await write(eu, 'retried')
@@ -165,12 +165,12 @@ it('the rows of a lost Region go out from another one; when it is back, each at 
   const { event: dead } = await writeBroken(eu, 'dead')
   await replication.exchange()
   stopEu()
-  const stop = failing(eu, 'waiting', 'retried')
+  const stop = failEvents(eu, 'waiting', 'retried')
   await eu.cloud.clock.advance('3m')
-  // It delivers one and marks it, hands others over, lets one die and tells of it; not all of that gets out before it is lost.
-  const ofWaiting = waiting.map(({ eventId }) => eventId)
-  await replication.from(eu, { late: [sent.eventId, ...ofWaiting] })
-  const unseen = await write(eu, 'never replicated')
+  // Europe delivers one event, hands others over, and marks one dead. It is lost before all of that is replicated.
+  const waitingIds = waiting.map(({ eventId }) => eventId)
+  await replication.from(eu, { late: [sent.eventId, ...waitingIds] })
+  const unreplicated = await write(eu, 'never replicated')
   const inUs = (await readRows(us)).filter(({ obShard }) => String(obShard).includes('#eu-west-1#'))
   expect(inUs.map(({ obShard }) => String(obShard).slice(0, 1)).sort()).toEqual([
     'D',
@@ -180,34 +180,34 @@ it('the rows of a lost Region go out from another one; when it is back, each at 
     'R',
     'S',
   ])
-  expect(times(sent)).toEqual([0, 1])
+  expect(timesPublished(sent)).toEqual([0, 1])
 
   await us.cloud.clock.advance('4m')
-  expect(await outboxIn(us, 'status')).toMatch(/\npending +0\n/)
-  expect(await outboxIn(us, 'takeover', '--from', 'us-east-1', '--yes')).toContain(
+  expect(await runOutbox(us, 'status')).toMatch(/\npending +0\n/)
+  expect(await runOutbox(us, 'takeover', '--from', 'us-east-1', '--yes')).toContain(
     'exit 1: Expected `--from`',
   )
-  const before = await sorted(us)
-  expect(await outboxIn(us, 'takeover', '--from', 'eu-west-1')).toContain(
+  const before = await sortedRows(us)
+  expect(await runOutbox(us, 'takeover', '--from', 'eu-west-1')).toContain(
     'Nothing was done, because there is no terminal',
   )
-  expect(await outboxIn(us, 'takeover', '--from', 'eu-west-1', '--dry-run')).toContain(
+  expect(await runOutbox(us, 'takeover', '--from', 'eu-west-1', '--dry-run')).toContain(
     'Rows owned by eu-west-1: 4 pending (1 retrying), 1 scheduled, 1 dead (0 notices unsent), 0 waiting for archive',
   )
-  expect(await sorted(us)).toEqual(before)
-  const report = JSON.parse(await outboxIn(us, 'takeover', '--from', 'eu-west-1', '--yes', '--json'))
+  expect(await sortedRows(us)).toEqual(before)
+  const report = JSON.parse(await runOutbox(us, 'takeover', '--from', 'eu-west-1', '--yes', '--json'))
   expect(report).toMatchObject({
     ...{ from: 'eu-west-1', to: 'us-east-1', lost: 0, failed: 0, isWhole: true, atMostTwice: 5 },
     taken: { pending: 4, retrying: 1, scheduled: 1, dead: 1, noticesWaiting: 0, waitingForArchive: 0 },
   })
-  const again = await outboxIn(us, 'takeover', '--from', 'eu-west-1', '--yes')
+  const again = await runOutbox(us, 'takeover', '--from', 'eu-west-1', '--yes')
   expect(again).toMatch(/^exit 1: .*: 0 pending .*Nothing was found: no waiting row /s)
-  expect(await outboxIn(us, 'status')).toMatch(/\npending +4, .*\nretrying +4\nscheduled +1\ndead +1\n/)
+  expect(await runOutbox(us, 'status')).toMatch(/\npending +4, .*\nretrying +4\nscheduled +1\ndead +1\n/)
   await us.cloud.clock.advance('5m')
   for (const event of [sent, ...waiting, retried]) expect(us.published(event)).toBe(1)
   expect(us.published(scheduled)).toBe(0)
 
-  // It is back, and works before anything reaches it; then all that was under way arrives, late.
+  // Europe returns, and runs before replication catches up. Then all the delayed changes arrive.
   stop()
   await advance('14m')
   await replication.exchange({ coalesce: true })
@@ -215,12 +215,12 @@ it('the rows of a lost Region go out from another one; when it is back, each at 
   await advance('8m')
 
   const taken = [sent, ...waiting, retried, scheduled]
-  expect(taken.map(times)).toEqual(taken.map(() => [1, 1]))
+  expect(taken.map(timesPublished)).toEqual(taken.map(() => [1, 1]))
   expect(taken).toHaveLength(report.atMostTwice)
-  expect(times(unseen)).toEqual([0, 1])
-  const rows = await sorted(us)
-  expect(await sorted(eu)).toEqual(rows)
-  for (const event of [...taken, unseen])
+  expect(timesPublished(unreplicated)).toEqual([0, 1])
+  const rows = await sortedRows(us)
+  expect(await sortedRows(eu)).toEqual(rows)
+  for (const event of [...taken, unreplicated])
     expect(rows.find(({ sk }) => sk === event.eventId)).toMatchObject({ obStatus: 'PUBLISHED' })
   expect(await rowOf(eu, dead)).toMatchObject({
     obStatus: 'DEAD',
@@ -228,7 +228,7 @@ it('the rows of a lost Region go out from another one; when it is back, each at 
   })
 })
 
-it('what another Region has taken over, and not delivered yet, is no fault to the one that is back', async () => {
+it('a Region that returns neither sends nor reports the rows that another Region has taken over', async () => {
   const relay = `${eu.stack}/Outbox/Relay`
   const stopEu = eu.cloud.faults.inject({
     service: 'dynamodb',
@@ -236,12 +236,14 @@ it('what another Region has taken over, and not delivered yet, is no fault to th
     caller: relay,
     kind: 'unavailable',
   })
-  const stopUs = outage(us)
+  const stopUs = startOutage(us)
   const events = [await write(eu, 'taken early'), await write(eu, 'taken late')]
-  const unseen = await write(eu, 'not taken')
-  await replication.from(eu, { late: [unseen.eventId] })
-  expect(await outboxIn(us, 'takeover', '--from', 'eu-west-1', '--yes')).toContain(': 2 pending (0 retrying)')
-  // The takeover reaches it before its relay can look.
+  const unreplicated = await write(eu, 'not taken')
+  await replication.from(eu, { late: [unreplicated.eventId] })
+  expect(await runOutbox(us, 'takeover', '--from', 'eu-west-1', '--yes')).toContain(
+    ': 2 pending (0 retrying)',
+  )
+  // The takeover is replicated to Europe before its relay can look up the rows.
   await replication.exchange({ coalesce: true })
   for (const event of events)
     expect(await rowOf(eu, event)).toMatchObject({
@@ -250,18 +252,18 @@ it('what another Region has taken over, and not delivered yet, is no fault to th
     })
   stopEu()
   await eu.cloud.clock.advance('5m')
-  expect(events.map(times)).toEqual([
+  expect(events.map(timesPublished)).toEqual([
     [0, 0],
     [0, 0],
   ])
-  expect(times(unseen)).toEqual([0, 1])
+  expect(timesPublished(unreplicated)).toEqual([0, 1])
   expect(await eu.cloud.metrics({ name: 'RecordsUnreadable' })).toEqual([])
   expect(eu.cloud.logLines(relay).filter((line) => line.includes('nobody owns it'))).toEqual([])
-  expect(await outboxIn(eu, 'doctor')).toMatch(/\nok +stray rows /)
+  expect(await runOutbox(eu, 'doctor')).toMatch(/\nok +stray rows /)
 
   stopUs()
   await us.cloud.clock.advance('5m')
-  expect(events.map(times)).toEqual([
+  expect(events.map(timesPublished)).toEqual([
     [1, 0],
     [1, 0],
   ])

@@ -40,7 +40,7 @@ await build({
 const cloud = await startEnforcedCloud({ assembly: synthesise() })
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
 const queues = new SQSClient(cloud.clientConfig)
-const watch = new CloudWatchClient(cloud.clientConfig)
+const cloudWatch = new CloudWatchClient(cloud.clientConfig)
 const outbox = new Outbox({
   tableName: cloud.physicalId('Shop/Outbox/Table'),
   source: 'things',
@@ -48,7 +48,7 @@ const outbox = new Outbox({
 })
 afterAll(async () => {
   await cloud.stop()
-  for (const client of [documents, queues, watch]) client.destroy()
+  for (const client of [documents, queues, cloudWatch]) client.destroy()
   await rm(folder, { recursive: true })
 })
 
@@ -56,7 +56,7 @@ afterAll(async () => {
 function synthesise(): string {
   const app = new App({ outdir: join(folder, 'assembly'), context: { 'aws:cdk:enable-path-metadata': true } })
   const shop = new Stack(app, 'Shop', { env: { region: 'us-east-1' } })
-  const desk = new Stack(app, 'Desk', { env: { region: 'us-east-1' } })
+  const support = new Stack(app, 'Support', { env: { region: 'us-east-1' } })
   const fn = (scope: Stack, id: string): LambdaFunction =>
     new LambdaFunction(scope, id, {
       runtime: Runtime.NODEJS_24_X,
@@ -78,13 +78,13 @@ function synthesise(): string {
       handler: fn(shop, 'Handler'),
     }),
     construct.addConsumer('Picky', {
-      scope: desk,
+      scope: support,
       events: [thingHappened],
       filter: { data: { text: [{ prefix: 'picked' }] } },
-      handler: fn(desk, 'Handler'),
+      handler: fn(support, 'Handler'),
     }),
   ]
-  // Instead of a day, which would take 1,440 sweeps.
+  // The default of a day would take 1,440 sweeps.
   for (const subscriber of consumers.flatMap((consumer) => consumer.subscriber ?? []))
     override(subscriber, 'RetryPolicy.MaxEventAgeInSeconds', 480)
   fn(shop, 'Administrator').addToRolePolicy(new PolicyStatement({ actions: ['*'], resources: ['*'] }))
@@ -108,32 +108,32 @@ async function firstMessage(queue: string): Promise<string | undefined> {
 }
 
 async function firingAlarms(): Promise<string[]> {
-  const { MetricAlarms = [] } = await watch.send(new DescribeAlarmsCommand({ StateValue: 'ALARM' }))
+  const { MetricAlarms = [] } = await cloudWatch.send(new DescribeAlarmsCommand({ StateValue: 'ALARM' }))
   return MetricAlarms.map(({ AlarmName = '' }) => AlarmName.replace(/^.*-(\w+)-[0-9A-F]{8}-/, '$1 '))
 }
 
-it('delivers what each filter matches, whatever the aggregate ID', async () => {
+it('each consumer gets the events that its filter matches, whatever their aggregate ID', async () => {
   await publish('Größe 42 🚚', 'picked')
   await publish('x'.repeat(200), 'long')
   await cloud.clock.advance('2m')
   expect(handled('Shop').sort()).toEqual(['long', 'picked'])
-  expect(handled('Desk')).toEqual(['picked'])
+  expect(handled('Support')).toEqual(['picked'])
   expect(await firingAlarms()).toEqual([])
 })
 
-it('holds up only the aggregate of a failing event, until that is a dead letter', async () => {
+it('a failing event blocks only its aggregate in a FIFO queue, until it becomes a dead letter', async () => {
   const failing = await publish('ä', 'fails')
   await publish('ä', 'behind')
-  await publish('ö', 'beside')
+  await publish('ö', 'unrelated')
   await cloud.clock.advance('10s')
-  expect(handled('Shop')).toContain('beside')
+  expect(handled('Shop')).toContain('unrelated')
   expect(handled('Shop')).not.toContain('behind')
   await cloud.clock.advance('90s')
   expect(handled('Shop')).toContain('behind')
   expect(await firstMessage('DeadLetterQueue')).toContain(failing)
 })
 
-it("refuses the outbox's source from other roles, and delivers no other source", async () => {
+it("the bus refuses the outbox's source from other roles, and consumers get no events of other sources", async () => {
   const client = new EventBridgeV2Client(await cloud.clientConfigAs('Shop/Administrator'))
   onTestFinished(() => client.destroy())
   const EventBusArn = cloud.physicalId('Shop/Outbox/CustomEventBus')
@@ -147,11 +147,15 @@ it("refuses the outbox's source from other roles, and delivers no other source",
   await expect(put('things')).rejects.toMatchObject({ name: 'AccessDeniedException' })
   expect((await put('others')).Entries).toMatchObject([{ SuccessCode: 'PUBLISHED' }])
   await cloud.clock.advance('5s')
-  expect(handled('Desk').filter((text) => text === 'picked once')).toHaveLength(1)
+  expect(handled('Support').filter((text) => text === 'picked once')).toHaveLength(1)
 })
 
-it('raises alarms while a queue refuses events, and records the IDs of those it gives up', async () => {
-  for (const resource of ['Shop/Outbox/Ordered/Queue', 'Desk/Picky/Queue', 'Desk/Picky/UndeliveredQueue'])
+it('alarms fire while a queue refuses events, and the undelivered queue gets the IDs of those given up', async () => {
+  for (const resource of [
+    'Shop/Outbox/Ordered/Queue',
+    'Support/Picky/Queue',
+    'Support/Picky/UndeliveredQueue',
+  ])
     onTestFinished(
       cloud.faults.inject({ service: 'sqs', caller: 'events.amazonaws.com', resource, kind: 'unavailable' }),
     )

@@ -24,7 +24,7 @@ interface KeyStatement {
   readonly Condition?: Readonly<Record<string, Readonly<Record<string, unknown>>>>
 }
 
-interface Fixture {
+interface Setup {
   readonly cloud: LocalCloud
   readonly documents: DynamoDBDocumentClient
   readonly tableName: string
@@ -33,8 +33,8 @@ interface Fixture {
   readonly handled: () => string
 }
 
-/** @param keeps which statements of the key's policy stay */
-async function start(keeps: (statement: KeyStatement) => boolean = () => true): Promise<Fixture> {
+/** @param keeps selects the statements that stay in the key's policy */
+async function setUp(keeps: (statement: KeyStatement) => boolean = () => true): Promise<Setup> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-encrypted-'))
   await writeFile(
     join(folder, 'index.mjs'),
@@ -70,7 +70,6 @@ async function start(keeps: (statement: KeyStatement) => boolean = () => true): 
   const resource = encryptionKey.node.defaultChild as CfnKey
   const policy = stack.resolve(resource.keyPolicy) as { readonly Statement: readonly KeyStatement[] }
   const Statement = policy.Statement.filter(keeps)
-  expect(Statement.length).toBeLessThanOrEqual(policy.Statement.length)
   resource.keyPolicy = { Version: '2012-10-17', Statement }
   app.synth()
 
@@ -99,18 +98,18 @@ async function start(keeps: (statement: KeyStatement) => boolean = () => true): 
   }
 }
 
-const happened = (text: string) => thingHappened.create({ aggregateId: text, data: { text } })
+const makeEvent = (text: string) => thingHappened.create({ aggregateId: text, data: { text } })
 const isFor = (service: string) => (statement: KeyStatement) =>
   JSON.stringify(statement.Principal).includes(service)
-const isOfQueues = (statement: KeyStatement): boolean =>
+const isForQueues = (statement: KeyStatement): boolean =>
   isFor('events.amazonaws.com')(statement) &&
   statement.Condition?.['StringEquals']?.['kms:EncryptionContext:aws:events:event-bus:arn'] === undefined
 
-it('with a key on everything, in a VPC, an event is delivered, consumed, archived; a dead one is told and redriven', async () => {
-  const fixture = await start()
-  const { cloud, outbox, messages, handled } = fixture
-  const event = happened('whole')
-  const broken = happened('broken')
+it('with a customer managed key and a VPC, events are delivered, consumed, redriven and archived', async () => {
+  const setup = await setUp()
+  const { cloud, outbox, messages, handled } = setup
+  const event = makeEvent('whole')
+  const broken = makeEvent('broken')
   const [item] = await outbox.batch().add(broken).items()
   const { Item: row = {} } = item?.Put ?? {}
   const detail = row['obDetail']
@@ -124,7 +123,7 @@ it('with a key on everything, in a VPC, an event is delivered, consumed, archive
   const [notice = ''] = await messages('Shop/Outbox/DeadLetterQueue')
   expect(notice).toContain(broken.eventId)
 
-  await editRow(fixture, broken, { obDetail: detail })
+  await editRow(setup, broken, { obDetail: detail })
   const queues = new SQSClient(cloud.clientConfig)
   onTestFinished(() => queues.destroy())
   await queues.send(
@@ -133,9 +132,9 @@ it('with a key on everything, in a VPC, an event is delivered, consumed, archive
   await cloud.clock.advance('3m')
   expect(handled()).toContain(broken.eventId)
 
-  await editRow(fixture, event, { obDue: newFence(cloud.clock.now() - 2 * 60 * 60 * 1000) })
+  await editRow(setup, event, { obDue: newFence(cloud.clock.now() - 2 * 60 * 60 * 1000) })
   await cloud.clock.advance('3m')
-  expect((await readRows(fixture)).map(({ sk }) => sk)).not.toContain(event.eventId)
+  expect((await readRows(setup)).map(({ sk }) => sk)).not.toContain(event.eventId)
   const objects = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
   onTestFinished(() => objects.destroy())
   const { KeyCount } = await objects.send(
@@ -144,39 +143,39 @@ it('with a key on everything, in a VPC, an event is delivered, consumed, archive
   expect(KeyCount).toBe(1)
 })
 
-it('without the statement for queues, what is published waits in the undelivered queue, which the key does not encrypt', async () => {
-  const fixture = await start((statement) => !isOfQueues(statement))
-  const { cloud, outbox, messages, handled } = fixture
-  const event = happened('undelivered')
+it("without the key's statement for queues, a published event ends up in the undelivered queue", async () => {
+  const setup = await setUp((statement) => !isForQueues(statement))
+  const { cloud, outbox, messages, handled } = setup
+  const event = makeEvent('undelivered')
   await outbox.transact((tx) => tx.publish(event))
   await cloud.clock.advance('5m')
-  const [row] = await readRows(fixture)
+  const [row] = await readRows(setup)
   expect(row).toMatchObject({ obStatus: 'PUBLISHED' })
   expect(handled()).not.toContain(event.eventId)
   expect((await messages('Shop/Outbox/Shipping/UndeliveredQueue')).join()).toContain(event.eventId)
 })
 
-it('without any statement for EventBridge, an event that it accepted is in the dead-letter queue of the bus', async () => {
-  const fixture = await start((statement) => !isFor('events.amazonaws.com')(statement))
-  const { cloud, outbox, messages, handled } = fixture
-  const event = happened('unreadable')
+it("without the key's statements for EventBridge, an accepted event ends up in the bus's dead-letter queue", async () => {
+  const setup = await setUp((statement) => !isFor('events.amazonaws.com')(statement))
+  const { cloud, outbox, messages, handled } = setup
+  const event = makeEvent('unreadable')
   await outbox.transact((tx) => tx.publish(event))
   await cloud.clock.advance('1m')
   expect(handled()).not.toContain(event.eventId)
   expect((await messages('Shop/Outbox/EventBusDeadLetterQueue')).join()).toContain(event.eventId)
 })
 
-it('without the statement for CloudWatch Logs the deployment fails, and names the log', async () => {
-  await expect(start((statement) => !isFor('logs.')(statement))).rejects.toThrow(
+it("without the key's statement for CloudWatch Logs, the deployment fails and names the log group", async () => {
+  await expect(setUp((statement) => !isFor('logs.')(statement))).rejects.toThrow(
     /RelayLogs.*does not let CloudWatch Logs use it/s,
   )
 })
 
-it('without the account behind it, the key opens to no role: events wait, and none is lost', async () => {
-  const fixture = await start((statement) => statement.Principal.AWS === undefined)
-  const { cloud, outbox } = fixture
-  await outbox.transact((tx) => tx.publish(happened('waiting')))
+it("without the key's statement for the account, no role can use the key, and events stay PENDING", async () => {
+  const setup = await setUp((statement) => statement.Principal.AWS === undefined)
+  const { cloud, outbox } = setup
+  await outbox.transact((tx) => tx.publish(makeEvent('waiting')))
   await cloud.clock.advance('5m')
-  const [row] = await readRows(fixture)
+  const [row] = await readRows(setup)
   expect(row).toMatchObject({ obStatus: 'PENDING' })
 })

@@ -36,8 +36,7 @@ const code = await mkdtemp(join(tmpdir(), 'outbox-forged-'))
 await writeFile(join(code, 'index.mjs'), 'export const handler = () => undefined')
 afterAll(() => rm(code, { recursive: true }))
 
-/** Every right on everything of the account, as a service has that was given `*` in a hurry. */
-const fixture = await setUpCliCloud({ archive: true, monitoring: false }, (stack, outbox) => {
+const setup = await setUpCliCloud({ archive: true, monitoring: false }, (stack, outbox) => {
   const someFunction = (id: string, scope: Stack = stack): LambdaFunction =>
     new LambdaFunction(scope, id, {
       runtime: Runtime.NODEJS_24_X,
@@ -45,18 +44,19 @@ const fixture = await setUpCliCloud({ archive: true, monitoring: false }, (stack
       code: Code.fromAsset(code),
     })
   const everything = new PolicyStatement({ actions: ['*'], resources: ['*'] })
+  // This role may do everything in the account, like a service that was given `*` in a hurry.
   someFunction('Intruder').addToRolePolicy(everything)
-  outbox.grantOperate(someFunction('Operator', new Stack(stack.node.root, 'Desk')))
+  outbox.grantOperate(someFunction('Operator', new Stack(stack.node.root, 'Support')))
   const shared = new EventBus(stack, 'Shared')
-  const there = new Stack(stack.node.root, 'Guest')
-  const table = new Table(there, 'Orders', {
+  const guestStack = new Stack(stack.node.root, 'Guest')
+  const table = new Table(guestStack, 'Orders', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
     stream: StreamViewType.NEW_IMAGE,
     timeToLiveAttribute: 'expiresAt',
   })
   table.addGlobalSecondaryIndex(OUTBOX_INDEX)
-  const guest = new TransactionalOutbox(there, 'Outbox', {
+  const guest = new TransactionalOutbox(guestStack, 'Outbox', {
     source: 'guest',
     table,
     eventBus: shared,
@@ -64,71 +64,75 @@ const fixture = await setUpCliCloud({ archive: true, monitoring: false }, (stack
   })
   guest.guardEventBus()
   guest.guardTable()
-  new Queue(stack, 'Beside')
+  new Queue(stack, 'OtherQueue')
   outbox.addConsumer('Shipping', { events: ['ThingHappened'], handler: someFunction('Handler') })
 })
-const { cloud } = fixture
+const { cloud } = setup
 
-const clients = async (name: string) => {
+const clientsAs = async (name: string) => {
   const config = await cloud.clientConfigAs(name)
-  const made = {
+  const created = {
     events: new EventBridgeClient(config),
     items: DynamoDBDocumentClient.from(new DynamoDBClient(config)),
     queues: new SQSClient(config),
     objects: new S3Client({ ...config, forcePathStyle: true }),
   }
   const destroy = (): void => {
-    for (const client of Object.values(made)) client.destroy()
+    for (const client of Object.values(created)) client.destroy()
   }
-  return { ...made, destroy }
+  return { ...created, destroy }
 }
-const intruder = await clients('Shop/Intruder')
-const operator = await clients('Desk/Operator')
+const intruder = await clientsAs('Shop/Intruder')
+const operator = await clientsAs('Support/Operator')
 afterAll(() => {
   intruder.destroy()
   operator.destroy()
 })
 
-const put = async (events: EventBridgeClient, bus: string, Source: string): Promise<string | undefined> => {
+const putEvent = async (
+  events: EventBridgeClient,
+  bus: string,
+  Source: string,
+): Promise<string | undefined> => {
   const EventBusName = cloud.physicalId(bus)
   const Entries = [{ EventBusName, Source, DetailType: 'ThingHappened', Detail: '{}' }]
-  const answer = await events.send(new PutEventsCommand({ Entries }))
-  return answer.Entries?.[0]?.ErrorCode
+  const response = await events.send(new PutEventsCommand({ Entries }))
+  return response.Entries?.[0]?.ErrorCode
 }
-const send = (path: string) =>
+const sendTo = (path: string) =>
   intruder.queues.send(new SendMessageCommand({ QueueUrl: cloud.physicalId(path), MessageBody: '{}' }))
 
-describe('a role with every right of the account', () => {
+describe('a role with every permission in the account', () => {
   it('cannot publish as the outbox', async () => {
-    await expect(put(intruder.events, 'Shop/Outbox/EventBus', 'shop')).rejects.toThrow(/explicit deny/)
+    await expect(putEvent(intruder.events, 'Shop/Outbox/EventBus', 'shop')).rejects.toThrow(/explicit deny/)
   })
 
-  it('may publish what is its own', async () => {
-    expect(await put(intruder.events, 'Shop/Outbox/EventBus', 'intruder')).toBeUndefined()
+  it('can publish with another source', async () => {
+    expect(await putEvent(intruder.events, 'Shop/Outbox/EventBus', 'intruder')).toBeUndefined()
   })
 
-  it('cannot publish as the outbox on a bus of yours that is guarded, and may as others', async () => {
-    await expect(put(intruder.events, 'Shop/Shared', 'guest')).rejects.toThrow(/explicit deny/)
-    expect(await put(intruder.events, 'Shop/Shared', 'shop')).toBeUndefined()
+  it('cannot publish as the outbox on an existing bus with guardEventBus, but can with another source', async () => {
+    await expect(putEvent(intruder.events, 'Shop/Shared', 'guest')).rejects.toThrow(/explicit deny/)
+    expect(await putEvent(intruder.events, 'Shop/Shared', 'shop')).toBeUndefined()
   })
 
   it.each(['DeadLetterQueue', 'RelayFailureQueue'])('cannot put a message into %s', async (queue) => {
-    await expect(send(`Shop/Outbox/${queue}`)).rejects.toThrow(/not authorized/)
+    await expect(sendTo(`Shop/Outbox/${queue}`)).rejects.toThrow(/not authorized/)
   })
 
   it.each(['Outbox/RelayFailureQueue', 'Outbox/RedriveQueue', 'Outbox/Shipping/Queue'])(
-    'cannot have SQS put its dead letters into %s, which asks nobody',
+    'cannot make %s the dead-letter queue of another queue, which would bypass its policy',
     async (queue) => {
       const deadLetterTargetArn = cloud.attribute(`Shop/${queue}`, 'Arn')
       const attempt = new SetQueueAttributesCommand({
-        QueueUrl: cloud.physicalId('Shop/Beside'),
+        QueueUrl: cloud.physicalId('Shop/OtherQueue'),
         Attributes: { RedrivePolicy: JSON.stringify({ deadLetterTargetArn, maxReceiveCount: 1 }) },
       })
       await expect(intruder.queues.send(attempt)).rejects.toThrow(/redrive allow policy/)
     },
   )
 
-  describe('on a table of yours that is guarded', () => {
+  describe('on an existing table with guardTable', () => {
     const TableName = cloud.physicalId('Guest/Orders')
     const writes = (pk: string): Readonly<Record<string, () => Promise<unknown>>> => {
       const Item = { pk, sk: '1' }
@@ -143,7 +147,7 @@ describe('a role with every right of the account', () => {
       }
     }
 
-    it.each(Object.keys(writes('')))('cannot %s events, and may do so with aggregates', async (verb) => {
+    it.each(Object.keys(writes('')))('cannot %s outbox rows, but can with other items', async (verb) => {
       await expect(writes('OUTBOX#Order#1')[verb]?.()).rejects.toMatchObject({
         name: 'AccessDeniedException',
       })
@@ -151,30 +155,35 @@ describe('a role with every right of the account', () => {
     })
   })
 
-  it('may put one into a queue beside', async () => {
-    await expect(send('Shop/Beside')).resolves.toBeDefined()
+  it('can send a message to an unrelated queue', async () => {
+    await expect(sendTo('Shop/OtherQueue')).resolves.toBeDefined()
   })
 
   it.each([
-    ['write into', (Bucket: string) => new PutObjectCommand({ Bucket, Key: 'forged', Body: '{}' })],
-    ['delete from', (Bucket: string) => new DeleteObjectCommand({ Bucket, Key: 'forged' })],
-  ])('cannot %s the archive', async (_, command) => {
-    const attempt = command(cloud.physicalId('Shop/Outbox/Archive'))
-    await expect(
-      attempt instanceof PutObjectCommand ? intruder.objects.send(attempt) : intruder.objects.send(attempt),
-    ).rejects.toMatchObject({ name: expect.stringMatching(/AccessDenied/) })
+    [
+      'write to',
+      (Bucket: string) => intruder.objects.send(new PutObjectCommand({ Bucket, Key: 'forged', Body: '{}' })),
+    ],
+    [
+      'delete from',
+      (Bucket: string) => intruder.objects.send(new DeleteObjectCommand({ Bucket, Key: 'forged' })),
+    ],
+  ])('cannot %s the archive', async (_, attempt) => {
+    await expect(attempt(cloud.physicalId('Shop/Outbox/Archive'))).rejects.toMatchObject({
+      name: expect.stringMatching(/AccessDenied/),
+    })
   })
 })
 
-it('a role of another stack that may operate the outbox publishes as it: a replay does', async () => {
-  expect(await put(operator.events, 'Shop/Outbox/EventBus', 'shop')).toBeUndefined()
+it('a role in another stack with grantOperate can publish as the outbox, as a replay must', async () => {
+  expect(await putEvent(operator.events, 'Shop/Outbox/EventBus', 'shop')).toBeUndefined()
 })
 
-it('an outbox on a guarded bus that it shares publishes its events, and its heartbeats are admitted', async () => {
+it("the guards of a shared bus and an existing table allow the outbox's events, heartbeats and marks", async () => {
   const writer = new Outbox({
     tableName: cloud.physicalId('Guest/Orders'),
     source: 'guest',
-    client: fixture.documents,
+    client: setup.documents,
   })
   const event = thingHappened.create({ aggregateId: 'guest', data: { text: 'guest' } })
   await writer.transact((tx) => tx.publish(event))
@@ -183,7 +192,7 @@ it('an outbox on a guarded bus that it shares publishes its events, and its hear
   expect(cloud.logLines('Guest/Outbox/Sweeper').join()).not.toContain('NotAuthorized')
   expect(cloud.events().filter(({ envelope }) => envelope['source'] === HEARTBEAT.source)).not.toEqual([])
   // The table's guard lets the relay mark it.
-  const { Item } = await fixture.documents.send(
+  const { Item } = await setup.documents.send(
     new GetCommand({
       TableName: cloud.physicalId('Guest/Orders'),
       Key: { pk: 'OUTBOX#Thing#guest', sk: event.eventId },
@@ -192,37 +201,37 @@ it('an outbox on a guarded bus that it shares publishes its events, and its hear
   expect(Item).toMatchObject({ obStatus: 'PUBLISHED' })
 })
 
-it('what the outbox itself publishes comes through, and its notices are sent', async () => {
-  const done = await fixture.write('done')
-  const dead = await fixture.writeBroken('dead')
+it("the guards of the outbox's bus and queues allow its events and notices", async () => {
+  const done = await setup.write('done')
+  const dead = await setup.writeBroken('dead')
   await cloud.waitForEvent(({ detailText }) => detailText.includes(done.eventId))
   await cloud.clock.advance('3m')
-  const { Messages } = await fixture.queues.send(
-    new ReceiveMessageCommand({ QueueUrl: fixture.deadLetterQueueUrl }),
+  const { Messages } = await setup.queues.send(
+    new ReceiveMessageCommand({ QueueUrl: setup.deadLetterQueueUrl }),
   )
   expect(Messages?.map(({ Body }) => Body).join()).toContain(dead.eventId)
 })
 
-describe('a message that somebody forged for the redrive queue', () => {
-  const redrive = async (row: object, diedAt: unknown, more: object = {}) => {
+describe('a forged message in the redrive queue', () => {
+  const redrive = async (row: object, diedAt: unknown, extra: object = {}) => {
     await intruder.queues.send(
       new SendMessageCommand({
         QueueUrl: cloud.physicalId('Shop/Outbox/RedriveQueue'),
-        MessageBody: JSON.stringify({ notice: NOTICE_KIND, version: NOTICE_VERSION, row, diedAt, ...more }),
+        MessageBody: JSON.stringify({ notice: NOTICE_KIND, version: NOTICE_VERSION, row, diedAt, ...extra }),
       }),
     )
     await cloud.clock.advance('3m')
   }
   const item = async (key: object): Promise<Record<string, unknown> | undefined> =>
-    (await fixture.documents.send(new GetCommand({ TableName: fixture.tableName, Key: { ...key } }))).Item
+    (await setup.documents.send(new GetCommand({ TableName: setup.tableName, Key: { ...key } }))).Item
 
-  it('brings back a dead event with the bytes that its row has, whatever the message says it is', async () => {
-    const event = await fixture.writeBroken('redriven')
+  it('redrives a dead event with the detail of its row, not the detail in the message', async () => {
+    const event = await setup.writeBroken('redriven')
     const key = { pk: 'OUTBOX#Thing#redriven', sk: event.eventId }
     await cloud.clock.advance('3m')
     const dead = await item(key)
     expect(dead).toMatchObject({ obStatus: 'DEAD' })
-    await fixture.repair(event)
+    await setup.repair(event)
     const whole = (await item(key))?.['obDetail']
     await redrive({ partitionKey: key.pk, sortKey: key.sk }, dead?.['obDiedAt'], {
       event: { detail: '{"forged":true}' },
@@ -239,18 +248,18 @@ describe('a message that somebody forged for the redrive queue', () => {
   it.each([
     ['an aggregate', async () => ({ pk: 'ORDER#1', sk: '1' })],
     [
-      'an event that is delivered',
+      'a published event',
       async () => {
-        const { eventId } = await fixture.write('delivered')
+        const { eventId } = await setup.write('delivered')
         await cloud.clock.advance('1m')
         return { pk: 'OUTBOX#Thing#delivered', sk: eventId }
       },
     ],
-  ])('changes nothing of %s', async (_, target) => {
+  ])('does not change %s', async (_, target) => {
     const key = await target()
     if (key.pk.startsWith('ORDER'))
-      await fixture.documents.send(
-        new PutCommand({ TableName: fixture.tableName, Item: { ...key, status: 'placed' } }),
+      await setup.documents.send(
+        new PutCommand({ TableName: setup.tableName, Item: { ...key, status: 'placed' } }),
       )
     const before = await item(key)
     expect(before).toBeDefined()

@@ -2,68 +2,67 @@ import { Duration } from 'aws-cdk-lib'
 import type { BusEvent } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
-import { published } from '../published.js'
+import { published } from '../calls.js'
 import { Crasher } from './crasher.js'
-import { Scenario } from './scenario.js'
-import { addWriter } from './writer-function.js'
+import { addWriter, Scenario } from './scenario.js'
 
 const LONG = process.env['OUTBOX_LONG_TESTS'] !== undefined
 
-it(`a process that ends right before or after ${LONG ? 'any' : 'the first call of each kind'} of its AWS calls loses nothing`, {
+it(`a function that is killed just before or after ${LONG ? 'any of its calls' : 'its first call of each kind'} loses no event`, {
   timeout: 3_600_000,
 }, async ({ annotate }) => {
-  const fixture = await setUpOutboxCloud(
+  const setup = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.minutes(5) } }),
     {},
-    // One order of everything: a call's number means the same in each run.
-    { streams: { shards: 1, shuffle: false, delayedTransactions: 0 } },
+    // With one shard in commit order, a call's number means the same in each run.
+    { streams: { shards: 1, ...IN_COMMIT_ORDER } },
     addWriter,
   )
-  const { cloud, ledger } = fixture
+  const { cloud, ledger } = setup
   const crasher = new Crasher(cloud)
-  const scenario = new Scenario(fixture)
-  const settled = async (): Promise<number> => {
+  const scenario = new Scenario(setup)
+  const duplicatesSoFar = async (): Promise<number> => {
     await ledger.complete()
-    // All that the bus accepted, what it got twice included, is on its way to the queue.
+    // Waits for the duplicates too.
     await ledger.arrived(published(cloud).length)
     return ledger.balance().duplicates
   }
 
-  // The first run is made of cold starts; the second one is like those to come.
+  // The first run has cold starts. The second is like the later runs, so its calls become the crash points.
   for (let run = 0; run < 2; run += 1) {
-    crasher.begin()
+    crasher.startRun()
     await scenario.run()
   }
-  expect(await settled()).toBe(0)
-  const points = LONG ? crasher.allPoints() : crasher.representativePoints()
+  expect(await duplicatesSoFar()).toBe(0)
+  const points = LONG ? crasher.allPoints() : crasher.samplePoints()
 
   let before = 0
   let reversals = 0
   const missed: unknown[] = []
-  const beyond: unknown[] = []
-  const disordered: unknown[] = []
+  const tooManyDuplicates: unknown[] = []
+  const outOfOrder: unknown[] = []
   for (const point of points) {
-    const crash = crasher.begin(point)
-    const seen = published(cloud).length
+    const crash = crasher.startRun(point)
+    const publishedBefore = published(cloud).length
     const { orderedAggregate } = await scenario.run()
-    const after = await settled()
-    if (!crash.hasStruck()) missed.push(point)
+    const after = await duplicatesSoFar()
+    if (!crash.hasHappened()) missed.push(point)
     if (after - before > crash.bound())
-      beyond.push({ ...point, duplicates: after - before, bound: crash.bound() })
+      tooManyDuplicates.push({ ...point, duplicates: after - before, bound: crash.bound() })
     before = after
-    const order = firstVersions(published(cloud).slice(seen))
-    if (!isAscending(order.get(orderedAggregate) ?? [])) disordered.push(point)
+    const order = firstVersions(published(cloud).slice(publishedBefore))
+    if (!isAscending(order.get(orderedAggregate) ?? [])) outOfOrder.push(point)
     reversals += [...order.values()].filter((versions) => !isAscending(versions)).length
   }
   const { lost, phantom, altered } = ledger.balance()
-  expect({ lost, phantom, altered, beyond, disordered }).toEqual({
+  expect({ lost, phantom, altered, tooManyDuplicates, outOfOrder }).toEqual({
     lost: [],
     phantom: [],
     altered: [],
-    beyond: [],
-    disordered: [],
+    tooManyDuplicates: [],
+    outOfOrder: [],
   })
-  // How the records fall into batches is chance, and so is whether some calls are made at all.
+  // The split of records into batches is random, so a run may not make every call.
   expect(missed.length, JSON.stringify(missed)).toBeLessThanOrEqual(points.length / 10)
   await annotate(
     `${points.length - missed.length} crashes, ${before} duplicates, ${reversals} aggregates out of order`,
@@ -74,24 +73,15 @@ function isAscending(versions: readonly number[]): boolean {
   return versions.every((version, place) => place === 0 || version >= (versions[place - 1] ?? 0))
 }
 
-/** By aggregate, the versions of its events in the order in which each came first. */
+/** Returns each aggregate's versions, in the order in which their events were first accepted. */
 function firstVersions(events: readonly BusEvent[]): ReadonlyMap<string, readonly number[]> {
-  const seen = new Set<string>()
+  const known = new Set<string>()
   const versions = new Map<string, number[]>()
   for (const { detailText } of events) {
-    const { metadata } = JSON.parse(detailText) as {
-      readonly metadata: {
-        readonly eventId: string
-        readonly aggregateId: string
-        readonly aggregateVersion?: number
-      }
-    }
-    if (metadata.aggregateVersion === undefined || seen.has(metadata.eventId)) continue
-    seen.add(metadata.eventId)
-    versions.set(metadata.aggregateId, [
-      ...(versions.get(metadata.aggregateId) ?? []),
-      metadata.aggregateVersion,
-    ])
+    const { eventId, aggregateId, aggregateVersion } = JSON.parse(detailText).metadata
+    if (aggregateVersion === undefined || known.has(eventId)) continue
+    known.add(eventId)
+    versions.set(aggregateId, [...(versions.get(aggregateId) ?? []), aggregateVersion])
   }
   return versions
 }

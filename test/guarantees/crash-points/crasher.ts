@@ -1,13 +1,11 @@
 import { type ApiCall, ConnectionReset, type Interceptor, type LocalCloud } from 'serverless-outbox/local'
-import { entriesOf } from '../faults/entries-of.js'
-import { callLabels } from './call-labels.js'
-import type { CrashPoint } from './crash-point.js'
+import { entriesOf } from '../calls.js'
 
-/** Counts the calls of the functions through a scenario, and ends one of them where it is told to. */
+/** Counts the functions' calls during a run of the scenario, and kills a function at a given crash point. */
 export class Crasher {
   readonly #cloud: LocalCloud
   readonly #counts = new Map<string, number>()
-  /** By environment, the entries that its present invocation sent and that may have been accepted. */
+  /** For each environment, how many entries its current invocation has sent. */
   readonly #sent = new Map<string | undefined, { readonly functionId: string; readonly entries: number }>()
   #point: CrashPoint | undefined
   #bound = 0
@@ -22,19 +20,19 @@ export class Crasher {
     cloud.intercept(this.#interceptor)
   }
 
-  /** Counts from 0 again. Gives what tells how it went. */
-  begin(point?: CrashPoint): {
-    readonly hasStruck: () => boolean
-    /** How many events may come twice by this: those which the process had sent, for it may not have marked them. */
+  /** Resets the counts, and sets the crash point of the next run. */
+  startRun(point?: CrashPoint): {
+    readonly hasHappened: () => boolean
+    /** How many duplicates the crash allows: one for each event that the function had sent, and may not have marked. */
     readonly bound: () => number
   } {
     this.#counts.clear()
     this.#point = point
     this.#bound = 0
-    return { hasStruck: () => this.#point === undefined, bound: () => this.#bound }
+    return { hasHappened: () => this.#point === undefined, bound: () => this.#bound }
   }
 
-  /** A point before and one after each call since the last begin. */
+  /** Returns a point before and a point after each call of the last run. */
   allPoints(): readonly CrashPoint[] {
     return [...this.#counts].flatMap(([key, count]) => {
       const [functionId = '', label = ''] = key.split(' / ')
@@ -44,8 +42,8 @@ export class Crasher {
     })
   }
 
-  /** Of each kind of call the first one. A call that only reads leaves the world as it was: before is as after. */
-  representativePoints(): readonly CrashPoint[] {
+  /** Returns the points of the first call of each kind. A read changes nothing, so the point before it is enough. */
+  samplePoints(): readonly CrashPoint[] {
     return this.allPoints().filter(
       ({ nth, when, label }) =>
         nth === 1 && (when === 'before' || !/^(?:BatchGet|Get|Query|Scan|Describe)/.test(label)),
@@ -54,14 +52,14 @@ export class Crasher {
 
   readonly #interceptor: Interceptor = async (call, next) => {
     if (call.caller.kind !== 'function') return next()
-    const point = this.#strikes(call)
+    const point = this.#count(call)
     if (point === undefined) {
-      this.#note(call)
+      this.#recordSent(call)
       return next()
     }
     this.#point = undefined
     if (point.when === 'after') {
-      this.#note(call)
+      this.#recordSent(call)
       await next()
     }
     for (const { functionId, entries } of this.#sent.values())
@@ -70,22 +68,70 @@ export class Crasher {
     throw new ConnectionReset()
   }
 
-  #note(call: ApiCall): void {
+  #recordSent(call: ApiCall): void {
     const { environmentId, name: functionId } = call.caller
     const before = this.#sent.get(environmentId)?.entries ?? 0
     this.#sent.set(environmentId, { functionId, entries: before + entriesOf(call).length })
   }
 
-  /** Counts the call for each thing that it is for. */
-  #strikes(call: ApiCall): CrashPoint | undefined {
+  /** Counts the call under each of its labels. Returns the crash point if this call reaches it. */
+  #count(call: ApiCall): CrashPoint | undefined {
     const point = this.#point
-    let isThere = false
+    let isReached = false
     for (const label of callLabels(call)) {
       const key = `${call.caller.name} / ${label}`
       const count = (this.#counts.get(key) ?? 0) + 1
       this.#counts.set(key, count)
-      isThere ||= point !== undefined && key === `${point.functionId} / ${point.label}` && count === point.nth
+      isReached ||=
+        point !== undefined && key === `${point.functionId} / ${point.label}` && count === point.nth
     }
-    return isThere ? point : undefined
+    return isReached ? point : undefined
   }
+}
+
+/** A place in the scenario at which a function is killed. */
+interface CrashPoint {
+  /** The function's logical ID. */
+  readonly functionId: string
+  /** The call's operation and purpose. */
+  readonly label: string
+  /** Which of the calls with this label, counted from 1. */
+  readonly nth: number
+  /** Before the service gets the call, or after the call took effect. */
+  readonly when: 'before' | 'after'
+}
+
+/**
+ * Labels a call with its operation and purpose. A call can have several labels: it may mark some rows as published,
+ * hand others over, and mark a third as dead.
+ */
+function callLabels({ operation, input }: Pick<ApiCall, 'operation' | 'input'>): readonly string[] {
+  const purposes = purposesOf[operation]?.(input) ?? []
+  return purposes.length === 0
+    ? [operation]
+    : [...new Set(purposes)].map((purpose) => `${operation} ${purpose}`)
+}
+
+type Input = Readonly<Record<string, unknown>>
+
+const purposesOf: Readonly<Record<string, (input: Input) => readonly string[]>> = {
+  PutEvents: ({ Entries }) =>
+    (Entries as readonly { readonly Source: string }[]).map(({ Source }) =>
+      Source === 'guarantees' ? 'events' : 'heartbeat',
+    ),
+  BatchExecuteStatement: ({ Statements }) =>
+    (Statements as readonly { readonly Statement: string }[]).map(({ Statement }) =>
+      attributesIn(/ SET (.*?)(?: REMOVE | WHERE )/.exec(Statement)?.[1]),
+    ),
+  UpdateItem: ({ UpdateExpression }) => [
+    attributesIn(/^SET (.*?)(?: REMOVE |$)/.exec(String(UpdateExpression))?.[1]),
+  ],
+  Query: ({ ExpressionAttributeValues: values }) => {
+    const { S = '' } = (values as Readonly<Record<string, { readonly S?: string }>>)[':shard'] ?? {}
+    return [S.slice(0, 1)]
+  },
+}
+
+function attributesIn(assignments = ''): string {
+  return (assignments.match(/[\w#]+(?="?\s*=)/g) ?? []).join(' ')
 }

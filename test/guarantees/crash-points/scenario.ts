@@ -1,49 +1,59 @@
-import { GetQueueAttributesCommand, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
+import { fileURLToPath } from 'node:url'
+import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { QueryCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
+import type { Stack } from 'aws-cdk-lib'
+import { Runtime } from 'aws-cdk-lib/aws-lambda'
+import { NodejsFunction, OutputFormat } from 'aws-cdk-lib/aws-lambda-nodejs'
+import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { AwsError } from 'serverless-outbox/local'
 import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
 import { RELAY } from '../../support/cloud/outbox-cloud.js'
+import { moveNotices } from '../../support/cloud/queues.js'
 import type { Row } from '../../support/cloud/rows.js'
-import type { Writing } from './writer.js'
+import { MINUTE } from '../set-up.js'
+import type { EventToWrite } from './writer.js'
 
-/** What stands before the JSON of a detail that nobody can send. */
+/** A prefix that turns a detail into invalid JSON. */
 const BROKEN = 'no JSON: '
-const MINUTE = 60_000
-/** Steps of five minutes after which a scenario must have settled. */
+/** The scenario must settle within this many steps of five minutes. */
 const MAX_STEPS = 24
 
 /**
- * One of everything: events of an aggregate in order, one that EventBridge fails on for minutes and one behind it, two
- * that are broken (one whose notice the relay cannot send), one for later. A person mends what is dead and has it
- * redriven. It ends when every event is published and no queue has a message left.
+ * Sends events down every path of the outbox:
+ * - three events of one aggregate, in order;
+ * - one that EventBridge fails for minutes, and one behind it;
+ * - two broken ones, which are repaired and redriven. The relay cannot send the second one's notice;
+ * - a scheduled one.
+ *
+ * A run ends when every event is published and the queues are empty.
  */
 export class Scenario {
-  readonly #fixture: OutboxCloudSetup
+  readonly #setup: OutboxCloudSetup
   #round = 0
 
-  constructor(fixture: OutboxCloudSetup) {
-    this.#fixture = fixture
-    fixture.cloud.intercept(async (call, next) => {
-      const answer = await next()
+  constructor(setup: OutboxCloudSetup) {
+    this.#setup = setup
+    setup.cloud.intercept(async (call, next) => {
+      const response = await next()
       if (call.operation === 'TransactWriteItems' && call.caller.kind === 'function')
         this.#acknowledge(call.input)
-      return answer
+      return response
     })
-    fixture.cloud.intercept((call, next) => {
-      if (call.operation === 'SendMessage' && String(call.input['MessageBody']).includes('untold')) {
-        if (call.caller.name === fixture.cloud.logicalId(RELAY))
+    setup.cloud.intercept((call, next) => {
+      if (call.operation === 'SendMessage' && String(call.input['MessageBody']).includes('notice-fails')) {
+        if (call.caller.name === setup.cloud.logicalId(RELAY))
           throw new AwsError('ServiceUnavailable', 'The queue is down.', 503)
       }
       return next()
     })
   }
 
-  /** Gives the ids of the aggregate whose events the relay alone delivers. @throws Error when it does not settle */
+  /** Returns the ID of the aggregate that must stay in order. @throws Error if the run does not settle */
   async run(): Promise<{ readonly orderedAggregate: string }> {
-    const { cloud } = this.#fixture
+    const { cloud } = this.#setup
     this.#round += 1
     const named = (name: string): string => `${name}-${this.#round}`
-    const unlucky = cloud.faults.inject({
+    const stopFailing = cloud.faults.inject({
       service: 'events',
       operation: 'PutEvents',
       kind: 'partial',
@@ -58,11 +68,11 @@ export class Scenario {
       { aggregateId: named('unlucky'), aggregateVersion: 2, text: 'behind it' },
     ])
     await this.#write([
-      { aggregateId: named('told'), text: 'told', brokenBy: BROKEN },
-      { aggregateId: named('untold'), text: 'untold', brokenBy: BROKEN },
+      { aggregateId: named('broken'), text: 'broken', brokenBy: BROKEN },
+      { aggregateId: named('notice-fails'), text: 'broken', brokenBy: BROKEN },
     ])
     await this.#write([{ aggregateId: named('later'), text: 'later', availableIn: 3 * MINUTE }])
-    const aggregates = ['ordered', 'unlucky', 'told', 'untold', 'later'].map(named)
+    const aggregates = ['ordered', 'unlucky', 'broken', 'notice-fails', 'later'].map(named)
     for (let step = 0; ; step += 1) {
       await cloud.clock.advance('5m')
       const rows = await this.#rows(aggregates)
@@ -71,30 +81,30 @@ export class Scenario {
       for (const row of rows) if (row['obStatus'] === 'DEAD') await this.#repair(row)
       await this.#redrive()
     }
-    unlucky()
+    stopFailing()
     return { orderedAggregate: named('ordered') }
   }
 
-  /** A caller who is told nothing tries again, as a new request. */
-  async #write(writings: readonly Writing[]): Promise<void> {
-    const { cloud } = this.#fixture
-    const told = await cloud.invoke('Shop/Writer', writings)
-    if (told.kind === 'success') return
-    const again = await cloud.invoke('Shop/Writer', writings)
-    if (again.kind !== 'success') throw new Error(`The writer fails: ${JSON.stringify(again)}`)
+  /** If the writer is killed, this tries once more with a new request, as a client would. */
+  async #write(events: readonly EventToWrite[]): Promise<void> {
+    const { cloud } = this.#setup
+    const first = await cloud.invoke('Shop/Writer', events)
+    if (first.kind === 'success') return
+    const again = await cloud.invoke('Shop/Writer', events)
+    if (again.kind !== 'success') throw new Error(`The writer failed: ${JSON.stringify(again)}`)
   }
 
-  /** What was committed is what the table answered, whoever lived to hear it. */
+  /** An event counts as committed when the table accepts it, even if the writer dies before the response. */
   #acknowledge(input: Readonly<Record<string, unknown>>): void {
     const actions = input['TransactItems'] as readonly {
       readonly Put?: { readonly Item: Readonly<Record<string, { readonly S?: string }>> }
     }[]
-    for (const { Put } of actions) this.#fixture.ledger.acknowledge(Put?.Item['sk']?.S ?? '')
+    for (const { Put } of actions) this.#setup.ledger.acknowledge(Put?.Item['sk']?.S ?? '')
   }
 
   async #rows(aggregates: readonly string[]): Promise<readonly Row[]> {
-    const { documents, tableName } = this.#fixture
-    const answers = await Promise.all(
+    const { documents, tableName } = this.#setup
+    const responses = await Promise.all(
       aggregates.map((aggregateId) =>
         documents.send(
           new QueryCommand({
@@ -106,15 +116,15 @@ export class Scenario {
         ),
       ),
     )
-    return answers.flatMap(({ Items = [] }) => Items)
+    return responses.flatMap(({ Items = [] }) => Items)
   }
 
   async #repair({ pk, sk, obDetail }: Row): Promise<void> {
     const text = String(obDetail)
     if (!text.startsWith(BROKEN)) return
-    await this.#fixture.documents.send(
+    await this.#setup.documents.send(
       new UpdateCommand({
-        TableName: this.#fixture.tableName,
+        TableName: this.#setup.tableName,
         Key: { pk, sk },
         UpdateExpression: 'SET obDetail = :detail',
         ExpressionAttributeValues: { ':detail': text.slice(BROKEN.length) },
@@ -123,13 +133,13 @@ export class Scenario {
   }
 
   async #queuesAreEmpty(): Promise<boolean> {
-    const { deadLetterQueueUrl, redriveQueueUrl } = this.#fixture
+    const { deadLetterQueueUrl, redriveQueueUrl } = this.#setup
     const counts = await Promise.all([deadLetterQueueUrl, redriveQueueUrl].map((url) => this.#messages(url)))
     return counts.every((count) => count === 0)
   }
 
   async #messages(QueueUrl: string): Promise<number> {
-    const { Attributes = {} } = await this.#fixture.queues.send(
+    const { Attributes = {} } = await this.#setup.queues.send(
       new GetQueueAttributesCommand({
         QueueUrl,
         AttributeNames: ['ApproximateNumberOfMessages', 'ApproximateNumberOfMessagesNotVisible'],
@@ -138,24 +148,31 @@ export class Scenario {
     return Object.values(Attributes).reduce((sum, value) => sum + Number(value), 0)
   }
 
-  /** As the console does it, with the redrive queue as the destination. */
   async #redrive(): Promise<void> {
-    const { queues, deadLetterQueueUrl, redriveQueueUrl } = this.#fixture
-    if ((await this.#messages(deadLetterQueueUrl)) === 0) return
-    await queues.send(
-      new StartMessageMoveTaskCommand({
-        SourceArn: this.#arnOf(deadLetterQueueUrl),
-        DestinationArn: this.#arnOf(redriveQueueUrl),
-      }),
-    )
-  }
-
-  #arnOf(queueUrl: string): string {
-    const { region, accountId } = this.#fixture.cloud
-    return `arn:aws:sqs:${region}:${accountId}:${queueUrl.slice(queueUrl.lastIndexOf('/') + 1)}`
+    if ((await this.#messages(this.#setup.deadLetterQueueUrl)) > 0) await moveNotices(this.#setup)
   }
 }
 
 function stateOf({ pk, obStatus, obShard }: Row): string {
   return `${pk} ${obStatus} ${obShard}`
+}
+
+const path = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url))
+
+/** Adds the service that writes the scenario's events. It has only the permissions of `grantWrite`. */
+export function addWriter(stack: Stack, outbox: TransactionalOutbox): void {
+  const writer = new NodejsFunction(stack, 'Writer', {
+    entry: path('writer.ts'),
+    runtime: Runtime.NODEJS_24_X,
+    memorySize: 512,
+    bundling: {
+      format: OutputFormat.ESM,
+      target: 'node20',
+      mainFields: ['module', 'main'],
+      bundleAwsSDK: true,
+      tsconfig: path('../../../tsconfig.json'),
+      banner: "import{createRequire}from'node:module';const require=createRequire(import.meta.url);",
+    },
+  })
+  outbox.grantWrite(writer)
 }

@@ -2,22 +2,22 @@ import { Outbox } from 'serverless-outbox'
 import { thingHappened } from '../../support/events.js'
 
 /** One event of a transaction. */
-export interface Writing {
+export interface EventToWrite {
   readonly aggregateId: string
   readonly aggregateVersion?: number
   readonly text: string
-  /** Milliseconds from now. @default - at once */
+  /** Milliseconds from now. @default - immediately */
   readonly availableIn?: number
-  /** Its detail gets this in front, and is no JSON any more, until somebody takes it away. */
+  /** A prefix for the stored detail, which makes it invalid JSON. */
   readonly brokenBy?: string
 }
 
 const outbox = Outbox.fromEnvironment()
 
-/** A service that does nothing but write events: those of one invocation in one transaction. */
-export async function handler(writings: readonly Writing[]): Promise<void> {
+/** Writes the events of one invocation in one transaction. */
+export async function handler(requested: readonly EventToWrite[]): Promise<void> {
   const broken = new Map<string, string>()
-  const events = writings.map(({ aggregateId, aggregateVersion, availableIn, brokenBy, text }) => {
+  const events = requested.map(({ aggregateId, aggregateVersion, availableIn, brokenBy, text }) => {
     const event = thingHappened.create({
       aggregateId,
       data: { text },

@@ -2,11 +2,11 @@ import { expect, it } from 'vitest'
 import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
 import { killCaller, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
-import { writeDue } from '../faults/write-due.js'
-import { published } from '../published.js'
-import { PUT_EVENTS, startCustomBusCloud } from './custom-bus-cloud.js'
+import { published } from '../calls.js'
+import { writeDueEvents } from '../set-up.js'
+import { PUT_EVENTS, setUpCustomBus } from './set-up.js'
 
-/** Counts how often the bus is sent an event, by its text. Add it after faults that stop a call. */
+/** Counts the calls that send an aggregate's events. Add it after any interceptor that stops a call. */
 function countSends({ cloud }: OutboxCloudSetup): (text: string) => number {
   const bodies: string[] = []
   cloud.intercept((call, next) => {
@@ -16,23 +16,23 @@ function countSends({ cloud }: OutboxCloudSetup): (text: string) => number {
   return (text) => bodies.filter((body) => body.includes(`Thing#${text}`)).length
 }
 
-async function expectEachOnce(fixture: OutboxCloudSetup, events: number): Promise<void> {
-  expect(await readRows(fixture)).toMatchObject(Array(events).fill({ obStatus: 'PUBLISHED' }))
-  expect(published(fixture.cloud)).toHaveLength(events)
-  await fixture.ledger.arrived(events)
-  expect(fixture.ledger.balance()).toMatchObject({ arrived: events, lost: [], duplicates: 0 })
+async function expectEachOnce(setup: OutboxCloudSetup, events: number): Promise<void> {
+  expect(await readRows(setup)).toMatchObject(Array(events).fill({ obStatus: 'PUBLISHED' }))
+  expect(published(setup.cloud)).toHaveLength(events)
+  await setup.ledger.arrived(events)
+  expect(setup.ledger.balance()).toMatchObject({ arrived: events, lost: [], duplicates: 0 })
 }
 
 it('stores each event once despite lost responses, a killed relay and failed updates', async () => {
-  const fixture = await startCustomBusCloud()
-  const { cloud, commit } = fixture
-  const sends = countSends(fixture)
+  const setup = await setUpCustomBus()
+  const { cloud, commit } = setup
+  const sends = countSends(setup)
 
   cloud.faults.inject({ ...PUT_EVENTS, caller: RELAY, kind: 'lost-answer', times: 3 })
   await commit('a1')
   await cloud.clock.advance('30s')
 
-  // Its calls are the look-up, PutEvents and the update.
+  // The relay's calls are the look-up, PutEvents and the mark.
   cloud.faults.crash(RELAY, { call: 2, when: 'after' })
   await commit('b1')
   await cloud.clock.advance('30s')
@@ -50,12 +50,12 @@ it('stores each event once despite lost responses, a killed relay and failed upd
   await cloud.clock.advance('1m')
 
   expect(['a', 'b', 'c'].map(sends)).toEqual([4, 2, 2])
-  await expectEachOnce(fixture, 3)
+  await expectEachOnce(setup, 3)
 })
 
-it('stores an event once when two sweepers hold it, but twice after the five minutes', async () => {
-  const fixture = await startCustomBusCloud()
-  const { cloud } = fixture
+it('stores an event once when two sweepers send it, but twice when the second copy is over five minutes late', async () => {
+  const setup = await setUpCustomBus()
+  const { cloud } = setup
   let lateCall: (() => Promise<unknown>) | undefined
   cloud.intercept((call, next) => {
     if (
@@ -67,9 +67,9 @@ it('stores an event once when two sweepers hold it, but twice after the five min
     lateCall = next
     return killCaller(cloud, call)
   })
-  const sends = countSends(fixture)
+  const sends = countSends(setup)
   const sweepTwice = async (aggregateId: string): Promise<void> => {
-    await writeDue(fixture, [aggregateId])
+    await writeDueEvents(setup, [aggregateId])
     await cloud.invoke(SWEEPER, {})
     await cloud.clock.advance('3m')
     await cloud.invoke(SWEEPER, {})
@@ -79,7 +79,7 @@ it('stores an event once when two sweepers hold it, but twice after the five min
   await sweepTwice('a')
   await lateCall?.()
   expect(sends('a')).toBe(2)
-  await expectEachOnce(fixture, 1)
+  await expectEachOnce(setup, 1)
 
   await cloud.clock.advance('301s')
   await lateCall?.()
@@ -87,8 +87,8 @@ it('stores an event once when two sweepers hold it, but twice after the five min
 })
 
 it('keeps events while the bus is missing, and counts no attempt', async () => {
-  const fixture = await startCustomBusCloud()
-  const { cloud, commit } = fixture
+  const setup = await setUpCustomBus()
+  const { cloud, commit } = setup
   const repair = cloud.faults.inject({
     ...PUT_EVENTS,
     kind: 'error',
@@ -98,12 +98,12 @@ it('keeps events while the bus is missing, and counts no attempt', async () => {
 
   await commit('a1', 'b1')
   await cloud.clock.advance('1m')
-  const rows = await readRows(fixture)
+  const rows = await readRows(setup)
   expect(rows.map(({ obShard, obAttempts }) => [String(obShard)[0], obAttempts])).toEqual(
     Array(2).fill(['P', undefined]),
   )
 
   repair()
   await cloud.clock.advance('2m')
-  await expectEachOnce(fixture, 2)
+  await expectEachOnce(setup, 2)
 })

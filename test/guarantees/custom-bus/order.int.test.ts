@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
-import { PUT_EVENTS, startCustomBusCloud } from './custom-bus-cloud.js'
+import { PUT_EVENTS, setUpCustomBus } from './set-up.js'
 
 const THROTTLE = {
   ...PUT_EVENTS,
@@ -11,7 +11,7 @@ const THROTTLE = {
   message: 'Rate exceeded.',
 } as const
 
-/** `ü` is no valid SQS group ID. */
+/** `ü` is not a valid SQS group ID. */
 const AGGREGATES = ['a', 'b', 'c', 'ü']
 
 const versions = (aggregateId: string, count: number): string[] =>
@@ -21,13 +21,13 @@ const isEvent = (name: string) => (entry: Readonly<Record<string, unknown>>) =>
   String(entry['Detail']).includes(`"${name}"`)
 
 it('keeps commit order up to the handler through a backlog, retries, a kill and a throttled aggregate', async () => {
-  const { cloud, commit, handled } = await startCustomBusCloud()
+  const { cloud, commit, handled } = await setUpCustomBus()
   const endOutage = cloud.faults.outage('eventsv2')
   // More than 100 rows would be sent in concurrent parts, whose calls would use up each other's faults.
   for (let version = 1; version <= 25; version += 1) await commit(...AGGREGATES.map((name) => name + version))
   await cloud.clock.advance('30s')
 
-  // Only one fault strikes a call, so each gets its own stretch of the backlog.
+  // Only one fault applies to a call, so each fault gets a different part of the backlog.
   const faults: Record<string, () => void> = {
     a5: () => cloud.faults.inject({ ...PUT_EVENTS, kind: 'lost-answer', times: 1 }),
     a10: () => cloud.faults.inject({ ...THROTTLE, entries: isEvent('a11'), times: 4 }),
@@ -42,10 +42,10 @@ it('keeps commit order up to the handler through a backlog, retries, a kill and 
     c20: () => void cloud.kill(RELAY),
   }
   cloud.intercept((call, next) => {
-    for (const [name, strike] of Object.entries(faults))
+    for (const [name, inject] of Object.entries(faults))
       if (call.operation === 'PutEvents' && (call.input['Entries'] as []).some(isEvent(name))) {
         delete faults[name]
-        strike()
+        inject()
       }
     return next()
   })
@@ -57,8 +57,8 @@ it('keeps commit order up to the handler through a backlog, retries, a kill and 
   for (const name of AGGREGATES) expect(handled(name)).toEqual(versions(name, 25))
 })
 
-it('keeps the order of a shuffled transaction through a crash, and through an error that it does not know', async () => {
-  const { cloud, commit, handled } = await startCustomBusCloud()
+it('keeps the order of a shuffled transaction through a crash, and through an unknown error code', async () => {
+  const { cloud, commit, handled } = await setUpCustomBus()
   cloud.faults.crash(RELAY, { call: 1, when: 'before' })
   await commit(...versions('a', 8))
   await cloud.clock.advance('10s')
@@ -73,8 +73,8 @@ it('keeps the order of a shuffled transaction through a crash, and through an er
   expect([handled('a'), handled('b')]).toEqual([versions('a', 8), ['b1', 'b2']])
 })
 
-it('lets a later event pass a throttled one without strictOrder', async () => {
-  const { cloud, commit, handled } = await startCustomBusCloud({ strictOrder: false })
+it('lets a later event overtake a throttled one when strictOrder is off', async () => {
+  const { cloud, commit, handled } = await setUpCustomBus({ strictOrder: false })
   cloud.faults.inject({ ...THROTTLE, entries: isEvent('a1'), times: 1 })
 
   await commit('a1', 'a2')
@@ -84,8 +84,8 @@ it('lets a later event pass a throttled one without strictOrder', async () => {
 })
 
 it('delivers the other aggregates of a shard while one stays throttled', async () => {
-  const fixture = await startCustomBusCloud()
-  const { cloud, commit, handled } = fixture
+  const setup = await setUpCustomBus()
+  const { cloud, commit, handled } = setup
   const endThrottle = cloud.faults.inject({ ...THROTTLE, entries: isEvent('a1') })
 
   await commit('a1', 'a2', 'b1')
@@ -95,7 +95,7 @@ it('delivers the other aggregates of a shard while one stays throttled', async (
 
   expect([handled('a'), handled('b')]).toEqual([[], ['b1', 'b2']])
   expect(cloud.logLines(RELAY).join()).not.toContain('Outages')
-  expect((await readRows(fixture)).filter(({ obAttempts }) => obAttempts !== undefined)).toEqual([])
+  expect((await readRows(setup)).filter(({ obAttempts }) => obAttempts !== undefined)).toEqual([])
 
   endThrottle()
   await cloud.clock.advance('2m')

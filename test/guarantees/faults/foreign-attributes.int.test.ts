@@ -13,17 +13,17 @@ import { RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-clo
 import { moveNotices, receiveBodies } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
-import { published } from '../published.js'
-import { writeDue } from './write-due.js'
+import { sumOfMetric } from '../calls.js'
+import { expectEachArrivedOnce, writeDueEvents } from '../set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
 const BYTES = Uint8Array.of(0, 1, 254, 255)
 
-/** Of every type, under names that an outbox could be tempted to use. */
+/** Attributes of every type, with names that an outbox might also want. */
 const FOREIGN: Readonly<Record<string, AttributeValue>> = {
   status: { S: '' },
-  // Of 38 digits, more than a number of JavaScript has.
+  // 38 digits are more than a JavaScript number can hold.
   time: { N: '12345678901234567890123456789012345678' },
   source: { B: BYTES },
   type: { SS: ['a', 'ünïcode 🚚'] },
@@ -35,9 +35,9 @@ const FOREIGN: Readonly<Record<string, AttributeValue>> = {
   dead: { BOOL: true },
 }
 
-it('attributes that are not ours, of every type, stay as they are on every way through the outbox', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
-  const { cloud, outbox, ledger, tableName: TableName } = fixture
+it("a row's other attributes, of every type, survive the relay, the sweeper and a redrive", async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
+  const { cloud, outbox, ledger, tableName: TableName } = setup
   const client = new DynamoDBClient(cloud.clientConfig)
   onTestFinished(() => client.destroy())
   const make = (aggregateId: string) => thingHappened.create({ aggregateId, data: { text: aggregateId } })
@@ -77,24 +77,22 @@ it('attributes that are not ours, of every type, stay as they are on every way t
     redriven: { ...FOREIGN, obStatus: { S: 'DEAD' }, obShard: { S: expect.stringMatching(/^D#/) } },
   })
 
-  await editRow(fixture, redriven, { obDetail: details[2] })
-  await moveNotices(fixture)
+  await editRow(setup, redriven, { obDetail: details[2] })
+  await moveNotices(setup)
   await cloud.clock.advance('15m')
-  await ledger.complete()
-  await ledger.arrived(published(cloud).length)
-  expect(ledger.balance()).toMatchObject({ arrived: 3, lost: [], phantom: [], duplicates: 0, altered: [] })
+  await expectEachArrivedOnce(setup, 3)
   const after = await rows()
   expect(Object.keys(after).sort()).toEqual(['redriven', 'relayed', 'swept'])
   for (const row of Object.values(after))
     expect(row).toMatchObject({ ...FOREIGN, obStatus: { S: 'PUBLISHED' } })
 })
 
-// Somebody copies a row to a key of his own, or gives an item of his own our attributes. The functions' policies refuse
-// them every key that is not an outbox row's, and with it the whole call.
-it('an item of somebody else that has our attributes stops no event, no notice and no expiry of its shard', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
-  const { cloud, outbox, ledger, documents, tableName: TableName, deadLetterQueueUrl } = fixture
-  // A dead letter whose notice is owed, an event that is due, and a published row that waits for its time to live.
+// This happens when a row is copied to another key. The functions' policies allow only the keys of outbox rows, so a
+// call that included such an item would fail as a whole.
+it("another item with the outbox's attributes does not block the events, notices or expiry of its shard", async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const { cloud, outbox, ledger, documents, tableName: TableName, deadLetterQueueUrl } = setup
+  // The shard gets a dead letter whose notice is owed, an event that is due, and a published row without a TTL yet.
   cloud.faults.inject({ service: 'sqs', operation: 'SendMessage', caller: RELAY, kind: 'unavailable' })
   const dead = thingHappened.create({ aggregateId: 'a', data: { text: 'dead' } })
   const done = thingHappened.create({ aggregateId: 'a', data: { text: 'done' } })
@@ -104,17 +102,17 @@ it('an item of somebody else that has our attributes stops no event, no notice a
     tx.publish(done)
   })
   ledger.acknowledge(done.eventId)
-  const [due] = await writeDue(fixture, ['a'])
-  // For a minute the relay may still be telling of the death itself.
+  const [due] = await writeDueEvents(setup, ['a'])
+  // For a minute the sweeper leaves the notice to the relay, which may still be sending it.
   await cloud.clock.advance('1m')
   const rowOf = async (event: OutboxEvent | undefined) =>
-    (await readRows(fixture)).find(({ sk }) => sk === event?.eventId)
+    (await readRows(setup)).find(({ sk }) => sk === event?.eventId)
   expect(await rowOf(dead)).toMatchObject({ obStatus: 'DEAD', obShard: expect.stringMatching(/^N#/) })
   expect(await rowOf(due)).toMatchObject({ obStatus: 'PENDING', obShard: expect.stringMatching(/^S#/) })
 
   const obDue = '2020-01-01T00:00:00.000Z#0badcafe'
   const shard = String((await rowOf(due))?.['obShard']).slice(-2)
-  await editRow(fixture, done, { obShard: `A#${cloud.region}#${shard}`, obDue, expiresAt: undefined })
+  await editRow(setup, done, { obShard: `A#${cloud.region}#${shard}`, obDue, expiresAt: undefined })
   for (const owner of ['P', 'R', 'S', 'N', 'A']) {
     const Item = {
       ...(await rowOf(due)),
@@ -125,22 +123,19 @@ it('an item of somebody else that has our attributes stops no event, no notice a
     }
     await documents.send(new PutCommand({ TableName, Item }))
   }
-  const foreign = async () => (await readRows(fixture)).filter(({ pk }) => pk === 'SOMETHING')
+  const foreign = async () => (await readRows(setup)).filter(({ pk }) => pk === 'SOMETHING')
   const before = await foreign()
 
   expect(await cloud.invoke(SWEEPER, {})).toMatchObject({ kind: 'success' })
-  await ledger.complete()
-  await ledger.arrived(published(cloud).length)
-  expect(ledger.balance()).toMatchObject({ arrived: 2, lost: [], phantom: [], duplicates: 0, altered: [] })
+  await expectEachArrivedOnce(setup, 2)
   expect(await rowOf(due)).toMatchObject({ obStatus: 'PUBLISHED' })
   expect(await rowOf(dead)).toMatchObject({ obStatus: 'DEAD', obShard: expect.stringMatching(/^D#/) })
-  expect(await receiveBodies(fixture, deadLetterQueueUrl)).toHaveLength(1)
+  expect(await receiveBodies(setup, deadLetterQueueUrl)).toHaveLength(1)
   expect(await rowOf(done)).toMatchObject({ obStatus: 'PUBLISHED', expiresAt: expect.any(Number) })
   expect(await rowOf(done)).not.toHaveProperty('obShard')
-  // They stay as they are, and are told: the three that are due, and the one whose notice would be owed.
+  // The items stay unchanged. Four are reported: the three that are due, and the one whose notice would be owed.
   expect(await foreign()).toEqual(before)
-  const unreadable = await cloud.metrics({ name: 'RecordsUnreadable' })
-  expect(unreadable.reduce((sum, { value, count }) => sum + value * count, 0)).toBeGreaterThanOrEqual(4)
+  expect(await sumOfMetric(cloud, 'RecordsUnreadable')).toBeGreaterThanOrEqual(4)
   expect(await cloud.metrics({ name: 'SweepsIncomplete' })).toEqual([])
   expect(cloud.calls({ caller: SWEEPER }).flatMap(({ errorCode }) => errorCode ?? [])).toEqual([])
 })

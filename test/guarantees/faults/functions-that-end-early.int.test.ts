@@ -1,45 +1,46 @@
 import { Duration } from 'aws-cdk-lib'
+import { type ApiCall, ConnectionReset, type LocalCloud } from 'serverless-outbox/local'
 import { expect, it, vi } from 'vitest'
 import { REDRIVE, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
-import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
-import { published } from '../published.js'
-import { entriesOf } from './entries-of.js'
-import { startWithDeadLetter } from './start-with-dead-letter.js'
-import { isClaim, isMark } from './statements.js'
-import { timeOutAt } from './time-out-at.js'
-import { writeDue } from './write-due.js'
+import { isClaim, isMark, published, sendsEvents } from '../calls.js'
+import {
+  expectEachArrivedOnce,
+  IN_COMMIT_ORDER,
+  setUpDeadLetter,
+  untilAllPublished,
+  writeDueEvents,
+} from '../set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
-it('the relay runs into its time-out at each of its calls: its records come again', async () => {
-  const fixture = await setUpOutboxCloud(
+it('a relay that times out at any of its calls gets its records again, and repeats only unmarked events', async () => {
+  const setup = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.hours(1) } }),
     {},
-    { streams: { shuffle: false, delayedTransactions: 0 } },
+    { streams: IN_COMMIT_ORDER },
   )
-  const { cloud, outbox, ledger } = fixture
+  const { cloud, outbox, ledger } = setup
   const rounds = [
     { title: 'look-up', at: isCall('BatchGetItem'), when: 'after', repeats: 0 },
-    { title: 'call', at: sends, when: 'before', repeats: 0 },
-    // All entries of the call, which nobody knows to be accepted.
-    { title: 'call', at: sends, when: 'after', repeats: 4 },
+    { title: 'call', at: sendsEvents, when: 'before', repeats: 0 },
+    // The relay never learns that the call was accepted, so it repeats all four entries.
+    { title: 'call', at: sendsEvents, when: 'after', repeats: 4 },
     { title: 'mark', at: isMark, when: 'before', repeats: 4 },
     { title: 'mark', at: isMark, when: 'after', repeats: 0 },
   ] as const
   for (const { title, at, when, repeats } of rounds) {
     const before = ledger.balance().duplicates
-    const { struck } = timeOutAt(cloud, at, when)
+    const { timedOut } = timeOutAt(cloud, at, when)
     const events = Array.from({ length: 4 }, (_, index) =>
       thingHappened.create({ aggregateId: 'a', data: { text: `ünïcode 🚚 ${index}` } }),
     )
     await outbox.transact((tx) => tx.publish(...events))
     for (const { eventId } of events) ledger.acknowledge(eventId)
-    await struck
-    await untilSettled(cloud, async () =>
-      (await readRows(fixture)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
-    )
+    await timedOut
+    await untilAllPublished(setup)
     await ledger.arrived(published(cloud).length)
     expect([title, when, ledger.balance().duplicates - before]).toEqual([title, when, repeats])
   }
@@ -47,22 +48,22 @@ it('the relay runs into its time-out at each of its calls: its records come agai
   const errors = cloud.invocations(RELAY).flatMap(({ errorType }) => errorType ?? [])
   expect(errors).toEqual(rounds.map(() => 'Sandbox.Timedout'))
   expect(ledger.balance()).toMatchObject({ arrived: 20, lost: [], phantom: [], altered: [] })
-  for (const row of await readRows(fixture)) expect(row).not.toHaveProperty('obAttempts')
+  for (const row of await readRows(setup)) expect(row).not.toHaveProperty('obAttempts')
 })
 
-it('the sweeper runs into its time-out at each of its calls: the claims lapse, the next sweeps deliver', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
-  const { cloud, ledger } = fixture
+it('a sweeper that times out at any of its calls loses its claims, and the next sweep delivers the events', async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const { cloud, ledger } = setup
   const rounds = [
     { title: 'claim', at: isClaim, when: 'after', repeats: 0 },
-    { title: 'call', at: sends, when: 'before', repeats: 0 },
-    { title: 'call', at: sends, when: 'after', repeats: 4 },
+    { title: 'call', at: sendsEvents, when: 'before', repeats: 0 },
+    { title: 'call', at: sendsEvents, when: 'after', repeats: 4 },
     { title: 'mark', at: isMark, when: 'before', repeats: 4 },
     { title: 'mark', at: isMark, when: 'after', repeats: 0 },
   ] as const
   for (const { title, at, when, repeats } of rounds) {
     const before = ledger.balance().duplicates
-    await writeDue(fixture, ['a', 'a', 'a', 'a'])
+    await writeDueEvents(setup, ['a', 'a', 'a', 'a'])
     timeOutAt(cloud, at, when)
     expect(await cloud.invoke(SWEEPER, {})).toMatchObject({ errorType: 'Sandbox.Timedout' })
     await cloud.clock.advance('2m')
@@ -72,39 +73,67 @@ it('the sweeper runs into its time-out at each of its calls: the claims lapse, t
     expect([title, when, ledger.balance().duplicates - before]).toEqual([title, when, repeats])
   }
   expect(ledger.balance()).toMatchObject({ arrived: 20, lost: [], phantom: [], altered: [] })
-  for (const row of await readRows(fixture)) {
+  for (const row of await readRows(setup)) {
     expect(row).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(row).not.toHaveProperty('obAttempts')
   }
 })
 
-// A redrive reads the row, then writes it. Its message comes again after the visibility time-out of six minutes.
+// A redrive reads the row, then writes it. SQS delivers its message again after the visibility timeout of six minutes.
 it.each([
   ['is killed before its write reaches the table', 'kill', 'before'],
   ['is killed after its write took effect', 'kill', 'after'],
-  ['runs into its time-out after its write took effect', 'time-out', 'after'],
-] as const)('the redrive %s: its message comes again, for one redelivery', async (_, end, when) => {
-  const fixture = await startWithDeadLetter(() => ({ sweeper: { interval: Duration.minutes(5) } }))
-  const { cloud, ledger, repair } = fixture
-  await repair()
-  if (end === 'kill') cloud.faults.crash(REDRIVE, { call: 2, when })
-  else timeOutAt(cloud, isCall('UpdateItem'), when)
-  await moveNotices(fixture)
-  await cloud.clock.advance('20m')
-  const errors = cloud.invocations(REDRIVE).map(({ errorType }) => errorType)
-  // The second message finds the row to redrive, or redriven and even delivered; and there is no third.
-  expect(errors).toEqual([end === 'kill' ? 'Runtime.ExitError' : 'Sandbox.Timedout', undefined])
-  await ledger.complete()
-  await ledger.arrived(published(cloud).length)
-  // The redrive sends nothing itself, so its end costs no duplicate.
-  expect(ledger.balance()).toMatchObject({ arrived: 1, lost: [], phantom: [], duplicates: 0, altered: [] })
-  expect(await readRows(fixture)).toMatchObject([{ obStatus: 'PUBLISHED', obDeaths: 1 }])
-})
+  ['times out after its write took effect', 'time-out', 'after'],
+] as const)(
+  'a redrive that %s gets its message again, and the event is delivered once',
+  async (_, end, when) => {
+    const setup = await setUpDeadLetter()
+    const { cloud, ledger, repair } = setup
+    await repair()
+    if (end === 'kill') cloud.faults.crash(REDRIVE, { call: 2, when })
+    else timeOutAt(cloud, isCall('UpdateItem'), when)
+    await moveNotices(setup)
+    await cloud.clock.advance('20m')
+    const errors = cloud.invocations(REDRIVE).map(({ errorType }) => errorType)
+    // The second invocation succeeds, whether or not the row was already redriven. There is no third.
+    expect(errors).toEqual([end === 'kill' ? 'Runtime.ExitError' : 'Sandbox.Timedout', undefined])
+    await expectEachArrivedOnce(setup, 1)
+    expect(await readRows(setup)).toMatchObject([{ obStatus: 'PUBLISHED', obDeaths: 1 }])
+  },
+)
 
 function isCall(operation: string): (call: { readonly operation: string }) => boolean {
   return (call) => call.operation === operation
 }
 
-function sends(call: Parameters<typeof entriesOf>[0]): boolean {
-  return entriesOf(call).length > 0
+/**
+ * Withholds the response to the next matching call, and jumps two minutes ahead so that Lambda times the caller out.
+ */
+function timeOutAt(
+  cloud: LocalCloud,
+  at: (call: ApiCall) => boolean,
+  when: 'before' | 'after',
+): { readonly timedOut: Promise<void> } {
+  let reportTimeout: () => void = () => undefined
+  const timedOut = new Promise<void>((resolve) => {
+    reportTimeout = resolve
+  })
+  let victim: string | undefined
+  cloud.intercept(async (call, next, signal) => {
+    const { environmentId } = call.caller
+    // The jump also fires the function's call timeouts. On AWS it would be dead by then, so its retries must not
+    // arrive.
+    if (environmentId !== undefined && environmentId === victim) throw new ConnectionReset()
+    if (environmentId === undefined || victim !== undefined || !at(call)) return next()
+    victim = environmentId
+    if (when === 'after') await next()
+    const hungUp = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))
+    await call.idle(async () => {
+      cloud.clock.jump('2m')
+      reportTimeout()
+      await hungUp
+    })
+    throw new ConnectionReset()
+  })
+  return { timedOut }
 }

@@ -1,19 +1,17 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it } from 'vitest'
 import { RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
-import { readRows, untilSettled } from '../../support/cloud/rows.js'
+import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
-import { published } from '../published.js'
-import { writeDue } from './write-due.js'
+import { published } from '../calls.js'
+import { IN_COMMIT_ORDER, untilAllPublished, writeDueEvents } from '../set-up.js'
 
-const streams = { shuffle: false, delayedTransactions: 0 }
-
-it('the relay’s call is accepted and its answer lost, two times: the call is repeated, and nothing else', async () => {
-  const fixture = await setUpOutboxCloud(undefined, {}, { streams })
-  const { cloud, outbox, ledger } = fixture
+it('the relay repeats only the call whose response was lost, once for each loss', async () => {
+  const setup = await setUpOutboxCloud(undefined, {}, { streams: IN_COMMIT_ORDER })
+  const { cloud, outbox, ledger } = setup
   const fault = { service: 'events', operation: 'PutEvents', caller: RELAY } as const
   cloud.faults.inject({ ...fault, kind: 'lost-answer', times: 2 })
-  // One aggregate: one batch, and two calls, of ten entries and of two.
+  // One aggregate makes one batch, which takes two calls: ten entries, then two.
   const events = Array.from({ length: 12 }, (_, index) =>
     thingHappened.create({
       aggregateId: 'a',
@@ -23,22 +21,20 @@ it('the relay’s call is accepted and its answer lost, two times: the call is r
   )
   await outbox.transact((tx) => tx.publish(...events))
   for (const { eventId } of events) ledger.acknowledge(eventId)
-  await untilSettled(cloud, async () =>
-    (await readRows(fixture)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
-  )
+  await untilAllPublished(setup)
   await ledger.arrived(published(cloud).length)
   expect(cloud.faults.applied()).toHaveLength(2)
   const { lost, phantom, altered, duplicates } = ledger.balance()
   expect({ lost, phantom, altered }).toEqual({ lost: [], phantom: [], altered: [] })
-  // The ten entries of the call, each time that its answer was lost.
+  // The first call's ten entries were repeated twice.
   expect(duplicates).toBe(20)
-  for (const row of await readRows(fixture)) expect(row).not.toHaveProperty('obAttempts')
+  for (const row of await readRows(setup)) expect(row).not.toHaveProperty('obAttempts')
 })
 
-it('the sweeper’s call is accepted and its answer lost: the call is repeated under the same claim', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
-  const { cloud, ledger } = fixture
-  await writeDue(fixture, ['a', 'a', 'a', 'b'])
+it('the sweeper repeats a call whose response was lost, under the same claim', async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const { cloud, ledger } = setup
+  await writeDueEvents(setup, ['a', 'a', 'a', 'b'])
   // The first call of a sweep is the heartbeat.
   cloud.faults.inject({
     service: 'events',
@@ -51,10 +47,10 @@ it('the sweeper’s call is accepted and its answer lost: the call is repeated u
   await ledger.arrived(published(cloud).length)
   const { lost, phantom, altered, duplicates } = ledger.balance()
   expect({ lost, phantom, altered }).toEqual({ lost: [], phantom: [], altered: [] })
-  // The entries of the one call: those of one shard, `a` or `b`.
+  // The call had the entries of one shard, either `a` or `b`.
   expect(duplicates).toBeGreaterThan(0)
   expect(duplicates).toBeLessThanOrEqual(3)
-  const rows = await readRows(fixture)
+  const rows = await readRows(setup)
   expect(rows).toMatchObject(Array(4).fill({ obStatus: 'PUBLISHED', obClaims: 1 }))
   for (const row of rows) expect(row).not.toHaveProperty('obAttempts')
 })

@@ -3,13 +3,12 @@ import { expect, it } from 'vitest'
 import { RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
-import { published } from '../published.js'
+import { published, sumOfMetric } from '../calls.js'
+import { IN_COMMIT_ORDER } from '../set-up.js'
 
-const streams = { shuffle: false, delayedTransactions: 0 }
-
-it('changes and deletions, of rows and of anything else, invoke nobody and publish nothing', async () => {
-  const fixture = await setUpOutboxCloud(undefined, {}, { streams })
-  const { cloud, outbox, documents, tableName: TableName, ledger } = fixture
+it('updating or deleting a row or any other item does not invoke the relay or publish anything', async () => {
+  const setup = await setUpOutboxCloud(undefined, {}, { streams: IN_COMMIT_ORDER })
+  const { cloud, outbox, documents, tableName: TableName, ledger } = setup
   const publish = async (aggregateId: string): Promise<string> => {
     const event = thingHappened.create({ aggregateId, data: { text: aggregateId } })
     await outbox.transact((tx) => {
@@ -21,13 +20,13 @@ it('changes and deletions, of rows and of anything else, invoke nobody and publi
   const eventId = await publish('1')
   ledger.acknowledge(eventId)
   await untilSettled(cloud, async () =>
-    (await readRows(fixture)).some(({ obStatus }) => obStatus === 'PUBLISHED'),
+    (await readRows(setup)).some(({ obStatus }) => obStatus === 'PUBLISHED'),
   )
   await cloud.quiet()
   const invocations = cloud.invocations(RELAY).length
 
   const key = { pk: 'OUTBOX#Thing#1', sk: eventId }
-  const [row] = (await readRows(fixture)).filter(({ sk }) => sk === eventId)
+  const [row] = (await readRows(setup)).filter(({ sk }) => sk === eventId)
   await documents.send(
     new UpdateCommand({
       TableName,
@@ -36,7 +35,7 @@ it('changes and deletions, of rows and of anything else, invoke nobody and publi
       ExpressionAttributeValues: { ':note': 'looked at' },
     }),
   )
-  // The image of a fresh row, but as the change of one that was there.
+  // This looks like a fresh row, but its stream record is a MODIFY.
   const fresh = {
     ...row,
     obStatus: 'PENDING',
@@ -51,20 +50,19 @@ it('changes and deletions, of rows and of anything else, invoke nobody and publi
   await cloud.clock.advance('1m')
 
   expect(cloud.invocations(RELAY)).toHaveLength(invocations)
-  const filtered = await cloud.metrics({ name: 'FilteredOutEventCount' })
-  // The thing itself, the mark, and the five above.
-  expect(filtered.reduce((sum, { value, count }) => sum + value * count, 0)).toBe(7)
+  // The filter dropped the aggregate's insert, the mark, and the five writes above.
+  expect(await sumOfMetric(cloud, 'FilteredOutEventCount')).toBe(7)
 
-  // What comes after is delivered, so nothing above stands in its way.
+  // None of those records blocks a later event.
   ledger.acknowledge(await publish('1'))
   await ledger.complete()
   expect(ledger.balance()).toMatchObject({ arrived: 2, lost: [], phantom: [], duplicates: 0, altered: [] })
   expect(cloud.invocations(RELAY).map(({ outcome }) => outcome)).not.toContain('error')
 })
 
-it('a row that somebody deletes before the relay looks is not published, is counted, and delays nobody', async () => {
-  const fixture = await setUpOutboxCloud(undefined, {}, { streams })
-  const { cloud, outbox, documents, tableName: TableName, ledger } = fixture
+it("a row that is deleted before the relay's look-up is counted, is not published, and delays no other event", async () => {
+  const setup = await setUpOutboxCloud(undefined, {}, { streams: IN_COMMIT_ORDER })
+  const { cloud, outbox, documents, tableName: TableName, ledger } = setup
   const events = ['first', 'gone', 'last'].map((text) =>
     thingHappened.create({ aggregateId: '1', data: { text } }),
   )
@@ -78,14 +76,14 @@ it('a row that somebody deletes before the relay looks is not published, is coun
     return next()
   })
   await outbox.transact((tx) => tx.publish(...events))
-  // Committed, and then taken back by whoever deleted it: that one may not come.
+  // The deleted event must not arrive, so it is not acknowledged.
   for (const id of [first, last]) ledger.acknowledge(String(id))
   await ledger.complete()
   await cloud.clock.advance('1m')
   expect(deleted).toBe(1)
   expect(published(cloud)).toHaveLength(2)
   expect(ledger.balance()).toMatchObject({ arrived: 2, lost: [], phantom: [], duplicates: 0, altered: [] })
-  expect((await readRows(fixture)).map(({ sk }) => sk).sort()).toEqual([first, last].sort())
+  expect((await readRows(setup)).map(({ sk }) => sk).sort()).toEqual([first, last].sort())
   const vanished = await cloud.metrics({ name: 'RowsVanished' })
   expect(vanished.map(({ value }) => value)).toEqual([1])
   expect(cloud.invocations(RELAY).map(({ outcome }) => outcome)).not.toContain('error')

@@ -4,18 +4,16 @@ import { expect, it, vi } from 'vitest'
 import { SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
-import { published } from '../published.js'
-import { entriesOf } from './entries-of.js'
-import { isClaim } from './statements.js'
-import { writeDue } from './write-due.js'
+import { isClaim, published, sendsEvents } from '../calls.js'
+import { expectEachArrivedOnce, writeDueEvents } from '../set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
 type Edits = Readonly<Record<string, Readonly<Record<string, unknown>>>>
 
-const start = () => setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+const setUp = () => setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
 
-/** Whoever comes while it is under way waits for it, too. */
+/** Runs the change only once. Every caller waits until it is done. */
 function once(change: () => Promise<void>): () => Promise<void> {
   let changed: Promise<void> | undefined
   return () => {
@@ -24,35 +22,35 @@ function once(change: () => Promise<void>): () => Promise<void> {
   }
 }
 
-it('rows that are edited while they wait for the sweeper are delivered as far as they can be, else dead, told and mended', async () => {
-  const fixture = await start()
-  const { cloud, ledger, documents, tableName: TableName } = fixture
+it('rows that are edited while they wait for the sweeper are delivered if possible, and otherwise after a repair', async () => {
+  const setup = await setUp()
+  const { cloud, ledger, documents, tableName: TableName } = setup
   const inAnHour = new Date(cloud.clock.now() + 60 * 60_000).toISOString()
   const harmless: Edits = {
-    'a sequence that is none': { obSeq: 'x' },
-    'a trace that is none': { obTrace: 'Root=nonsense' },
-    'counts that are none': { obAttempts: 'many', obDeaths: -1, obClaims: 'x' },
-    'a first failure at no time': { obFailedAt: 'yesterday' },
+    'an invalid sequence': { obSeq: 'x' },
+    'an invalid trace header': { obTrace: 'Root=nonsense' },
+    'invalid counts': { obAttempts: 'many', obDeaths: -1, obClaims: 'x' },
+    'an invalid failure time': { obFailedAt: 'yesterday' },
     'due long ago': { obDue: '2020-01-01T00:00:00.000Z#0badcafe' },
     'another shard': { obShard: `S#${cloud.region}#31` },
     'handed over': { obShard: `R#${cloud.region}#00` },
   }
-  const deadly: Edits = {
-    'a detail that is no JSON': { obDetail: 'no JSON' },
-    'a detail that is gone': { obDetail: undefined },
+  const fatal: Edits = {
+    'a detail that is not JSON': { obDetail: 'no JSON' },
+    'no detail': { obDetail: undefined },
     'a type that is too long': { obType: 'x'.repeat(129) },
-    'a type in binary': { obType: Uint8Array.of(1) },
-    'a source of AWS': { obSource: 'aws.s3' },
-    'a time that is none': { obTime: 'yesterday' },
+    'a binary type': { obType: Uint8Array.of(1) },
+    'a source reserved for AWS': { obSource: 'aws.s3' },
+    'an invalid time': { obTime: 'yesterday' },
   }
   const waiting: Edits = { 'due in an hour': { obDue: inAnHour } }
-  const strange: Edits = { 'a status that there is not': { obStatus: 'pending' } }
-  const edits: Edits = { ...harmless, ...deadly, ...waiting, ...strange }
-  const events = await writeDue(fixture, [...Object.keys(edits), 'moved to another key', 'no edit'])
-  const original = await readRows(fixture)
+  const unknownStatus: Edits = { 'an unknown status': { obStatus: 'pending' } }
+  const edits: Edits = { ...harmless, ...fatal, ...waiting, ...unknownStatus }
+  const events = await writeDueEvents(setup, [...Object.keys(edits), 'moved to another key', 'no edit'])
+  const original = await readRows(setup)
   for (const event of events) {
     const edit = edits[event.aggregateId]
-    if (edit !== undefined) await editRow(fixture, event, edit)
+    if (edit !== undefined) await editRow(setup, event, edit)
   }
   const moved = original.find(({ pk }) => String(pk).endsWith('moved to another key'))
   await documents.send(new DeleteCommand({ TableName, Key: { pk: moved?.['pk'], sk: moved?.['sk'] } }))
@@ -66,70 +64,68 @@ it('rows that are edited while they wait for the sweeper are delivered as far as
     )
   await cloud.invoke(SWEEPER, {})
   await cloud.quiet()
-  expect(missing()).toEqual([...Object.keys(deadly), ...Object.keys(waiting), ...Object.keys(strange)])
-  const dead = (await readRows(fixture)).filter(({ obStatus }) => obStatus === 'DEAD')
-  expect(dead).toHaveLength(Object.keys(deadly).length)
+  expect(missing()).toEqual([...Object.keys(fatal), ...Object.keys(waiting), ...Object.keys(unknownStatus)])
+  const dead = (await readRows(setup)).filter(({ obStatus }) => obStatus === 'DEAD')
+  expect(dead).toHaveLength(Object.keys(fatal).length)
   for (const row of dead)
     expect(row).toMatchObject({ obShard: expect.stringMatching(/^D#/), obDeaths: 1, obAttempts: 1 })
   expect(
     cloud.logLines(SWEEPER).filter((line) => line.includes('A due row cannot be processed')),
   ).toHaveLength(1)
 
-  // Mended: what was committed is put back.
+  // Repairs the rows by restoring what was committed.
   for (const event of events) {
     const row = original.find(({ sk }) => sk === event.eventId)
     const { obDetail, obType, obSource, obTime } = row ?? {}
-    if (event.aggregateId in deadly) await editRow(fixture, event, { obDetail, obType, obSource, obTime })
-    if (event.aggregateId in strange) await editRow(fixture, event, { obStatus: 'PENDING' })
+    if (event.aggregateId in fatal) await editRow(setup, event, { obDetail, obType, obSource, obTime })
+    if (event.aggregateId in unknownStatus) await editRow(setup, event, { obStatus: 'PENDING' })
   }
-  await moveNotices(fixture)
+  await moveNotices(setup)
   await cloud.clock.advance('5m')
   await cloud.invoke(SWEEPER, {})
   await cloud.quiet()
   expect(missing()).toEqual(Object.keys(waiting))
   await cloud.clock.advance('1h')
   await cloud.invoke(SWEEPER, {})
-  await ledger.complete()
-  await ledger.arrived(published(cloud).length)
-  expect(ledger.balance()).toMatchObject({ arrived: 17, lost: [], phantom: [], duplicates: 0, altered: [] })
+  await expectEachArrivedOnce(setup, 17)
   for (const { eventId } of events) {
     const row = original.find(({ sk }) => sk === eventId)
     expect(ledger.arrivalsOf(eventId)[0]?.body).toContain(`"detail":${String(row?.['obDetail'])}`)
   }
 })
 
-it('rows that are edited while the sweeper sends them are marked as long as they wait, and none is made again', async () => {
-  const fixture = await start()
-  const { cloud, ledger, documents, tableName: TableName } = fixture
+it('rows that are edited while the sweeper sends them are marked if PENDING or DEAD, and a deleted row stays deleted', async () => {
+  const setup = await setUp()
+  const { cloud, ledger, documents, tableName: TableName } = setup
   const marked: Edits = {
     'another type': { obType: 'SomethingElse' },
     'another source': { obSource: 'somebody else' },
-    'a detail that is no JSON': { obDetail: 'no JSON' },
-    'another due': { obDue: '2020-01-01T00:00:00.000Z#0badcafe' },
+    'a detail that is not JSON': { obDetail: 'no JSON' },
+    'another due time': { obDue: '2020-01-01T00:00:00.000Z#0badcafe' },
     'another shard': { obShard: `P#${cloud.region}#31` },
     'no shard': { obShard: undefined },
     'status DEAD': { obStatus: 'DEAD' },
   }
   const unmarked: Edits = {
     'status PUBLISHED': { obStatus: 'PUBLISHED' },
-    'a status that there is not': { obStatus: 'pending' },
+    'an unknown status': { obStatus: 'pending' },
   }
-  // Of one aggregate, and no more than a first page: all are claimed and sent together.
+  // The events have one aggregate and fit on the first page, so they are claimed and sent together.
   const edits = Object.values({ ...marked, ...unmarked })
-  const events = await writeDue(fixture, Array(edits.length + 1).fill('a'))
+  const events = await writeDueEvents(setup, Array(edits.length + 1).fill('a'))
   const deleted = events.at(-1)?.eventId
   const change = once(async () => {
     for (const [index, event] of events.entries())
-      if (index < edits.length) await editRow(fixture, event, edits[index] ?? {})
+      if (index < edits.length) await editRow(setup, event, edits[index] ?? {})
     await documents.send(new DeleteCommand({ TableName, Key: { pk: 'OUTBOX#Thing#a', sk: deleted } }))
   })
   cloud.intercept(async (call, next) => {
-    if (entriesOf(call).length > 0) await change()
+    if (sendsEvents(call)) await change()
     return next()
   })
   await cloud.invoke(SWEEPER, {})
   await ledger.complete()
-  const rows = await readRows(fixture)
+  const rows = await readRows(setup)
   for (const [index, { eventId }] of events.entries()) {
     const row = rows.find(({ sk }) => sk === eventId)
     const { obShard: _, ...edit } = edits[index] ?? {}
@@ -140,7 +136,7 @@ it('rows that are edited while the sweeper sends them are marked as long as they
     } else expect(row).toMatchObject({ ...edit, obShard: expect.stringMatching(/^R#/) })
   }
 
-  // What does not say that it waits is told when its claim has lapsed, and sent to nobody.
+  // When their claims have expired, the two unmarked rows are reported, and not sent again.
   await cloud.clock.advance('3m')
   await cloud.invoke(SWEEPER, {})
   await ledger.arrived(published(cloud).length)
@@ -150,16 +146,16 @@ it('rows that are edited while the sweeper sends them are marked as long as they
   expect(ledger.balance()).toMatchObject({ arrived: 10, lost: [], phantom: [], duplicates: 0, altered: [] })
 })
 
-it('rows that are edited between the sweeper’s read and its claim are claimed as they were seen, or not at all', async () => {
-  const fixture = await start()
-  const { cloud, ledger } = fixture
+it('the sweeper does not claim a row whose status or due time was edited after it read the row', async () => {
+  const setup = await setUp()
+  const { cloud, ledger } = setup
   const later = new Date(cloud.clock.now() + 20 * 60_000).toISOString()
   const unclaimed = [{ obDue: later }, { obStatus: 'pending' }, { obStatus: 'DEAD' }]
   const claimed = [{ obType: 'SomethingElse' }, { obDetail: 'no JSON' }, { obShard: `R#${cloud.region}#00` }]
-  const events = await writeDue(fixture, Array(6).fill('a'))
+  const events = await writeDueEvents(setup, Array(6).fill('a'))
   const change = once(async () => {
     for (const [index, event] of events.entries())
-      await editRow(fixture, event, [...unclaimed, ...claimed][index] ?? {})
+      await editRow(setup, event, [...unclaimed, ...claimed][index] ?? {})
   })
   cloud.intercept(async (call, next) => {
     if (isClaim(call)) await change()
@@ -169,11 +165,9 @@ it('rows that are edited between the sweeper’s read and its claim are claimed 
   await cloud.quiet()
   expect(ledger.balance().lost).toEqual(events.slice(0, 3).map(({ eventId }) => eventId))
 
-  for (const event of events.slice(1, 3)) await editRow(fixture, event, { obStatus: 'PENDING' })
+  for (const event of events.slice(1, 3)) await editRow(setup, event, { obStatus: 'PENDING' })
   await cloud.clock.advance('20m')
   await cloud.invoke(SWEEPER, {})
-  await ledger.complete()
-  await ledger.arrived(published(cloud).length)
-  expect(ledger.balance()).toMatchObject({ arrived: 6, lost: [], phantom: [], duplicates: 0, altered: [] })
-  expect((await readRows(fixture)).map(({ obStatus }) => obStatus)).toEqual(Array(6).fill('PUBLISHED'))
+  await expectEachArrivedOnce(setup, 6)
+  expect((await readRows(setup)).map(({ obStatus }) => obStatus)).toEqual(Array(6).fill('PUBLISHED'))
 })

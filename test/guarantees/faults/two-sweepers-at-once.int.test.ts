@@ -4,27 +4,26 @@ import { ConnectionReset } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
-import { published } from '../published.js'
-import { isClaim } from './statements.js'
-import { writeDue } from './write-due.js'
+import { isClaim, lookedUpIds } from '../calls.js'
+import { expectEachArrivedOnce, writeDueEvents } from '../set-up.js'
 
 const ROWS = 10
 
-it('two sweepers that have both read the same due rows publish each event once', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
-  const { cloud, ledger } = fixture
+it('two sweepers that read the same due rows publish each event once', async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
+  const { cloud, ledger } = setup
   const lambda = new LambdaClient(cloud.clientConfig)
   onTestFinished(() => lambda.destroy())
   const sweepTwice = async (): Promise<void> => {
     const command = () => new InvokeCommand({ FunctionName: cloud.physicalId(SWEEPER), Payload: '{}' })
-    const answers = await Promise.all([lambda.send(command()), lambda.send(command())])
-    for (const { FunctionError } of answers) expect(FunctionError).toBeUndefined()
+    const responses = await Promise.all([lambda.send(command()), lambda.send(command())])
+    for (const { FunctionError } of responses) expect(FunctionError).toBeUndefined()
   }
-  // Both environments are warm then, so that neither waits long for the other.
+  // Warms up both environments, so that neither waits long for the other.
   await sweepTwice()
-  // Of two shards, and no more than a first page: a sweeper reads them all before it claims any.
-  await writeDue(
-    fixture,
+  // The rows are in two shards and fit on the first page, so a sweeper reads them all before it claims any.
+  await writeDueEvents(
+    setup,
     Array.from({ length: ROWS }, (_, index) => (index % 2 === 0 ? 'a' : 'b')),
   )
 
@@ -39,36 +38,21 @@ it('two sweepers that have both read the same due rows publish each event once',
     if (isClaim(call)) {
       await barrier
       claimers.add(worker)
-      // A claim whose sender has given it up is not to be made by nobody.
+      // If the sweeper has given up on this call, the claim must not take effect.
       if (signal.aborted) throw new ConnectionReset()
     }
-    const answer = await next()
+    const response = await next()
     if (call.operation === 'BatchGetItem') {
       const read = reads.get(worker) ?? new Set()
-      for (const { sk } of keysOf(call.input)) read.add(sk.S)
+      for (const eventId of lookedUpIds(call)) read.add(eventId)
       reads.set(worker, read)
       if ([...reads.values()].filter(({ size }) => size === ROWS).length === 2) bothHaveRead()
     }
-    return answer
+    return response
   })
   await sweepTwice()
   expect(claimers.size).toBe(2)
-  await ledger.complete()
-  await ledger.arrived(published(cloud).length)
-  // No lease lapsed, so no event is sent twice.
-  expect(ledger.balance()).toMatchObject({
-    arrived: ROWS,
-    lost: [],
-    phantom: [],
-    duplicates: 0,
-    altered: [],
-  })
-  expect(await readRows(fixture)).toMatchObject(Array(ROWS).fill({ obStatus: 'PUBLISHED', obClaims: 1 }))
+  // No lease expired, so no event is sent twice.
+  await expectEachArrivedOnce(setup, ROWS)
+  expect(await readRows(setup)).toMatchObject(Array(ROWS).fill({ obStatus: 'PUBLISHED', obClaims: 1 }))
 })
-
-function keysOf(
-  input: Readonly<Record<string, unknown>>,
-): readonly { readonly sk: { readonly S: string } }[] {
-  const tables = input['RequestItems'] as Readonly<Record<string, { readonly Keys: [] }>>
-  return Object.values(tables).flatMap(({ Keys }) => Keys)
-}

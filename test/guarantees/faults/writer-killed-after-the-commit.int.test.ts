@@ -6,17 +6,17 @@ import { expect, it, onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 
-// The example's order service writes as a function with its own role. Placing an order is one call: the transaction.
+// This is the example's order service. It places an order with one call, the transaction.
 const WRITER = 'Orders/OrdersApi'
 
-interface Shop {
+interface ShopSetup {
   readonly cloud: LocalCloud
   readonly ledger: Ledger
   readonly request: (method: 'GET' | 'POST', path: string, body?: object) => Promise<Response>
   readonly rows: () => Promise<Awaited<ReturnType<typeof readRows>>>
 }
 
-async function startShop(): Promise<Shop> {
+async function setUp(): Promise<ShopSetup> {
   const cloud = await startEnforcedCloud({ assembly: 'cdk.out' })
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   onTestFinished(async () => {
@@ -43,27 +43,27 @@ const order = (orderId: string): object => ({
   lines: [{ sku: 's', quantity: 1, priceCents: 1 }],
 })
 
-it('a writer killed right after its transaction took effect: the event arrives, though nobody was told', async () => {
-  const { cloud, ledger, request, rows } = await startShop()
+it('the event arrives when the writer is killed just after its commit, although the client got an error', async () => {
+  const { cloud, ledger, request, rows } = await setUp()
   const orderId = randomUUID()
   cloud.faults.crash(WRITER, { call: 1, when: 'after' })
-  const told = await request('POST', 'orders', order(orderId))
-  expect(told.status).toBeGreaterThanOrEqual(500)
+  const response = await request('POST', 'orders', order(orderId))
+  expect(response.status).toBeGreaterThanOrEqual(500)
   expect(cloud.faults.applied()).toMatchObject([{ kind: 'crash', operation: 'TransactWriteItems' }])
 
   await untilSettled(cloud, async () => (await rows()).some(({ obStatus }) => obStatus === 'PUBLISHED'))
   await ledger.arrived(1)
   const [row, ...others] = (await rows()).filter(({ pk }) => String(pk).startsWith('OUTBOX#'))
   expect(others).toEqual([])
-  // No crash of the relay, so no duplicate; the one event is that of the row, and of the order that stands there.
+  // The one event that arrived belongs to the row. It counts as a phantom because the client never got its ID.
   const eventId = String(row?.['sk'])
   expect(ledger.balance()).toMatchObject({ phantom: [eventId], duplicates: 0, altered: [] })
   const placed = await request('GET', `orders/${orderId}`)
   expect(await placed.json()).toMatchObject({ order: { orderId, version: 1 } })
 
-  // A caller who asks again is told that there is such an order, and no second event comes of it.
+  // A client that repeats the request learns that the order exists, and causes no second event.
   expect((await request('POST', 'orders', order(orderId))).status).toBe(409)
-  // Whatever the next order's transaction brings comes after anything that the refused one could have brought.
+  // If the refused request had written an event, it would arrive before the next order's event.
   const next = await request('POST', 'orders', order(randomUUID()))
   const { eventId: nextId } = (await next.json()) as { readonly eventId: string }
   for (const id of [eventId, nextId]) ledger.acknowledge(id)
@@ -71,8 +71,8 @@ it('a writer killed right after its transaction took effect: the event arrives, 
   expect(ledger.balance()).toMatchObject({ arrived: 2, lost: [], phantom: [], duplicates: 0, altered: [] })
 })
 
-it('a writer killed right before its transaction took effect: no order, no event', async () => {
-  const { cloud, ledger, request, rows } = await startShop()
+it('there is no order and no event when the writer is killed just before its commit', async () => {
+  const { cloud, ledger, request, rows } = await setUp()
   const orderId = randomUUID()
   cloud.faults.crash(WRITER, { call: 1, when: 'before' })
   expect((await request('POST', 'orders', order(orderId))).status).toBeGreaterThanOrEqual(500)
@@ -81,7 +81,7 @@ it('a writer killed right before its transaction took effect: no order, no event
   expect((await request('GET', `orders/${orderId}`)).status).toBe(404)
   expect(ledger.arrivals()).toEqual([])
 
-  // The same request, once more: now it is an order, and its one event.
+  // Repeating the request creates the order and one event.
   const again = await request('POST', 'orders', order(orderId))
   expect(again.status).toBe(201)
   const { eventId } = (await again.json()) as { readonly eventId: string }

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { type OutboxCloudSetup, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
-import { published } from '../published.js'
+import { published } from '../calls.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
@@ -15,7 +15,7 @@ interface OldEvent {
   readonly detail: string
 }
 
-/** Made without this library: the id is a UUID of version 4, the metadata are the least that consumers need. */
+/** Creates an event without this library. It has a version 4 UUID, and only the metadata that consumers need. */
 function oldEvent(aggregateId: string): OldEvent {
   const eventId = randomUUID()
   const metadata = { eventId, eventType: 'ThingHappened', aggregateType: 'Thing', aggregateId }
@@ -26,7 +26,7 @@ function oldEvent(aggregateId: string): OldEvent {
   }
 }
 
-/** The row of a writer that knows the required attributes only, and has one of its own that we do not know. */
+/** Creates a row with only the required attributes, and one that the outbox does not know. */
 function oldItem(
   { eventId, aggregateId, detail }: OldEvent,
   { region, now }: { readonly region: string; readonly now: number },
@@ -43,7 +43,7 @@ function oldItem(
     obTime: { S: time },
     obStatus: { S: 'PENDING' },
     obShard: { S: `P#${region}#${shard}` },
-    // Without the random end that a fence has now.
+    // This fence has no random suffix.
     obDue: { S: time },
     obLegacy: { S: 'of an older version' },
   }
@@ -64,9 +64,9 @@ async function commit(
   for (const { eventId } of events) ledger.acknowledge(eventId)
 }
 
-it('what a writer of an older layout commits is relayed, swept and redriven like any other event', async () => {
-  const fixture = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
-  const { cloud, ledger } = fixture
+it('a row in an older layout is relayed, swept and redriven like any other', async () => {
+  const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
+  const { cloud, ledger } = setup
   const relayed = oldEvent('relayed')
   const swept = oldEvent('swept')
   const redriven = oldEvent('redriven')
@@ -77,19 +77,19 @@ it('what a writer of an older layout commits is relayed, swept and redriven like
     entries: ({ Detail }) => Detail === swept.detail,
     to: '3m',
   })
-  await commit(fixture, relayed, swept, { ...redriven, detail: 'broken' })
+  await commit(setup, relayed, swept, { ...redriven, detail: 'broken' })
   await cloud.clock.advance('1m')
   const states = async () =>
     Object.fromEntries(
-      (await readRows(fixture)).map(({ pk, obStatus, obShard = '' }) => [
+      (await readRows(setup)).map(({ pk, obStatus, obShard = '' }) => [
         String(pk).slice('OUTBOX#Thing#'.length),
         `${obStatus} ${String(obShard).slice(0, 1)}`,
       ]),
     )
   expect(await states()).toEqual({ relayed: 'PUBLISHED ', swept: 'PENDING R', redriven: 'DEAD D' })
 
-  await editRow(fixture, redriven, { obDetail: redriven.detail })
-  await moveNotices(fixture)
+  await editRow(setup, redriven, { obDetail: redriven.detail })
+  await moveNotices(setup)
   await cloud.clock.advance('15m')
   await ledger.complete()
   await ledger.arrived(published(cloud).length)
@@ -98,7 +98,7 @@ it('what a writer of an older layout commits is relayed, swept and redriven like
   // EventBridge removes the white space.
   for (const { eventId, detail } of [relayed, swept, redriven])
     expect(ledger.arrivalsOf(eventId)[0]?.body).toContain(`"detail":${JSON.stringify(JSON.parse(detail))}`)
-  for (const row of await readRows(fixture)) {
+  for (const row of await readRows(setup)) {
     expect(row).toMatchObject({ obLegacy: 'of an older version', expiresAt: expect.any(Number) })
     expect(row).not.toHaveProperty('obSeq')
   }

@@ -4,15 +4,15 @@ import { expect, it, vi } from 'vitest'
 import { type OutboxCloudSetup, RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
-import { published } from '../published.js'
+import { published } from '../calls.js'
+import { expectEachArrivedOnce, IN_COMMIT_ORDER, MINUTE } from '../set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
-const MINUTE = 60_000
 const WRITERS = { behind: -10 * MINUTE, right: 0, ahead: 10 * MINUTE } as const
 
-/** Each writer commits three events; ids, times and fences are by its own clock. */
-async function writeByEach({
+/** Each writer commits three events, and takes their IDs, times and fences from its clock. */
+async function writeWithEachClock({
   cloud,
   documents,
   tableName,
@@ -38,7 +38,7 @@ async function writeByEach({
   return written
 }
 
-/** Nobody else runs meanwhile: it is synchronous. */
+/** The callback is synchronous, so no other code sees the fake time. */
 function atTime<Result>(time: number, make: () => Result): Result {
   vi.useFakeTimers({ toFake: ['Date'], now: time })
   try {
@@ -48,24 +48,24 @@ function atTime<Result>(time: number, make: () => Result): Result {
   }
 }
 
-it('the relay delivers what writers ten minutes off have written, at once and in order', async () => {
-  const fixture = await setUpOutboxCloud(
+it("the relay delivers events immediately and in order when the writer's clock is ten minutes off", async () => {
+  const setup = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.minutes(30) } }),
     {},
-    { streams: { shuffle: false, delayedTransactions: 0 } },
+    { streams: IN_COMMIT_ORDER },
   )
-  const { cloud, ledger } = fixture
+  const { cloud, ledger } = setup
   const begin = cloud.clock.now()
-  const events = await writeByEach(fixture)
+  const events = await writeWithEachClock(setup)
   await ledger.complete()
   for (const { at } of ledger.arrivals()) expect(at - begin).toBeLessThan(MINUTE)
-  // No sweep takes what the relay has delivered, nor anything before its grace.
+  // The sweeps must not send any of them again.
   await cloud.clock.advance('2h')
   await ledger.arrived(published(cloud).length)
   expect(ledger.balance()).toMatchObject({ arrived: 9, lost: [], phantom: [], duplicates: 0, altered: [] })
   for (const { eventId, occurredAt } of events) {
     const [arrival] = ledger.arrivalsOf(eventId)
-    // As the writer says, to the second that an envelope has.
+    // The event keeps the writer's time. The envelope has it in whole seconds.
     expect(JSON.parse(arrival?.body ?? '{}')).toMatchObject({
       time: occurredAt.replace(/\.\d+Z$/, 'Z'),
       detail: { metadata: { occurredAt } },
@@ -77,33 +77,31 @@ it('the relay delivers what writers ten minutes off have written, at once and in
       sent.flatMap(({ aggregateId, aggregateVersion }) => (aggregateId === name ? [aggregateVersion] : [])),
     ).toEqual([1, 2, 3])
   }
-  const rows = await readRows(fixture)
+  const rows = await readRows(setup)
   expect(rows.map(({ obStatus }) => obStatus)).toEqual(Array(9).fill('PUBLISHED'))
 })
 
-it('what the relay gives up is swept ten minutes earlier or later, never while the relay may still deliver it', async () => {
+it("a writer's wrong clock shifts the sweeper's takeover by ten minutes, but never into the relay's time", async () => {
   const maxRecordAge = 10 * MINUTE
-  // By default the grace is a quarter of an hour longer than the record age.
+  // By default the grace period is 15 minutes longer than the record age.
   const grace = maxRecordAge + 15 * MINUTE
   const interval = 5 * MINUTE
-  const fixture = await setUpOutboxCloud(() => ({
+  const setup = await setUpOutboxCloud(() => ({
     relay: { maxRecordAge: Duration.millis(maxRecordAge) },
     sweeper: { interval: Duration.millis(interval) },
   }))
-  const { cloud, ledger } = fixture
-  // Only the relay is shut out: the sweeper could deliver at any time.
+  const { cloud, ledger } = setup
+  // Only the relay's calls fail. The sweeper could deliver at any time.
   cloud.faults.inject({ service: 'events', caller: RELAY, kind: 'unavailable', to: '12m' })
   const begin = cloud.clock.now()
-  const events = await writeByEach(fixture)
+  const events = await writeWithEachClock(setup)
   await cloud.clock.advance('45m')
-  await ledger.complete()
-  await ledger.arrived(published(cloud).length)
-  expect(ledger.balance()).toMatchObject({ arrived: 9, lost: [], phantom: [], duplicates: 0, altered: [] })
+  await expectEachArrivedOnce(setup, 9)
   for (const { aggregateId, eventId } of events) {
     const offset = WRITERS[aggregateId as keyof typeof WRITERS]
     const [arrival] = ledger.arrivalsOf(eventId)
     const age = (arrival?.at ?? 0) - begin
-    // The longest that the relay may be at a record is its age and an invocation of a minute.
+    // The relay can hold a record for its maximum age, plus one invocation of a minute.
     expect(age).toBeGreaterThan(maxRecordAge + MINUTE)
     expect(age).toBeGreaterThan(grace + offset)
     expect(age).toBeLessThan(grace + offset + interval + MINUTE)

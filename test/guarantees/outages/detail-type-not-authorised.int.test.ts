@@ -4,19 +4,13 @@ import { defineEvent } from 'serverless-outbox'
 import { expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { RELAY } from '../../support/cloud/outbox-cloud.js'
-import { advanceTo } from './advance-to.js'
-import { arrivalDelay } from './arrival-delay.js'
-import { expectSettled } from './expect-settled.js'
-import { denyUntil } from './role-statements.js'
-import { startWatchedCloud } from './watched-cloud.js'
+import { sumOfMetric } from '../calls.js'
+import { HOUR, MINUTE } from '../set-up.js'
+import { denyUntil } from './admin-changes.js'
+import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
+import { advanceTo, setUpOutage } from './set-up.js'
 
-const SECOND = 1_000
-const MINUTE = 60 * SECOND
-const HOUR = 60 * MINUTE
 const INTERVAL = 10 * MINUTE
-
-/** Far less than a sweep takes, far more than the relay, also on a machine that is slow. */
-const AT_ONCE = 30 * SECOND
 
 vi.setConfig({ testTimeout: 240_000 })
 
@@ -26,16 +20,16 @@ const thingForbidden = defineEvent('ThingForbidden', {
   schema: z.object({}),
 })
 
-// A refused entry was not taken, so there is no reason for a duplicate.
-it('a detail-type is not authorised for hours: its events wait, those of other types do not', async () => {
-  const fixture = await startWatchedCloud({
+// EventBridge did not accept the denied entries, so there are no duplicates.
+it('events whose detail-type the role may not send wait for hours, and do not delay other types', async () => {
+  const setup = await setUpOutage({
     props: () => ({ sweeper: { interval: Duration.millis(INTERVAL) } }),
-    local: { streams: { shards: 1, shuffle: false, delayedTransactions: 0 } },
+    local: { streams: { shards: 1, ...IN_COMMIT_ORDER } },
   })
-  const { cloud, writer, watch } = fixture
+  const { cloud, writer, watch } = setup
   const begin = cloud.clock.now()
   const end = begin + 6 * HOUR
-  denyUntil(fixture, end, {
+  denyUntil(setup, end, {
     Action: 'events:PutEvents',
     Resource: '*',
     Condition: { StringEquals: { 'events:detail-type': thingForbidden.type } },
@@ -54,24 +48,23 @@ it('a detail-type is not authorised for hours: its events wait, those of other t
     others.push(...free.map(({ eventId }) => eventId))
     await cloud.clock.advance(MINUTE)
   }
-  // Refused entry by entry, in calls that took the others.
-  const denied = await cloud.metrics({ name: 'EventsDenied' })
-  expect(denied.reduce((sum, { value, count }) => sum + value * count, 0)).toBeGreaterThan(forbidden.length)
+  // Single entries were denied, in calls whose other entries were accepted.
+  expect(await sumOfMetric(cloud, 'EventsDenied')).toBeGreaterThan(forbidden.length)
   expect(watch.accepted.filter((eventId) => forbidden.includes(eventId))).toEqual([])
-  for (const eventId of others) expect(arrivalDelay(fixture, eventId)).toBeLessThan(AT_ONCE)
+  for (const eventId of others) expect(arrivalDelay(setup, eventId)).toBeLessThan(RELAY_DELAY)
 
-  // As long as the longest back-off, and a sweep.
+  // Waits for the longest backoff and one sweep.
   await advanceTo(cloud, end + 15 * MINUTE + INTERVAL)
-  await expectSettled(fixture)
-  // The relay sends nothing of an aggregate past what it hands over; the next sweep sends what stands behind it.
+  await expectSettled(setup)
+  // The relay hands over an aggregate's later events with the failed one, and the next sweep sends them.
   for (const eventId of behind)
-    expect(arrivalDelay(fixture, eventId)).toBeLessThan(MINUTE + INTERVAL + AT_ONCE)
+    expect(arrivalDelay(setup, eventId)).toBeLessThan(MINUTE + INTERVAL + RELAY_DELAY)
 })
 
 // Unlike a condition on the role, this fails the whole call, including the entries of other types.
-it("the bus's policy denies a detail-type: its events wait, those that shared their call do not", async () => {
-  const fixture = await startWatchedCloud({ local: { streams: { shards: 1, delayedTransactions: 0 } } })
-  const { cloud, writer, watch } = fixture
+it("events whose detail-type the bus's policy denies wait, and do not delay the others in their call", async () => {
+  const setup = await setUpOutage({ local: { streams: { shards: 1, delayedTransactions: 0 } } })
+  const { cloud, writer, watch } = setup
   const bus = new EventBridgeClient(cloud.clientConfig)
   const EventBusName = cloud.physicalId('Shop/Outbox/EventBus')
   const Statement = {
@@ -91,9 +84,9 @@ it("the bus's policy denies a detail-type: its events wait, those that shared th
   await cloud.clock.advance(3 * MINUTE)
   expect(cloud.calls({ operation: 'PutEvents', caller: RELAY })[0]?.errorCode).toBe('AccessDeniedException')
   expect([...watch.accepted].sort()).toEqual(others.map(({ eventId }) => eventId).sort())
-  for (const { eventId } of others) expect(arrivalDelay(fixture, eventId)).toBeLessThan(AT_ONCE)
+  for (const { eventId } of others) expect(arrivalDelay(setup, eventId)).toBeLessThan(RELAY_DELAY)
 
   await bus.send(new RemovePermissionCommand({ EventBusName, RemoveAllPermissions: true }))
   await cloud.clock.advance(INTERVAL)
-  await expectSettled(fixture)
+  await expectSettled(setup)
 })

@@ -1,47 +1,48 @@
 import { Duration } from 'aws-cdk-lib'
-import { AwsError, ConnectionReset } from 'serverless-outbox/local'
+import {
+  type ApiCall,
+  AwsError,
+  ConnectionReset,
+  type GatewayResponse,
+  jsonResponse,
+  type Next,
+} from 'serverless-outbox/local'
 import { expect, it, vi } from 'vitest'
-import { advanceTo } from './advance-to.js'
-import { DuplicateAccount } from './duplicate-account.js'
-import { BUSY } from './event-writer.js'
-import { expectSettled } from './expect-settled.js'
-import { failStatements } from './fail-statements.js'
-import { markedId } from './marked-id.js'
-import { RelayMapping } from './relay-mapping.js'
-import { sentEventIds } from './sent-event-ids.js'
-import { startWatchedCloud, type WatchedCloud } from './watched-cloud.js'
-
-const SECOND = 1_000
-const MINUTE = 60 * SECOND
+import { markedId, sentEventIds } from '../calls.js'
+import { MINUTE, SECOND, seededRandom } from '../set-up.js'
+import { RelayMapping } from './admin-changes.js'
+import { DuplicateCauses } from './duplicate-causes.js'
+import { expectSettled } from './expectations.js'
+import { advanceTo, BUSY, type OutageSetup, setUpOutage } from './set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
-interface Accounted extends WatchedCloud {
-  readonly account: DuplicateAccount
+interface DuplicatesSetup extends OutageSetup {
+  readonly tracker: DuplicateCauses
 }
 
-async function start(shards: number): Promise<Accounted> {
-  const fixture = await startWatchedCloud({
+async function setUp(shards: number): Promise<DuplicatesSetup> {
+  const setup = await setUpOutage({
     props: () => ({
       relay: { maxRecordAge: Duration.minutes(10) },
       sweeper: { interval: Duration.minutes(1) },
     }),
-    local: { streams: { shards, shuffle: false, delayedTransactions: 0 } },
+    local: { streams: { shards, ...IN_COMMIT_ORDER } },
   })
-  return { ...fixture, account: new DuplicateAccount(fixture) }
+  return { ...setup, tracker: new DuplicateCauses(setup) }
 }
 
-/** There are duplicates, and each has its excuse. Gives how many there are. */
-async function expectExcused(fixture: Accounted): Promise<number> {
-  const { writer, account } = fixture
-  await expectSettled(fixture, { duplicates: Number.POSITIVE_INFINITY })
-  expect(account.unexcused()).toEqual([])
-  return writer.written.reduce((sum, { eventId }) => sum + account.accepted(eventId) - 1, 0)
+/** Checks that everything arrived and that each duplicate has a cause. Returns the number of duplicates. */
+async function expectDuplicatesExplained(setup: DuplicatesSetup): Promise<number> {
+  const { writer, tracker } = setup
+  await expectSettled(setup, { duplicates: Number.POSITIVE_INFINITY })
+  expect(tracker.unexplained()).toEqual([])
+  return writer.written.reduce((sum, { eventId }) => sum + tracker.accepted(eventId) - 1, 0)
 }
 
-it('an answer of PutEvents that is lost repeats the entries of that call, once for each loss', async () => {
-  const fixture = await start(1)
-  const { cloud, writer, account } = fixture
+it('a lost PutEvents response repeats the entries of that call, once for each loss', async () => {
+  const setup = await setUp(1)
+  const { cloud, writer, tracker } = setup
   let losses = 0
   const lost: string[] = []
   cloud.intercept(async (call, next) => {
@@ -54,15 +55,15 @@ it('an answer of PutEvents that is lost repeats the entries of that call, once f
   })
   await writer.keepWriting(BUSY, 3 * SECOND)
   await cloud.clock.advance('2m')
-  expect(await expectExcused(fixture)).toBe(lost.length)
+  expect(await expectDuplicatesExplained(setup)).toBe(lost.length)
   for (const { eventId } of writer.written)
-    expect(account.accepted(eventId)).toBe(1 + lost.filter((one) => one === eventId).length)
+    expect(tracker.accepted(eventId)).toBe(1 + lost.filter((one) => one === eventId).length)
 })
 
-// The environment that knew is gone before it could make the mark.
-it('a mark that fails for an invocation repeats its event once, when the environment is gone by then', async () => {
-  const fixture = await start(1)
-  const { cloud, writer, account, relay } = fixture
+// Only the killed environment knew that the events had been accepted.
+it('a failed mark repeats its event once if the relay is killed before it can mark the row', async () => {
+  const setup = await setUp(1)
+  const { cloud, writer, tracker, relay } = setup
   const end = cloud.clock.now() + 70 * SECOND
   cloud.intercept((call, next) => {
     if (call.operation === 'BatchExecuteStatement' && cloud.clock.now() < end)
@@ -71,72 +72,68 @@ it('a mark that fails for an invocation repeats its event once, when the environ
   })
   await writer.commit(...Array.from({ length: 20 }, () => writer.event()))
   await advanceTo(cloud, end - 10 * SECOND)
-  for (const { eventId } of writer.written) expect(account.excuses(eventId).failedMarks).toBe(1)
-  await account.kill(relay)
+  for (const { eventId } of writer.written) expect(tracker.causes(eventId).failedMarks).toBe(1)
+  await tracker.kill(relay)
   await cloud.clock.advance('2m')
-  expect(await expectExcused(fixture)).toBe(20)
+  expect(await expectDuplicatesExplained(setup)).toBe(20)
 })
 
-it('a kill repeats what was in flight in that invocation, once', async () => {
-  const fixture = await start(2)
-  const { cloud, writer, account, relay } = fixture
+it('a killed relay repeats the events that it had in flight, once for each kill', async () => {
+  const setup = await setUp(2)
+  const { cloud, writer, tracker, relay } = setup
   let kills = 0
   cloud.intercept(async (call, next) => {
     const isMark = call.operation === 'BatchExecuteStatement' && call.caller.kind === 'function'
     if (!isMark || kills === 2) return next()
     kills += 1
-    await account.kill(relay)
+    await tracker.kill(relay)
     throw new ConnectionReset()
   })
   await writer.keepWriting(BUSY, 3 * SECOND)
   await cloud.clock.advance('2m')
-  const duplicates = await expectExcused(fixture)
+  const duplicates = await expectDuplicatesExplained(setup)
   expect(duplicates).toBeGreaterThan(0)
   expect(kills).toBe(2)
 })
 
-// The sweeper asks about the mapping that it knows, which is gone, and takes what is two minutes old. The new one's
-// relay is at the same events as soon as it gets through to EventBridge.
-it('a mapping made by hand, unknown to the sweeper: an event comes twice at most, if both had it at once', async () => {
-  const fixture = await start(1)
-  const { cloud, writer, account, relay, sweeper } = fixture
-  const mapping = new RelayMapping(fixture)
+// The sweeper checks the old mapping, finds it gone, and takes every row that is two minutes old. The new mapping's
+// relay sends the same events as soon as it can reach EventBridge.
+it('an event that the relay and the sweeper hold at the same time arrives at most twice', async () => {
+  const setup = await setUp(1)
+  const { cloud, writer, tracker, relay, sweeper } = setup
+  const mapping = new RelayMapping(setup)
   await mapping.delete()
   await cloud.clock.advance('3m')
   await mapping.create()
   for (let round = 0; round < 3; round += 1) {
-    const isOver = cloud.faults.inject({ service: 'events', caller: relay, kind: 'unavailable' })
+    const endOutage = cloud.faults.inject({ service: 'events', caller: relay, kind: 'unavailable' })
     await writer.commit(...Array.from({ length: 20 }, () => writer.event()))
-    // The sweep that takes them is when the relay gets through.
+    // The relay's outage ends just as a sweep sends the events.
     const stop = cloud.intercept(async (call, next) => {
       if (call.operation !== 'PutEvents' || call.caller.name !== cloud.logicalId(sweeper)) return next()
-      if (sentEventIds(call).length > 0) isOver()
+      if (sentEventIds(call).length > 0) endOutage()
       return next()
     })
     await cloud.clock.advance('4m')
     stop()
-    isOver()
+    endOutage()
   }
   await cloud.clock.advance('5m')
-  await expectExcused(fixture)
-  const twoWorkers = writer.written.filter(({ eventId }) => account.excuses(eventId).twoWorkers > 0)
+  await expectDuplicatesExplained(setup)
+  const twoWorkers = writer.written.filter(({ eventId }) => tracker.causes(eventId).twoWorkers > 0)
   expect(twoWorkers.length).toBeGreaterThan(0)
-  for (const { eventId } of writer.written) expect(account.accepted(eventId)).toBeLessThanOrEqual(2)
+  for (const { eventId } of writer.written) expect(tracker.accepted(eventId)).toBeLessThanOrEqual(2)
 })
 
 it.each([7, 20])(
-  'seed %i: answers are lost, marks fail, workers are killed: each duplicate has its excuse',
+  'every duplicate has a cause when responses are lost, marks fail and workers are killed (seed %i)',
   async (seed) => {
-    const fixture = await start(2)
-    const { cloud, writer, watch, account, relay, sweeper } = fixture
-    let state = seed
-    const random = (): number => {
-      state = (state * 1664525 + 1013904223) % 2 ** 32
-      return state / 2 ** 32
-    }
+    const setup = await setUp(2)
+    const { cloud, writer, watch, tracker, relay, sweeper } = setup
+    const random = seededRandom(seed)
     const begin = cloud.clock.now()
     const duringTrouble = (): boolean => cloud.clock.now() < begin + 4 * MINUTE
-    // Something for the sweeper.
+    // The relay hands these events over, so that the sweeper has work too.
     cloud.faults.inject({
       service: 'events',
       operation: 'PutEvents',
@@ -147,17 +144,17 @@ it.each([7, 20])(
     })
     cloud.intercept(async (call, next) => {
       if (call.caller.kind !== 'function' || !duringTrouble()) return next()
-      const dice = random()
-      if (dice < 0.02) {
+      const roll = random()
+      if (roll < 0.02) {
         if (random() < 0.5) await next()
-        await account.kill(random() < 0.7 ? relay : sweeper)
+        await tracker.kill(random() < 0.7 ? relay : sweeper)
         throw new ConnectionReset()
       }
-      if (call.operation === 'PutEvents' && dice < 0.15) {
+      if (call.operation === 'PutEvents' && roll < 0.15) {
         await next()
         throw new ConnectionReset()
       }
-      // Each second minute half of the marks fail, always the same: their batch comes again, with the other half in it.
+      // Every second minute, the same half of the marks fail. Their batch is retried, and includes the marked half.
       if (
         call.operation === 'BatchExecuteStatement' &&
         Math.floor((cloud.clock.now() - begin) / MINUTE) % 2 === 1
@@ -171,7 +168,34 @@ it.each([7, 20])(
       await advanceTo(cloud, begin + (minute + 1) * MINUTE)
     }
     await cloud.clock.advance('35m')
-    expect(await expectExcused(fixture)).toBeGreaterThan(0)
+    expect(await expectDuplicatesExplained(setup)).toBeGreaterThan(0)
     expect(watch.sentBy(sweeper).size).toBeGreaterThan(0)
   },
 )
+
+type Statement = Readonly<Record<string, unknown>>
+
+/** Throttles the matching statements of a BatchExecuteStatement, and executes the others. */
+async function failStatements(
+  { input }: ApiCall,
+  next: Next,
+  fails: (statement: Statement) => boolean,
+): Promise<GatewayResponse> {
+  const statements: readonly Statement[] = Array.isArray(input['Statements']) ? input['Statements'] : []
+  const passing = statements.filter((statement) => !fails(statement))
+  if (passing.length === statements.length) return next()
+  const results: unknown[] = []
+  if (passing.length > 0) {
+    const response = await next({ ...input, Statements: passing })
+    const { Responses } = JSON.parse(response.body.toString()) as { readonly Responses?: readonly unknown[] }
+    // The whole call failed.
+    if (Responses === undefined) return response
+    results.push(...Responses)
+  }
+  const throttled = {
+    Error: { Code: 'ThrottlingError', Message: 'Throughput exceeds the current capacity.' },
+  }
+  return jsonResponse({
+    Responses: statements.map((statement) => (fails(statement) ? throttled : results.shift())),
+  })
+}

@@ -1,65 +1,59 @@
 import { Duration } from 'aws-cdk-lib'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it, vi } from 'vitest'
-import { advanceTo } from './advance-to.js'
-import { BUSY, CALM, type Rate } from './event-writer.js'
-import { expectOrder } from './expect-order.js'
-import { expectSettled } from './expect-settled.js'
-import { startWatchedCloud, type WatchedCloud } from './watched-cloud.js'
+import { HOUR, IN_COMMIT_ORDER, MINUTE } from '../set-up.js'
+import { expectOrder, expectSettled } from './expectations.js'
+import { advanceTo, BUSY, CALM, type OutageSetup, type Rate, setUpOutage } from './set-up.js'
 
-// Three hours at 20 events a second are 216,000 events. The short form writes at the full rate at the beginning, in the
-// middle and at the end of the outage; the long form, `OUTBOX_LONG_TESTS=1 npx vitest run
-// test/guarantees/outages/event-bridge-down.int.test.ts`, the whole time, with the defaults of the construct and of the
-// local cloud's shards.
+// Three hours at 20 events a second are 216,000 events. So by default these tests write at the full rate only at the
+// start, middle and end of the outage. With OUTBOX_LONG_TESTS=1 they write the whole time, and use the defaults of the
+// construct and of the local cloud's shards.
 const IS_LONG = (process.env['OUTBOX_LONG_TESTS'] ?? '') !== ''
-const MINUTE = 60_000
-const HOUR = 60 * MINUTE
 
 vi.setConfig({ testTimeout: IS_LONG ? 3 * HOUR : 240_000 })
 
 interface Outage {
   readonly duration: number
-  /** A call that is not answered lasts longer than one that is refused, so there are fewer of them. */
+  /** A call that times out takes longer than one that is refused, so the outage has fewer calls. */
   readonly kind: 'unavailable' | 'time-out'
   readonly rate: Rate
   /** How long the short form writes at a time. */
   readonly burst: number
-  /** Of the stream, in the short form. */
+  /** The number of stream shards in the short form. */
   readonly shards: number
 }
 
-const BUSILY = { often: '20 events a second', rate: BUSY, burst: 3_000, shards: 2 }
-const CALMLY = { often: 'an event every 30 s', rate: CALM, burst: 2.5 * MINUTE, shards: 1 }
+const BUSY_LOAD = { load: '20 events a second', rate: BUSY, burst: 3_000, shards: 2 }
+const CALM_LOAD = { load: 'an event every 30 s', rate: CALM, burst: 2.5 * MINUTE, shards: 1 }
 
-const SHORT_ENOUGH_TO_HOLD: readonly (Outage & { readonly lasting: string; readonly often: string })[] = [
-  { lasting: '10 min', duration: 10 * MINUTE, kind: 'unavailable', ...BUSILY },
-  { lasting: '40 min', duration: 40 * MINUTE, kind: 'time-out', ...CALMLY },
+const SHORTER_THAN_RECORD_AGE: readonly (Outage & { readonly lasting: string; readonly load: string })[] = [
+  { lasting: '10 min', duration: 10 * MINUTE, kind: 'unavailable', ...BUSY_LOAD },
+  { lasting: '40 min', duration: 40 * MINUTE, kind: 'time-out', ...CALM_LOAD },
   // The short form has each duration and each rate once.
   ...(IS_LONG
     ? ([
-        { lasting: '10 min', duration: 10 * MINUTE, kind: 'unavailable', ...CALMLY },
-        { lasting: '40 min', duration: 40 * MINUTE, kind: 'time-out', ...BUSILY },
+        { lasting: '10 min', duration: 10 * MINUTE, kind: 'unavailable', ...CALM_LOAD },
+        { lasting: '40 min', duration: 40 * MINUTE, kind: 'time-out', ...BUSY_LOAD },
       ] as const)
     : []),
 ]
 
-async function start(shortProps: TransactionalOutboxProps, { shards }: Outage): Promise<WatchedCloud> {
-  const inOrder = { shuffle: false, delayedTransactions: 0 }
-  if (IS_LONG) return startWatchedCloud({ local: { streams: inOrder } })
-  return startWatchedCloud({ props: () => shortProps, local: { streams: { shards, ...inOrder } } })
+async function setUp(shortProps: TransactionalOutboxProps, { shards }: Outage): Promise<OutageSetup> {
+  if (IS_LONG) return setUpOutage({ local: { streams: IN_COMMIT_ORDER } })
+  return setUpOutage({ props: () => shortProps, local: { streams: { shards, ...IN_COMMIT_ORDER } } })
 }
 
-/** Lets time pass until everything has arrived, but no longer than that. */
-async function drain({ cloud, ledger }: WatchedCloud, within: number): Promise<void> {
+/** Advances the clock until every event has arrived, but by at most `within` milliseconds. */
+async function drain({ cloud, ledger }: OutageSetup, within: number): Promise<void> {
   const end = cloud.clock.now() + within
   for (let time = cloud.clock.now(); time < end && ledger.balance().lost.length > 0; ) {
     time = Math.min(end, time + 10 * MINUTE)
-    await atRest(() => advanceTo(cloud, time))
+    await retryUntilIdle(() => advanceTo(cloud, time))
   }
 }
 
-/** The cloud waits a minute for rest; thousands of events keep it at work for longer. */
-async function atRest(move: () => Promise<void>): Promise<void> {
+/** The cloud waits only a minute to become idle, and thousands of events keep it busy for longer. */
+async function retryUntilIdle(move: () => Promise<void>): Promise<void> {
   for (;;) {
     try {
       return await move()
@@ -69,10 +63,10 @@ async function atRest(move: () => Promise<void>): Promise<void> {
   }
 }
 
-/** EventBridge is down for so long, and the service goes on writing. */
-async function writeThrough(
+/** Takes EventBridge down for the outage's duration, while the service keeps writing. */
+async function writeDuringOutage(
   { duration, kind, rate, burst }: Outage,
-  { cloud, writer, watch, ledger }: WatchedCloud,
+  { cloud, writer, watch, ledger }: OutageSetup,
 ): Promise<void> {
   const end = cloud.faults.outage('events', { kind })
   const begin = cloud.clock.now()
@@ -88,41 +82,41 @@ async function writeThrough(
   end()
 }
 
-// No record is older than the mapping's limit of an hour: the relay holds the shards, and goes on where it stopped.
-// No call took effect without an answer and no mark failed, so there is no reason for a duplicate.
-it.each(SHORT_ENOUGH_TO_HOLD)(
-  'EventBridge is down for $lasting, $often: the relay delivers all when it is over, once and in order',
+// No record gets older than the mapping's limit of an hour, so the relay holds its shards and continues where it
+// stopped. No response is lost and no mark fails, so there are no duplicates.
+it.each(SHORTER_THAN_RECORD_AGE)(
+  'the relay delivers everything once and in order after EventBridge was down for $lasting, at $load',
   async (outage) => {
-    const fixture = await start({ sweeper: { interval: Duration.minutes(5) } }, outage)
-    await writeThrough(outage, fixture)
-    // The mapping's longest wait is far less.
-    await drain(fixture, 2 * MINUTE)
-    await expectSettled(fixture)
-    expectOrder(fixture)
-    const { watch, sweeper } = fixture
+    const setup = await setUp({ sweeper: { interval: Duration.minutes(5) } }, outage)
+    await writeDuringOutage(outage, setup)
+    // The mapping's longest backoff is much shorter than this.
+    await drain(setup, 2 * MINUTE)
+    await expectSettled(setup)
+    expectOrder(setup)
+    const { watch, sweeper } = setup
     expect(watch.sentBy(sweeper).size).toBe(0)
     expect(watch.givenUp).toBe(0)
   },
 )
 
-// Most records are older than the limit, in the short form ten minutes, when it is over. The sweeper takes no event
-// that the relay may still have, so here, too, there is no reason for a duplicate.
-it.each([BUSILY, CALMLY])(
-  'EventBridge is down for 3 h, $often: the sweeper takes over what the mapping gave up',
+// When the outage ends, most records are older than the mapping's limit (ten minutes in the short form). The sweeper
+// takes no event that the relay may still hold, so there are no duplicates.
+it.each([BUSY_LOAD, CALM_LOAD])(
+  'the sweeper delivers what the mapping gave up on while EventBridge was down for 3 h, at $load',
   async (rate) => {
     const outage = { duration: 3 * HOUR, kind: 'time-out', ...rate } as const
-    const fixture = await start(
+    const setup = await setUp(
       { relay: { maxRecordAge: Duration.minutes(10) }, sweeper: { interval: Duration.minutes(5) } },
       outage,
     )
-    await writeThrough(outage, fixture)
-    const { watch, writer, relay, sweeper } = fixture
+    await writeDuringOutage(outage, setup)
+    const { watch, writer, relay, sweeper } = setup
     expect(watch.givenUp).toBeGreaterThan(0)
     watch.forgetSent()
-    // The grace is a quarter of an hour more than the limit: by then the youngest is due, whoever has it. In the long
-    // form a sweep does not do all that is due.
-    await drain(fixture, IS_LONG ? 6 * HOUR : 30 * MINUTE)
-    await expectSettled(fixture)
+    // The grace period is the limit plus 15 minutes, and then even the youngest event is due. In the long form, the
+    // backlog takes many sweeps.
+    await drain(setup, IS_LONG ? 6 * HOUR : 30 * MINUTE)
+    await expectSettled(setup)
     const sent = { byRelay: watch.sentBy(relay), bySweeper: watch.sentBy(sweeper) }
     expect(sent.byRelay.size + sent.bySweeper.size).toBe(writer.written.length)
     expect(sent.byRelay).toContain(writer.written.at(-1)?.eventId)

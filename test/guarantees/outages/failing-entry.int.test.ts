@@ -1,28 +1,21 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { advanceTo } from './advance-to.js'
-import { arrivalDelay } from './arrival-delay.js'
-import { expectSettled } from './expect-settled.js'
-import { startWatchedCloud } from './watched-cloud.js'
+import { HOUR, MINUTE } from '../set-up.js'
+import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
+import { advanceTo, setUpOutage } from './set-up.js'
 
-const SECOND = 1_000
-const MINUTE = 60 * SECOND
-const HOUR = 60 * MINUTE
 const INTERVAL = 30 * MINUTE
-
-/** Far less than a sweep takes, far more than the relay, also on a machine that is slow. */
-const AT_ONCE = 30 * SECOND
 
 vi.setConfig({ testTimeout: 240_000 })
 
-// Longer than the day after which an event that is to blame is given up. InternalFailure is EventBridge's own fault.
-// An entry that failed was not taken, so there is no reason for a duplicate.
-it('entries that always answer InternalFailure, for longer than a day, never die and delay no other', async () => {
-  const fixture = await startWatchedCloud({
+// An event that is at fault is given up after a day. InternalFailure is EventBridge's fault, so that must not happen
+// here. A failed entry was not accepted, so there are no duplicates.
+it('events that fail with InternalFailure for over a day never become dead letters, and do not delay other aggregates', async () => {
+  const setup = await setUpOutage({
     props: () => ({ sweeper: { interval: Duration.millis(INTERVAL) } }),
-    local: { streams: { shards: 1, shuffle: false, delayedTransactions: 0 } },
+    local: { streams: { shards: 1, ...IN_COMMIT_ORDER } },
   })
-  const { cloud, writer, watch } = fixture
+  const { cloud, writer, watch } = setup
   const begin = cloud.clock.now()
   const end = begin + 26 * HOUR
   cloud.faults.inject({
@@ -48,13 +41,13 @@ it('entries that always answer InternalFailure, for longer than a day, never die
     await cloud.clock.advance(MINUTE)
   }
   expect(watch.accepted.filter((eventId) => unlucky.includes(eventId))).toEqual([])
-  // The call that has both is repeated for about a second.
-  for (const eventId of others) expect(arrivalDelay(fixture, eventId)).toBeLessThan(AT_ONCE)
+  // The relay retries their shared call for only about a second.
+  for (const eventId of others) expect(arrivalDelay(setup, eventId)).toBeLessThan(RELAY_DELAY)
 
-  // As long as the longest back-off, and a sweep.
+  // Waits for the longest backoff and one sweep.
   await advanceTo(cloud, end + 15 * MINUTE + INTERVAL)
-  await expectSettled(fixture)
-  // The relay sends nothing of an aggregate past what it hands over; the next sweep sends what stands behind it.
+  await expectSettled(setup)
+  // The relay hands over an aggregate's later events with the failed one, and the next sweep sends them.
   for (const eventId of behind)
-    expect(arrivalDelay(fixture, eventId)).toBeLessThan(MINUTE + INTERVAL + AT_ONCE)
+    expect(arrivalDelay(setup, eventId)).toBeLessThan(MINUTE + INTERVAL + RELAY_DELAY)
 })

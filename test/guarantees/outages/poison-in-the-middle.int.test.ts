@@ -2,36 +2,31 @@ import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
 import { readRows } from '../../support/cloud/rows.js'
-import { arrivalDelay } from './arrival-delay.js'
-import { expectWritesWentOn } from './expect-settled.js'
-import { startWatchedCloud } from './watched-cloud.js'
+import { MINUTE } from '../set-up.js'
+import { arrivalDelay, expectWritesSucceeded, RELAY_DELAY } from './expectations.js'
+import { setUpOutage } from './set-up.js'
 
-const SECOND = 1_000
-const MINUTE = 60 * SECOND
 const INTERVAL = 5 * MINUTE
-
-/** Far less than a sweep takes, far more than the relay, also on a machine that is slow. */
-const AT_ONCE = 30 * SECOND
 
 vi.setConfig({ testTimeout: 240_000 })
 
-// What EventBridge calls malformed dies at once, and what it refuses for a reason of its own after `giveUpAfter`. The
-// later events of its aggregate are sent at once after the former; the latter hands them over with itself, for the relay
-// sends nothing of an aggregate past it, and the next sweep sends them.
+// A malformed event dies immediately, and its aggregate's later events follow without delay. An event that is rejected
+// for another reason dies after `giveUpAfter`. The relay hands it over with its aggregate's later events, and the next
+// sweep sends those.
 it.each([
-  { code: 'MalformedDetail', within: AT_ONCE, attempts: 1 },
-  { code: 'InvalidArgument', within: MINUTE + INTERVAL + AT_ONCE, attempts: expect.any(Number) },
+  { code: 'MalformedDetail', within: RELAY_DELAY, attempts: 1 },
+  { code: 'InvalidArgument', within: MINUTE + INTERVAL + RELAY_DELAY, attempts: expect.any(Number) },
 ])(
-  "an event that EventBridge answers $code, in the middle of its aggregate's: it alone dies",
+  'an event that EventBridge rejects with $code becomes a dead letter, and the rest of its aggregate arrives in order',
   async ({ code, within, attempts }) => {
-    const fixture = await startWatchedCloud({
+    const setup = await setUpOutage({
       props: () => ({
         sweeper: { interval: Duration.millis(INTERVAL), giveUpAfter: Duration.hours(1) },
       }),
-      // All in one batch: whoever is delayed, is so by the poison.
-      local: { streams: { shards: 1, shuffle: false, delayedTransactions: 0 } },
+      // All events are in one batch, so only the bad event can cause a delay.
+      local: { streams: { shards: 1, ...IN_COMMIT_ORDER } },
     })
-    const { cloud, writer, watch, ledger, queues, deadLetterQueueUrl } = fixture
+    const { cloud, writer, watch, ledger, queues, deadLetterQueueUrl } = setup
     cloud.faults.inject({
       service: 'events',
       operation: 'PutEvents',
@@ -52,13 +47,12 @@ it.each([
       altered: [],
       duplicates: 0,
     })
-    for (const { eventId } of good) expect(arrivalDelay(fixture, eventId)).toBeLessThan(AT_ONCE)
-    const besides = bad.map(({ eventId }) => eventId).filter((eventId) => eventId !== poison)
-    for (const eventId of besides) expect(arrivalDelay(fixture, eventId)).toBeLessThan(within)
-    // They keep their order, too: before the poison, and after it.
-    expect(watch.accepted.filter((eventId) => besides.includes(eventId))).toEqual(besides)
+    for (const { eventId } of good) expect(arrivalDelay(setup, eventId)).toBeLessThan(RELAY_DELAY)
+    const sameAggregate = bad.map(({ eventId }) => eventId).filter((eventId) => eventId !== poison)
+    for (const eventId of sameAggregate) expect(arrivalDelay(setup, eventId)).toBeLessThan(within)
+    expect(watch.accepted.filter((eventId) => sameAggregate.includes(eventId))).toEqual(sameAggregate)
 
-    const rows = await readRows(fixture)
+    const rows = await readRows(setup)
     const dead = rows.filter(({ obStatus }) => obStatus === 'DEAD')
     expect(dead).toEqual([
       expect.objectContaining({ sk: poison, obDeaths: 1, obAttempts: attempts, obError: expect.any(String) }),
@@ -72,6 +66,6 @@ it.each([
     expect(notices.map(({ Body: body = '' }) => JSON.parse(body))).toEqual([
       expect.objectContaining({ errorCode: code, event: expect.objectContaining({ eventId: poison }) }),
     ])
-    expectWritesWentOn(fixture)
+    expectWritesSucceeded(setup)
   },
 )

@@ -1,29 +1,23 @@
 import { Duration } from 'aws-cdk-lib'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it, vi } from 'vitest'
-import { advanceTo } from './advance-to.js'
-import { arrivalDelay } from './arrival-delay.js'
-import { BUSY } from './event-writer.js'
-import { expectOrder } from './expect-order.js'
-import { expectSettled } from './expect-settled.js'
-import { markedId } from './marked-id.js'
-import { startWatchedCloud, type WatchedCloud } from './watched-cloud.js'
-
-const SECOND = 1_000
-const MINUTE = 60 * SECOND
+import { markedId } from '../calls.js'
+import { MINUTE, SECOND } from '../set-up.js'
+import { arrivalDelay, expectOrder, expectSettled } from './expectations.js'
+import { advanceTo, BUSY, type OutageSetup, setUpOutage } from './set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
-/** One execution environment of the relay for all, unless told otherwise: there is one for each shard at most. */
-async function start(shards = 1, props: TransactionalOutboxProps = {}): Promise<WatchedCloud> {
-  return startWatchedCloud({
+/** The relay has at most one execution environment for each shard, so by default it has one. */
+async function setUp(shards = 1, props: TransactionalOutboxProps = {}): Promise<OutageSetup> {
+  return setUpOutage({
     props: () => ({ sweeper: { interval: Duration.minutes(5) }, ...props }),
-    local: { streams: { shards, shuffle: false, delayedTransactions: 0 } },
+    local: { streams: { shards, ...IN_COMMIT_ORDER } },
   })
 }
 
-/** Lets EventBridge fail on the next events for two minutes, so that the relay hands them over. */
-async function writeForSweeper({ cloud, writer, relay }: WatchedCloud, events: number): Promise<string[]> {
+/** Commits events that fail for the relay for two minutes, so that it hands them over. Returns their IDs. */
+async function writeForSweeper({ cloud, writer, relay }: OutageSetup, events: number): Promise<string[]> {
   cloud.faults.inject({
     service: 'events',
     operation: 'PutEvents',
@@ -39,28 +33,30 @@ async function writeForSweeper({ cloud, writer, relay }: WatchedCloud, events: n
   return unlucky.map(({ eventId }) => eventId)
 }
 
-// A step that is refused is made again within the invocation, so no mark fails and there is no reason for a duplicate.
-it('DynamoDB throttles every second call of relay and sweeper: everything is delivered', async () => {
-  const fixture = await start(2)
-  const { cloud, writer, watch, relay, sweeper } = fixture
+// A throttled write is retried within the invocation, so no mark fails and there are no duplicates.
+it('every event is delivered when DynamoDB throttles every second call of the relay and the sweeper', async () => {
+  const setup = await setUp(2)
+  const { cloud, writer, watch, relay, sweeper } = setup
   for (const caller of [relay, sweeper])
     cloud.faults.inject({ service: 'dynamodb', caller, kind: 'throttle', every: 2 })
   await writer.keepWriting(BUSY, 5 * SECOND)
-  const handedOver = await writeForSweeper(fixture, 20)
+  const handedOver = await writeForSweeper(setup, 20)
   await cloud.clock.advance('20m')
-  await expectSettled(fixture)
+  await expectSettled(setup)
   expect([...watch.sentBy(sweeper)].sort()).toEqual(handedOver.sort())
-  const struck = new Set(cloud.faults.applied().map(({ caller, operation }) => `${caller.name} ${operation}`))
+  const throttled = new Set(
+    cloud.faults.applied().map(({ caller, operation }) => `${caller.name} ${operation}`),
+  )
   for (const name of [relay, sweeper].map((path) => cloud.logicalId(path)))
     for (const operation of ['BatchGetItem', 'BatchExecuteStatement'])
-      expect(struck).toContain(`${name} ${operation}`)
+      expect(throttled).toContain(`${name} ${operation}`)
   expect(await cloud.metrics({ name: 'MarksFailed' })).toEqual([])
 })
 
 // Nothing is sent before its row was looked up.
-it("the relay's look-ups are throttled for minutes: it holds the shard, and delivers once and in order then", async () => {
-  const fixture = await start()
-  const { cloud, writer, watch, relay, sweeper } = fixture
+it('the relay holds its shard while its look-ups are throttled, and then delivers once and in order', async () => {
+  const setup = await setUp()
+  const { cloud, writer, watch, relay, sweeper } = setup
   const end = cloud.clock.now() + 6 * MINUTE
   cloud.faults.inject({
     service: 'dynamodb',
@@ -74,15 +70,15 @@ it("the relay's look-ups are throttled for minutes: it holds the shard, and deli
   await writer.keepWriting(BUSY, 3 * SECOND)
   expect(watch.accepted).toEqual([])
   await advanceTo(cloud, end + MINUTE)
-  await expectSettled(fixture)
-  expectOrder(fixture)
+  await expectSettled(setup)
+  expectOrder(setup)
   expect(watch.sentBy(sweeper).size).toBe(0)
 })
 
 // Nothing is claimed before its row was looked up.
-it("the sweeper's look-ups are throttled for minutes: a later sweep delivers", async () => {
-  const fixture = await start()
-  const { cloud, watch, sweeper } = fixture
+it("a later sweep delivers the events after the sweeper's look-ups were throttled for minutes", async () => {
+  const setup = await setUp()
+  const { cloud, watch, sweeper } = setup
   cloud.faults.inject({
     service: 'dynamodb',
     operation: 'BatchGetItem',
@@ -90,49 +86,52 @@ it("the sweeper's look-ups are throttled for minutes: a later sweep delivers", a
     kind: 'throttle',
     to: '12m',
   })
-  const handedOver = await writeForSweeper(fixture, 20)
+  const handedOver = await writeForSweeper(setup, 20)
   await cloud.clock.advance('11m')
   expect(watch.accepted.filter((eventId) => handedOver.includes(eventId))).toEqual([])
   await cloud.clock.advance('15m')
-  await expectSettled(fixture)
+  await expectSettled(setup)
   expect([...watch.sentBy(sweeper)].sort()).toEqual(handedOver.sort())
 })
 
-// One for each failed mark may arrive again. With one shard there is one environment of the relay, which remembers what
-// was accepted: it repeats the mark, not the event. With two, a batch may come to the other shard's environment, which does
-// not know: then it is sent again, once.
+// With one shard the relay has one environment, which remembers what was accepted. It repeats the mark but not the
+// event. With two shards a batch can go to the other environment, which sends its events once more.
 it.each([
-  { shards: 1, once: 0 },
-  { shards: 2, once: 1 },
-])("the relay's marks are throttled for minutes, with as many shards: $shards", async ({ shards, once }) => {
-  const fixture = await start(shards)
-  const { cloud, writer, watch, ledger, relay, sweeper } = fixture
-  const end = cloud.clock.now() + 3 * MINUTE
-  cloud.faults.inject({
-    service: 'dynamodb',
-    operation: 'BatchExecuteStatement',
-    caller: relay,
-    kind: 'throttle',
-    to: new Date(end),
-  })
-  await writer.keepWriting(BUSY, 3 * SECOND)
-  await advanceTo(cloud, end + 2 * MINUTE)
-  await expectSettled(fixture, { duplicates: once * writer.written.length })
-  // The first batch: what comes after it in its shard waits for its marks.
-  const first = writer.written.slice(0, BUSY.events)
-  for (const { eventId } of first) expect(arrivalDelay(fixture, eventId)).toBeLessThan(MINUTE)
-  for (const { eventId } of writer.written)
-    expect(ledger.arrivalsOf(eventId).length).toBeLessThanOrEqual(1 + once)
-  const failed = await cloud.metrics({ name: 'MarksFailed' })
-  expect(failed.length).toBeGreaterThan(0)
-  expect(watch.sentBy(sweeper).size).toBe(0)
-})
+  { shards: 1, repeats: 0 },
+  { shards: 2, repeats: 1 },
+])(
+  "throttling the relay's marks repeats each event at most $repeats times with $shards shard(s)",
+  async ({ shards, repeats }) => {
+    const setup = await setUp(shards)
+    const { cloud, writer, watch, ledger, relay, sweeper } = setup
+    const end = cloud.clock.now() + 3 * MINUTE
+    cloud.faults.inject({
+      service: 'dynamodb',
+      operation: 'BatchExecuteStatement',
+      caller: relay,
+      kind: 'throttle',
+      to: new Date(end),
+    })
+    await writer.keepWriting(BUSY, 3 * SECOND)
+    await advanceTo(cloud, end + 2 * MINUTE)
+    await expectSettled(setup, { duplicates: repeats * writer.written.length })
+    // Only the first batch arrives quickly. Later records of its shard wait for its marks.
+    const first = writer.written.slice(0, BUSY.events)
+    for (const { eventId } of first) expect(arrivalDelay(setup, eventId)).toBeLessThan(MINUTE)
+    for (const { eventId } of writer.written)
+      expect(ledger.arrivalsOf(eventId).length).toBeLessThanOrEqual(1 + repeats)
+    const failed = await cloud.metrics({ name: 'MarksFailed' })
+    expect(failed.length).toBeGreaterThan(0)
+    expect(watch.sentBy(sweeper).size).toBe(0)
+  },
+)
 
-// The claims pass, the marks do not, so each claim lapses. The sweeper's environment, of which there is one, remembers
-// what was accepted: it repeats the mark, not the event. A sweep whose marks fail comes to four shards, so there are many.
-it("the sweeper's marks are throttled for minutes: the events arrive once, and are marked in the end", async () => {
-  const fixture = await start(1, { sweeper: { interval: Duration.minutes(1) } })
-  const { cloud, watch, ledger, sweeper } = fixture
+// The claims succeed and the marks fail, so each claim expires. The sweeper's only environment remembers what was
+// accepted, and repeats the mark but not the event. A sweep whose marks fail reaches only four shards, so this takes
+// many sweeps.
+it("events arrive once and are marked later when the sweeper's marks are throttled for minutes", async () => {
+  const setup = await setUp(1, { sweeper: { interval: Duration.minutes(1) } })
+  const { cloud, watch, ledger, sweeper } = setup
   cloud.faults.inject({
     service: 'dynamodb',
     operation: 'BatchExecuteStatement',
@@ -142,24 +141,24 @@ it("the sweeper's marks are throttled for minutes: the events arrive once, and a
     code: 'ThrottlingError',
     to: '14m',
   })
-  const handedOver = await writeForSweeper(fixture, 8)
+  const handedOver = await writeForSweeper(setup, 8)
   await cloud.clock.advance('12m')
   for (const eventId of handedOver) expect(ledger.arrivalsOf(eventId)).toHaveLength(1)
   await cloud.clock.advance('15m')
-  await expectSettled(fixture)
+  await expectSettled(setup)
   expect([...watch.sentBy(sweeper)].sort()).toEqual(handedOver.sort())
 })
 
-// A conflict is over within milliseconds. Made again within the invocation, the mark passes: no reason for a duplicate.
-it('marks meet TransactionConflict: they are made again, the event is not sent again', async () => {
-  const fixture = await start(2)
-  const { cloud, writer } = fixture
+// A conflict ends within milliseconds, so a retry within the invocation succeeds and there are no duplicates.
+it('a mark that fails with TransactionConflict is retried, and its event is not sent again', async () => {
+  const setup = await setUp(2)
+  const { cloud, writer } = setup
   const conflicts = new Map<string, number>()
   cloud.faults.inject({
     service: 'dynamodb',
     operation: 'BatchExecuteStatement',
     kind: 'partial',
-    // Each mark three times in a row.
+    // Each mark fails three times in a row.
     entries: (statement) => {
       const mark = JSON.stringify(statement['Parameters'])
       const before = conflicts.get(mark) ?? 0
@@ -169,9 +168,9 @@ it('marks meet TransactionConflict: they are made again, the event is not sent a
     code: 'TransactionConflict',
   })
   await writer.keepWriting(BUSY, 3 * SECOND)
-  await writeForSweeper(fixture, 20)
+  await writeForSweeper(setup, 20)
   await cloud.clock.advance('20m')
-  await expectSettled(fixture)
+  await expectSettled(setup)
   expect(await cloud.metrics({ name: 'MarksFailed' })).toEqual([])
   const repeated = [...conflicts.values()].filter((times) => times >= 4)
   expect(repeated.length).toBeGreaterThanOrEqual(writer.written.length)

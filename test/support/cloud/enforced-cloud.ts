@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { simulatedAuthoriser } from '../../../local/cloud/iam/simulator/simulated-authoriser.js'
 import { LocalCloud, type LocalCloudOptions } from '../../../local/cloud/index.js'
 
-/** One for all clouds of a test file: what it decided once it does not decide again. */
+/** All clouds of a test file share it, because it caches its decisions. */
 const AUTHORISER = simulatedAuthoriser()
 
 /**
- * A local cloud that enforces the template's policies. When it stops, it leaves behind which grants were used, in the
- * folder that the environment variable GRANTS_FOLDER names: `scripts/unused-grants.ts` reads it.
+ * Starts a local cloud that enforces the template's policies. If GRANTS_FOLDER is set, the cloud saves the grants that
+ * were used there when it stops, for `scripts/unused-grants.ts`.
  */
 export async function startEnforcedCloud(options: LocalCloudOptions): Promise<LocalCloud> {
   const cloud = await LocalCloud.start({ authoriser: AUTHORISER, ...options })
@@ -17,14 +17,14 @@ export async function startEnforcedCloud(options: LocalCloudOptions): Promise<Lo
   if (folder === undefined) return cloud
   const stop = cloud.stop.bind(cloud)
   let stopped: Promise<void> | undefined
-  const leaveGrants = async (): Promise<void> => {
+  const stopAndSaveGrants = async (): Promise<void> => {
     await stop()
     await mkdir(folder, { recursive: true })
     await writeFile(join(folder, `${randomUUID()}.json`), JSON.stringify(cloud.grants()))
   }
   return Object.assign(cloud, {
     stop: () => {
-      stopped ??= leaveGrants()
+      stopped ??= stopAndSaveGrants()
       return stopped
     },
   })

@@ -31,7 +31,7 @@ export const REDRIVE = 'Shop/Outbox/Redrive'
 
 export interface OutboxCloudSetup {
   readonly cloud: LocalCloud
-  /** Writes from the test's own process, as the user. */
+  /** Writes from the test's process, as the user. */
   readonly outbox: Outbox
   readonly ledger: Ledger
   readonly documents: DynamoDBDocumentClient
@@ -44,14 +44,14 @@ export interface OutboxCloudSetup {
 }
 
 /**
- * A stack with an outbox, a rule or subscriber that puts every event of it into the ledger's queue, and whatever else stands beside
- * it. It ends with the test.
+ * Starts a local cloud with an outbox, and a rule or subscriber that sends all of its events to the ledger's queue. The
+ * cloud stops when the test ends.
  */
 export async function setUpOutboxCloud(
   props: (stack: Stack) => TransactionalOutboxProps = () => ({}),
   writer: Partial<OutboxOptions> = {},
   local: Omit<LocalCloudOptions, 'assembly'> = {},
-  beside: (stack: Stack, outbox: TransactionalOutbox) => void = () => undefined,
+  addToStack: (stack: Stack, outbox: TransactionalOutbox) => void = () => undefined,
 ): Promise<OutboxCloudSetup> {
   const outdir = await mkdtemp(join(tmpdir(), 'outbox-guarantees-'))
   const stack = new Stack(new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } }), 'Shop')
@@ -65,7 +65,7 @@ export async function setUpOutboxCloud(
       eventPattern: { source: [SOURCE] },
       targets: [new SqsQueue(ledgerQueue)],
     })
-  beside(stack, construct)
+  addToStack(stack, construct)
   const outputs = {
     TableName: construct.table.tableName,
     LedgerQueueUrl: ledgerQueue.queueUrl,
@@ -105,7 +105,7 @@ export async function setUpOutboxCloud(
   }
 }
 
-/** With the CDK's own construct, as another team would subscribe. */
+/** Subscribes with the CDK's construct, as another team would. */
 function subscribe(stack: Stack, eventBusArn: string, queue: Queue): void {
   const role = new Role(stack, 'LedgerRole', { assumedBy: new ServicePrincipal('events.amazonaws.com') })
   queue.grant(role, 'sqs:SendMessage')
@@ -117,7 +117,7 @@ function subscribe(stack: Stack, eventBusArn: string, queue: Queue): void {
   })
 }
 
-/** Ends the execution environment that makes this call; nobody is left to get an answer. */
+/** Kills the execution environment that makes this call. Use it in an interceptor, in place of a response. */
 export async function killCaller(cloud: LocalCloud, { caller }: ApiCall): Promise<never> {
   await cloud.kill(caller.name, caller.environmentId)
   throw new ConnectionReset()

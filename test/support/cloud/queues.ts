@@ -1,13 +1,13 @@
 import { ReceiveMessageCommand, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
 import type { OutboxCloudSetup } from './outbox-cloud.js'
 
-/** Moves what is in the dead-letter queue to the redrive queue, as the console does with a custom destination. */
-export async function moveNotices(fixture: OutboxCloudSetup): Promise<void> {
-  const { queues, deadLetterQueueUrl, redriveQueueUrl } = fixture
+/** Moves the dead-letter queue's messages to the redrive queue, as a redrive in the SQS console does. */
+export async function moveNotices(setup: OutboxCloudSetup): Promise<void> {
+  const { queues, deadLetterQueueUrl, redriveQueueUrl } = setup
   await queues.send(
     new StartMessageMoveTaskCommand({
-      SourceArn: arnOf(fixture, deadLetterQueueUrl),
-      DestinationArn: arnOf(fixture, redriveQueueUrl),
+      SourceArn: arnOf(setup, deadLetterQueueUrl),
+      DestinationArn: arnOf(setup, redriveQueueUrl),
     }),
   )
 }
@@ -16,7 +16,7 @@ function arnOf({ cloud }: OutboxCloudSetup, queueUrl: string): string {
   return `arn:aws:sqs:${cloud.region}:${cloud.accountId}:${queueUrl.slice(queueUrl.lastIndexOf('/') + 1)}`
 }
 
-/** The bodies of up to ten messages, which then stay invisible for the queue's visibility time-out. */
+/** Receives up to ten messages, and returns their bodies. They stay invisible until the visibility timeout ends. */
 export async function receiveBodies(
   { queues }: Pick<OutboxCloudSetup, 'queues'>,
   QueueUrl: string,

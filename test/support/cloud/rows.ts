@@ -4,7 +4,7 @@ import type { OutboxCloudSetup } from './outbox-cloud.js'
 
 export type Row = Readonly<Record<string, unknown>>
 
-/** Every item of the table, consistently. */
+/** Reads every item of the table, with consistent reads. */
 export async function readRows({
   documents,
   tableName,
@@ -23,49 +23,50 @@ export interface EditedKey {
   readonly eventId: string
 }
 
-/** As a person in the console: sets attributes of a row, and removes those that are given as undefined. */
+/** Edits the row of a `Thing` event by hand. An attribute whose value is undefined is removed. */
 export async function editRow(
   { documents, tableName }: Pick<OutboxCloudSetup, 'documents' | 'tableName'>,
   { aggregateId, eventId }: EditedKey,
   attributes: Readonly<Record<string, unknown>>,
 ): Promise<void> {
   const entries = Object.entries(attributes)
-  const place = (part: (typeof entries)[number]): string => `${entries.indexOf(part)}`
+  const indexOf = (part: (typeof entries)[number]): string => `${entries.indexOf(part)}`
   const set = entries.filter(([, value]) => value !== undefined)
   const removed = entries.filter(([, value]) => value === undefined)
   const clauses = [
-    ...(set.length === 0 ? [] : [`SET ${set.map((part) => `#${place(part)} = :${place(part)}`).join(', ')}`]),
-    ...(removed.length === 0 ? [] : [`REMOVE ${removed.map((part) => `#${place(part)}`).join(', ')}`]),
+    ...(set.length === 0
+      ? []
+      : [`SET ${set.map((part) => `#${indexOf(part)} = :${indexOf(part)}`).join(', ')}`]),
+    ...(removed.length === 0 ? [] : [`REMOVE ${removed.map((part) => `#${indexOf(part)}`).join(', ')}`]),
   ]
   await documents.send(
     new UpdateCommand({
       TableName: tableName,
       Key: { pk: `OUTBOX#Thing#${aggregateId}`, sk: eventId },
       UpdateExpression: clauses.join(' '),
-      ExpressionAttributeNames: Object.fromEntries(entries.map((part) => [`#${place(part)}`, part[0]])),
+      ExpressionAttributeNames: Object.fromEntries(entries.map((part) => [`#${indexOf(part)}`, part[0]])),
       ...(set.length === 0
         ? {}
-        : { ExpressionAttributeValues: Object.fromEntries(set.map((part) => [`:${place(part)}`, part[1]])) }),
+        : {
+            ExpressionAttributeValues: Object.fromEntries(set.map((part) => [`:${indexOf(part)}`, part[1]])),
+          }),
     }),
   )
 }
 
-/**
- * Looks again after each call that a function made, until the condition holds: the table has no bell of its own, but
- * nothing in it changes without a call.
- */
+/** Waits until the condition is true. It checks again after each call by a function, which could have changed a row. */
 export async function untilSettled(
   cloud: LocalCloud,
   condition: () => Promise<boolean>,
   timeoutMs = 30_000,
 ): Promise<void> {
-  let bell: () => void = () => undefined
-  const stop = cloud.listen({ onCall: ({ caller }) => caller.kind === 'function' && bell() })
+  let wake: () => void = () => undefined
+  const stop = cloud.listen({ onCall: ({ caller }) => caller.kind === 'function' && wake() })
   const deadline = Date.now() + timeoutMs
   try {
     while (true) {
-      const rung = new Promise<void>((resolve) => {
-        bell = resolve
+      const woken = new Promise<void>((resolve) => {
+        wake = resolve
       })
       if (await condition()) return
       const remaining = deadline - Date.now()
@@ -73,7 +74,7 @@ export async function untilSettled(
       const expired = new Promise<'expired'>((resolve) => {
         timer = setTimeout(() => resolve('expired'), remaining)
       })
-      const result = await Promise.race([rung, expired])
+      const result = await Promise.race([woken, expired])
       clearTimeout(timer)
       if (result === 'expired' && !(await condition()))
         throw new Error(`The condition did not come true within ${timeoutMs} ms`)

@@ -7,16 +7,16 @@ import { thingHappened } from '../../support/events.js'
 
 export const PUT_EVENTS = { service: 'eventsv2', operation: 'PutEvents' } as const
 
-interface CustomBusCloud extends OutboxCloudSetup {
+interface CustomBusSetup extends OutboxCloudSetup {
   /** Commits one transaction. The event `a2` is version 2 of the aggregate `a`. */
   readonly commit: (...names: string[]) => Promise<void>
   /** The events of an aggregate, in the order in which the FIFO consumer's handler got them. */
   readonly handled: (aggregateId: string) => string[]
 }
 
-/** An outbox on a custom bus, with a FIFO consumer beside the ledger's standard queue. The test starts each sweep. */
-export async function startCustomBusCloud(props: TransactionalOutboxProps = {}): Promise<CustomBusCloud> {
-  const fixture = await setUpOutboxCloud(
+/** Starts an outbox on a custom bus, with a FIFO consumer as well as the ledger's queue. Tests invoke each sweep. */
+export async function setUpCustomBus(props: TransactionalOutboxProps = {}): Promise<CustomBusSetup> {
+  const setup = await setUpOutboxCloud(
     () => ({ customEventBus: true, sweeper: { interval: Duration.hours(1) }, monitoring: false, ...props }),
     {},
     // One shard, so that all aggregates are neighbours. Records are shuffled, but a transaction is not split.
@@ -32,9 +32,9 @@ export async function startCustomBusCloud(props: TransactionalOutboxProps = {}):
       outbox.addConsumer('Ordered', { events: [thingHappened], handler, fifo: true })
     },
   )
-  const { cloud, outbox, ledger } = fixture
+  const { cloud, outbox, ledger } = setup
   return {
-    ...fixture,
+    ...setup,
     commit: async (...names) => {
       const events = names.map((text) =>
         thingHappened.create({

@@ -6,20 +6,20 @@ import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 import type { Region } from './orders-app.js'
 
 /** One Region: a local cloud with the table and this Region's stack. */
-export interface RegionCloud {
+export interface RegionSetup {
   readonly region: Region
   readonly cloud: LocalCloud
   readonly stack: string
   readonly documents: DynamoDBDocumentClient
   readonly tableName: string
-  /** A writer of this Region, by the cloud's time. */
+  /** A writer in this Region, on the cloud's clock. */
   readonly outbox: Outbox
-  /** How often this Region's bus got the event. */
+  /** Returns how often this Region's bus accepted the event. */
   readonly published: (event: OutboxEvent) => number
   readonly stop: () => Promise<void>
 }
 
-export async function regionCloud(assembly: string, region: Region): Promise<RegionCloud> {
+export async function setUpRegion(assembly: string, region: Region): Promise<RegionSetup> {
   const stack = `Orders-${region}`
   const cloud = await startEnforcedCloud({
     assembly,

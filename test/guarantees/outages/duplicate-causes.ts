@@ -1,46 +1,44 @@
 import type { ApiCall, GatewayResponse, Next } from 'serverless-outbox/local'
-import { lookedUpIds } from './looked-up-ids.js'
-import { markedId } from './marked-id.js'
-import { sentEventIds } from './sent-event-ids.js'
-import type { WatchedCloud } from './watched-cloud.js'
+import { lookedUpIds, markedId, sentEventIds } from '../calls.js'
+import type { OutageSetup } from './set-up.js'
 
-/** Why an event may have come to the bus once more, how often. */
-export interface Excuses {
-  /** Calls that took it, of which the caller never heard. */
-  lostAnswers: number
+/** How often each cause of a duplicate applied to one event. */
+interface Causes {
+  /** Calls that were accepted, but whose response never reached the caller. */
+  lostResponses: number
   /** Workers that were killed while they held its record. */
   kills: number
-  /** Invocations that ended without its mark, though it was accepted. */
+  /** Invocations that could not mark it after it was accepted. */
   failedMarks: number
-  /** Times that a worker began with it while another one held it. */
+  /** Times that a worker took it while another worker held it. */
   twoWorkers: number
 }
 
 interface Invocation {
   readonly environmentId: string
   readonly functionName: string
-  /** Looked up: in flight until the end. */
+  /** The events that it has looked up. They count as in flight until it ends. */
   readonly holds: Set<string>
-  /** Accepted, and marks failed so far. */
+  /** The events that were accepted, but whose marks have failed so far. */
   readonly unmarked: Set<string>
 }
 
 /**
- * Counts, event by event, what excuses a duplicate, from the calls and their answers alone. It stands before whatever
- * breaks calls by `cloud.intercept`: make it first, so that it sees what the callers see. (`cloud.faults` stands before
- * it.)
+ * Counts the causes of duplicates that docs/guarantees.md allows, for each event, from the calls and their responses.
+ * Create it before you add interceptors that break calls, so that it sees what the callers see. It cannot see what
+ * `cloud.faults` does, because those faults apply before any interceptor.
  */
-export class DuplicateAccount {
-  readonly #fixture: WatchedCloud
-  readonly #excuses = new Map<string, Excuses>()
+export class DuplicateCauses {
+  readonly #setup: OutageSetup
+  readonly #causes = new Map<string, Causes>()
   readonly #accepted = new Map<string, number>()
-  /** Those that run, by request id. */
+  /** The running invocations, by request ID. */
   readonly #running = new Map<string, Invocation>()
   readonly #killed = new Set<string>()
 
-  constructor(fixture: WatchedCloud) {
-    this.#fixture = fixture
-    const { cloud } = fixture
+  constructor(setup: OutageSetup) {
+    this.#setup = setup
+    const { cloud } = setup
     cloud.intercept((call, next, signal) => this.#watch(call, next, signal))
     cloud.listen({
       onInvocation: (change) => {
@@ -57,9 +55,9 @@ export class DuplicateAccount {
     })
   }
 
-  /** Kills the workers of a function, wherever they are. */
+  /** Kills all workers of a function, and counts the kill for each event that they hold. */
   async kill(functionPath: string): Promise<void> {
-    const { cloud } = this.#fixture
+    const { cloud } = this.#setup
     for (const { functionName, environmentId, holds } of this.#running.values()) {
       if (functionName !== cloud.physicalId(functionPath) || this.#killed.has(environmentId)) continue
       this.#killed.add(environmentId)
@@ -68,20 +66,20 @@ export class DuplicateAccount {
     await cloud.kill(functionPath)
   }
 
-  /** How often the bus took the event. */
+  /** Returns how often the bus accepted the event. */
   accepted(eventId: string): number {
     return this.#accepted.get(eventId) ?? 0
   }
 
-  excuses(eventId: string): Excuses {
+  causes(eventId: string): Causes {
     return this.#of(eventId)
   }
 
-  /** Events that the bus took more often than once and for each excuse once more. */
-  unexcused(): readonly string[] {
+  /** Returns the events that have more duplicates than causes. */
+  unexplained(): readonly string[] {
     return [...this.#accepted].flatMap(([eventId, times]) => {
-      const { lostAnswers, kills, failedMarks, twoWorkers } = this.#of(eventId)
-      return times > 1 + lostAnswers + kills + failedMarks + twoWorkers ? [eventId] : []
+      const { lostResponses, kills, failedMarks, twoWorkers } = this.#of(eventId)
+      return times > 1 + lostResponses + kills + failedMarks + twoWorkers ? [eventId] : []
     })
   }
 
@@ -114,17 +112,17 @@ export class DuplicateAccount {
   ): Promise<GatewayResponse> {
     const eventIds = sentEventIds(call)
     const before = eventIds.map((eventId) => this.accepted(eventId))
-    const takenUnheard = (): void => {
+    const countLostResponse = (): void => {
       if (this.#killed.has(environmentId)) return
       for (const [index, eventId] of eventIds.entries())
-        if (this.accepted(eventId) > (before[index] ?? 0)) this.#of(eventId).lostAnswers += 1
+        if (this.accepted(eventId) > (before[index] ?? 0)) this.#of(eventId).lostResponses += 1
     }
     try {
       const response = await next()
-      if (response.statusCode !== 200 || signal.aborted) takenUnheard()
+      if (response.statusCode !== 200 || signal.aborted) countLostResponse()
       return response
     } catch (error) {
-      takenUnheard()
+      countLostResponse()
       throw error
     }
   }
@@ -134,13 +132,13 @@ export class DuplicateAccount {
     const marks = statements.map(markedId)
     for (const eventId of marks) if (eventId !== undefined) unmarked.add(eventId)
     const response = await next()
-    const { Responses: answers = [] } = JSON.parse(response.body.toString()) as {
+    const { Responses: results = [] } = JSON.parse(response.body.toString()) as {
       readonly Responses?: readonly { readonly Error?: { readonly Code?: string } }[]
     }
     for (const [index, eventId] of marks.entries()) {
-      const answer = answers[index]
+      const result = results[index]
       const isDone =
-        answer !== undefined && (answer.Error?.Code ?? 'ConditionalCheckFailed') === 'ConditionalCheckFailed'
+        result !== undefined && (result.Error?.Code ?? 'ConditionalCheckFailed') === 'ConditionalCheckFailed'
       if (eventId !== undefined && isDone) unmarked.delete(eventId)
     }
     return response
@@ -153,9 +151,9 @@ export class DuplicateAccount {
     for (const eventId of invocation.unmarked) this.#of(eventId).failedMarks += 1
   }
 
-  #of(eventId: string): Excuses {
-    const known = this.#excuses.get(eventId) ?? { lostAnswers: 0, kills: 0, failedMarks: 0, twoWorkers: 0 }
-    this.#excuses.set(eventId, known)
+  #of(eventId: string): Causes {
+    const known = this.#causes.get(eventId) ?? { lostResponses: 0, kills: 0, failedMarks: 0, twoWorkers: 0 }
+    this.#causes.set(eventId, known)
     return known
   }
 }
