@@ -1,6 +1,6 @@
 import type { ApiCall, GatewayResponse, Next } from 'serverless-outbox/local'
-import { lookedUpIds, markedId, sentEventIds } from '../calls.js'
-import type { OutageSetup } from './set-up.js'
+import { lookedUpIds, markedId, sentEventIds } from './calls.js'
+import type { OutageSetup } from './outages/set-up.js'
 
 /** How often each cause of a duplicate applied to one event. */
 interface Causes {

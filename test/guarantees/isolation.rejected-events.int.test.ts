@@ -1,10 +1,10 @@
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { readRows } from '../../support/cloud/rows.js'
-import { MINUTE } from '../set-up.js'
-import { arrivalDelay, expectWritesSucceeded, RELAY_DELAY } from './expectations.js'
-import { setUpOutage } from './set-up.js'
+import { readRows } from '../support/cloud/rows.js'
+import { arrivalDelay, expectWritesSucceeded, RELAY_DELAY } from './outages/expectations.js'
+import { setUpOutage } from './outages/set-up.js'
+import { MINUTE } from './set-up.js'
 
 const INTERVAL = 5 * MINUTE
 
