@@ -51,7 +51,7 @@ it.each([
       ),
     )
     await cloud.clock.advance('2m')
-    const received = cloud.logLines('Shop/Handler').flatMap((line) => /got <(.*)>/.exec(line)?.[1] ?? [])
+    const received = cloud.logLines('Shop/Handler').flatMap((line) => /received <(.*)>/.exec(line)?.[1] ?? [])
     expect(received.toSorted()).toEqual(['InvoiceSent', thingHappened.type])
   },
 )

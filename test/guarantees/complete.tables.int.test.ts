@@ -38,11 +38,11 @@ function existingTable(stack: Stack, sortKey: string | undefined): TableV2 {
 }
 
 it.each([
-  { title: 'with a sort key', sortKey: 'rk' },
-  { title: 'with no sort key', sortKey: undefined },
+  ['with', 'rk'],
+  ['without', undefined],
 ])(
-  'delivers events from an existing table $title and indexes on status, time and source',
-  async ({ sortKey }) => {
+  'delivers events from an existing table %s a sort key, whose indexes use status, time and source',
+  async (_, sortKey) => {
     const keys = { partitionKey: 'hk', sortKey }
     const setup = await setUpOutboxCloud(
       (stack) => ({ table: existingTable(stack, sortKey), keys, ttlAttribute: 'deleteAfter' }),
@@ -92,9 +92,9 @@ const ODD_IDS = [
 ]
 
 it.each([
-  { table: 'the default table', partitionKey: 'pk', sortKey: 'sk' },
-  { table: 'a table whose only key is hash.key', partitionKey: 'hash.key', sortKey: undefined },
-])('delivers events with unusual aggregate IDs unchanged from $table', async ({ partitionKey, sortKey }) => {
+  ['the default table', 'pk', 'sk'],
+  ['a table whose only key is hash.key', 'hash.key', undefined],
+])('delivers events with unusual aggregate IDs unchanged from %s', async (_, partitionKey, sortKey) => {
   const keys = { partitionKey, sortKey }
   const setup = await setUpOutboxCloud(
     (stack) =>
@@ -119,7 +119,7 @@ it.each([
           },
     { keys },
   )
-  const { cloud, outbox, ledger } = setup
+  const { outbox, ledger } = setup
   const odd = defineEvent('Odd "type" ünï🚚\n', { version: 1, aggregateType: 'T ünï"', schema: z.any() })
   const events = ODD_IDS.map((aggregateId) =>
     odd.create({

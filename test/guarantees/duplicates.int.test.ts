@@ -15,7 +15,7 @@ import { DuplicateCauses } from './duplicate-causes.js'
 import { RelayMapping } from './outages/admin-changes.js'
 import { expectSettled } from './outages/expectations.js'
 import { advanceTo, BUSY, type OutageSetup, setUpOutage } from './outages/set-up.js'
-import { MINUTE, SECOND, seededRandom, untilAllPublished } from './set-up.js'
+import { IN_COMMIT_ORDER, MINUTE, SECOND, seededRandom, untilAllPublished } from './set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 

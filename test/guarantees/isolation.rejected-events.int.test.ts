@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { readRows } from '../support/cloud/rows.js'
 import { arrivalDelay, expectWritesSucceeded, RELAY_DELAY } from './outages/expectations.js'
 import { setUpOutage } from './outages/set-up.js'
-import { MINUTE } from './set-up.js'
+import { IN_COMMIT_ORDER, MINUTE } from './set-up.js'
 
 const INTERVAL = 5 * MINUTE
 

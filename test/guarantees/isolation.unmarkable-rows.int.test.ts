@@ -6,17 +6,11 @@ import { thingHappened } from '../support/events.js'
 
 // These rows were edited so that their next update fails. Each event has a different aggregate, and they share a batch.
 it.each([
-  {
-    title: 'whose attempt count is at its maximum',
-    edit: { obAttempts: Number.MAX_SAFE_INTEGER, obDetail: 'no JSON' },
-  },
-  {
-    title: 'whose death count is at its maximum',
-    edit: { obDeaths: Number.MAX_SAFE_INTEGER, obDetail: 'no JSON' },
-  },
+  ['whose attempt count is at its maximum', { obAttempts: Number.MAX_SAFE_INTEGER, obDetail: 'no JSON' }],
+  ['whose death count is at its maximum', { obDeaths: Number.MAX_SAFE_INTEGER, obDetail: 'no JSON' }],
   // The item has no room for the attributes that a mark adds.
-  { title: 'at the size limit of an item', edit: { note: '' }, big: true },
-])('a row $title does not block the marks or later events of other aggregates', async ({ edit, big }) => {
+  ['at the size limit of an item', { note: '' }],
+])('a row %s does not block the marks or later events of other aggregates', async (_, edit) => {
   const setup = await setUpOutboxCloud()
   const { cloud, outbox, documents } = setup
   const good = Array.from({ length: 10 }, (_, index) =>
@@ -29,7 +23,7 @@ it.each([
     .items()
   const [first] = items
   if (first !== undefined) Object.assign(first.Put.Item ?? {}, edit)
-  if (big === true && first?.Put.Item !== undefined) {
+  if ('note' in edit && first?.Put.Item !== undefined) {
     const { note, ...row } = first.Put.Item
     const used = Object.entries(row).reduce(
       (sum, [name, value]) => sum + Buffer.byteLength(name) + Buffer.byteLength(String(value)),

@@ -2,8 +2,7 @@ import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import type { Duration as CloudDuration, Fault, LocalCloudOptions } from 'serverless-outbox/local'
 import { expect } from 'vitest'
-import type { OutboxCloudSetup } from '../support/cloud/outbox-cloud.js'
-import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
+import { type OutboxCloudSetup, setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { editRow, readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { published } from './calls.js'
@@ -47,9 +46,7 @@ export async function expectEachArrivedOnce(
   })
 }
 
-/**
- * Schedules an event for each aggregate ID, so that the relay leaves it to the sweeper, and waits until they are due.
- */
+/** Schedules an event for each aggregate ID, and waits until they are due. Only the sweeper sends such events. */
 export async function writeDueEvents(
   { cloud, outbox, ledger }: Pick<OutboxCloudSetup, 'cloud' | 'outbox' | 'ledger'>,
   aggregateIds: readonly string[],

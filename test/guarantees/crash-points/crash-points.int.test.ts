@@ -1,12 +1,22 @@
 import { Duration } from 'aws-cdk-lib'
 import type { BusEvent } from 'serverless-outbox/local'
 import { expect, it } from 'vitest'
-import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { published } from '../calls.js'
+import { IN_COMMIT_ORDER } from '../set-up.js'
 import { Crasher } from './crasher.js'
-import { addWriter, Scenario } from './scenario.js'
+import { BROKEN, bundleWriter, Scenario } from './scenario.js'
 
 const LONG = process.env['OUTBOX_LONG_TESTS'] !== undefined
+
+/** Every run of this test kills the relay at each of its operations. */
+const REQUIRED_RELAY_CRASHES = [
+  ...['BatchGetItem', 'DescribeEventBus'].map((read) => `before ${read}`),
+  ...['PutEvents', 'BatchExecuteStatement', 'SendMessage'].flatMap((write) => [
+    `before ${write}`,
+    `after ${write}`,
+  ]),
+]
 
 it(`a function that is killed just before or after ${LONG ? 'any of its calls' : 'its first call of each kind'} loses no event`, {
   timeout: 3_600_000,
@@ -16,7 +26,7 @@ it(`a function that is killed just before or after ${LONG ? 'any of its calls' :
     {},
     // With one shard in commit order, a call's number means the same in each run.
     { streams: { shards: 1, ...IN_COMMIT_ORDER } },
-    addWriter,
+    await bundleWriter(),
   )
   const { cloud, ledger } = setup
   const crasher = new Crasher(cloud)
@@ -64,6 +74,11 @@ it(`a function that is killed just before or after ${LONG ? 'any of its calls' :
   })
   // The split of records into batches is random, so a run may not make every call.
   expect(missed.length, JSON.stringify(missed)).toBeLessThanOrEqual(points.length / 10)
+  const relayCrashes = points
+    .filter((point) => point.functionId === cloud.logicalId(RELAY) && !missed.includes(point))
+    .map(({ when, label }) => `${when} ${label.split(' ')[0]}`)
+  expect(relayCrashes).toEqual(expect.arrayContaining(REQUIRED_RELAY_CRASHES))
+  expect(cloud.logLines().filter((line) => line.includes(BROKEN))).toEqual([])
   await annotate(
     `${points.length - missed.length} crashes, ${before} duplicates, ${reversals} aggregates out of order`,
   )

@@ -1,6 +1,18 @@
 import { type ApiCall, ConnectionReset, type Interceptor, type LocalCloud } from 'serverless-outbox/local'
 import { entriesOf } from '../calls.js'
 
+/** A place in the scenario at which a function is killed. */
+interface CrashPoint {
+  /** The function's logical ID. */
+  readonly functionId: string
+  /** The call's operation and purpose. */
+  readonly label: string
+  /** Which of the calls with this label, counted from 1. */
+  readonly nth: number
+  /** Before the service gets the call, or after the call took effect. */
+  readonly when: 'before' | 'after'
+}
+
 /** Counts the functions' calls during a run of the scenario, and kills a function at a given crash point. */
 export class Crasher {
   readonly #cloud: LocalCloud
@@ -60,7 +72,8 @@ export class Crasher {
     this.#point = undefined
     if (point.when === 'after') {
       this.#recordSent(call)
-      await next()
+      // The function is killed even if the call fails.
+      await next().catch(() => undefined)
     }
     for (const { functionId, entries } of this.#sent.values())
       if (functionId === point.functionId) this.#bound += entries
@@ -87,18 +100,6 @@ export class Crasher {
     }
     return isReached ? point : undefined
   }
-}
-
-/** A place in the scenario at which a function is killed. */
-interface CrashPoint {
-  /** The function's logical ID. */
-  readonly functionId: string
-  /** The call's operation and purpose. */
-  readonly label: string
-  /** Which of the calls with this label, counted from 1. */
-  readonly nth: number
-  /** Before the service gets the call, or after the call took effect. */
-  readonly when: 'before' | 'after'
 }
 
 /**

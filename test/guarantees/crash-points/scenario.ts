@@ -1,20 +1,22 @@
-import { fileURLToPath } from 'node:url'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { QueryCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import type { Stack } from 'aws-cdk-lib'
-import { Runtime } from 'aws-cdk-lib/aws-lambda'
-import { NodejsFunction, OutputFormat } from 'aws-cdk-lib/aws-lambda-nodejs'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { build } from 'esbuild'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { AwsError } from 'serverless-outbox/local'
-import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
-import { RELAY } from '../../support/cloud/outbox-cloud.js'
+import { expect, onTestFinished } from 'vitest'
+import { type OutboxCloudSetup, RELAY } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import type { Row } from '../../support/cloud/rows.js'
 import { MINUTE } from '../set-up.js'
 import type { EventToWrite } from './writer.js'
 
-/** A prefix that turns a detail into invalid JSON. */
-const BROKEN = 'no JSON: '
+/** A prefix that turns a detail into invalid JSON. Like any event data, it must not appear in a log. */
+export const BROKEN = 'SECRET: '
 /** The scenario must settle within this many steps of five minutes. */
 const MAX_STEPS = 24
 
@@ -22,7 +24,8 @@ const MAX_STEPS = 24
  * Sends events down every path of the outbox:
  * - three events of one aggregate, in order;
  * - one that EventBridge fails for minutes, and one behind it;
- * - two broken ones, which are repaired and redriven. The relay cannot send the second one's notice;
+ * - two broken ones and a good one, in one transaction. The relay cannot send the second broken one's notice. Both
+ *   are repaired and redriven;
  * - a scheduled one.
  *
  * A run ends when every event is published and the queues are empty.
@@ -69,6 +72,7 @@ export class Scenario {
     ])
     await this.#write([
       { aggregateId: named('broken'), text: 'broken', brokenBy: BROKEN },
+      { aggregateId: named('broken'), text: 'good' },
       { aggregateId: named('notice-fails'), text: 'broken', brokenBy: BROKEN },
     ])
     await this.#write([{ aggregateId: named('later'), text: 'later', availableIn: 3 * MINUTE }])
@@ -82,6 +86,10 @@ export class Scenario {
       await this.#redrive()
     }
     stopFailing()
+    for (const row of await this.#rows(aggregates)) {
+      const wasBroken = JSON.parse(String(row['obDetail'])).data.text === 'broken'
+      expect('obDeaths' in row, `whether ${row['pk']} became a dead letter`).toBe(wasBroken)
+    }
     return { orderedAggregate: named('ordered') }
   }
 
@@ -157,22 +165,24 @@ function stateOf({ pk, obStatus, obShard }: Row): string {
   return `${pk} ${obStatus} ${obShard}`
 }
 
-const path = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url))
-
-/** Adds the service that writes the scenario's events. It has only the permissions of `grantWrite`. */
-export function addWriter(stack: Stack, outbox: TransactionalOutbox): void {
-  const writer = new NodejsFunction(stack, 'Writer', {
-    entry: path('writer.ts'),
-    runtime: Runtime.NODEJS_24_X,
-    memorySize: 512,
-    bundling: {
-      format: OutputFormat.ESM,
-      target: 'node20',
-      mainFields: ['module', 'main'],
-      bundleAwsSDK: true,
-      tsconfig: path('../../../tsconfig.json'),
-      banner: "import{createRequire}from'node:module';const require=createRequire(import.meta.url);",
-    },
+/** Bundles the service that writes the scenario's events. Returns a function that adds it to the outbox's stack. */
+export async function bundleWriter(): Promise<(stack: Stack, outbox: TransactionalOutbox) => void> {
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-crash-points-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  await build({
+    entryPoints: [join(import.meta.dirname, 'writer.ts')],
+    outfile: join(folder, 'index.cjs'),
+    bundle: true,
+    platform: 'node',
+    mainFields: ['module', 'main'],
   })
-  outbox.grantWrite(writer)
+  return (stack, outbox) => {
+    const writer = new LambdaFunction(stack, 'Writer', {
+      runtime: Runtime.NODEJS_24_X,
+      handler: 'index.handler',
+      code: Code.fromAsset(folder),
+      memorySize: 512,
+    })
+    outbox.grantWrite(writer)
+  }
 }

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest'
-import type { OutboxCloudSetup } from '../../support/cloud/outbox-cloud.js'
-import { killCaller, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
+import { killCaller, type OutboxCloudSetup, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { published } from '../calls.js'
 import { writeDueEvents } from '../set-up.js'

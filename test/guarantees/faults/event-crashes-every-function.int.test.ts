@@ -4,7 +4,7 @@ import { killCaller, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/clou
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { entriesOf, published } from '../calls.js'
-import { writeDueEvents } from '../set-up.js'
+import { IN_COMMIT_ORDER, writeDueEvents } from '../set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 

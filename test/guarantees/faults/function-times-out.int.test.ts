@@ -88,7 +88,7 @@ it.each([
   'a redrive that %s gets its message again, and the event is delivered once',
   async (_, end, when) => {
     const setup = await setUpDeadLetter()
-    const { cloud, ledger, repair } = setup
+    const { cloud, repair } = setup
     await repair()
     if (end === 'kill') cloud.faults.crash(REDRIVE, { call: 2, when })
     else timeOutAt(cloud, isCall('UpdateItem'), when)

@@ -5,7 +5,7 @@ import { moveNotices } from '../../support/cloud/queues.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../calls.js'
-import { setUpDeadLetter, writeDueEvents } from '../set-up.js'
+import { IN_COMMIT_ORDER, setUpDeadLetter, writeDueEvents } from '../set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
@@ -17,7 +17,7 @@ it.each([
   ['dynamodb', 'BatchGetItem'],
   ['dynamodb', 'BatchExecuteStatement'],
 ])(
-  'the relay does not time out when %s does not respond to %s for two minutes',
+  'the relay does not time out when its calls of %s %s get no response for two minutes',
   async (service, operation) => {
     const setup = await setUpOutboxCloud(
       () => ({ sweeper: { interval: Duration.hours(1) } }),
@@ -45,7 +45,7 @@ it.each([
 )
 
 it.each(['events', 'dynamodb', 'lambda'])(
-  'the sweeper does not time out when %s does not respond for three minutes',
+  'the sweeper does not time out when its calls of the %s API get no response for three minutes',
   async (service) => {
     const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(1) } }))
     const { cloud, ledger } = setup

@@ -108,7 +108,7 @@ it('a sweeper that stalls in PutEvents past its lease cannot change the rows any
 
 it('a sweeper that gets the response to its claim after the lease has expired sends nothing', async () => {
   const setup = await setUpLongSweeps()
-  const { cloud, ledger } = setup
+  const { cloud } = setup
   await writeDueEvents(setup, ['a', 'a', 'a'])
   const stall = stallFirst(setup, isClaim, 'after')
   const first = cloud.invoke(SWEEPER, {})
@@ -128,7 +128,7 @@ const ROWS = 10
 
 it('two sweepers that read the same due rows publish each event once', async () => {
   const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.hours(1) } }))
-  const { cloud, ledger } = setup
+  const { cloud } = setup
   const lambda = new LambdaClient(cloud.clientConfig)
   onTestFinished(() => lambda.destroy())
   const sweepTwice = async (): Promise<void> => {

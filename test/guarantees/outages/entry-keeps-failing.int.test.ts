@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it, vi } from 'vitest'
-import { HOUR, MINUTE } from '../set-up.js'
+import { HOUR, IN_COMMIT_ORDER, MINUTE } from '../set-up.js'
 import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
 import { advanceTo, setUpOutage } from './set-up.js'
 

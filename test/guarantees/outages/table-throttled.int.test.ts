@@ -2,7 +2,7 @@ import { Duration } from 'aws-cdk-lib'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it, vi } from 'vitest'
 import { markedId } from '../calls.js'
-import { MINUTE, SECOND } from '../set-up.js'
+import { IN_COMMIT_ORDER, MINUTE, SECOND } from '../set-up.js'
 import { arrivalDelay, expectOrder, expectSettled } from './expectations.js'
 import { advanceTo, BUSY, type OutageSetup, setUpOutage } from './set-up.js'
 

@@ -11,11 +11,11 @@ vi.setConfig({ testTimeout: 240_000 })
 // PutEvents to a missing bus would report success and drop the events. Nothing is sent while the name is wrong, so
 // there are no duplicates.
 it.each([
-  { which: 'that does not exist', mayUseIt: true, code: 'ResourceNotFoundException' },
-  { which: 'that the functions may not use', mayUseIt: false, code: 'AccessDeniedException' },
+  ['that does not exist', true, 'ResourceNotFoundException'],
+  ['that they may not use', false, 'AccessDeniedException'],
 ])(
-  'every event is delivered after the functions were pointed for hours at a bus $which',
-  async ({ mayUseIt, code }) => {
+  'every event is delivered after the functions were pointed for hours at a bus %s',
+  async (_, mayUseIt, code) => {
     const setup = await setUpOutage({
       props: () => ({
         relay: { maxRecordAge: Duration.minutes(2) },
