@@ -97,34 +97,31 @@ it("a later sweep delivers the events after the sweeper's look-ups were throttle
 // With one shard the relay has one environment, which remembers what was accepted. It repeats the mark but not the
 // event. With two shards a batch can go to the other environment, which sends its events once more.
 it.each([
-  { shards: 1, repeats: 0 },
-  { shards: 2, repeats: 1 },
-])(
-  "throttling the relay's marks repeats each event at most $repeats times with $shards shard(s)",
-  async ({ shards, repeats }) => {
-    const setup = await setUp(shards)
-    const { cloud, writer, watch, ledger, relay, sweeper } = setup
-    const end = cloud.clock.now() + 3 * MINUTE
-    cloud.faults.inject({
-      service: 'dynamodb',
-      operation: 'BatchExecuteStatement',
-      caller: relay,
-      kind: 'throttle',
-      to: new Date(end),
-    })
-    await writer.keepWriting(BUSY, 3 * SECOND)
-    await advanceTo(cloud, end + 2 * MINUTE)
-    await expectSettled(setup, { duplicates: repeats * writer.written.length })
-    // Only the first batch arrives quickly. Later records of its shard wait for its marks.
-    const first = writer.written.slice(0, BUSY.events)
-    for (const { eventId } of first) expect(arrivalDelay(setup, eventId)).toBeLessThan(MINUTE)
-    for (const { eventId } of writer.written)
-      expect(ledger.arrivalsOf(eventId).length).toBeLessThanOrEqual(1 + repeats)
-    const failed = await cloud.metrics({ name: 'MarksFailed' })
-    expect(failed.length).toBeGreaterThan(0)
-    expect(watch.sentBy(sweeper).size).toBe(0)
-  },
-)
+  ['no event with one shard', 1, 0],
+  ['each event at most once with two shards', 2, 1],
+])("throttling the relay's marks repeats %s", async (_, shards, repeats) => {
+  const setup = await setUp(shards)
+  const { cloud, writer, watch, ledger, relay, sweeper } = setup
+  const end = cloud.clock.now() + 3 * MINUTE
+  cloud.faults.inject({
+    service: 'dynamodb',
+    operation: 'BatchExecuteStatement',
+    caller: relay,
+    kind: 'throttle',
+    to: new Date(end),
+  })
+  await writer.keepWriting(BUSY, 3 * SECOND)
+  await advanceTo(cloud, end + 2 * MINUTE)
+  await expectSettled(setup, { duplicates: repeats * writer.written.length })
+  // Only the first batch arrives quickly. Later records of its shard wait for its marks.
+  const first = writer.written.slice(0, BUSY.events)
+  for (const { eventId } of first) expect(arrivalDelay(setup, eventId)).toBeLessThan(MINUTE)
+  for (const { eventId } of writer.written)
+    expect(ledger.arrivalsOf(eventId).length).toBeLessThanOrEqual(1 + repeats)
+  const failed = await cloud.metrics({ name: 'MarksFailed' })
+  expect(failed.length).toBeGreaterThan(0)
+  expect(watch.sentBy(sweeper).size).toBe(0)
+})
 
 // The claims succeed and the marks fail, so each claim expires. The sweeper's only environment remembers what was
 // accepted, and repeats the mark but not the event. A sweep whose marks fail reaches only four shards, so this takes
