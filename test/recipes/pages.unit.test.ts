@@ -6,7 +6,7 @@ import { codeBlocks, PAGES } from '../support/docs/pages.js'
 const SOURCE_LINK = /\]\(([^)]+\.(?:ts|yml))\)/g
 const INDENTS = ['', '  ', '    ']
 
-it.each(PAGES.filter((page) => page.startsWith('docs/recipes/') && !page.endsWith('README.md')))(
+it.each(PAGES.filter((page) => page.startsWith('docs/recipes/')))(
   '%s: each block is an exact quote from the file that is linked above it',
   (page) => {
     const blocks = codeBlocks(page)

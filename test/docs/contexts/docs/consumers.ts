@@ -6,11 +6,6 @@ import { z } from 'zod'
 
 const paid = z.object({ total: z.number() })
 export const orderPaid = defineEvent('OrderPaid', { version: 1, aggregateType: 'Order', schema: paid })
-export const orderCancelled = defineEvent('OrderCancelled', {
-  version: 1,
-  aggregateType: 'Order',
-  schema: z.object({}),
-})
 export const invoiceIssued = defineEvent('InvoiceIssued', {
   version: 1,
   aggregateType: 'Invoice',

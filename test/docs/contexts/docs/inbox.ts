@@ -1,1 +1,1 @@
-export { orderCancelled, orderPaid, shippingFunction, shippingTable } from './consumers.js'
+export { orderPaid, outbox, shippingFunction, shippingTable } from './consumers.js'

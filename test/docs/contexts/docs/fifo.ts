@@ -1,1 +1,0 @@
-export { ledgerFunction, orderPaid, outbox } from './consumers.js'
