@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { createConsumerWithoutInbox, on } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { expect, expectTypeOf, it, onTestFinished } from 'vitest'
+import { expect, expectTypeOf, it, onTestFinished, vi } from 'vitest'
 import { ajvSchema } from '../../examples/recipes/json-schema/ajv-schema.js'
 import { basketCheckedOut } from '../../examples/recipes/json-schema/events.js'
 import { runCli } from '../support/cli/run-cli.js'
@@ -15,6 +15,9 @@ const delivered = eventBridgeEvent(basketCheckedOut.create({ aggregateId: 'b-1',
 const withData = (other: object) => ({ ...delivered.detail, data: other })
 
 it('a handler gets typed data, and is not called with invalid data', async () => {
+  vi.stubEnv('POWERTOOLS_LOG_LEVEL', 'SILENT')
+  vi.stubEnv('POWERTOOLS_METRICS_DISABLED', 'true')
+  onTestFinished(() => void vi.unstubAllEnvs())
   const handled: unknown[] = []
   const handler = createConsumerWithoutInbox({
     events: [
