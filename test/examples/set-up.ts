@@ -7,6 +7,7 @@ import { App } from 'aws-cdk-lib'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { bundleQuietly } from '../support/output.js'
 
 export interface ExampleSetup {
   readonly cloud: LocalCloud
@@ -18,7 +19,7 @@ export async function setUpExample(define: (app: App) => void): Promise<ExampleS
   const outdir = await mkdtemp(join(tmpdir(), 'outbox-example-'))
   onTestFinished(() => rm(outdir, { recursive: true }))
   const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
-  define(app)
+  bundleQuietly(() => define(app))
   app.synth()
   const cloud = await startEnforcedCloud({ assembly: outdir })
   onTestFinished(() => cloud.stop())

@@ -63,7 +63,7 @@ export const CONSTRUCT_MUTANTS: readonly Mutant[] = [
     file: 'lib/cdk/relay.ts',
     text: 'filters: [FilterCriteria.filter(freshRowsOfThisRegion())],',
     instead: 'filters: freshRowsOfThisRegion() === undefined ? [] : undefined,',
-    killedBy: 'test/guarantees/faults/records-that-are-no-insertion.int.test.ts',
+    killedBy: 'test/guarantees/faults/rows-updated-or-deleted.int.test.ts',
   },
   {
     without: 'strictOrder by default on a custom bus',

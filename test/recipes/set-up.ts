@@ -4,6 +4,7 @@ import { App } from 'aws-cdk-lib'
 import { CfnSchedule } from 'aws-cdk-lib/aws-scheduler'
 import { LocalCloud } from 'serverless-outbox/local'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
+import { bundleQuietly } from '../support/output.js'
 
 const authoriser = simulatedAuthoriser()
 
@@ -11,7 +12,7 @@ export function synth(define: (app: App) => void): string {
   const app = new App({
     context: { 'aws:cdk:enable-path-metadata': true, 'aws:cdk:enable-asset-metadata': true },
   })
-  define(app)
+  bundleQuietly(() => define(app))
   // The tests run the sweeper themselves, so that a month does not take 43,200 sweeps.
   for (const node of app.node.findAll()) if (node instanceof CfnSchedule) node.state = 'DISABLED'
   return app.synth().directory

@@ -1,3 +1,4 @@
+import processes, { type SpawnSyncOptions } from 'node:child_process'
 import { afterEach, beforeEach, type MockInstance, vi } from 'vitest'
 import { givenWarnings } from '../../lib/util/warn-once.js'
 
@@ -30,4 +31,20 @@ export function emittedWarnings(): () => string[] {
     emitWarning.mock.calls
       .filter(([, options]) => options?.code?.startsWith('OUTBOX_'))
       .map(([message, options]) => `${options?.code}: ${message}`)
+}
+
+/** Runs code that bundles functions, without the progress lines of the CDK and esbuild. A failure still has their output. */
+export function bundleQuietly<Result>(bundle: () => Result): Result {
+  const { spawnSync } = processes
+  const piped = (command: string, args: readonly string[], options: SpawnSyncOptions) =>
+    spawnSync(command, args, { ...options, stdio: 'pipe' })
+  const spies = [
+    vi.spyOn(process.stderr, 'write').mockReturnValue(true),
+    vi.spyOn(processes, 'spawnSync').mockImplementation(piped as typeof spawnSync),
+  ]
+  try {
+    return bundle()
+  } finally {
+    for (const spy of spies) spy.mockRestore()
+  }
 }

@@ -3,7 +3,8 @@ import { Match, Template } from 'aws-cdk-lib/assertions'
 import { describe, expect, it } from 'vitest'
 import { OrdersStack } from '../../../examples/orders/orders-stack.js'
 
-const app = new App()
+// `npm run synth` bundles the functions, so these tests can skip that.
+const app = new App({ context: { 'aws:cdk:bundling-stacks': [] } })
 const stack = new OrdersStack(app, 'Orders')
 const assembly = app.synth()
 const template = Template.fromStack(stack)

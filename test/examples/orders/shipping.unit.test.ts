@@ -9,7 +9,9 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { eventBridgeEvent, sqsEvent } from 'serverless-outbox/testing'
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { orderCancelled, orderPaid } from '../../../examples/orders/events.js'
+import { capturedOutput } from '../../support/output.js'
 
+capturedOutput()
 const dynamodb = mockClient(DynamoDBDocumentClient)
 
 let handler: typeof import('../../../examples/orders/shipping.js').handler

@@ -22,7 +22,9 @@ export async function setUpCustomBus(props: TransactionalOutboxProps = {}): Prom
     // One shard, so that all aggregates are neighbours. Records are shuffled, but a transaction is not split.
     { streams: { shards: 1, delayedTransactions: 0 } },
     (stack, outbox) => {
-      const code = Code.fromAsset(fileURLToPath(new URL('handler', import.meta.url)))
+      const code = Code.fromAsset(
+        fileURLToPath(new URL('../../support/cloud/logging-handler', import.meta.url)),
+      )
       const handler = new LambdaFunction(stack, 'Handler', {
         runtime: Runtime.NODEJS_24_X,
         handler: 'index.handler',

@@ -11,7 +11,7 @@ it('shows the queues of an app without an outbox, and invokes its function', asy
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Plain')
   new Queue(stack, 'Jobs')
-  const code = Code.fromAsset('test/guarantees/custom-bus/handler')
+  const code = Code.fromAsset('test/support/cloud/logging-handler')
   new LambdaFunction(stack, 'Worker', { runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code })
   const cloud = await startEnforcedCloud({ assembly: app.synth().directory })
   onTestFinished(() => cloud.stop())

@@ -11,6 +11,7 @@ export const PAGES: readonly string[] = [
   'local/README.md',
   ...markdownIn('docs'),
   ...markdownIn('examples'),
+  ...markdownIn('test'),
 ]
 
 function markdownIn(folder: string): string[] {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { AwsError } from '../../core/errors.js'
 import type { FunctionInvoker, InvocationResult } from '../../core/resource-provider.js'
 import type { SpyLog } from '../../recording/spy-log.js'
@@ -57,6 +58,8 @@ export class AsynchronousInvoker {
   constructor(clock: Clock, spies: Pick<SpyLog, 'warn'>) {
     this.#clock = clock
     this.#spies = spies
+    // Every invocation that waits for a retry listens to it.
+    setMaxListeners(0, this.#stopping.signal)
   }
 
   setPolicy(functionName: string, policy: AsynchronousPolicy | undefined): void {
