@@ -53,16 +53,23 @@ function sourcePage(path: string): string {
   return `---\nsearch: false\n---\n\n# ${path}\n\n~~~~${language}\n${text.trimEnd()}\n~~~~\n`
 }
 
-/** One group for each row of the README's table of pages, one for each docs/ folder with a README, and one for the rest. */
+/** The page that introduces each folder. */
+const FOLDER_INDEXES: Readonly<Record<string, string>> = {
+  'docs/recipes/': 'docs/cookbook.md',
+  'docs/local-cloud/': 'docs/local-cloud/README.md',
+  'docs/reference/': 'docs/reference/README.md',
+  'docs/decisions/': 'docs/decisions/README.md',
+}
+
+/** One group for each row of the README's table of pages, one for each folder in docs/, and one for the rest. */
 export function sidebar(): SidebarGroup[] {
   const unlisted = new Set(findFiles().filter((path) => isMarkdown(path) && path !== 'README.md'))
   const take = (paths: readonly string[]): SidebarItem[] =>
     paths.filter((path) => unlisted.delete(path)).map(itemOf)
 
-  const indexes = [...unlisted].filter((path) => /^docs\/[^/]+\/README\.md$/.test(path))
-  const folders = indexes.map((index) => {
+  const folders = Object.entries(FOLDER_INDEXES).map(([folder, index]) => {
     unlisted.delete(index)
-    const items = take([...unlisted].filter((path) => path.startsWith(`${posix.dirname(index)}/`)))
+    const items = take([...unlisted].filter((path) => path.startsWith(folder)))
     return { ...itemOf(index), items, collapsed: true }
   })
   const table = read('README.md')
