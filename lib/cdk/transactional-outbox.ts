@@ -236,7 +236,7 @@ export class TransactionalOutbox extends OutboxMetrics {
 
   /**
    * Lets a role or function run the CLI's commands: inspect, redrive, replay, take over and read the archive. It cannot
-   * read your aggregates. In an outbox row, it can only write the state that a redrive changes. To replay into one
+   * read your aggregates. It can change any outbox row's state, but not its event. To replay into one
    * consumer's queue, it also needs `consumer.grantReplay(role)`.
    *
    * @throws when the grantee has no policy

@@ -183,7 +183,7 @@ describe("a writer's environment", () => {
   })
 })
 
-it('grantWrite works on a role', async () => {
+it('grantWrite lets a role add an event row only inside a transaction', async () => {
   const { stack, outbox, template } = setUpOutboxStack()
   outbox.grantWrite(new Role(stack, 'Task', { assumedBy: new ServicePrincipal('ecs-tasks.amazonaws.com') }))
   const task = simulator(template(), 'TaskDefaultPolicy')

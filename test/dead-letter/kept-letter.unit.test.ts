@@ -43,12 +43,13 @@ it('keeps any body, and attributes of every type', () => {
   })
 })
 
-it.each([{ format: 2 }, { body: undefined }, { attributes: { reason: 'text' } }])(
-  'refuses to parse an object with %o',
-  (change) => {
-    expect(parseKeptText(JSON.stringify({ ...JSON.parse(recorded.content), ...change }))).toBeUndefined()
-  },
-)
+it.each([
+  ['an unknown format', { format: 2 }],
+  ['no body', { body: undefined }],
+  ['a malformed attribute', { attributes: { reason: 'text' } }],
+])('parseKeptText returns undefined for an object with %s', (_, change) => {
+  expect(parseKeptText(JSON.stringify({ ...JSON.parse(recorded.content), ...change }))).toBeUndefined()
+})
 
 it('DeadLetterBucket deletes expired letters across pages, keeps other objects, and fails if S3 reports an error', async () => {
   const key = (day: number) => keptKey({ messageId: 'm', sentAt: `2026-03-0${day}T00:00:00.000Z` })

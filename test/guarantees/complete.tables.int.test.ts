@@ -153,9 +153,11 @@ it('the relay skips a deleted row, and sends a recreated row once, when both cha
       await documents.send(new DeleteCommand({ TableName: tableName, Key: key(event.eventId) }))
       const [row] = (await readRows(setup)).filter(({ sk }) => sk === twice.eventId)
       await documents.send(new DeleteCommand({ TableName: tableName, Key: key(twice.eventId) }))
+      // The recreated row has a new fence, so the first stream record no longer matches it.
       await documents.send(
         new PutCommand({ TableName: tableName, Item: { ...row, obDue: '2027-01-01T00:00:00.000Z#other' } }),
       )
+      // This adds a MODIFY record to the stream, which must not cause another send.
       await documents.send(
         new UpdateCommand({
           TableName: tableName,

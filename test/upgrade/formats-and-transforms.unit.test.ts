@@ -106,7 +106,7 @@ describe.each(LIBRARIES)('%s', (_, object) => {
     }
   })
 
-  it('a writer whose schema cannot read its own result publishes what it did on 0.1.0', () => {
+  it('a schema that turns a Date into a string publishes the same data as on 0.1.0', () => {
     const [schema, data] = [object({ at: ['Date', toIso] }), { at: new Date(NOON) }]
     expect(publish(current, schema, data).detail['data']).toEqual(publish(first, schema, data).detail['data'])
   })

@@ -111,7 +111,7 @@ describe('the topic of a consumer in another stack', () => {
     expect(synthesise().exported).toEqual([EXPORT])
   })
 
-  it('is not exported in an app with weak references', () => {
+  it('is not exported in an app with weak cross-stack references', () => {
     const context = { '@aws-cdk/core:defaultCrossStackReferences': 'weak' }
     expect(synthesise({ context }).exported).toEqual([])
   })

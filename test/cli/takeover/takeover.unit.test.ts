@@ -249,7 +249,7 @@ describe('takeover', () => {
     for (const name of names) {
       const lines: string[] = []
       const add = (line: string): void => void lines.push(line)
-      // The last flag lacks its value, so the command stops before it calls AWS.
+      // Flags are checked in order. So an error about the last one shows that --from passed, without a call to AWS.
       expect(await run(['takeover', '--from', name, '--stack'], { out: add, error: add })).toBe(2)
       expect(lines.join('\n')).toContain("option '--stack <name>' argument missing")
     }

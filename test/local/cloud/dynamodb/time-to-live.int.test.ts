@@ -68,7 +68,7 @@ describe('the time-to-live sweep', () => {
 })
 
 describe('the time-to-live API', () => {
-  it('switches expiry off and on, at most once an hour', async () => {
+  it('expires nothing while TTL is off, and lets you switch it at most once an hour', async () => {
     const { cloud, client, TableName, put, exists, inHours } = await setUp()
     const update = (Enabled: boolean): Promise<unknown> =>
       client.send(

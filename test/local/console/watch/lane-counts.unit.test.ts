@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { UnreceivedEvents } from '../../../../local/console/watch/lane-counts.js'
 
-it('attributes an unidentified message to the oldest event that was not received yet', () => {
-  const untaken = new UnreceivedEvents()
-  untaken.taken('early')
-  for (const eventId of ['early', 'one', 'two', 'three']) untaken.put(eventId)
-  untaken.taken('one')
-  expect([untaken.takeOldest(), untaken.takeOldest(), untaken.takeOldest()]).toEqual([
+it('UnreceivedEvents.takeOldest returns events oldest first, and skips those that were received', () => {
+  const unreceived = new UnreceivedEvents()
+  unreceived.taken('early')
+  for (const eventId of ['early', 'one', 'two', 'three']) unreceived.put(eventId)
+  unreceived.taken('one')
+  expect([unreceived.takeOldest(), unreceived.takeOldest(), unreceived.takeOldest()]).toEqual([
     'two',
     'three',
     undefined,
