@@ -3,10 +3,17 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { afterAll } from 'vitest'
 
+export interface TestCase {
+  readonly file: string
+  readonly name: string
+  /** The name, after those of its `describe` blocks. */
+  readonly fullName: string
+}
+
 export interface TestRun {
-  readonly passedFiles: number
-  /** The titles of the tests that failed. A file that could not be loaded has none. */
-  readonly failed: readonly string[]
+  readonly passed: readonly TestCase[]
+  /** A file that could not be loaded has no failed tests. */
+  readonly failed: readonly TestCase[]
   /** The messages of all errors, including those of files that could not be loaded. */
   readonly errors: string
 }
@@ -18,7 +25,7 @@ export interface TestRun {
 export async function startVitest(
   folder: string,
   changing: readonly string[],
-): Promise<(files: readonly string[]) => Promise<TestRun>> {
+): Promise<(files: readonly string[], titlePattern?: string) => Promise<TestRun>> {
   const { TEST_RESULTS, GRANTS_FOLDER, VITEST, ...env } = process.env
   const runner = fork(join(folder, 'test/mutants/runner.mjs'), changing, {
     cwd: folder,
@@ -36,8 +43,8 @@ export async function startVitest(
   }
   const reply = async (): Promise<TestRun> => (await Promise.race([once(runner, 'message'), crashed()]))[0]
   await reply()
-  return (files) => {
-    runner.send(files)
+  return (files, titlePattern) => {
+    runner.send({ files, titlePattern })
     return reply()
   }
 }

@@ -1,5 +1,5 @@
 // The process that run-tests.ts starts. Its arguments are the source files that may change between runs.
-// Each message is a list of test files, and each reply is their result.
+// Each message names test files, and perhaps a pattern for titles. Each reply is their result.
 import { resolve } from 'node:path'
 import { createVitest } from 'vitest/node'
 
@@ -14,18 +14,20 @@ const vitest = await createVitest('test', { watch: false, bail: 1, reporters: [r
 await vitest.standalone()
 
 process.once('disconnect', () => void vitest.exit(true))
-process.on('message', async (files) => {
+process.on('message', async ({ files, titlePattern = '' }) => {
+  vitest.setGlobalTestNamePattern(titlePattern)
   for (const changing of process.argv.slice(2)) vitest.invalidateFile(resolve(changing))
   await vitest.runTestSpecifications(await vitest.globTestSpecifications(files))
-  const failed = tests.splice(0).filter((test) => test.result().state === 'failed')
-  const ended = modules.splice(0)
+  const ended = tests.splice(0)
+  const withState = (state) => ended.filter((test) => test.result().state === state)
+  const describe = ({ module, name, fullName }) => ({ file: module.relativeModuleId, name, fullName })
   const errors = [
-    ...ended.flatMap((module) => module.errors()),
-    ...failed.flatMap((test) => test.result().errors),
+    ...modules.splice(0).flatMap((module) => module.errors()),
+    ...withState('failed').flatMap((test) => test.result().errors),
   ]
   process.send({
-    passedFiles: ended.filter((module) => module.state() === 'passed').length,
-    failed: failed.map(({ fullName }) => fullName),
+    passed: withState('passed').map(describe),
+    failed: withState('failed').map(describe),
     errors: errors.map(({ message }) => message).join('\n'),
   })
 })
