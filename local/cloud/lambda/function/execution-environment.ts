@@ -80,7 +80,7 @@ export class ExecutionEnvironment {
         stopListening()
         options.heldCalls.forget(options.id)
         this.#alive = false
-        this.#answerProbes()
+        this.#answerProbes(this.#probed, undefined)
         this.#ending ??= { errorType: 'Runtime.ExitError', reason: exitReason(code) }
         resolve()
       })
@@ -163,8 +163,7 @@ export class ExecutionEnvironment {
         this.#options.onLog(message.text)
         break
       case 'idle':
-        this.#probes.get(message.id)?.(message.due)
-        this.#probes.delete(message.id)
+        this.#answerProbes(message.id, message.due)
         break
       case 'response':
         this.#settle?.({ kind: 'response', payload: message.payload })
@@ -199,9 +198,12 @@ export class ExecutionEnvironment {
     })
   }
 
-  #answerProbes(): void {
-    for (const answer of this.#probes.values()) answer(undefined)
-    this.#probes.clear()
+  #answerProbes(upTo: number, due: number | undefined): void {
+    for (const [id, answer] of this.#probes) {
+      if (id > upTo) return
+      this.#probes.delete(id)
+      answer(due)
+    }
   }
 
   async #timeOut(requestId: string, timeoutSeconds: number): Promise<InvocationOutcome> {

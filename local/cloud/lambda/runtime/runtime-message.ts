@@ -34,7 +34,7 @@ export type ServiceMessage =
   | InvokeMessage
   /** The clock moved forward, so timers may be due. */
   | { readonly kind: 'jumped' }
-  /** Asks for an `idle` message once the worker is only waiting. */
+  /** Asks for an `idle` message once the worker is only waiting. That also answers all earlier probes. */
   | { readonly kind: 'probe'; readonly id: number }
 
 export interface InvokeMessage {

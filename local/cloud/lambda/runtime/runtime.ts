@@ -56,9 +56,11 @@ loaded.then(
   (error: unknown) => post({ kind: 'init-error', error: errorReport(error) }),
 )
 
-async function answerProbe(id: number): Promise<void> {
-  const due = await time.idle(() => (isLoaded ? 1 : IDLE_CHECKS_WHILE_LOADING))
-  post({ kind: 'idle', id, ...(due !== undefined && { due }) })
+function answerProbe(id: number): Promise<void> {
+  return time.whenIdle(
+    () => (isLoaded ? 1 : IDLE_CHECKS_WHILE_LOADING),
+    (due) => post({ kind: 'idle', id, ...(due !== undefined && { due }) }),
+  )
 }
 
 async function run(handler: Handler, invocation: InvokeMessage): Promise<void> {

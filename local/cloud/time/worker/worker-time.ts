@@ -20,6 +20,7 @@ export class WorkerTime {
   readonly #timers: VirtualTimers
   readonly #threadPool: ThreadPoolWork = new ThreadPoolWork()
   readonly #heldCalls: Int32Array
+  #report: ((due: number | undefined) => void) | undefined
 
   /**
    * @param offset shared with the main thread, see `installVirtualDate`
@@ -38,16 +39,18 @@ export class WorkerTime {
   }
 
   /**
-   * Resolves once this thread is only waiting. The result is the time when its earliest timer is due.
+   * Calls `report` once this thread is only waiting, with the time when its earliest timer is due. A new call replaces
+   * the earlier one. Otherwise every invocation that never waits would leave one more loop polling.
    * @param looks how many checks in a row must find the thread waiting
    */
-  async idle(looks: () => number): Promise<number | undefined> {
-    for (let seen = 0; ; ) {
+  async whenIdle(looks: () => number, report: (due: number | undefined) => void): Promise<void> {
+    this.#report = report
+    for (let seen = 0; this.#report === report; ) {
       await turn()
       await turn()
       const due = this.#timers.earliest()
       seen = this.#isWaiting() && (due === undefined || due > Date.now()) ? seen + 1 : 0
-      if (seen >= looks()) return due
+      if (seen >= looks()) return report(due)
       await new Promise((resolve) => realSetTimeout(resolve, IDLE_POLL_INTERVAL))
     }
   }

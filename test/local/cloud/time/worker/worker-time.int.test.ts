@@ -158,3 +158,30 @@ describe('timers in a function', () => {
     expect(jumps).toBe(1)
   })
 })
+
+describe('the check of whether a function is idle', () => {
+  it('does not pile up over invocations that never wait', async () => {
+    const { clock, invoke } = await setUpFunction(`
+      import { pbkdf2 } from 'node:crypto'
+      import { promisify } from 'node:util'
+      export const handler = async () => {
+        await promisify(pbkdf2)('a', 'b', 20_000, 8, 'sha256')
+        return process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout' || kind === 'Immediate').length
+      }`)
+    let timers: unknown
+    for (let count = 0; count < 30; count += 1) [timers] = await Promise.all([invoke({}), clock.quiet()])
+    expect(timers).toBeLessThan(3)
+  })
+
+  it('answers several callers that wait at the same time', async () => {
+    const { clock, invoke, logLine } = await setUpFunction(
+      `export const handler = async () => { console.log('begun'); await new Promise((resolve) => setTimeout(resolve, 60_000)); return 'done' }`,
+      { properties: { Timeout: 900 } },
+    )
+    const invocation = invoke({})
+    await logLine('begun')
+    await Promise.all([clock.quiet(), clock.quiet(), clock.quiet()])
+    await clock.advance('1m')
+    expect(await invocation).toBe('done')
+  })
+})
