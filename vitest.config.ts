@@ -63,14 +63,14 @@ function integrationTests(
   name: string,
   groupOrder: number,
   include: string[],
-  maxWorkers = 2,
 ): TestProjectInlineConfiguration {
   return {
     extends: true,
     test: {
       name,
       include,
-      maxWorkers,
+      // One more than CI has cores, because these tests often wait for a function, a long poll or npm.
+      maxWorkers: 3,
       isolate: false,
       // Runs the projects one after the other.
       sequence: { groupOrder },
@@ -118,17 +118,11 @@ const config: ViteUserConfig = defineConfig({
       integrationTests('end-to-end', 0, [END_TO_END]),
       integrationTests('integration-guarantees', 1, ['test/guarantees/**/*.int.test.ts']),
       integrationTests('integration-local', 2, ['test/local/cloud/**/*.int.test.ts']),
-      // One worker more than CI has cores, because many of these files wait for npm, long polls or rate limits.
-      integrationTests(
-        'integration',
-        3,
-        [
-          'test/!(guarantees|local|interleaving)/**/*.int.test.ts',
-          'test/local/!(cloud)/**/*.int.test.ts',
-          `!${END_TO_END}`,
-        ],
-        3,
-      ),
+      integrationTests('integration', 3, [
+        'test/!(guarantees|local|interleaving)/**/*.int.test.ts',
+        'test/local/!(cloud)/**/*.int.test.ts',
+        `!${END_TO_END}`,
+      ]),
       // These tests mock modules, which would affect other files in the same process. So they get their own project.
       integrationTests('integration-interleaving', 4, ['test/interleaving/**/*.int.test.ts']),
     ],
