@@ -66,7 +66,7 @@ export async function checkWithoutPeers(trial: Trial): Promise<string> {
     if (!message.includes(expected))
       throw new Error(`Expected \`${expected}\` of what needs it, got ${message}`)
   }
-  return 'unit tests run in node:test; a missing peer is named by what needs it'
+  return 'unit tests run in node:test; an error names each missing peer'
 }
 
 export const PEERS: readonly string[] = ['aws-cdk-lib', 'constructs', 'fauxqs'].map(testedVersion)

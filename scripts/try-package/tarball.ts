@@ -125,7 +125,7 @@ export async function checkImports({ unpacked, repository }: Trial): Promise<str
   )
   const { dependencies, peerDependencies } = manifest
   const count = Object.keys({ ...dependencies, ...peerDependencies }).length
-  return `what is imported is what is declared: ${count} dependencies and peers`
+  return `package.json declares exactly what is imported: ${count} dependencies and peers`
 }
 
 /** Copies the tested tarball to a folder and reports its hash, so that a release publishes exactly what was tested. */

@@ -75,7 +75,7 @@ export async function runCli({ folder, repository }: Trial): Promise<string> {
   const help = await outbox('--help')
   for (const command of ['status', 'redrive', 'replay', 'takeover', 'doctor', 'local'])
     if (!help.includes(command)) throw new Error(`Expected outbox --help to name ${command}, got none`)
-  return `outbox ${printed} tells its commands`
+  return `outbox ${printed} lists its commands`
 }
 
 /**
@@ -106,7 +106,7 @@ export async function runLocalCloud(program: string, cwd: string, nodeOptions = 
       child.kill('SIGINT')
       const [code] = await ended
       if (code !== 0) throw new Error(`Expected outbox local to end with 0, got ${code}: ${stderr}`)
-      return `outbox local runs the sweeper, shows ${outboxes} outbox in its console, and ends when it is asked to`
+      return `outbox local runs the sweeper, shows ${outboxes} outbox in its console, and stops on a signal`
     }
     throw new Error(`outbox local ended by itself: ${stderr}`)
   } finally {

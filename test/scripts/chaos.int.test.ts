@@ -100,10 +100,10 @@ describe('a chaos run', () => {
     expect(errors).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/^1 event lost: /),
-        '1 request did not have one effect and one answer: request-4',
-        `1 event came although nobody committed it: ${PHANTOM_ID}`,
-        expect.stringMatching(/^1 event came with other bytes: /),
-        expect.stringMatching(/^\d+ events? came more often than anything explains: /),
+        '1 request had a second effect or a different response: request-4',
+        `1 event arrived without being committed: ${PHANTOM_ID}`,
+        expect.stringMatching(/^1 event arrived with changed content: /),
+        expect.stringMatching(/^\d+ events? arrived more often than the faults explain: /),
       ]),
     )
     expect(code).toBe(1)

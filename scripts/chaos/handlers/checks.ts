@@ -122,11 +122,11 @@ function checkConsumer(
     lost,
     'took effect again': name === 'Outside' ? [] : repeats,
     'took effect out of order': reordered,
-    'took effect although nobody committed it': [...handled].filter((eventId) => !committed.has(eventId)),
+    'took effect without being committed': [...handled].filter((eventId) => !committed.has(eventId)),
     'took effect although its handler failed': [...handled].filter((eventId) => alwaysFailing.has(eventId)),
     'stayed dead after the repair and a redrive': dead.filter((eventId) => !mayStayDead(eventId)),
     'died without a reason': lettersWhere(({ reason }) => reason === undefined),
-    'died with other bytes': lettersWhere(({ eventId, body }) => {
+    'became a dead letter with changed content': lettersWhere(({ eventId, body }) => {
       const event = committed.get(eventId)
       return event === undefined || !body.includes(event.detail)
     }),

@@ -84,7 +84,7 @@ describe('checkHandlers', () => {
       'a made-up event',
       'Standard',
       effectsOfA('a1', 'a2', 'a3', 'x'),
-      'took effect although nobody committed it: x',
+      'took effect without being committed: x',
     ],
     [
       'the effect of a failed handler',
@@ -108,7 +108,7 @@ describe('checkHandlers', () => {
       'a dead letter whose body changed',
       'Standard',
       { ...effectsOfA('a1', 'a3'), alwaysFailing, letters: [{ ...letter('a2'), body: '{}' }] },
-      'died with other bytes: a2',
+      'became a dead letter with changed content: a2',
     ],
   ])('reports %s', (_, consumer, observed, problem) => {
     expect(check(consumer, observed).problems).toEqual([`${consumer}: 1 event ${problem}`])

@@ -103,7 +103,7 @@ describe('checkOutbox', () => {
     const arrivals = [arrival('a', detail), arrival('b', detail)]
     expect(check({ committed, arrivals, answers: new Map([['request-1', responses]]) })).toMatchObject({
       result: { notOnce },
-      problems: Array(notOnce).fill('1 request did not have one effect and one answer: request-1'),
+      problems: Array(notOnce).fill('1 request had a second effect or a different response: request-1'),
     })
   })
 
@@ -136,7 +136,7 @@ describe('checkOutbox', () => {
     const arrivals = [...HEALTHY_RUN.arrivals, arrival('x', '{}')]
     expect(check({ arrivals })).toMatchObject({
       result: { phantom: 1, delivered: 2 },
-      problems: ['1 event came although nobody committed it: x'],
+      problems: ['1 event arrived without being committed: x'],
     })
   })
 
@@ -145,7 +145,7 @@ describe('checkOutbox', () => {
     const invocations = [makeInvocation({ accepted: { b: 1 }, killed: true })]
     expect(check({ arrivals, invocations })).toMatchObject({
       result: { altered: 1 },
-      problems: ['1 event came with other bytes: b'],
+      problems: ['1 event arrived with changed content: b'],
     })
   })
 
@@ -158,11 +158,11 @@ describe('checkOutbox', () => {
       result: { duplicates: 1, duplicateBound: 1 },
       problems: [],
     })
-    expect(check({ arrivals }).problems).toEqual(['1 event came more often than anything explains: b'])
+    expect(check({ arrivals }).problems).toEqual(['1 event arrived more often than the faults explain: b'])
     // The totals match, but a different event was in flight.
     expect(check({ arrivals, ...killed('a') })).toMatchObject({
       result: { duplicates: 1, duplicateBound: 1 },
-      problems: ['1 event came more often than anything explains: b'],
+      problems: ['1 event arrived more often than the faults explain: b'],
     })
   })
 
