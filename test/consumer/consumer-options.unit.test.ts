@@ -40,7 +40,7 @@ describe('the types of `hold`', () => {
     deadLetterQueueUrl: 'd',
   } as const
 
-  it('require `allEventsOf` and a transactional inbox', () => {
+  it('need `allEventsOf`, which needs a transactional inbox, in the types and at run time', () => {
     const events = [effect]
     expect(createConsumer({ name: 'c', events, inbox, allEventsOf: 'Order', hold })).toBeTypeOf('function')
     // @ts-expect-error -- `allEventsOf` is missing

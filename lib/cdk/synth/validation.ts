@@ -143,7 +143,7 @@ export const FLAG_OR_CONSTRUCT: PropType = {
 export const ARRAY: PropType = { expected: 'an array', accepts: Array.isArray }
 
 /**
- * Checks the types of props that no range check covers. Many apps run without a type check, in JavaScript or through tsx.
+ * Checks the props whose methods we call. Many apps run without a type check, in JavaScript or through tsx.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming each prop that has the wrong type
  */

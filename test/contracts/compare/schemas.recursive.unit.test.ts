@@ -50,7 +50,7 @@ it.each([
   },
 )
 
-it('a change is reported once if each type uses the next one twice', () => {
+it('a change in a type that many `$ref` paths reach is reported once', () => {
   const chain = (type: string) =>
     document((index) => (index === TYPES - 1 ? { type } : object({ a: ref(index + 1), b: ref(index + 1) })))
   expect(compareSchemas(chain('string'), chain('number'))).toMatchObject([{ compatible: false }])

@@ -22,7 +22,7 @@ describe("a build's inputs", () => {
     expect([inputs.needsBuild(), inputs.needsBuild()]).toEqual([false, true])
   })
 
-  it("change with a new file in a folder, but not with an editor's own files", () => {
+  it("notice a new file in a watched folder, but not an edit there or an editor's own files", () => {
     const [project, inputs] = watched('src')
     for (const name of ['.a.ts.swp', 'a.ts~', '#a.ts#', 'a.ts']) project.save(`src/${name}`, 'new')
     expect(inputs.hasChanged()).toBe(false)

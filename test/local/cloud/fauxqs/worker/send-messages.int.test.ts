@@ -74,7 +74,7 @@ describe('sending to a standard queue', () => {
     }
   })
 
-  it('accepts ten attributes whose names only look reserved, and a group ID', async () => {
+  it('accepts a group ID and ten attributes, including a very long name and names that only look reserved', async () => {
     const { send, receive } = await setUp('orders')
     const parts = withAttributes('Corp.Trace-Id_v2', 'AWSRegion', 'amazonroute', 'n'.repeat(256), ...'abcdef')
     await send({ ...parts, MessageGroupId: 'tenant' })
