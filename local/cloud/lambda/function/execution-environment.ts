@@ -135,7 +135,7 @@ export class ExecutionEnvironment {
       done.abort()
       this.#settle = undefined
       removeProbe()
-      this.#answerProbes()
+      this.#answerProbes(this.#probed, undefined)
     }
   }
 
