@@ -69,8 +69,9 @@ function integrationTests(
     test: {
       name,
       include,
-      // One more than CI has cores, because these tests often wait for a function, a long poll or npm.
-      maxWorkers: 3,
+      // One more than CI has cores, because these tests often wait for a function, a long poll or npm. Group 0 runs
+      // together with the unit tests, so it must have their number.
+      maxWorkers: groupOrder === 0 ? 2 : 3,
       isolate: false,
       // Runs the projects one after the other.
       sequence: { groupOrder },
