@@ -190,8 +190,13 @@ it('every alarm fires on the failure that it watches, and none fires on an idle 
   cloud.faults.inject({ service: 'dynamodb', caller: REDRIVE, kind: 'server-error', from: '6m' })
   await outbox.transact((tx) => tx.publish(makeEvent('deadly')))
   await moveNotices(setup)
-  await cloud.clock.advance('6m')
-  expect(await recordFiring()).toEqual(expect.arrayContaining(['redrive-errors', 'redrives-refused']))
+  // One crash keeps its alarm on for only one period, so look every minute.
+  const aboutRedrives: string[] = []
+  for (let minutes = 0; minutes < 6; minutes += 1) {
+    await cloud.clock.advance('1m')
+    aboutRedrives.push(...(await recordFiring()))
+  }
+  expect(aboutRedrives).toEqual(expect.arrayContaining(['redrive-errors', 'redrives-refused']))
   await outbox.transact((tx) => tx.publish(makeEvent('deadly, too')))
   await cloud.clock.advance('6m')
   expect(await recordFiring()).toEqual(
