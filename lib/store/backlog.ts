@@ -129,8 +129,9 @@ export function backlogCounts(rowsOf: (owner: Owner) => number): BacklogCounts {
  * get a new due time with each attempt, so their age comes from the event ID.
  */
 export function pendingSince({ key, shard, due }: IndexEntry): number | undefined {
-  if (ownerOf(shard) === OWNER.retry) return eventTime(rowIdentity(key)?.eventId ?? '')
-  const writtenAt = ownerOf(shard) === OWNER.relay ? fenceTime(due) : Number.NaN
+  const owner = ownerOf(shard)
+  if (owner === OWNER.retry) return eventTime(rowIdentity(key)?.eventId ?? '')
+  const writtenAt = owner === OWNER.relay ? fenceTime(due) : Number.NaN
   return Number.isNaN(writtenAt) ? undefined : writtenAt
 }
 

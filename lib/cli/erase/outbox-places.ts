@@ -88,7 +88,7 @@ async function deleteUnlessCopied(
         ExpressionAttributeNames: { '#shard': ATTRIBUTE.shard, '#due': ATTRIBUTE.due },
         ExpressionAttributeValues: {
           ':notice': `${OWNER.notice}#`,
-          ':archive': 'A#',
+          ':archive': `${OWNER.archive}#`,
           ':soon': dueBy(clock.now() + CLOCK_SLACK),
         },
       }),
