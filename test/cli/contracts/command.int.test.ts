@@ -28,7 +28,7 @@ function compilerErrors(file: string): Promise<string> {
 const PAID = 'z.object({ total: z.object({ cents: z.int() }) })'
 
 describe('outbox contracts', () => {
-  it('refuses to create an output folder whose name is almost that of the existing one', async () => {
+  it('refuses to create an output folder whose name almost matches an existing one', async () => {
     const { event, contracts, folder } = await setUp()
     await contracts(await event('OrderPaid', 1, PAID))
     const lookAlike = join(folder, 'contracts ')
