@@ -8,7 +8,8 @@ import { onlyKeys } from '../cdk/table/access.js'
 
 /**
  * Creates a probe, and an output `id` with its name. It gets a role of its own that may only write its log. If you pass
- * a role instead, that role is left exactly as it is, so the probe cannot write a log.
+ * a role instead, that role is left exactly as it is, so the probe cannot write a log. No role may create a log group,
+ * because a late invocation would bring it back after the clean-up.
  */
 export function probeFunction(scope: Construct, id: string, role?: IRole): LambdaFunction {
   const probe = outboxFunction(scope, id, {

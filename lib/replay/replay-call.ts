@@ -64,6 +64,7 @@ export async function replayCall(
       ...timeBudget({ ...deadlines, clock, random, callTimeout: 0, baseDelay: BASE_DELAY }),
       allowsCalls: () => watch.earlyEnd === undefined,
     },
+    // An unknown error code is retried for this long too, before its event counts as rejected.
     patience: RETRY_BUDGET,
     // Send the events one at a time, to keep them in order.
     split: (part) => part.map((event) => [event]),

@@ -89,7 +89,8 @@ export class DeadLetters {
         },
         isDone: () => false,
       })
-      // An empty response does not mean that the queue has nothing more, so compare with its count.
+      // An empty response does not mean that the queue has nothing more, so compare with its count. That count can
+      // lag by a minute.
       const depth = (await queueDepth(this.clients, Promise.resolve(url))) ?? 0
       const unseen = Math.max(isComplete ? 0 : 1, depth - queued.size)
       if (unseen === 0) return { queued, unseen }
