@@ -40,7 +40,10 @@ export interface TransactionalInboxSettings extends InboxOptions {
    * @default - none; `tx` writes to the inbox's table by default
    */
   readonly outbox?: Outbox
-  /** Sends the transactions. @default - a new client, which the AWS SDK configures from the environment */
+  /**
+   * Sends the transactions.
+   * @default - a new client, configured by the environment, that tries again after 2 seconds of silence
+   */
   readonly client?: DynamoDBClient | DynamoDBDocumentClient
 }
 
@@ -51,7 +54,11 @@ export interface TransactionalInboxSettings extends InboxOptions {
 export interface OutsideEffectsSettings extends InboxOptions {
   /** The effects happen outside DynamoDB, and the inbox records them afterwards. */
   readonly effects: 'outside'
-  /** Reads and writes the inbox. @default - a new client, which the AWS SDK configures from the environment */
+  /**
+   * Reads and writes the inbox. Its retries never repeat an effect. If all of them fail, the event can stay locked until
+   * the invocation's timeout.
+   * @default - a new client, configured by the environment, that tries again after 2 seconds of silence
+   */
   readonly client?: DynamoDBClient
 }
 
@@ -66,7 +73,7 @@ export interface HoldSettings {
   readonly firstVersion?: number
   /**
    * How many seconds an event may wait before it goes to the dead-letter queue, counted from when it was first
-   * received. At least 1.
+   * received, and again whenever its aggregate advances. At least 1.
    * @default - the variable OUTBOX_HOLD_DEADLINE_SECONDS
    */
   readonly deadlineSeconds?: number
@@ -217,10 +224,10 @@ export interface Subscription<Kind extends 'plain' | 'transactional' = 'plain' |
 
 /**
  * Sets the handler for an event type. The type of `data` comes from the definition's schema. The message is done when
- * the handler's promise resolves, and is retried if it rejects.
+ * the handler's promise resolves, and is retried if it rejects. The handler's result is ignored.
  *
  * A handler that takes `tx` needs `inbox: { effects: 'transaction' }`, and makes its writes through `tx`. It may run
- * more than once, but only its last run commits.
+ * more than once, but only one run commits.
  *
  *     on(orderPaid, async (event, tx) => tx.put({ Item: { pk: event.data.paymentId } }))
  */

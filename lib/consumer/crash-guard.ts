@@ -59,7 +59,7 @@ export class CrashGuard {
     return undefined
   }
 
-  /** Counts this try, unless the event only has to wait or is a duplicate. */
+  /** Counts this try, unless the event only has to wait or is a duplicate. That costs two reads and a write. */
   async #keepsCrashing({ record, message }: ReceivedMessage): Promise<boolean> {
     const { inbox, lateTries } = this.#parts
     if (inbox === undefined || lateTries === undefined || message === undefined) return false

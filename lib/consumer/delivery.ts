@@ -28,7 +28,10 @@ export interface Delivery {
   readonly lambdaContext: LambdaContext | undefined
 }
 
-/** Kept beside the events, because programs spread, compare and store an event's members. */
+/**
+ * Kept outside the events, because programs spread, compare and store an event's members. A second parameter would mean
+ * that the handler wants `tx`, and asynchronous context would give a shared worker another event's signal.
+ */
 function deliveries(): WeakMap<object, Delivery> {
   return sharedState('deliveries', () => new WeakMap())
 }

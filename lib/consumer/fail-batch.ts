@@ -12,7 +12,8 @@ const THROW_RESERVE = 100
 
 /**
  * Reports failed messages to an event source mapping that may ignore `batchItemFailures`, as the CDK's default one does.
- * Such a mapping deletes the whole batch unless the function throws.
+ * Such a mapping deletes the whole batch unless the function throws, and a function cannot see how its mapping is set.
+ * With a correct mapping, throwing only counts an error, which is better than a silent loss.
  * https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-errorhandling.html
  */
 export class BatchFailer {
@@ -52,7 +53,7 @@ export class BatchFailer {
     )
   }
 
-  /** Returns the first error code, or undefined if all messages were deleted. */
+  /** Returns the first error code, or undefined if all messages were deleted. Every mapping's role may delete them. */
   async #delete(
     records: readonly QueueRecord[],
     queueArn: string,

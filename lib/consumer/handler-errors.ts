@@ -8,7 +8,7 @@ const KIND: symbol = Symbol.for('serverless-outbox.handlerError')
 
 /**
  * Throw this from a handler if trying again cannot help. With the construct's `retry` prop, the event becomes a dead
- * letter at once. Without it, this is an ordinary failure.
+ * letter at once. Without it, this is an ordinary failure. Only your `onError` sees the `cause`.
  *
  *     throw new PermanentError('AddressRejected', { cause: error })
  */

@@ -41,7 +41,8 @@ const BODY_MAX_BYTES = 390_000
 
 /**
  * Copies of held messages, stored by their place in the aggregate's history. They only save time: the message in the
- * queue stays the durable one. All methods throw the SDK's errors.
+ * queue stays the durable one. Without them, each event would wait for its own check, and a busy aggregate would never
+ * catch up. All methods throw the SDK's errors.
  *
  * It only reads in batches and puts in transactions, because a consumer's role may be allowed nothing else.
  */
@@ -77,7 +78,7 @@ export class HeldCopies {
     return found && eventOrder(position, found) === 'next' ? copy : undefined
   }
 
-  /** Replaces the event's copy with one that has ended, so that only its message can run it. */
+  /** Replaces the event's copy with one that has ended, so that only its message can run it. The role cannot delete. */
   async withdraw(metadata: Metadata): Promise<void> {
     const place = positionOf(metadata)
     if (place === undefined) return

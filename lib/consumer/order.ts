@@ -129,7 +129,10 @@ function aggregateOf({ aggregateType, aggregateId }: Metadata): string {
   return JSON.stringify([aggregateType, aggregateId])
 }
 
-/** Groups a FIFO queue's deliveries by message group, and keeps the order in which SQS sent them. */
+/**
+ * Groups a FIFO queue's deliveries by message group, and keeps the order in which SQS sent them. A failure stops only its
+ * own group, so that one aggregate's bad event does not use up the tries of others.
+ */
 export function byMessageGroup(deliveries: readonly ReceivedMessage[]): ReceivedMessage[][] {
   return [...groupBy(deliveries, ({ record }) => record.attributes?.MessageGroupId ?? '').values()]
 }

@@ -40,6 +40,7 @@ export function retryWait(
   // Failures alone never reach this cap. It keeps the wait short for a young message whose count rose for other reasons.
   const cap = Math.min(capSeconds, baseSeconds + 2 * secondsSinceFirstReceive)
   const usual = backoff({ tries: attempt, base: baseSeconds, cap, random })
+  // A RetryLaterError can only lengthen a wait, so that the tries always fit `maxReceiveCount`.
   const wanted = isRetryLater(error) ? Math.max(usual, error.seconds) : usual
   return Math.ceil(Math.min(wanted, secondsLeft, MAX_WAIT_SECONDS))
 }

@@ -92,7 +92,8 @@ export class TransactionalInbox {
     const moves = position !== undefined && order !== 'old'
     // An aggregate's first event only starts it. That is no sign that the events after it are arriving.
     const now = holdFrom === undefined || highest === undefined ? undefined : clock.now()
-    // The inbox's own actions come before the handler's.
+    // The inbox's own actions come first. DynamoDB reports failed conditions by position, so a duplicate is easy to tell
+    // from the handler's own conditions.
     const actions = [
       ...(effect === undefined
         ? []

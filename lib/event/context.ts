@@ -14,7 +14,10 @@ export interface Cause {
   readonly isVerified: boolean
 }
 
-/** Timers and workers that a handler starts keep its asynchronous context, so the cause is removed when it ends. */
+/**
+ * Timers and workers that a handler starts keep its asynchronous context, so the cause is removed when it ends. Otherwise
+ * a shared worker would give the first tenant's context to every later event. No context is safer than a wrong one.
+ */
 function causes(): AsyncLocalStorage<{ cause: Cause | undefined }> {
   return sharedState('causes', () => new AsyncLocalStorage())
 }
@@ -112,7 +115,8 @@ const FORM = 'context-1'
 
 /**
  * The text to sign. It includes the event's identity, so a signature cannot be moved to another event. Key order does
- * not matter. The data is not signed: anyone who can publish to the bus can change it.
+ * not matter. The data is not signed, because EventBridge does not promise to keep the bytes of JSON. So anyone who can
+ * publish to the bus can change it.
  */
 export function signedText(
   { eventId, eventType, aggregateType, aggregateId }: SignedContext,

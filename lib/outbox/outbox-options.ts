@@ -50,6 +50,7 @@ export interface OutboxOptions {
   /**
    * Returns the `context` and `correlationId` of the current request, for all its events. It is called once, when
    * `transact` or `batch` is called, and must be synchronous. Values from `create` or from a consumed event take precedence.
+   * A `contextSigner` signs these values too. If the function throws, `transact` throws before its callback runs.
    * @default - none
    */
   readonly requestContext?: () => RequestContext | undefined

@@ -58,7 +58,7 @@ export class Outbox {
   /**
    * Creates an outbox from the environment variables that `TransactionalOutbox.grantWrite(fn)` sets. Options that you
    * pass here override them. With `lazy: true`, the variables are read at the first write, so functions that only
-   * read can import the same module.
+   * read can import the same module. If one is missing, that write fails before its callback runs.
    *
    * @throws OutboxError INVALID_CONFIGURATION naming the variable that is missing or malformed
    */

@@ -30,8 +30,8 @@ export class RequestRecord {
   readonly #inputHash: string
   readonly #ttlSeconds: number
   /**
-   * TTL can take days to delete an item, so each read and write checks the expiry itself. They all use the time at
-   * which the call began, so that they agree.
+   * TTL can take days to delete an item, and a writer may not know the TTL attribute. So each read and write checks the
+   * expiry itself. They all use the time at which the call began, so that they agree.
    */
   readonly #startedAt: string
 

@@ -33,6 +33,7 @@ export async function runWork<Result>(
   fill: () => Promise<Filled<Result>>,
   { record, attempts, clock, random }: RunWorkOptions,
 ): Promise<Result> {
+  // Without this read, every repeat would run `work`.
   const earlier = record && (await record.read())
   if (earlier !== undefined) return parsed(earlier)
   for (let tries = 1; ; tries += 1) {

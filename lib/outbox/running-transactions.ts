@@ -26,6 +26,7 @@ export async function fillTransaction<Result>(
   transaction: Transaction,
   work: (tx: Transaction) => Promise<Result> | Result,
 ): Promise<Result> {
+  // A nested transaction does not join the outer one, because its caller expects a commit when it returns.
   if (isInsideTransaction())
     warnOnce(
       'OUTBOX_NESTED_TRANSACTION',

@@ -28,7 +28,10 @@ import { sqsEvent } from './sqs-event.js'
 export interface RecordedConsumer {
   /** Delivers the events one after the other. Rejects with the error of the first one that fails. */
   readonly deliver: (...events: readonly (OutboxEvent | RecordedEvent | EventBridgeEvent)[]) => Promise<void>
-  /** The Lambda handler, for tests of whole batches. */
+  /**
+   * The Lambda handler, for tests of whole batches. To test a timeout, pass `{ getRemainingTimeInMillis: () => 60 }` as
+   * the context. The handler's signal then aborts after 50 ms.
+   */
   readonly handler: ConsumerHandler
   /** What the handlers have written through `tx`, without the inbox's own records. */
   readonly writes: readonly RecordedWrite[]
