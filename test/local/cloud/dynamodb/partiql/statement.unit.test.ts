@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parsePartiql } from '../../../../../../local/cloud/dynamodb/partiql/statement.js'
+import { parsePartiql } from '../../../../../local/cloud/dynamodb/partiql/statement.js'
 
 const leadingKeys = (statement: string, ...parameters: readonly unknown[]): readonly unknown[] =>
   parsePartiql(statement, parameters).valuesOf('pk')
