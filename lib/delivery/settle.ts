@@ -134,9 +134,13 @@ function metricOf(
 }
 
 /** Users search their logs for these values, so they keep their released names. */
-const LOGGED_OUTCOME: Partial<Record<Outcome['kind'], string>> = {
+const LOGGED_OUTCOME: Readonly<Record<Exclude<Outcome['kind'], 'held'>, string>> = {
+  published: 'published',
+  rejected: 'rejected',
+  denied: 'denied',
   'attempt-failed': 'record',
   postponed: 'isolated',
+  'queued-behind': 'along',
 }
 
 function reportEvent(
@@ -153,7 +157,7 @@ function reportEvent(
     aggregateType,
     aggregateId,
     eventType: row.event?.type,
-    outcome: LOGGED_OUTCOME[outcome.kind] ?? outcome.kind,
+    outcome: LOGGED_OUTCOME[outcome.kind],
     errorCode,
   }
   if (outcome.kind === 'rejected') telemetry.error('An event can never be delivered', fields)

@@ -63,6 +63,18 @@ describe('Relay, when it reports the record to retry from', () => {
     expect(setup.sink.counts).toMatchObject({ EventsHandedOver: 2, EventsRejected: 1, EventsPublished: 1 })
   })
 
+  it('logs the outcome `along` for a later event whose hand-over could not be written', async () => {
+    const setup = setUpRelay({ strictOrder: true })
+    const records = setup.write(['a1', 'a2'])
+    setup.answer = each(() => REFUSED)
+    setup.store.fail(() => true)
+    expect(await setup.handle(records)).toEqual(retryFrom(records[0]))
+    expect(setup.sink.lines).toMatchObject([
+      { level: 'warn', eventId: 'a1', outcome: 'record' },
+      { level: 'warn', eventId: 'a2', outcome: 'along' },
+    ])
+  })
+
   it('reports the first record during an outage, and counts the outage once', async () => {
     const setup = setUpRelay()
     const records = setup.write(['a1', 'b1'])
