@@ -24,7 +24,8 @@ import { TRANSITIONS, type TransitionName, type ValuesOf } from './transitions.j
 
 /** A row's current state, from a consistent read. */
 export interface RowState {
-  readonly status: Status
+  /** Absent only if someone edited the row. */
+  readonly status?: Status
   /** Absent once the row has left the index. */
   readonly shard?: string
   readonly due?: string
@@ -91,7 +92,7 @@ export class OutboxStore {
     const attributes = [ATTRIBUTE.status, ATTRIBUTE.shard, ATTRIBUTE.due, ATTRIBUTE.diedAt]
     const unread = await this.#readAll(keys, attributes, (key, item) => {
       states.set(key, {
-        status: item[ATTRIBUTE.status] as Status,
+        status: item[ATTRIBUTE.status] as Status | undefined,
         shard: item[ATTRIBUTE.shard] as string | undefined,
         due: item[ATTRIBUTE.due] as string | undefined,
         diedAt: item[ATTRIBUTE.diedAt] as string | undefined,

@@ -144,14 +144,14 @@ async function takeOverRow(
   const identity = rowIdentity(key)
   if (identity === undefined) return { outcome: 'failed', errorCode: 'EditedRow' }
   let seen: RowState = { status: statusIn(shard), shard, due }
-  let place: ReturnType<NewPlaces['of']> | undefined
   try {
     for (let tries = 0; tries < MAX_TRIES; tries += 1) {
-      const owner = ownerOf(seen.shard)
-      if (owner === undefined || seen.shard === undefined || seen.due === undefined)
+      const { status: seenStatus, shard: seenShard, due: seenDue } = seen
+      const owner = ownerOf(seenShard)
+      if (owner === undefined || seenStatus === undefined || seenShard === undefined || seenDue === undefined)
         return { outcome: 'failed', errorCode: 'EditedRow', identity }
-      place = places.of(owner, seen.due, identity)
-      const values = { ...place, seenStatus: seen.status, seenShard: seen.shard, seenDue: seen.due }
+      const place = places.of(owner, seenDue, identity)
+      const values = { ...place, seenStatus, seenShard, seenDue }
       if (await isWritten(client, transitionUpdate(TAKE_OVER, key, values, table)))
         return { outcome: 'taken', owner }
       const now = await stateOf(key, store)

@@ -28,7 +28,7 @@ interface Row {
   readonly owner: string
   readonly due?: string
   /** What a consistent read returns, if the index is out of date. Null means that the row is gone. */
-  readonly now?: { readonly obStatus: string; readonly obShard?: string; readonly obDue: string } | null
+  readonly now?: { readonly obStatus?: string; readonly obShard?: string; readonly obDue: string } | null
   readonly pk?: string
 }
 
@@ -180,6 +180,15 @@ describe('takeover', () => {
       `R#${SHARD}`,
       newer,
     ])
+  })
+
+  it('reports a row whose status was removed as edited', async () => {
+    const { takeover } = setUp(
+      [{ id: 'a', owner: 'P', now: { obShard: `P#${SHARD}`, obDue: DUE } }],
+      () => CONDITION_FAILED,
+    )
+    const { report } = await takeover()
+    expect(report.failures).toMatchObject([{ errorCode: 'EditedRow', eventId: 'a' }])
   })
 
   it('continues past rows that cannot be written, and stops if a whole page fails', async () => {
