@@ -2,7 +2,7 @@ import type { SQSBatchResponse, SQSEvent, SQSRecord } from 'aws-lambda'
 import type { KeyNames } from '../environment.js'
 import { errorName, oneLine } from '../errors.js'
 import { applyChanges } from '../store/apply-changes.js'
-import { PENDING_OWNERS } from '../store/layout.js'
+import { ownerOf, PENDING_OWNERS } from '../store/layout.js'
 import type { OutboxStore, RowState } from '../store/outbox-store.js'
 import { fenceTime, keyText, type RowIdentity, type RowKey, regionIn, rowIdentity } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
@@ -179,7 +179,7 @@ function settledAs({ status, shard, diedAt }: RowState, wanted: string): string 
 
 /** Whether the shard belongs to an owner that delivers pending rows. */
 function isAwaitingDelivery(shard: string | undefined): boolean {
-  return shard !== undefined && PENDING_OWNERS.some((owner) => shard.startsWith(`${owner}#`))
+  return PENDING_OWNERS.some((owner) => owner === ownerOf(shard))
 }
 
 function comesAgain(result: Result | undefined): boolean {

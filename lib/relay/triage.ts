@@ -134,6 +134,7 @@ function isShardOf(region: string, shard: string): boolean {
   return PENDING_OWNERS.some((letter) => SHARD_NAMES.some((name) => shardKey(letter, region, name) === shard))
 }
 
+/** Unlike `ownerOf`, this accepts a damaged shard such as `Pending`. No sweeper would find that row, so the relay must send it. */
 function owner({ shard }: State): string {
   return shard.slice(0, 1)
 }
