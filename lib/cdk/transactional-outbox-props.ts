@@ -96,7 +96,7 @@ export interface TransactionalOutboxProps extends NetworkProps {
   readonly ttlAttribute?: string
   /**
    * The classic bus that the events go to.
-   * @default - a new bus
+   * @default - a new bus, unless the outbox uses only a `customEventBus`
    */
   readonly eventBus?: IEventBus
   /**
@@ -157,17 +157,15 @@ export interface TransactionalOutboxProps extends NetworkProps {
   readonly metricsByEventType?: readonly string[]
   /**
    * The maximum size of an event as EventBridge counts it, from 1,024 to 999,999 bytes. Keep it below 256 × 1024 in an
-   * AWS partition where that is EventBridge's limit. With `customEventBus`, both the maximum and the default are
-   * 250,000.
+   * AWS partition where that is EventBridge's limit. With `customEventBus`, the maximum is 250,000.
    * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-putevents.html
-   * @default 390000
+   * @default 390000, or 250000 with `customEventBus`
    */
   readonly maxEventBytes?: number
   /**
    * Sends at most one event per aggregate in each call, so that a partial failure cannot reorder them. A busy aggregate
-   * then needs one call per event. It is on by default when events go to a custom bus, unless
-   * `relay.parallelizationFactor` is above 1. It also stops Lambda from bisecting a batch after a crash.
-   * @default false
+   * then needs one call per event. It also stops Lambda from bisecting a batch after a crash.
+   * @default - on only if events go to a custom bus, and `relay.parallelizationFactor` is 1
    */
   readonly strictOrder?: boolean
   /**

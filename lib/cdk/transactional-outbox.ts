@@ -221,7 +221,7 @@ export class TransactionalOutbox extends OutboxMetrics {
 
   /**
    * Lets a function, role or task write data and events in transactions, and denies it every other way to write an
-   * outbox row. For a function, it also sets the variables for `Outbox.fromEnvironment()`.
+   * outbox row, except DynamoDB's bulk loads. For a function, it also sets the variables for `Outbox.fromEnvironment()`.
    *
    * It allows no reads, except of the records of idempotency keys. Use `grantReadWrite` for a writer that loads its data
    * first. To allow writes outside transactions, add `outbox.table.grantReadWriteData(fn)`.

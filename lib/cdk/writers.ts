@@ -12,7 +12,7 @@ import { grantTableKey, IN_TRANSACTION, onlyKeys, outboxRowDenials } from './tab
 import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /**
- * Allows transactions on the table, and denies every other way to write an outbox row. Whatever else it is granted, the
+ * Allows transactions on the table, and denies every other way to write an outbox row. Apart from bulk loads, the
  * grantee cannot publish outside a transaction, or update or delete an event. A put in a transaction can still replace
  * one, because IAM cannot check whether an item exists. Each action in a transaction needs the same permission as the
  * standalone call. The only items that it may read are the records of idempotency keys.
