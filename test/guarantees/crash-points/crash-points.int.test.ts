@@ -9,13 +9,22 @@ import { BROKEN, bundleWriter, Scenario } from './scenario.js'
 
 const LONG = process.env['OUTBOX_LONG_TESTS'] !== undefined
 
-/** Every run of this test kills the relay at each of its operations. */
+/** Each of the relay's writes, and how to recognise its label. A row's steps differ in the attributes that they set. */
+const RELAY_WRITES = {
+  'sending the events': /^PutEvents events$/,
+  'marking a row as published': /^BatchExecuteStatement .*obPublishedAt/,
+  'marking a row as dead': /^BatchExecuteStatement .*obDiedAt/,
+  'sending a notice': /^SendMessage$/,
+  'marking a notice as sent': /^BatchExecuteStatement obShard$/,
+}
+
+/** Every run of this test kills the relay at these points. */
 const REQUIRED_RELAY_CRASHES = [
-  ...['BatchGetItem', 'DescribeEventBus'].map((read) => `before ${read}`),
-  ...['PutEvents', 'BatchExecuteStatement', 'SendMessage'].flatMap((write) => [
-    `before ${write}`,
-    `after ${write}`,
-  ]),
+  { when: 'before', step: 'reading the rows', pattern: /^BatchGetItem$/ },
+  { when: 'before', step: 'checking the bus', pattern: /^DescribeEventBus$/ },
+  ...Object.entries(RELAY_WRITES).flatMap(([step, pattern]) =>
+    ['before', 'after'].map((when) => ({ when, step, pattern })),
+  ),
 ]
 
 it(`a function that is killed just before or after ${LONG ? 'any of its calls' : 'its first call of each kind'} loses no event`, {
@@ -74,10 +83,13 @@ it(`a function that is killed just before or after ${LONG ? 'any of its calls' :
   })
   // The split of records into batches is random, so a run may not make every call.
   expect(missed.length, JSON.stringify(missed)).toBeLessThanOrEqual(points.length / 10)
-  const relayCrashes = points
-    .filter((point) => point.functionId === cloud.logicalId(RELAY) && !missed.includes(point))
-    .map(({ when, label }) => `${when} ${label.split(' ')[0]}`)
-  expect(relayCrashes).toEqual(expect.arrayContaining(REQUIRED_RELAY_CRASHES))
+  const relayCrashes = points.filter(
+    (point) => point.functionId === cloud.logicalId(RELAY) && !missed.includes(point),
+  )
+  const untried = REQUIRED_RELAY_CRASHES.filter(
+    ({ when, pattern }) => !relayCrashes.some((crash) => crash.when === when && pattern.test(crash.label)),
+  )
+  expect(untried.map(({ when, step }) => `${when} ${step}`)).toEqual([])
   expect(cloud.logLines().filter((line) => line.includes(BROKEN))).toEqual([])
   await annotate(
     `${points.length - missed.length} crashes, ${before} duplicates, ${reversals} aggregates out of order`,
