@@ -98,7 +98,7 @@ it("an event in the undelivered queue is handled after it is moved to the consum
 })
 
 describe('with `hold`, an early event', () => {
-  const setUp = () => setUpConsumerCloud(['Holding'], { holdDeadline: Duration.minutes(15) })
+  const setUp = () => setUpConsumerCloud(['Holding'], { hold: { deadline: Duration.minutes(4) } })
 
   it('waits for the missing events, and is then handled in order', async () => {
     const setup = await setUp()
@@ -118,7 +118,7 @@ describe('with `hold`, an early event', () => {
     const { cloud, history } = setup
     await deliver(setup, 'Holding', happened('a', 1))
     await deliver(setup, 'Holding', happened('a', 5))
-    await cloud.clock.advance('14m')
+    await cloud.clock.advance('3m')
     expect(await peekDeadLetters(setup, 'Holding')).toEqual([])
     await cloud.clock.advance('2m')
     expect(await peekDeadLetters(setup, 'Holding')).toMatchObject([

@@ -21,6 +21,9 @@ async function takeDeadLetters({ cloud, queues }: ConsumerCloudSetup, kind: Cons
   return Messages
 }
 
+/** Every check of a held event costs an invocation, and these tests hold one for up to 20 minutes. */
+const hold = { retryAfter: Duration.minutes(2) }
+
 const REJECTED = {
   MessageAttributes: { reason: { StringValue: 'AddressRejected' }, attempts: { StringValue: '1' } },
 }
@@ -31,7 +34,7 @@ it.each([
 ] as const)(
   'on %s, a table that is down for an hour causes no dead letter, but a PermanentError does',
   async (_, customEventBus, kinds) => {
-    const setup = await setUpConsumerCloud(kinds, { customEventBus, retry: {} })
+    const setup = await setUpConsumerCloud(kinds, { customEventBus, retry: {}, hold })
     const { cloud, queues, publish, history } = setup
     const functions = kinds.map((kind) => cloud.logicalId(`Shop/${kind}Function`))
     let isDown = true
@@ -41,10 +44,10 @@ it.each([
       return next()
     })
 
-    const ids = ['a', 'b', 'c', 'd', 'e', 'f']
+    const ids = ['a', 'b', 'c']
     for (const id of ids) {
       await publish(happened(id, 1))
-      await cloud.clock.advance('10m')
+      await cloud.clock.advance('20m')
     }
     // In a FIFO queue, and with `hold`, this one waits behind the first.
     await publish(happened('a', 2))
@@ -91,7 +94,7 @@ it.each([
 it('an event that always crashes the function becomes the only dead letter, and the rest of its batch takes effect', async () => {
   const kinds = ['Standard', 'Fifo', 'Holding'] as const
   const retry = { giveUpAfter: Duration.minutes(20), backoffBase: Duration.minutes(2) }
-  const setup = await setUpConsumerCloud(kinds, { retry })
+  const setup = await setUpConsumerCloud(kinds, { retry, hold })
   const { cloud, queues, history } = setup
   const crasher = happened('a', 2, 'crashes')
   const events = [

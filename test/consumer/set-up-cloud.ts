@@ -6,8 +6,9 @@ import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration, type Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { CfnSchedule } from 'aws-cdk-lib/aws-scheduler'
 import type { OutboxEvent } from 'serverless-outbox'
-import type { ConsumerRetryProps } from 'serverless-outbox/cdk'
+import type { ConsumerRetryProps, HoldProps } from 'serverless-outbox/cdk'
 import { handlerBundle } from '../../scripts/handler-bundle.js'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
@@ -46,7 +47,8 @@ export type ConsumerKind = keyof typeof KINDS
 interface Options {
   readonly customEventBus?: boolean
   readonly retry?: ConsumerRetryProps
-  readonly holdDeadline?: Duration
+  /** For the consumer `Holding`. */
+  readonly hold?: HoldProps
 }
 
 export const happened = (aggregateId: string, aggregateVersion: number, text = 'x') =>
@@ -55,18 +57,15 @@ export const happened = (aggregateId: string, aggregateVersion: number, text = '
 /** Deploys an outbox and one consumer of each given kind, each with a separate table. The cloud stops after the test. */
 export async function setUpConsumerCloud(
   kinds: readonly ConsumerKind[],
-  { customEventBus, retry, holdDeadline }: Options = {},
+  { customEventBus, retry, hold = {} }: Options = {},
 ) {
   const { cloud, outbox, documents, queues } = await setUpOutboxCloud(
-    // These tests let a lot of time pass, and a sweep and the alarms would cost CPU for every minute of it.
-    () => ({
-      ...(customEventBus && { customEventBus }),
-      sweeper: { interval: Duration.hours(1) },
-      monitoring: false,
-    }),
+    () => ({ ...(customEventBus && { customEventBus }), monitoring: false }),
     {},
     {},
     (stack, construct) => {
+      // The relay delivers every event here. The sweeper and the alarms would only cost CPU for each minute that passes.
+      for (const node of construct.node.findAll()) if (node instanceof CfnSchedule) node.state = 'DISABLED'
       for (const kind of kinds) {
         const keys = { partitionKey: 'pk' }
         const table = new TableV2(stack, `${kind}Table`, {
@@ -75,7 +74,7 @@ export async function setUpConsumerCloud(
         })
         const handler = historyFunction(stack, `${kind}Function`, { HOLDS: String(kind === 'Holding') })
         table.grant(handler, 'dynamodb:UpdateItem')
-        const props = kind === 'Holding' ? { ...KINDS[kind], hold: { deadline: holdDeadline } } : KINDS[kind]
+        const props = kind === 'Holding' ? { ...KINDS[kind], hold } : KINDS[kind]
         construct.addConsumer(kind, { scope: stack, handler, inbox: { table, keys }, retry, ...props })
       }
     },
