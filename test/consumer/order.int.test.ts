@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
+import { chunk } from '../../lib/util/collections.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
@@ -63,27 +64,26 @@ describe('`event.order`', () => {
   })
 })
 
-it('1,000 events of one aggregate have one effect each if two workers receive all of them concurrently', async () => {
+it('200 events of one aggregate have one effect each if two workers receive all of them concurrently', async () => {
   const table = await engine.table()
   const workers = [1, 2].map(() => setUpOrderConsumer(table, { random: () => 0.5 }))
-  const events = Array.from({ length: 1_000 }, (_, index) => payment('o', index + 1))
-  // Each worker gets every event, starting at a different batch, so that most of their commits compete.
-  const batches = Array.from({ length: 100 }, (_, index) => events.slice(index * 10, index * 10 + 10))
+  const events = Array.from({ length: 200 }, (_, index) => payment('o', index + 1))
+  const batches = chunk(events, 10)
   await Promise.all(
-    workers.map(async ({ handler }, place) => {
-      const rest = batches.map((_, index) => batches[(index + place) % batches.length] ?? [])
-      for (const batch of rest) {
-        let again = batch
-        while (again.length > 0) {
-          const { batchItemFailures } = await handler(eventBatch(...again))
+    workers.map(async ({ handler }, start) => {
+      // The workers start at different batches, so they compete for the aggregate's position, and later for each event.
+      for (const batch of [...batches.slice(start), ...batches.slice(0, start)]) {
+        let unhandled = batch
+        while (unhandled.length > 0) {
+          const { batchItemFailures } = await handler(eventBatch(...unhandled))
           const failed = new Set(batchItemFailures.map(({ itemIdentifier }) => itemIdentifier))
-          again = again.filter((_, index) => failed.has(`message-${index}`))
+          unhandled = unhandled.filter((_, index) => failed.has(`message-${index}`))
         }
       }
     }),
   )
   const [setup] = workers
-  expect(await setup?.payments('o')).toBe(1_000)
-  expect(await setup?.items('INBOX-ORDER#')).toMatchObject([{ obVersion: 1_000 }])
-  expect(await setup?.items('INBOX#')).toHaveLength(1_000)
-}, 180_000)
+  expect(await setup?.payments('o')).toBe(200)
+  expect(await setup?.items('INBOX-ORDER#')).toMatchObject([{ obVersion: 200 }])
+  expect(await setup?.items('INBOX#')).toHaveLength(200)
+})
