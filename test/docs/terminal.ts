@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { onTestFinished } from 'vitest'
 import { LOOPBACK_ONLY, OFFLINE_VARIABLES } from '../../scripts/offline/environment.js'
 
-/** Variables of the test runner and the developer, which the shell must not inherit. */
-const NOT_INHERITED = /^(AWS_|OUTBOX_|VITEST|NODE_|DYNAMODB_ENDPOINT)/
+/** Variables of the test runner and the developer, which the shell must not inherit. npm needs a proxy's certificate. */
+const NOT_INHERITED = /^(AWS_|OUTBOX_|VITEST|NODE_(?!EXTRA_CA_CERTS)|DYNAMODB_ENDPOINT)/
 const SETTINGS = {
   ...OFFLINE_VARIABLES,
   NODE_OPTIONS: LOOPBACK_ONLY,
@@ -58,11 +59,11 @@ export class Terminal {
     child.stdio[3]?.on('data', (text) => {
       folder += text
     })
-    // A test that times out does not clean up, and a detached process group would outlive this process.
-    const kill = (): void => void process.kill(-Number(child.pid), 'SIGKILL')
-    process.once('exit', kill)
+    // If the test times out, a detached process group would outlive this process.
+    onTestFinished(() => {
+      if (child.exitCode === null && child.signalCode === null) process.kill(-Number(child.pid), 'SIGKILL')
+    })
     this.#ended = once(child, 'close').then(() => {
-      process.off('exit', kill)
       if (folder !== '') this.folder = folder.trim()
     })
   }
