@@ -235,7 +235,8 @@ it('can be used with only a keyboard', async () => {
 
   await newest().getByRole('button').focus()
   await page.keyboard.press('Enter')
-  await expect.poll(() => focused()).toBe('OrderPlaced')
+  // The button has the same text as the panel's heading, so the text alone does not show that the focus has moved.
+  await page.locator('h2:focus', { hasText: 'OrderPlaced' }).waitFor()
   await page.keyboard.press('Tab')
   expect(await focused()).toBe('Close')
   await page.keyboard.press('Escape')
