@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
-import { QueryCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
+import { BatchGetCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import type { Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { build } from 'esbuild'
@@ -33,6 +33,8 @@ const MAX_STEPS = 24
 export class Scenario {
   readonly #setup: OutboxCloudSetup
   #round = 0
+  /** The keys of the rows that the current run has committed. */
+  #keys: Row[] = []
 
   constructor(setup: OutboxCloudSetup) {
     this.#setup = setup
@@ -55,6 +57,7 @@ export class Scenario {
   async run(): Promise<{ readonly orderedAggregate: string }> {
     const { cloud } = this.#setup
     this.#round += 1
+    this.#keys = []
     const named = (name: string): string => `${name}-${this.#round}`
     const stopFailing = cloud.faults.inject({
       service: 'events',
@@ -76,17 +79,16 @@ export class Scenario {
       { aggregateId: named('notice-fails'), text: 'broken', brokenBy: BROKEN },
     ])
     await this.#write([{ aggregateId: named('later'), text: 'later', availableIn: 3 * MINUTE }])
-    const aggregates = ['ordered', 'unlucky', 'broken', 'notice-fails', 'later'].map(named)
     for (let step = 0; ; step += 1) {
       await cloud.clock.advance('5m')
-      const rows = await this.#rows(aggregates)
+      const rows = await this.#rows()
       if (rows.every(({ obStatus }) => obStatus === 'PUBLISHED') && (await this.#queuesAreEmpty())) break
       if (step === MAX_STEPS) throw new Error(`Not settled: ${rows.map(stateOf).join(', ')}`)
       for (const row of rows) if (row['obStatus'] === 'DEAD') await this.#repair(row)
       await this.#redrive()
     }
     stopFailing()
-    for (const row of await this.#rows(aggregates)) {
+    for (const row of await this.#rows()) {
       const wasBroken = JSON.parse(String(row['obDetail'])).data.text === 'broken'
       expect('obDeaths' in row, `whether ${row['pk']} became a dead letter`).toBe(wasBroken)
     }
@@ -107,24 +109,21 @@ export class Scenario {
     const actions = input['TransactItems'] as readonly {
       readonly Put?: { readonly Item: Readonly<Record<string, { readonly S?: string }>> }
     }[]
-    for (const { Put } of actions) this.#setup.ledger.acknowledge(Put?.Item['sk']?.S ?? '')
+    for (const { Put } of actions) {
+      const key = { pk: Put?.Item['pk']?.S, sk: Put?.Item['sk']?.S ?? '' }
+      this.#setup.ledger.acknowledge(key.sk)
+      this.#keys.push(key)
+    }
   }
 
-  async #rows(aggregates: readonly string[]): Promise<readonly Row[]> {
+  async #rows(): Promise<readonly Row[]> {
     const { documents, tableName } = this.#setup
-    const responses = await Promise.all(
-      aggregates.map((aggregateId) =>
-        documents.send(
-          new QueryCommand({
-            TableName: tableName,
-            ConsistentRead: true,
-            KeyConditionExpression: 'pk = :pk',
-            ExpressionAttributeValues: { ':pk': `OUTBOX#Thing#${aggregateId}` },
-          }),
-        ),
-      ),
+    const { Responses } = await documents.send(
+      new BatchGetCommand({ RequestItems: { [tableName]: { Keys: this.#keys, ConsistentRead: true } } }),
     )
-    return responses.flatMap(({ Items = [] }) => Items)
+    const rows = Responses?.[tableName] ?? []
+    expect(rows).toHaveLength(this.#keys.length)
+    return rows
   }
 
   async #repair({ pk, sk, obDetail }: Row): Promise<void> {
