@@ -93,7 +93,7 @@ it("a writer's wrong clock shifts the sweeper's takeover by ten minutes, but nev
   }))
   const { cloud, ledger } = setup
   // Only the relay's calls fail. The sweeper could deliver at any time.
-  cloud.faults.inject({ service: 'events', caller: RELAY, kind: 'unavailable', to: '12m' })
+  cloud.faults.inject({ service: 'events', caller: RELAY, kind: 'time-out', to: '12m' })
   const begin = cloud.clock.now()
   const events = await writeWithEachClock(setup)
   await cloud.clock.advance('45m')

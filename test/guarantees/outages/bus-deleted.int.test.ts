@@ -18,19 +18,19 @@ import { advanceTo, CALM, setUpOutage } from './set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
-// When the bus is back, some records are older than the mapping's limit of five minutes, and some are younger. Nothing
+// When the bus is back, some records are older than the mapping's limit of two minutes, and some are younger. Nothing
 // is sent without a bus, so there are no duplicates.
 it('all events arrive when the bus is deleted and later recreated', async () => {
   const setup = await setUpOutage({
     // A bus with rules cannot be deleted, and the heartbeat alarm adds one.
     props: () => ({
       monitoring: false,
-      relay: { maxRecordAge: Duration.minutes(5) },
+      relay: { maxRecordAge: Duration.minutes(2) },
       sweeper: { interval: Duration.minutes(5) },
     }),
     local: { streams: { shards: 1 } },
   })
-  const { cloud, writer, watch } = setup
+  const { cloud, writer, watch, relay, sweeper } = setup
   await writer.keepWriting(CALM, MINUTE)
   const before = watch.accepted.length
   expect(before).toBe(writer.written.length)
@@ -38,15 +38,18 @@ it('all events arrive when the bus is deleted and later recreated', async () => 
   await cloud.clock.advance('61s')
   const recreateBus = await deleteBus(setup)
   const begin = cloud.clock.now()
-  for (const at of [0, 10 * MINUTE, 18 * MINUTE]) {
+  for (const at of [0, 24 * MINUTE]) {
     await advanceTo(cloud, begin + at)
-    await writer.keepWriting(CALM, 2 * MINUTE)
+    await writer.keepWriting(CALM, MINUTE)
   }
   expect(watch.accepted).toHaveLength(before)
+  const duringOutage = writer.written.slice(before).map(({ eventId }) => eventId)
   await recreateBus()
   await writer.keepWriting(CALM, 2 * MINUTE)
   await cloud.clock.advance('25m')
   await expectSettled(setup)
+  expect(watch.sentBy(sweeper)).toContain(duringOutage.at(0))
+  expect(watch.sentBy(relay)).toContain(duringOutage.at(-1))
 })
 
 // PutEvents reports success for a missing bus, so the relay checks the bus once a minute. That limits the guarantee.
