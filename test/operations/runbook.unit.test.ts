@@ -19,10 +19,18 @@ const inlineCode = sections.flatMap(({ text }) =>
   [...text.matchAll(/`([^`\n]+)`/g)].map(([, code = '']) => code),
 )
 
+const tested: readonly string[] = [...DELIVERY, ...SWEEPS, ...DEAD_LETTERS, ...PROCEDURES]
+
 it('each runbook section that has commands belongs to exactly one integration test', () => {
-  const tested: readonly string[] = [...DELIVERY, ...SWEEPS, ...DEAD_LETTERS, ...PROCEDURES]
   const withCommands = sections.filter(({ commands }) => commands.length > 0).map(({ heading }) => heading)
   expect(tested.toSorted()).toEqual(withCommands.toSorted())
+})
+
+it('each alarm has an integration test that raises it', () => {
+  // test/monitoring/retry-alarms.int.test.ts raises these.
+  const retryAlarms = ['consumer-crashing', 'consumer-failing', 'keeper-failing']
+  const raised = [...tested, ...retryAlarms]
+  expect([...alarmsOf(template).keys()].filter((alarm) => !raised.includes(alarm))).toEqual([])
 })
 
 it('each procedure has the parts When, Steps, It worked when and Side effects', () => {

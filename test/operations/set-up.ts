@@ -43,6 +43,8 @@ export interface RunbookSetup {
   readonly validDetail: (event: OutboxEvent) => Promise<unknown>
   /** The alarms in the state ALARM, without the outbox's prefix. */
   readonly firingAlarms: () => Promise<readonly string[]>
+  /** Every alarm that `firingAlarms` has returned so far. */
+  readonly raisedAlarms: ReadonlySet<string>
   /** Makes the consumer's handler throw, or work again. */
   readonly setConsumerFailing: (isBroken: boolean) => Promise<void>
   /** Deploys the stack again, with these props added to the outbox's. */
@@ -87,6 +89,7 @@ export async function setUpRunbook({ hasKey = false } = {}): Promise<RunbookSetu
   const outbox = new Outbox({ tableName, source: 'shop', client: documents })
   const itemOf = async (event: OutboxEvent) => (await outbox.batch().add(event).items())[0]?.Put?.Item
   const create = (text: string): OutboxEvent => thingHappened.create({ aggregateId: text, data: { text } })
+  const raisedAlarms = new Set<string>()
   return {
     cloud,
     outboxName: construct.outboxName,
@@ -121,8 +124,10 @@ export async function setUpRunbook({ hasKey = false } = {}): Promise<RunbookSetu
       ))
         for (const { AlarmName = '' } of MetricAlarms)
           names.push(AlarmName.replace(/^Shop-Outbox(-Idle)?-[0-9A-F]{8}-/, ''))
+      for (const name of names) raisedAlarms.add(name)
       return names
     },
+    raisedAlarms,
     setConsumerFailing: async (isBroken) => {
       const FunctionName = cloud.physicalId(CONSUMER)
       const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))

@@ -21,6 +21,7 @@ type Scenario = (step: Step) => Promise<void>
 
 /**
  * Adds a test for each section of the runbook. Its scenario must run every command of that section, and no other.
+ * An alarm's scenario must also raise that alarm.
  * The tests share one cloud, and a last test checks that their fixes cleared every alarm.
  */
 export function testSections<Heading extends string>(
@@ -31,7 +32,7 @@ export function testSections<Heading extends string>(
   const sections = readRunbook()
   for (const heading of headings)
     it(`the runbook's commands work as described: ${heading}`, async () => {
-      const commands = sections.find((section) => section.heading === heading)?.commands ?? []
+      const { commands = [], chapter = '' } = sections.find((section) => section.heading === heading) ?? {}
       const executed = new Set<string>()
       const linesBefore = new Map(functionsOf(setup).map((name) => [name, setup.cloud.logLines(name).length]))
       try {
@@ -48,6 +49,8 @@ export function testSections<Heading extends string>(
         commands.filter((command) => !executed.has(command)),
         'the scenario did not run these commands of the section',
       ).toEqual([])
+      if (chapter.startsWith('Alarms of '))
+        expect([...setup.raisedAlarms], 'the scenario did not raise its alarm').toContain(heading)
     })
 
   it('no alarm fires after all fixes have been applied', async () => {
