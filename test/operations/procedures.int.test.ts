@@ -151,16 +151,16 @@ testSections(setup, PROCEDURES, {
     expect(await step('aws dynamodb describe-table --table-name <new table>', { names })).toContain(
       '"TableStatus": "ACTIVE"',
     )
-    const problems = async (code: number) => {
-      const lines = await step('outbox doctor --stack <stack> --table <new table>', { names, code })
+    const problems = async () => {
+      const lines = await step('outbox doctor --stack <stack> --table <new table>', { names, code: 1 })
       return lines.split('\n').flatMap((line) => /^problem +(.+?) {2}/.exec(line)?.[1] ?? [])
     }
-    expect(await problems(1)).toEqual(expect.arrayContaining(['time to live', 'stream', 'mapping source']))
+    expect(await problems()).toEqual(expect.arrayContaining(['time to live', 'stream', 'mapping source']))
     await step(
       'aws dynamodb update-table --table-name <new table> --stream-specification StreamEnabled=true,StreamViewType=NEW_IMAGE',
       { names },
     )
-    expect(await problems(1)).not.toContain('stream')
+    expect(await problems()).not.toContain('stream')
     await step(
       'aws dynamodb update-time-to-live --table-name <new table> --time-to-live-specification Enabled=true,AttributeName=<TTL attribute>',
       { names },
@@ -169,8 +169,9 @@ testSections(setup, PROCEDURES, {
       'aws dynamodb update-continuous-backups --table-name <new table> --point-in-time-recovery-specification PointInTimeRecoveryEnabled=true',
       { names, stubs },
     )
-    expect(await problems(1)).toEqual(expect.arrayContaining(['mapping source']))
-    expect(await problems(1)).not.toContain('time to live')
+    const remaining = await problems()
+    expect(remaining).toContain('mapping source')
+    expect(remaining).not.toContain('time to live')
     cloud.faults.clear()
     await cloud.clock.advance('20m')
     expect(timesSent(event)).toBe(1)
@@ -258,7 +259,7 @@ testSections(setup, PROCEDURES, {
     const later = await writeScheduled('later')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nscheduled +1\n/)
     expect(await step('outbox list --stack <stack> --status scheduled')).toContain('Thing/later')
-    await cloud.clock.advance('65m')
+    await cloud.clock.advance('10m')
     expect(await statusOf(later)).toBe('PUBLISHED')
     expect(await step('outbox status --stack <stack>')).toMatch(
       /\npending +0\nretrying +0\nscheduled +0\ndead +0\nunsent notices +0\n/,
@@ -305,7 +306,7 @@ async function writeInRegion(
 }
 
 async function writeScheduled(text: string): Promise<OutboxEvent> {
-  const availableAt = new Date(cloud.clock.now() + 60 * 60_000)
+  const availableAt = new Date(cloud.clock.now() + 5 * 60_000)
   const event = thingHappened.create({ aggregateId: text, data: { text }, availableAt })
   await outbox.transact((tx) => tx.publish(event))
   return event

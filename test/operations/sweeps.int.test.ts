@@ -52,7 +52,8 @@ testSections(setup, SWEEPS, {
     for (const operation of ['Scan', 'Query'])
       cloud.faults.inject({ service: 'dynamodb', operation, caller: SWEEPER, kind: 'throttle' })
     const event = await writeHandedOver('not looked for')
-    await cloud.clock.advance('16m')
+    // The alarm needs two periods with an incomplete sweep.
+    await cloud.clock.advance('11m')
     expect(await firingAlarms()).toContain('sweeps-incomplete')
     expect(
       await step(`aws logs tail <SweeperLogs> --since 1h --filter-pattern '{ $.level = "ERROR" }'`),
