@@ -179,7 +179,6 @@ describe('an event ID', () => {
 
 describe("an option's value", () => {
   const queueArn = `arn:aws:sqs:${cloud.region}:${cloud.accountId}:${deadLetterQueueUrl.split('/').at(-1)}`
-  const status = async (...args: readonly string[]) => (await outbox('status', ...args)).out
 
   it.each([
     ['--region', cloud.region.toUpperCase()],
@@ -187,12 +186,12 @@ describe("an option's value", () => {
     ['--table', ` ${tableName},`],
     ['--endpoint-url', ` ${cloud.endpoint}/\r`],
   ])('is cleaned up in %s %j', async (flag, value) => {
-    expect(await status(flag, value)).toMatch(/^dead +4$/m)
+    expect(await selectedIds('list', '--status', 'dead', flag, value)).toHaveLength(4)
   })
 
   it('is cleaned up in a variable from a file with Windows line endings', async () => {
     vi.stubEnv('OUTBOX_TABLE_NAME', `${tableName}\r`)
-    expect(await status()).toMatch(/^dead +4$/m)
+    expect(await selectedIds('list', '--status', 'dead')).toHaveLength(4)
   })
 
   it('can be a status in upper case, as `show` prints it', async () => {
@@ -200,7 +199,8 @@ describe("an option's value", () => {
   })
 
   it("can be a queue's ARN, unless it is in another Region", async () => {
-    expect(await status('--dead-letter-queue', queueArn)).toMatch(/^dead-letter queue +4 messages$/m)
+    const { out } = await outbox('status', '--dead-letter-queue', queueArn)
+    expect(out).toMatch(/^dead-letter queue +4 messages$/m)
     const elsewhere = await outbox(
       'status',
       '--dead-letter-queue',

@@ -7,10 +7,11 @@ import { S3Client } from '@aws-sdk/client-s3'
 import { DeleteCommand, GetCommand, PutCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { archivedLine } from '../../lib/archive/archived-event.js'
 import { S3Archive } from '../../lib/archive/s3-archive.js'
 import { storeDocumentClient } from '../../lib/aws/clients.js'
+import { systemClock } from '../../lib/util/clock.js'
 import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
@@ -86,6 +87,9 @@ it('a role with only `grantOperate` can use every command', async () => {
   expect(await run('replay', '--since', '1d', '--yes')).toMatch(/done: [1-9] sent/)
   expect(await run('replay', '--aggregate', 'Thing/done', '--to', 'Shipping', '--yes')).toContain('1 sent')
   expect(await run('replay', '--history')).toContain('done')
+  // The command polls EventBridge's replay, so let each wait move the cloud's clock instead of taking real time.
+  const sleep = vi.spyOn(systemClock, 'sleep').mockImplementation((duration) => cloud.clock.advance(duration))
+  onTestFinished(() => sleep.mockRestore())
   expect(await run('replay', '--from', 'event-bridge', '--since', '1d', '--until', '1m', '--yes')).toContain(
     'done',
   )

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { readRunningCloud } from '../../../lib/cli/local/running-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { QUEUES, TABLE } from '../../support/local/templates.js'
 import { writeAssembly } from '../../support/local/write-assembly.js'
 import { enginesOf, isRunning } from '../../support/processes.js'
@@ -159,8 +160,9 @@ describe('outbox local', () => {
   })
 
   it('fails with the reason when there is no cloud assembly', async () => {
-    const running = startCli('local', '--assembly', '/nowhere')
-    expect(await running.exitCode).toBe(1)
-    expect(running.lines.join('\n')).toContain('There is no cloud assembly in /nowhere')
+    expect(await runCli(['local', '--assembly', '/nowhere'])).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('There is no cloud assembly in /nowhere'),
+    })
   })
 })
