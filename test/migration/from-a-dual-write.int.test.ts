@@ -1,6 +1,5 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import type { ResourceChange } from 'serverless-outbox/local'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { sentMessages } from '../../local/cloud/recording/spy-log.js'
 import { runInShop } from '../support/cli/run-cli.js'
@@ -37,12 +36,6 @@ async function setUp() {
 const sorted = (orders: readonly Record<string, unknown>[]) =>
   orders.toSorted((a, b) => String(a['orderId']).localeCompare(String(b['orderId'])))
 
-/** Nothing uses a new role, queue, table or bucket until a later change connects it. */
-function canAffectOrders({ type, action }: ResourceChange): boolean {
-  if (/^AWS::(CloudWatch|Logs)::/.test(type)) return false
-  return action !== 'created' || !/(Role|Queue|Table|Bucket)$/.test(type)
-}
-
 it('no order is lost under load at any step of the guide, or when a step is rolled back', {
   timeout: 180_000,
 }, async () => {
@@ -58,8 +51,8 @@ it('no order is lost under load at any step of the guide, or when a step is roll
     // Each resource change waits for one checkout, and runs concurrently with the next.
     let running = checkOut()
     await cloud.deploy(steps.assemblyOf(step), {
-      onChange: async (change) => {
-        if (!canAffectOrders(change)) return
+      onChange: async ({ type }) => {
+        if (/^AWS::(CloudWatch|Logs)::/.test(type)) return
         await running
         running = checkOut()
       },
