@@ -5,7 +5,7 @@ import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
-import { eventBatch } from './set-up.js'
+import { eventBatch, failures } from './set-up.js'
 
 capturedOutput()
 const engine = useDynamoDbEngine()
@@ -62,6 +62,27 @@ describe('`event.order`', () => {
     await setup.handler(eventBatch(payment('o', 2), payment('o', 1)))
     expect(setup.seenOrder).toEqual(['1 first', '2 next'])
   })
+})
+
+describe('if another worker commits a newer event while the handler runs', () => {
+  it.each([
+    ['a new aggregate', [], ['2 first', '2 old']],
+    ['a known aggregate', [1], ['2 next', '2 old']],
+  ])(
+    'the handler runs again with `old`, and the position of %s does not go back',
+    async (_, earlier, seen) => {
+      const table = await engine.table()
+      const other = setUpOrderConsumer(table)
+      for (const version of earlier) await other.handler(eventBatch(payment('o', version)))
+      const newer = eventBatch(payment('o', 3))
+      const slow = setUpOrderConsumer(table, {}, () => other.handler(newer))
+
+      expect(await slow.handler(eventBatch(payment('o', 2)))).toEqual(failures())
+      expect(slow.seenOrder).toEqual(seen)
+      expect(await slow.payments('o')).toBe(earlier.length + 2)
+      expect(await slow.items('INBOX-ORDER#')).toMatchObject([{ obVersion: 3 }])
+    },
+  )
 })
 
 it('200 events of one aggregate have one effect each if two workers receive all of them concurrently', async () => {

@@ -29,30 +29,37 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
 })
 
 describe('a transactional inbox', () => {
-  it('commits one effect if two workers handle an event at the same time', async () => {
-    const table = await engine.table()
-    // Both workers read that the event is new before either commits.
-    let waiting = 0
-    let release: () => void = () => undefined
-    const both = new Promise<void>((resolve) => {
-      release = resolve
-    })
-    const waitForBoth = async () => {
-      waiting += 1
-      if (waiting === 2) release()
-      await both
-    }
-    const [one, two] = [
-      setUpOrderConsumer(table, {}, waitForBoth),
-      setUpOrderConsumer(table, {}, waitForBoth),
-    ]
-    const event = payment('o-1', 1)
-    expect(await Promise.all([one.handler(eventBatch(event)), two.handler(eventBatch(event))])).toEqual([
-      nothingFailed,
-      nothingFailed,
-    ])
-    expect([one.runs(), two.runs(), await one.payments('o-1')]).toEqual([1, 1, 1])
-  })
+  // With a version, the aggregate's position also stops the second worker. Without one, only the record does.
+  it.each([
+    ['with', 1],
+    ['without', undefined],
+  ])(
+    'commits one effect if two workers handle an event %s a version at the same time',
+    async (_, version) => {
+      const table = await engine.table()
+      // Both workers read that the event is new before either commits.
+      let waiting = 0
+      let release: () => void = () => undefined
+      const both = new Promise<void>((resolve) => {
+        release = resolve
+      })
+      const waitForBoth = async () => {
+        waiting += 1
+        if (waiting === 2) release()
+        await both
+      }
+      const [one, two] = [
+        setUpOrderConsumer(table, {}, waitForBoth),
+        setUpOrderConsumer(table, {}, waitForBoth),
+      ]
+      const event = payment('o-1', version)
+      expect(await Promise.all([one.handler(eventBatch(event)), two.handler(eventBatch(event))])).toEqual([
+        nothingFailed,
+        nothingFailed,
+      ])
+      expect([one.runs(), two.runs(), await one.payments('o-1')]).toEqual([1, 1, 1])
+    },
+  )
 
   it('commits nothing if the handler throws, and handles the next delivery', async () => {
     const table = await engine.table()

@@ -3,6 +3,27 @@ import type { Mutant } from './mutated-copy.js'
 /** The safeguards of consumers. */
 export const CONSUMER_MUTANTS: readonly Mutant[] = [
   {
+    without: "the condition on an event's inbox record",
+    file: 'lib/consumer/inbox-store.ts',
+    text: "},\n      ConditionExpression: 'attribute_not_exists(#pk)'",
+    instead: "},\n      ConditionExpression: 'attribute_not_exists(#pk) OR attribute_exists(#pk)'",
+    killedBy: 'test/consumer/transactional-inbox.int.test.ts',
+  },
+  {
+    without: "the condition on a new aggregate's position",
+    file: 'lib/consumer/inbox-store.ts',
+    text: "Item,\n        ConditionExpression: 'attribute_not_exists(#pk)'",
+    instead: "Item,\n        ConditionExpression: 'attribute_not_exists(#pk) OR attribute_exists(#pk)'",
+    killedBy: 'test/consumer/order.int.test.ts',
+  },
+  {
+    without: "the condition on moving an aggregate's position",
+    file: 'lib/consumer/inbox-store.ts',
+    text: '#version = :version AND',
+    instead: '#version >= :version AND',
+    killedBy: 'test/consumer/order.int.test.ts',
+  },
+  {
     without: 'applying `retry` only to its own queue',
     file: 'lib/consumer/consumer-handler.ts',
     text: 'arn === retry.queueArn',
