@@ -175,7 +175,7 @@ it("without the key's statement for the account, no role can use the key, and ev
   const setup = await setUp((statement) => statement.Principal.AWS === undefined)
   const { cloud, outbox } = setup
   await outbox.transact((tx) => tx.publish(makeEvent('waiting')))
-  await cloud.clock.advance('2m')
+  await cloud.clock.advance('5m')
   const [row] = await readRows(setup)
   expect(row).toMatchObject({ obStatus: 'PENDING' })
 })

@@ -10,7 +10,7 @@ import { denyUntil } from './admin-changes.js'
 import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
 import { advanceTo, setUpOutage } from './set-up.js'
 
-const INTERVAL = 30 * MINUTE
+const INTERVAL = 10 * MINUTE
 
 vi.setConfig({ testTimeout: 240_000 })
 
@@ -87,6 +87,6 @@ it("events whose detail-type the bus's policy denies wait, and do not delay the 
   for (const { eventId } of others) expect(arrivalDelay(setup, eventId)).toBeLessThan(RELAY_DELAY)
 
   await bus.send(new RemovePermissionCommand({ EventBusName, RemoveAllPermissions: true }))
-  await cloud.clock.advance(10 * MINUTE)
+  await cloud.clock.advance(INTERVAL)
   await expectSettled(setup)
 })

@@ -4,7 +4,7 @@ import { HOUR, IN_COMMIT_ORDER, MINUTE } from '../set-up.js'
 import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
 import { advanceTo, setUpOutage } from './set-up.js'
 
-const INTERVAL = HOUR
+const INTERVAL = 30 * MINUTE
 
 vi.setConfig({ testTimeout: 240_000 })
 
@@ -17,8 +17,7 @@ it('events that fail with InternalFailure for over a day never become dead lette
   })
   const { cloud, writer, watch } = setup
   const begin = cloud.clock.now()
-  // Several sweeps try the first event after it has failed for a day.
-  const end = begin + 28 * HOUR
+  const end = begin + 26 * HOUR
   cloud.faults.inject({
     service: 'events',
     operation: 'PutEvents',

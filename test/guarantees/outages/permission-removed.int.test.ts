@@ -15,7 +15,7 @@ it('every event is delivered when the permission to put events is restored after
   const setup = await setUpOutage({
     props: () => ({
       relay: { maxRecordAge: Duration.minutes(2) },
-      sweeper: { interval: Duration.hours(1) },
+      sweeper: { interval: Duration.minutes(30) },
     }),
     local: { streams: { shards: 1 } },
   })
@@ -34,6 +34,6 @@ it('every event is delivered when the permission to put events is restored after
     expect(new Set(refusals)).toEqual(new Set(['AccessDeniedException']))
   }
 
-  await advanceTo(cloud, end + 2 * HOUR)
+  await advanceTo(cloud, end + HOUR)
   await expectSettled(setup)
 })

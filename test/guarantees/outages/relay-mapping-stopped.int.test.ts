@@ -6,15 +6,14 @@ import { RelayMapping } from './admin-changes.js'
 import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
 import { advanceTo, CALM, type OutageSetup, setUpOutage } from './set-up.js'
 
-const INTERVAL = 30 * MINUTE
-
-const SHORT_GRACE = 2 * MINUTE
+const INTERVAL = 10 * MINUTE
 
 /**
  * When the relay has stopped, an event waits until two sweeps have noticed that, then until it is two minutes old, and
  * then for the next sweep. With the normal grace period it would wait 75 minutes.
  */
-const firstWithin = (interval: number): number => 2 * interval + SHORT_GRACE + RELAY_DELAY
+const SHORT_GRACE = 2 * MINUTE
+const FIRST_WITHIN = 2 * INTERVAL + SHORT_GRACE + RELAY_DELAY
 const LATER_WITHIN = SHORT_GRACE + INTERVAL + RELAY_DELAY
 
 vi.setConfig({ testTimeout: 240_000 })
@@ -23,9 +22,9 @@ interface MappingSetup extends OutageSetup {
   readonly mapping: RelayMapping
 }
 
-async function setUp({ maxRecordAge = Duration.hours(1), interval = INTERVAL } = {}): Promise<MappingSetup> {
+async function setUp(maxRecordAge = Duration.hours(1)): Promise<MappingSetup> {
   const setup = await setUpOutage({
-    props: () => ({ relay: { maxRecordAge }, sweeper: { interval: Duration.millis(interval) } }),
+    props: () => ({ relay: { maxRecordAge }, sweeper: { interval: Duration.millis(INTERVAL) } }),
     local: { streams: { shards: 2 } },
   })
   const mapping = new RelayMapping(setup)
@@ -54,11 +53,11 @@ function lookedUpSince({ cloud, relay }: OutageSetup, time: number): string[] {
 // has marked. So there are no duplicates.
 it('the sweeper delivers while the mapping is disabled for over a day, and the relay takes over again afterwards', async () => {
   // This is the longest record age allowed, so the mapping skips almost no record that is still in the stream.
-  const setup = await setUp({ maxRecordAge: Duration.hours(23) })
+  const setup = await setUp(Duration.hours(23))
   const { cloud, mapping } = setup
   await mapping.setEnabled(false)
   const begin = cloud.clock.now()
-  const first = await writeAndExpectWithin(setup, firstWithin(INTERVAL))
+  const first = await writeAndExpectWithin(setup, FIRST_WITHIN)
   await advanceTo(cloud, begin + 12 * HOUR)
   const second = await writeAndExpectWithin(setup, LATER_WITHIN)
   await advanceTo(cloud, begin + 25 * HOUR)
@@ -77,19 +76,17 @@ it('the sweeper delivers for as long as the mapping is deleted', async () => {
   const { cloud, mapping } = setup
   await mapping.delete()
   const begin = cloud.clock.now()
-  await writeAndExpectWithin(setup, firstWithin(INTERVAL))
+  await writeAndExpectWithin(setup, FIRST_WITHIN)
   await advanceTo(cloud, begin + 24 * HOUR)
   await writeAndExpectWithin(setup, LATER_WITHIN)
   await expectSettled(setup)
 })
 
 it('a recreated mapping reads the stream again from its start, and repeats no event', async () => {
-  // With this interval, the sweeper runs while the relay's calls fail at the end of the test.
-  const interval = 10 * MINUTE
-  const setup = await setUp({ interval })
+  const setup = await setUp()
   const { cloud, mapping, watch, relay, sweeper } = setup
   await mapping.delete()
-  const first = await writeAndExpectWithin(setup, firstWithin(interval))
+  const first = await writeAndExpectWithin(setup, FIRST_WITHIN)
   const createdAt = cloud.clock.now()
   await mapping.create()
   await mapping.updateSweeper()

@@ -19,7 +19,7 @@ it.each([
     const setup = await setUpOutage({
       props: () => ({
         relay: { maxRecordAge: Duration.minutes(2) },
-        sweeper: { interval: Duration.minutes(30) },
+        sweeper: { interval: Duration.minutes(10) },
       }),
       local: { streams: { shards: 1 } },
     })
@@ -42,7 +42,7 @@ it.each([
       .filter(({ at, caller }) => at.getTime() > begin && caller.kind === 'function')
 
     for (const path of [relay, sweeper]) await setVariables(setup, path, { [ENVIRONMENT.eventBusArn]: right })
-    await cloud.clock.advance('1h')
+    await cloud.clock.advance('30m')
     await expectSettled(setup)
     expect(new Set(busChecks.map(({ caller, errorCode }) => `${caller.name} ${errorCode}`))).toEqual(
       new Set([relay, sweeper].map((path) => `${cloud.logicalId(path)} ${code}`)),
