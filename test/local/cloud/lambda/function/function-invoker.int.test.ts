@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { AsynchronousInvoker } from '../../../../../local/cloud/lambda/function/function-invoker.js'
 import { setUpFunction } from '../set-up-function.js'
 
@@ -55,6 +55,15 @@ describe('AsynchronousInvoker', () => {
     await clock.advance('31s')
     expect(await warning).toContain('after 6 attempts')
     expect(logLines).toEqual([])
+  })
+
+  it("does not cause Node's warning about listeners when many events wait for a retry", async () => {
+    const { clock, invoker, lambda } = await setUp(FAILING, { ReservedConcurrentExecutions: 0 })
+    const emitWarning = vi.spyOn(process, 'emitWarning')
+    onTestFinished(() => emitWarning.mockRestore())
+    for (let events = 0; events < 20; events += 1) invoker.accept(lambda, '{}')
+    await clock.advance('2s')
+    expect(emitWarning).not.toHaveBeenCalled()
   })
 
   it('cancels pending retries when it stops', async () => {
