@@ -60,7 +60,7 @@ jobs:
         with:
           name: tarball
       - name: It is the tarball that was checked
-        run: echo "$SHA256  $(ls *.tgz)" | sha256sum --check --strict
+        run: echo "$SHA256  $(ls ./*.tgz)" | sha256sum --check --strict
         env:
           SHA256: ${{ needs.check.outputs.sha256 }}
       - name: npm is one that trusted publishing knows, 11.5.1 or later
