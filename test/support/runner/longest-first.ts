@@ -5,7 +5,6 @@ const LONG = [
   'test/mutants/mutants.int.test.ts',
   'test/docs/getting-started.int.test.ts',
   'test/scripts/chaos.int.test.ts',
-  'test/monitoring/alarms.int.test.ts',
   'test/consumer/retry.int.test.ts',
   'test/operations/procedures.int.test.ts',
   'test/cli/accept/accept.local.int.test.ts',
