@@ -39,9 +39,9 @@ const item = (id: string, more: Readonly<Record<string, unknown>> = {}): Record<
 
 /** Runs the handler against a table with these items. */
 async function sweep(items: readonly Record<string, unknown>[]): Promise<void> {
-  dynamodb.on(QueryCommand).callsFake(({ Select, ExpressionAttributeValues }) => {
+  dynamodb.on(QueryCommand).callsFake(({ Select, Limit, ExpressionAttributeValues }) => {
     const Items = items.filter(({ obShard }) => obShard === ExpressionAttributeValues[':shard'])
-    return Select === 'COUNT' ? { Count: Items.length } : { Items }
+    return Select === 'COUNT' ? { Count: Items.length } : { Items: Items.slice(0, Limit) }
   })
   dynamodb.on(ScanCommand).resolves({ Items: [...items] })
   dynamodb.on(BatchGetItemCommand).resolves(found('shop-table', [...items]))
@@ -72,6 +72,16 @@ describe('the sweeper function', () => {
       { ...common, EventsPending: 1, DeadLetters: 0, NoticesWaiting: 0 },
       { ...common, EventsPublished: 1 },
     ])
+  })
+
+  it('claims and sends one event at a time if OUTBOX_MAX_PUBLISH_RATE is 1', async () => {
+    vi.stubEnv('OUTBOX_MAX_PUBLISH_RATE', '1')
+    eventBridge.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
+    dynamodb.on(BatchExecuteStatementCommand).resolves({ Responses: [{}] })
+    await sweep([item('e1'), item('e2')])
+    const [, firstAfterHeartbeat] = eventBridge.commandCalls(PutEventsCommand)
+    expect(firstAfterHeartbeat?.args[0].input.Entries).toHaveLength(1)
+    expect(dynamodb.commandCalls(BatchExecuteStatementCommand)[0]?.args[0].input.Statements).toHaveLength(1)
   })
 
   it('never writes payload or context values to logs or rows', async () => {
