@@ -167,7 +167,7 @@ describe("the relay's environment", () => {
     })
   })
 
-  it('has only variables that the relay reads', () => {
+  it('has exactly the variables that the relay reads, if every optional prop is set', () => {
     const environment = variables(
       setUpOutboxStack({ archive: true, metricsByEventType: ['OrderPaid'] }).template(),
       'OutboxRelay',

@@ -165,7 +165,7 @@ describe("the sweeper's environment", () => {
     })
   })
 
-  it('has only variables that the sweeper or the CLI reads', () => {
+  it('has exactly the variables that the sweeper or the CLI reads, if every optional prop is set', () => {
     const environment = variables(
       setUpOutboxStack({
         archive: true,

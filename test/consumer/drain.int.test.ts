@@ -81,7 +81,7 @@ describe('held events', () => {
     expect(await setup.payments('o')).toBe(3)
   })
 
-  it('stop being handled when time runs short, and continue when any held message returns', async () => {
+  it('stop being handled near the timeout, and continue when SQS delivers any held message again', async () => {
     let left = 10_000
     const setup = await setUp(() => {
       left -= 4_000

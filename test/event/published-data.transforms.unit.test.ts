@@ -193,7 +193,7 @@ describe("a consumer that builds on the writer's schema", () => {
     ])
   })
 
-  it('can trim another field', async () => {
+  it("applies its own trim to one field, without repeating the writer's transform of another", async () => {
     const consumer = define(line.extend({ at: z.string().trim() }))
     expect(await handlerGets(line, { price: 5, at: ' a ' }, consumer)).toEqual({ price: 500, at: 'a' })
   })

@@ -48,7 +48,7 @@ it('a record with many keys gets only one hash', () => {
   expect(hashesOf(z.record(z.string(), cents), prices)).toEqual({ data: expect.any(String) })
 })
 
-it("a hash depends only on the ID and on the published data, not on the caller's input", () => {
+it("`detail.secondRun` hashes the event's ID and the masked value, never the card number that the caller passed", () => {
   const event = create(
     z.string().transform((card) => `*${card.slice(-4)}*`),
     '4111111111111234',

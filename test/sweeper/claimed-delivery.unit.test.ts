@@ -258,7 +258,7 @@ describe('a sweep, during an outage', () => {
     expect(setup.sent()).toEqual(ids)
   })
 
-  it('stops delivering after three outages in a row', async () => {
+  it('stops claiming rows after three outages in a row, apart from shards that are already in progress', async () => {
     const setup = setUpSweeper({}, { answer: () => UNAVAILABLE })
     const names = [...'abcdefghijklmnopqrstuvwxyz']
     setup.write(

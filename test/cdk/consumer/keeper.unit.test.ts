@@ -54,7 +54,7 @@ it('the keeper cannot read objects, and can delete them only with a limit', () =
   expect(s3Actions(limited)).toEqual(['s3:DeleteObject', 's3:ListBucket', 's3:PutObject'])
 })
 
-it('the keeper reads every variable that it is given', () => {
+it('the keeper reads every environment variable that the construct sets for it', () => {
   const { POWERTOOLS_LOG_LEVEL: _, ...given } = variables(limited, 'OutboxShippingKeeper')
   expect(variablesRead(parseKeeperEnvironment, given).toSorted()).toEqual(Object.keys(given).toSorted())
 })

@@ -182,7 +182,7 @@ describe('delayed records of a transaction', () => {
     }
   })
 
-  it('do not exist when the option is 0', () => {
+  it('are not delayed with `delayedTransactions: 0`', () => {
     const { log } = setUpLog({ delayedTransactions: 0 })
     log.append(transaction, indexes)
     expect(keysIn(log)).toHaveLength(10)
