@@ -95,6 +95,17 @@ describe('preparing a redelivered message for a crash', () => {
     expect(output()).toContain('InvalidParameterValue')
   })
 
+  it('still handles the event, and logs the error, if SQS does not delete a finished message', async () => {
+    stubRetryVariables('queue.fifo')
+    sqs.on(ChangeMessageVisibilityBatchCommand).resolves({})
+    sqs
+      .on(DeleteMessageBatchCommand)
+      .resolves({ Failed: [{ Id: '0', Code: 'InternalError', SenderFault: false }] })
+    const records = receivedBatch([paid('a', 1), paid('a', 2)], { attempt: 2, queueName: 'queue.fifo' })
+    expect(await consumerOf(() => undefined)(records)).toEqual(failures())
+    expect(output()).toContain('InternalError')
+  })
+
   it('still handles the event if SQS does not respond', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const called = new Promise((resolve) => sqs.onAnyCommand().callsFake(() => new Promise(resolve)))

@@ -3,6 +3,7 @@ import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/inde
 import { chunk } from '../../lib/util/collections.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 import { eventBatch, failures } from './set-up.js'
@@ -64,6 +65,15 @@ describe('`event.order`', () => {
   })
 })
 
+it("an aggregate's position never expires", async () => {
+  const table = await engine.table()
+  const setup = setUpOrderConsumer(table)
+  await setup.handler(eventBatch(payment('o', 1), payment('o', 2)))
+  const [position] = await setup.items('INBOX-ORDER#')
+  expect(position).toMatchObject({ obVersion: 2 })
+  expect(position).not.toHaveProperty(table.ttlAttribute)
+})
+
 describe('if another worker commits a newer event while the handler runs', () => {
   it.each([
     ['a new aggregate', [], ['2 first', '2 old']],
@@ -83,6 +93,30 @@ describe('if another worker commits a newer event while the handler runs', () =>
       expect(await slow.items('INBOX-ORDER#')).toMatchObject([{ obVersion: 3 }])
     },
   )
+
+  it('the position does not go back within a version either', async () => {
+    const table = await engine.table()
+    const [first, second, third] = [0, 1, 2].map((eventIndex) =>
+      sqsEvent([eventBridgeEvent(payment('o', 1), { eventIndex, eventCount: 3 })]),
+    )
+    const other = setUpOrderConsumer(table)
+    await other.handler(first)
+    const slow = setUpOrderConsumer(table, {}, () => other.handler(third))
+
+    expect(await slow.handler(second)).toEqual(failures())
+    expect(slow.seenOrder).toEqual(['1.1 next', '1.1 old'])
+    expect(await slow.items('INBOX-ORDER#')).toMatchObject([{ obIndex: 2 }])
+  })
+})
+
+it('a message fails if another worker moves the position during each of its ten tries', async () => {
+  const table = await engine.table()
+  const other = setUpOrderConsumer(table)
+  const slow = setUpOrderConsumer(table, { clock: new FakeClock() }, () =>
+    other.handler(eventBatch(payment('o', other.runs() + 1))),
+  )
+  expect(await slow.handler(eventBatch(payment('o', 100)))).toEqual(failures(0))
+  expect([slow.runs(), await slow.payments('o')]).toEqual([10, other.runs()])
 })
 
 it('200 events of one aggregate have one effect each if two workers receive all of them concurrently', async () => {

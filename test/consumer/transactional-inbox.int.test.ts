@@ -1,7 +1,9 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { Outbox } from '../../lib/outbox/outbox.js'
 import { LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { payment } from '../support/events.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { canceled } from '../support/mocked-outbox.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
 import { eventBatch, failures } from './set-up.js'
@@ -107,6 +109,25 @@ describe('a transactional inbox', () => {
     expect(await setup.items('')).toEqual([])
   })
 
+  // The other transaction can still fail, and then the event would have no effect at all.
+  it("does not treat a conflict on the event's record as a duplicate", async () => {
+    const table = await engine.table()
+    const setup = setUpOrderConsumer(table, { clock: new FakeClock() }, () =>
+      vi.spyOn(table.client, 'send').mockRejectedValue(canceled('TransactionConflict', 'None')),
+    )
+    expect(await setup.handler(eventBatch(payment('o-1')))).toEqual(failed)
+    expect(setup.runs()).toBe(1)
+  })
+
+  it('fails the message without running the handler if DynamoDB leaves a key unread', async () => {
+    const table = await engine.table()
+    const setup = setUpOrderConsumer(table)
+    const UnprocessedKeys = { [table.tableName]: { Keys: [{ pk: 'unread', sk: 'INBOX' }] } }
+    vi.spyOn(table.client, 'send').mockImplementationOnce(async () => ({ UnprocessedKeys }))
+    expect(await setup.handler(eventBatch(payment('o-1', 1)))).toEqual(failed)
+    expect(setup.runs()).toBe(0)
+  })
+
   it('lets each consumer that shares the table handle the same event', async () => {
     const table = await engine.table()
     const event = payment('o-1', 1)
@@ -131,9 +152,13 @@ it('a consumer without an outbox fails if its handler publishes, and writes noth
   expect(await setup.items('')).toEqual([])
 })
 
-it('a message costs one batch read and one transaction', async () => {
+it('a message costs one consistent batch read and one transaction', async () => {
   const table = await engine.table()
+  const send = vi.spyOn(table.client, 'send')
   const setup = setUpOrderConsumer(table)
   await setup.handler(eventBatch(payment('o-1', 1)))
   expect(table.sent).toEqual(['BatchGetItem', 'TransactWriteItems'])
+  expect(send.mock.calls[0]?.[0].input).toMatchObject({
+    RequestItems: { [table.tableName]: { ConsistentRead: true } },
+  })
 })

@@ -23,6 +23,7 @@ function setUp(letters: readonly Letter[], { fifo = false, failAt = -1, after = 
   const hidden = new Set<string>()
   const bucket = new Map<string, KeptLetter>()
   const telemetry = new RecordingSink()
+  const deletedBefore: number[] = []
   let calls = 0
   const call = async <Result>(act: () => Result): Promise<Result> => {
     const fails = calls++ === failAt
@@ -62,7 +63,11 @@ function setUp(letters: readonly Letter[], { fifo = false, failAt = -1, after = 
     queueUrl: 'dead-letters',
     bucket: {
       add: (letter) => call(() => void bucket.set(letter.messageId, letter)),
-      deleteBefore: () => call(() => bucket.size),
+      deleteBefore: (time) =>
+        call(() => {
+          deletedBefore.push(time)
+          return bucket.size
+        }),
     },
     clock: new FakeClock(),
     telemetry,
@@ -73,6 +78,7 @@ function setUp(letters: readonly Letter[], { fifo = false, failAt = -1, after = 
     kept: () => [...bucket.keys()],
     calls: () => calls,
     hidden,
+    deletedBefore,
     telemetry,
   }
 }
@@ -93,6 +99,12 @@ it('also moves young letters once it has skipped too many', async () => {
   const { run, queued, kept } = setUp(many(MAX_LEFT_IN_QUEUE + 20, 'young', 1))
   await run()
   expect([queued().length, kept().length]).toEqual([MAX_LEFT_IN_QUEUE, 20])
+})
+
+it('keeps letters in the bucket forever by default', async () => {
+  const { run, deletedBefore } = setUp([])
+  await run()
+  expect(deletedBefore).toEqual([Number.NEGATIVE_INFINITY])
 })
 
 describe('Keeper, with message groups', () => {

@@ -63,7 +63,8 @@ it('DeadLetterBucket deletes expired letters across pages, keeps other objects, 
   }) => {
     deleted.push(...(input.Delete?.Objects ?? []).map(({ Key }) => Key))
     const page = Number(input.ContinuationToken ?? 0)
-    return { Errors, Contents: pages[page]?.map((Key) => ({ Key })), NextContinuationToken: String(page + 1) }
+    const NextContinuationToken = page + 1 < pages.length ? String(page + 1) : undefined
+    return { Errors, Contents: pages[page]?.map((Key) => ({ Key })), NextContinuationToken }
   }
   const bucket = new DeadLetterBucket({ client: { send } as never, bucketName: 'kept', bucketOwner: '1' })
   expect(await bucket.deleteBefore(Date.parse('2026-03-03'))).toBe(1)

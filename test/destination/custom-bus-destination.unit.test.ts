@@ -69,6 +69,16 @@ it('sends the event ID as the deduplication ID and the aggregate as the group', 
   ])
 })
 
+it('sends the detail exactly as it was written', async () => {
+  const { bus, requests } = setUp({ Entries: [PUBLISHED] })
+  // Parsing and serialising it again would round the number and reorder the keys.
+  const detail = '{"id":12345678901234567891,"1":1.0}'
+
+  await bus.send([{ ...EVENT, detail }])
+
+  expect(requests).toMatchObject([{ Entries: [{ Detail: detail }] }])
+})
+
 it('gives every text an ID that SQS accepts, and different texts different IDs', () => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.stringMatching(/^[a-z]{126,130}$/))
   fc.assert(

@@ -13,6 +13,7 @@ describe('classifyCallError', () => {
     ['RequestTimeoutException', 408],
     ['RequestTimeout', 400],
     ['RequestTimeout', 408],
+    ['UnknownError', 408],
   ])('classifies %s with status %i as unavailable', (name, status) => {
     expect(classifyCallError(awsError(name, status))).toEqual({
       kind: 'unavailable',

@@ -72,4 +72,11 @@ export const CONSTRUCT_MUTANTS: readonly Mutant[] = [
     instead: 'false',
     killedBy: 'test/cdk/consumer/subscriber.unit.test.ts',
   },
+  {
+    without: 'denying a put outside a transaction to operators too',
+    file: 'lib/cdk/guards/guards.ts',
+    text: '? fromRoles(table) :',
+    instead: '? fromOtherRoles(table, workers) :',
+    killedBy: 'test/cdk/guards/guards.unit.test.ts',
+  },
 ]

@@ -163,4 +163,25 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
     instead: "if (next === 'never') return 'dead'",
     killedBy: 'test/consumer/retry.unit.test.ts',
   },
+  {
+    without: "the index in the condition on moving an aggregate's position",
+    file: 'lib/consumer/inbox-store.ts',
+    text: '#index = :index',
+    instead: '#index >= :index',
+    killedBy: 'test/consumer/order.int.test.ts',
+  },
+  {
+    without: 'the difference between a conflict and a duplicate',
+    file: 'lib/consumer/transactional-inbox.ts',
+    text: "!isOutboxError(error, 'CONDITION_FAILED')",
+    instead: '!isOutboxError(error)',
+    killedBy: 'test/consumer/transactional-inbox.int.test.ts',
+  },
+  {
+    without: 'failing a message whose position keeps changing',
+    file: 'lib/consumer/transactional-inbox.ts',
+    text: 'throw handled.error',
+    instead: "return { kind: 'duplicate' }",
+    killedBy: 'test/consumer/order.int.test.ts',
+  },
 ]

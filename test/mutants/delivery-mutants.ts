@@ -156,4 +156,32 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     instead: 'void name',
     killedBy: 'test/telemetry/powertools-variables.unit.test.ts',
   },
+  {
+    without: 'reporting the records that the relay never started',
+    file: 'lib/relay/relay.ts',
+    text: 'if (mustStop) return part.map(({ key }) => keyText(key))',
+    instead: 'if (mustStop) return []',
+    killedBy: 'test/relay/relay.unit.test.ts',
+  },
+  {
+    without: 'skipping a row that can never be marked',
+    file: 'lib/relay/relay.ts',
+    text: 'isRetryable(result)',
+    instead: "result.kind === 'failed'",
+    killedBy: 'test/relay/relay.checkpoint.unit.test.ts',
+  },
+  {
+    without: 'writing the rows of a rejected call one by one',
+    file: 'lib/store/outbox-store.ts',
+    text: 'changes.length > 1 && isRefusal(errorCode)',
+    instead: 'false',
+    killedBy: 'test/store/outbox-store.unit.test.ts',
+  },
+  {
+    without: 'sending the detail unchanged to a custom bus',
+    file: 'lib/destination/custom-bus-destination.ts',
+    text: 'Detail: event.detail',
+    instead: 'Detail: JSON.stringify(JSON.parse(event.detail))',
+    killedBy: 'test/destination/custom-bus-destination.unit.test.ts',
+  },
 ]

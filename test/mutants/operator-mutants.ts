@@ -191,4 +191,11 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     instead: 'true',
     killedBy: 'test/scripts/bundle-cache.unit.test.ts',
   },
+  {
+    without: 'keeping dead letters forever by default',
+    file: 'lib/dead-letter/keeper.ts',
+    text: 'keepFor = Number.POSITIVE_INFINITY',
+    instead: 'keepFor = 365 * 86_400_000',
+    killedBy: 'test/dead-letter/keeper.unit.test.ts',
+  },
 ]

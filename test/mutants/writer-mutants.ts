@@ -58,4 +58,18 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     instead: '',
     killedBy: 'test/outbox/run-work.unit.test.ts',
   },
+  {
+    without: "checking an idempotency key's expiry against the start of the call",
+    file: 'lib/outbox/request-record.ts',
+    text: "':now': this.#startedAt",
+    instead: "':now': new Date(clock.now()).toISOString()",
+    killedBy: 'test/outbox/request-record.unit.test.ts',
+  },
+  {
+    without: 'the rule that a request that timed out may have committed',
+    file: 'lib/outbox/commit-attempts.ts',
+    text: ' && status !== REQUEST_TIMEOUT',
+    instead: '',
+    killedBy: 'test/outbox/commit-attempts.unit.test.ts',
+  },
 ]

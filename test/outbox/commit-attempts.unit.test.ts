@@ -23,6 +23,7 @@ const ATTEMPTS = {
   throttled: response(400, { __type: 'ThrottlingException' }),
   denied: response(400, { __type: 'AccessDeniedException' }),
   'in progress': response(400, { __type: 'TransactionInProgressException' }),
+  'timed out': response(408, { __type: 'RequestTimeoutException' }),
   'server error': response(500, { __type: 'InternalServerError' }),
   'condition failed': cancelled('ConditionalCheckFailed', 'None'),
   'event exists': cancelled('None', 'ConditionalCheckFailed'),
@@ -72,6 +73,7 @@ describe('a transaction', () => {
   it.for<[Attempt[], string]>([
     [['lost'], 'Error'],
     [['server error'], 'InternalServerError'],
+    [['timed out'], 'RequestTimeoutException'],
     [['in progress'], 'TransactionInProgressException'],
     [['lost', 'throttled'], 'ThrottlingException'],
     [['lost', 'not connected'], 'Error'],

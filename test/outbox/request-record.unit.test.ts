@@ -68,6 +68,27 @@ describe('a repeated request', () => {
     expect(events).toHaveLength(2)
   })
 
+  it('does not commit if its work outlasts the record of the first call', async () => {
+    const clock = new FakeClock()
+    const { outbox, events } = recordOutbox({ clock })
+    const briefly = { idempotency: { ...once.idempotency, ttlSeconds: 60 } }
+    let release = (): void => undefined
+    const released = new Promise<void>((resolve) => (release = resolve))
+    const repeat = outbox.transact((tx) => released.then(() => pay(tx)), briefly)
+    const first = await outbox.transact(pay, briefly)
+    clock.advance(61_000)
+    release()
+    expect(await repeat).toEqual(first)
+    expect(events).toHaveLength(1)
+  })
+
+  it('reads the record consistently, so that work does not run again just after a commit', async () => {
+    const { outbox, dynamodb } = setUpOutbox()
+    dynamodb.on(GetCommand).resolves({})
+    await outbox.transact(pay, once)
+    expect(dynamodb.commandCalls(GetCommand, { ConsistentRead: true })).toHaveLength(1)
+  })
+
   it('runs if the first call failed', async () => {
     const { outbox, events } = recordOutbox()
     await expect(outbox.transact(alreadyPaid, once)).rejects.toThrow('already paid')

@@ -1,6 +1,6 @@
 import type { DynamoDBRecord } from 'aws-lambda'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { RETRY_BUDGET, relayTimes, SETTLE_RESERVE } from '../../lib/relay/relay.js'
 import { idOf, keyOf } from '../support/delivery/rows.js'
 import {
@@ -111,6 +111,15 @@ describe('Relay, when it cannot save an outcome', () => {
     expect(await setup.handle(records)).toEqual(NO_FAILURES)
     expect(setup.sent()).toEqual(['a1', 'b1'])
     expect([setup.state('a1'), setup.state('b1')]).toEqual(['PUBLISHED', 'PUBLISHED'])
+  })
+
+  it('does not retry the record if DynamoDB can never accept the write, because that would block the shard', async () => {
+    const setup = setUpRelay()
+    vi.spyOn(setup.store, 'apply').mockResolvedValue([
+      { kind: 'failed', errorCode: 'ValidationError', permanent: true },
+    ])
+    expect(await setup.handle(setup.write(['a1']))).toEqual(NO_FAILURES)
+    expect(setup.sink.counts).toEqual({ MarksFailed: 1 })
   })
 
   it('sends a new row that was written under the same key', async () => {

@@ -246,6 +246,11 @@ describe('Relay, with a large batch', () => {
 
   it.each([
     ['throttling', { answer: each((event) => (idOf(event).startsWith('e') ? THROTTLED : ACCEPTED)) }],
+    // The aggregates that the relay never started have earlier records than the throttled events.
+    [
+      'throttling of late events',
+      { answer: each((event) => (idOf(event).endsWith('29') ? THROTTLED : ACCEPTED)) },
+    ],
     ['the end of the invocation', { answer: each(() => ACCEPTED), lasts: 2_000 }],
   ])('finishes from the checkpoint after it was cut short by %s', async (_, script) => {
     const setup = setUpRelay({ script })

@@ -67,6 +67,19 @@ describe('OutboxStore.apply', () => {
     expect(results[25]).toEqual({ kind: 'failed', errorCode: 'ThrottlingException' })
   })
 
+  it('fails only the invalid row if DynamoDB rejects the whole call because of it', async () => {
+    dynamodb.on(BatchExecuteStatementCommand).callsFake(({ Statements }) => {
+      if (JSON.stringify(Statements).includes('"e1"'))
+        throw Object.assign(new Error('invalid'), { name: 'ValidationException' })
+      return { Responses: Statements.map(() => ({})) }
+    })
+    expect(await store.apply(changes(3))).toEqual([
+      { kind: 'done' },
+      { kind: 'failed', errorCode: 'ValidationException', permanent: true },
+      { kind: 'done' },
+    ])
+  })
+
   it('makes no call if there are no changes', async () => {
     expect(await store.apply([])).toEqual([])
     expect(dynamodb.calls()).toHaveLength(0)

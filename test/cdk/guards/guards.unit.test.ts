@@ -25,6 +25,15 @@ describe('guardTable', () => {
     expect([0, 1, 2].map((times) => statements(times).length)).toEqual([0, 2, 2])
   })
 
+  it("denies a put outside a transaction even to operators and the outbox's functions", () => {
+    const [table] = Object.values(setUpOutboxStack().template().findResources('AWS::DynamoDB::GlobalTable'))
+    const [put] = table?.['Properties'].Replicas[0].ResourcePolicy.PolicyDocument.Statement ?? []
+    expect(put).toMatchObject({ Effect: 'Deny', Action: 'dynamodb:PutItem' })
+    expect(put.Condition.StringNotEquals).toEqual({ 'dynamodb:EnclosingOperation': 'TransactWriteItems' })
+    // Only service-linked roles and Identity Center roles are exempt.
+    expect(put.Condition.ArnNotLike['aws:PrincipalArn']).toHaveLength(2)
+  })
+
   it.each<[string, (stack: Stack) => TransactionalOutboxProps]>([
     ['a table in another stack', (stack) => ({ table: shopTable(new Stack(stack.node.root, 'There')) })],
     [
