@@ -92,7 +92,7 @@ const config: ViteUserConfig = defineConfig({
       { find: /^serverless-outbox\/testing$/, replacement: source('./lib/testing/index.ts') },
       {
         find: /^serverless-outbox\/testing\/vitest$/,
-        replacement: source('./lib/testing/vitest/index.ts'),
+        replacement: source('./local/vitest/index.ts'),
       },
     ],
   },
@@ -113,15 +113,18 @@ const config: ViteUserConfig = defineConfig({
     reporters: [progress, 'minimal', ...(results === undefined ? [] : ['json'])],
     outputFile: results,
     projects: [
-      unitTests('unit', { include: ['test/**/*.unit.test.ts'], exclude: [...CONSTRUCTS, ...ISOLATED] }),
+      unitTests('unit', {
+        include: ['test/**/*.unit.test.ts', '{cli,local}/test/**/*.unit.test.ts'],
+        exclude: [...CONSTRUCTS, ...ISOLATED],
+      }),
       unitTests('unit-isolated', { include: ISOLATED, isolate: true }),
       unitTests('constructs', { include: CONSTRUCTS }),
       integrationTests('end-to-end', 0, [END_TO_END]),
       integrationTests('integration-guarantees', 1, ['test/guarantees/**/*.int.test.ts']),
-      integrationTests('integration-local', 2, ['test/local/cloud/**/*.int.test.ts']),
+      integrationTests('integration-local', 2, ['local/test/**/*.int.test.ts']),
       integrationTests('integration', 3, [
-        'test/!(guarantees|local|interleaving)/**/*.int.test.ts',
-        'test/local/!(cloud)/**/*.int.test.ts',
+        'test/!(guarantees|interleaving)/**/*.int.test.ts',
+        'cli/test/**/*.int.test.ts',
         `!${END_TO_END}`,
       ]),
       // These tests mock modules, which would affect other files in the same process. So they get their own project.

@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import type { Overview } from '../lib/cli/local/overview.js'
-import type { WatchEvent } from '../local/watch/app-watcher.js'
+import type { Overview } from '../cli/commands/local/overview.js'
+import type { WatchEvent } from '../cli/watch/app-watcher.js'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const FOLDERS = ['bin', 'examples', 'lambdas', 'lib', 'local', 'scripts']
+const FOLDERS = ['bin', 'cli', 'examples', 'lambdas', 'lib', 'local', 'scripts']
 const FILES = ['cdk.json', 'package.json', 'package-lock.json', 'tsconfig.json']
 const ROUNDS = 3
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 import { getEventListeners } from 'node:events'
-import { output } from '../lib/cli/interrupt.js'
-import { run } from '../lib/cli/run.js'
-import { EXIT_CODE, processTerminal } from '../lib/cli/terminal.js'
+import { output } from '../cli/commands/interrupt.js'
+import { run } from '../cli/commands/run.js'
+import { EXIT_CODE, processTerminal } from '../cli/commands/terminal.js'
 
 const terminal = processTerminal(process, () => {
   if (output.signal.aborted) return

@@ -1,12 +1,12 @@
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
-import { dirname, join, parse } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { BundleCache, type Outputs } from './bundle-cache.js'
 import { consoleBundle } from './console-bundle.js'
-import { handlerBundle } from './handler-bundle.js'
+import { handlerBundle, handlerEntryPoints } from './handler-bundle.js'
 
 /**
- * Bundles every file in lambdas/ to build/handlers/<name>/index.mjs, the asset that the constructs ship. Lambda does
+ * Bundles every function to build/handlers/<name>/index.mjs, the asset that the constructs ship. Lambda does
  * not need the source map or the list of inputs, so they go to build/meta/<name>/, where they don't affect the asset's
  * hash. The console's page goes to build/console/.
  */
@@ -14,13 +14,12 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const assets = join(root, 'build/handlers')
 const meta = join(root, 'build/meta')
 
-const files = (await readdir(join(root, 'lambdas'))).filter((file) => file.endsWith('.ts')).sort()
-const names = files.map((file) => parse(file).name)
+const entryPoints = handlerEntryPoints(root)
 
 await Promise.all(
-  names.map(async (name) => {
-    const cache = new BundleCache(root, `lambdas/${name}.ts`)
-    const bundle = cache.read<'code' | 'sourceMap' | 'metafile'>() ?? (await bundled(name, cache))
+  [...entryPoints].map(async ([name, entryPoint]) => {
+    const cache = new BundleCache(root, entryPoint)
+    const bundle = cache.read<'code' | 'sourceMap' | 'metafile'>() ?? (await bundled(entryPoint, cache))
     await replace(join(meta, name, 'index.mjs.map'), bundle.sourceMap)
     await replace(join(meta, name, 'meta.json'), bundle.metafile)
     await replace(join(assets, name, 'index.mjs'), bundle.code)
@@ -32,16 +31,16 @@ await Promise.all(
 // Removes the output of handlers that were renamed or deleted.
 for (const directory of [assets, meta])
   for (const name of await readdir(directory))
-    if (!names.includes(name)) await rm(join(directory, name), { recursive: true })
+    if (!entryPoints.has(name)) await rm(join(directory, name), { recursive: true })
 
 for (const [name, content] of await consoleBundle(root))
   await replace(join(root, 'build/console', name), content)
 
 async function bundled(
-  name: string,
+  entryPoint: string,
   cache: BundleCache,
 ): Promise<Outputs<'code' | 'sourceMap' | 'metafile'>> {
-  const { code, sourceMap, metafile } = await handlerBundle(root, `lambdas/${name}.ts`)
+  const { code, sourceMap, metafile } = await handlerBundle(root, entryPoint)
   const outputs = { code, sourceMap, metafile: Buffer.from(JSON.stringify(metafile)) }
   // These two scripts contain the bundler's settings, so a change to them must invalidate the cache.
   cache.write(outputs, [

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { untilInterrupted } from '../lib/cli/interrupt.js'
+import { untilInterrupted } from '../cli/commands/interrupt.js'
 import { chaosCommand } from './chaos/command.js'
 import { goOffline } from './offline/environment.js'
 

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { build } from 'esbuild'
 
-const PAGE = 'local/console/page'
+const PAGE = 'cli/console/page'
 
 /** Preact is part of the bundle, and its licence requires this notice. */
 const PREACT = '/* Preact: MIT licence, Copyright (c) 2015-present Jason Miller */'

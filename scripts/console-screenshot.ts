@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { LocalCloud } from 'serverless-outbox/local'
-import { startConsole } from '../local/console/start-console.js'
+import { startConsole } from '../cli/console/start-console.js'
 import { startBrowser } from '../test/support/browser.js'
 
 /** Regenerates docs/console.png, which shows the example during an outage. Run `npm run synth` first. */

@@ -1,9 +1,20 @@
+import { readdirSync } from 'node:fs'
+import { join, parse } from 'node:path'
 import { build, type Metafile } from 'esbuild'
 
 export interface HandlerBundle {
   readonly code: Uint8Array
   readonly sourceMap: Uint8Array
   readonly metafile: Metafile
+}
+
+/** The source file of each function that the package ships, by name: the outbox's, and the acceptance run's probe. */
+export function handlerEntryPoints(root: string): ReadonlyMap<string, string> {
+  const files = readdirSync(join(root, 'lambdas')).filter((file) => file.endsWith('.ts'))
+  return new Map([
+    ...files.map((file) => [parse(file).name, `lambdas/${file}`] as const),
+    ['probe', 'cli/accept/probe/handler.ts'],
+  ])
 }
 
 /** Bundles one entry point for Lambda. The same sources produce the same bytes on any machine. */

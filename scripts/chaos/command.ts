@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { LocalCloud } from 'serverless-outbox/local'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../../lib/cli/terminal.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../../cli/commands/terminal.js'
 import { addConsumers } from './handlers/consumers.js'
 import { HandlerRun } from './handlers/run.js'
 import type { ChaosOptions, Selection } from './options.js'

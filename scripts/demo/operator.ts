@@ -16,7 +16,7 @@ import {
   UpdateCommand,
 } from '@aws-sdk/lib-dynamodb'
 import type { LocalCloud } from 'serverless-outbox/local'
-import { run } from '../../lib/cli/run.js'
+import { run } from '../../cli/commands/run.js'
 
 /** The outputs of a stack that has an outbox. */
 export interface OutboxOutputs {

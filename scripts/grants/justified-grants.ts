@@ -7,8 +7,7 @@ const IN_MEMORY = 'The local cloud keeps function logs in memory, so no function
 const NO_NETWORK =
   "Lambda uses the function's role to create network interfaces, and the local cloud has no network."
 const BY_CLI = 'The two-Region test redrives with the CLI. The single-Region tests use the redrive function.'
-const EVERY_WRITE =
-  'grantWrite allows every kind of write, and test/local/cloud/iam/writers.int.test.ts tries each.'
+const EVERY_WRITE = 'grantWrite allows every kind of write, and test/security/writers.int.test.ts tries each.'
 
 /** Grants that no test uses, each with its reason. An entry that is not needed is an error. */
 export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { build } from 'esbuild'
-import type { Overview } from '../../lib/cli/local/overview.js'
+import type { Overview } from '../../cli/commands/local/overview.js'
 import { copyIntoApp, runCommand, type Trial } from './trial.js'
 
 /** Runs `cdk synth` on an app with an outbox and a consumer. The package ships its handlers, so nothing is bundled. */

@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import { expect, it, vi } from 'vitest'
+import { ArchiveSource } from '../../cli/replay/archive-source.js'
 import { archiveObjects } from '../../lib/archive/read-archive.js'
-import { ArchiveSource } from '../../lib/replay/archive-source.js'
 import { archived, packed } from '../support/archive/objects.js'
 import { storedArchive } from '../support/archive/stored-archive.js'
 

@@ -10,7 +10,7 @@ import { type ConsumerProps, OutboxConsumer } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 
 const SOURCE = 'orders'
 const MARK = 'received '

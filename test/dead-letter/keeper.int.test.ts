@@ -16,8 +16,8 @@ import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { expect, it, onTestFinished } from 'vitest'
 import { messageAttributes } from '../../lib/aws/sqs-attributes.js'
 import { parseKeptText } from '../../lib/dead-letter/kept-letter.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { override } from '../support/cdk/outbox-stack.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 
 const BODY = '{ "detail": { "name": "Zoë 😀" } }\n'
 

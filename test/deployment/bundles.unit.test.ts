@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto'
-import { readdirSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { type HandlerBundle, handlerBundle } from '../../scripts/handler-bundle.js'
+import { type HandlerBundle, handlerBundle, handlerEntryPoints } from '../../scripts/handler-bundle.js'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const HANDLERS = readdirSync(`${ROOT}lambdas`).filter((file) => file.endsWith('.ts'))
 const CDK = ['node_modules/aws-cdk-lib/', 'node_modules/constructs/', 'lib/cdk/']
 const LOCAL = ['local/cloud/', 'node_modules/fauxqs/', 'node_modules/@dynoxide/']
 const KIB = 1024
@@ -21,14 +19,14 @@ function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }
 
-describe.each(HANDLERS)('the bundle of lambdas/%s', (file) => {
+describe.each([...handlerEntryPoints(ROOT)])('the bundle of the %s function', (name, file) => {
   let bundle: HandlerBundle
   beforeAll(async () => {
-    bundle = await handlerBundle(ROOT, `lambdas/${file}`)
+    bundle = await handlerBundle(ROOT, file)
   })
 
   it('contains the handler and the AWS SDK', () => {
-    expect(inputs(bundle)).toContain(`lambdas/${file}`)
+    expect(inputs(bundle)).toContain(file)
     expect(matching(bundle, 'node_modules/@aws-sdk/')).not.toEqual([])
   })
 
@@ -47,12 +45,12 @@ describe.each(HANDLERS)('the bundle of lambdas/%s', (file) => {
   it('stays below its size limit', () => {
     // The sweeper includes the S3 client, which it needs for the archive.
     // The probe calls every service, but only an acceptance run deploys it.
-    const limit = { 'sweeper.ts': 850, 'probe.ts': 950 }[file] ?? 600
+    const limit = { sweeper: 850, probe: 950 }[name] ?? 600
     expect(bundle.code.length).toBeLessThan(limit * KIB)
   })
 
   it('has the same bytes in every build, so that the asset keeps its hash', async () => {
-    const again = await handlerBundle(ROOT, `lambdas/${file}`)
+    const again = await handlerBundle(ROOT, file)
     expect(sha256(again.code)).toBe(sha256(bundle.code))
   })
 })

@@ -17,7 +17,8 @@ function deadLinks(path: string): string[] {
     return !(file === '' ? anchors : parsePage(target).anchors).has(anchor)
   })
   const missing = codes.filter(
-    (code) => /^(?:bench|examples|lambdas|lib|scripts|test)\/[\w./-]+$/.test(code) && !existsSync(code),
+    (code) =>
+      /^(?:bench|cli|examples|lambdas|lib|local|scripts|test)\/[\w./-]+$/.test(code) && !existsSync(code),
   )
   return [...dead, ...missing]
 }

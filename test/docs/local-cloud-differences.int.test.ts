@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { startCloud } from '../support/local/start-cloud.js'
-import { arnOf, TABLE } from '../support/local/templates.js'
+import { startCloud } from '../../local/test/support/start-cloud.js'
+import { arnOf, TABLE } from '../../local/test/support/templates.js'
 import { documentedIgnoredProperties } from './local-cloud-differences.js'
 
 const FUNCTION_PROPERTIES = {

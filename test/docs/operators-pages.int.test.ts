@@ -12,10 +12,10 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { registerRunningCloud } from '../../lib/cli/local/running-cloud.js'
-import { run } from '../../lib/cli/run.js'
+import { registerRunningCloud } from '../../cli/commands/local/running-cloud.js'
+import { run } from '../../cli/commands/run.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { archived, packed } from '../support/archive/objects.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 import { WRITTEN_PAGES } from '../support/docs/pages.js'
 import { type ShellCommand, shellCommands, shellWords } from '../support/docs/shell.js'
 import { findShown } from './shown-output.js'
@@ -23,10 +23,10 @@ import { findShown } from './shown-output.js'
 /** Printed only if the command takes five seconds, as it can on a busy machine. */
 const TAKEOVER_PROGRESS = /^[\d,]+ rows?\n$/
 
-/** The commands that are left out run in the tutorial's test, contracts-page.int.test.ts and test/cli/replay. */
+/** The commands that are left out run in the tutorial's test, contracts-page.int.test.ts and cli/test/commands/replay. */
 const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume )/
 
-/** These pages need a different state. Their commands run in the tutorial's test, test/operations and test/cli/erase. */
+/** These pages need a different state. Their commands run in the tutorial's test, test/operations and cli/test/commands/erase. */
 const PAGES_WITH_OTHER_TESTS = ['docs/getting-started.md', 'docs/operations.md', 'docs/personal-data.md']
 
 const NEEDS_AWS = /^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /

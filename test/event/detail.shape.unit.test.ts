@@ -1,10 +1,10 @@
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
-import { detailSchema } from '../../lib/contracts/detail-schema.js'
-import { typeDeclarations } from '../../lib/contracts/type-declarations.js'
+import { detailSchema } from '../../cli/contracts/detail-schema.js'
+import { typeDeclarations } from '../../cli/contracts/type-declarations.js'
+import { matchesFilters } from '../../cli/replay/filters.js'
 import { defineEvent, on } from '../../lib/index.js'
-import { matchesFilters } from '../../lib/replay/filters.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { thrownBy } from '../support/thrown-by.js'
 

@@ -6,7 +6,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { App } from 'aws-cdk-lib'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { bundleQuietly } from '../support/output.js'
 
 export interface ExampleSetup {

@@ -1,6 +1,6 @@
 import { Ledger } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 

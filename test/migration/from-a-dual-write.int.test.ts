@@ -2,8 +2,8 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { sentMessages } from '../../local/cloud/recording/spy-log.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { runInShop } from '../support/cli/run-cli.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 import { shopInSteps } from './shop-in-steps.js'
 
 const steps = await shopInSteps()

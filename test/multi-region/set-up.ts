@@ -2,7 +2,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import type { LocalCloud } from 'serverless-outbox/local'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import type { Region } from './orders-app.js'
 
 /** One Region: a local cloud with the table and this Region's stack. */

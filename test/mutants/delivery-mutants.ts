@@ -133,7 +133,7 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     file: 'lib/store/transitions.ts',
     text: "when: [isDead, isThisDeath, { attribute: 'shard'",
     instead: "when: [{ attribute: 'shard'",
-    killedBy: 'test/cli/drop/drop-rows.unit.test.ts',
+    killedBy: 'cli/test/commands/drop/drop-rows.unit.test.ts',
   },
   {
     without: 'writing an archive object before its rows are deleted',

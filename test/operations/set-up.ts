@@ -18,7 +18,7 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, vi } from 'vitest'
 import { systemClock } from '../../lib/util/clock.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 

@@ -49,7 +49,7 @@ it('each entry point imports only the peers that it needs, and the main one need
 })
 
 it('only lib/opentelemetry imports OpenTelemetry, even dynamically or as a type', () => {
-  const files = ['bin', 'lambdas', 'lib', 'local'].flatMap((folder) =>
+  const files = ['bin', 'cli', 'lambdas', 'lib', 'local'].flatMap((folder) =>
     readdirSync(`${root}${folder}`, { recursive: true, encoding: 'utf8' })
       .filter((file) => /\.tsx?$/.test(file))
       .map((file) => `${folder}/${file.replaceAll(sep, '/')}`),

@@ -14,8 +14,8 @@ import { build } from 'esbuild'
 import { Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { override } from '../support/cdk/outbox-stack.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 const HANDLER = `

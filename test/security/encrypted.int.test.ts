@@ -14,7 +14,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 

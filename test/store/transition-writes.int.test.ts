@@ -3,8 +3,8 @@ import { CreateTableCommand, DeleteTableCommand, DynamoDBClient } from '@aws-sdk
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import { expect, it, onTestFinished } from 'vitest'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
-import { startCloud } from '../support/local/start-cloud.js'
-import { TABLE } from '../support/local/templates.js'
+import { startCloud } from '../../local/test/support/start-cloud.js'
+import { TABLE } from '../../local/test/support/templates.js'
 import { tableInput } from '../support/table-input.js'
 
 // These run through the local cloud, which corrects the bundled engine's PartiQL. They hold on DynamoDB Local too.

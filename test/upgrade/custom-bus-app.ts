@@ -10,7 +10,7 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 import type { DeployOptions, LocalCloud, ResourceChange } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
 import { sentMessages } from '../../local/cloud/recording/spy-log.js'
-import { startEnforcedCloud } from '../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 

@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { detailSchema } from '../../lib/contracts/detail-schema.js'
+import { detailSchema } from '../../cli/contracts/detail-schema.js'
 import * as current from '../../lib/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
 import { releaseCode } from '../support/earlier-releases.js'

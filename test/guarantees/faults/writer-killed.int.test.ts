@@ -3,7 +3,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { Ledger, type LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
-import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 
 // This is the example's order service. It places an order with one call, the transaction.

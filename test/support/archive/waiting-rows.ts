@@ -1,7 +1,7 @@
+import type { ReplayFilters } from '../../../cli/replay/filters.js'
+import { RangeSource } from '../../../cli/replay/range-source.js'
+import type { SourceItem } from '../../../cli/replay/source.js'
 import { archivedLine, hourPrefix } from '../../../lib/archive/archived-event.js'
-import type { ReplayFilters } from '../../../lib/replay/filters.js'
-import { RangeSource } from '../../../lib/replay/range-source.js'
-import type { SourceItem } from '../../../lib/replay/source.js'
 import type { StoredRow } from '../../../lib/store/outbox-store.js'
 import type { IndexCursor, IndexEntry, IndexPage, PageRequest } from '../../../lib/store/owner-index.js'
 import {

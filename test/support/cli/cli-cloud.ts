@@ -9,7 +9,7 @@ import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll } from 'vitest'
-import { startEnforcedCloud } from '../cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { editRow } from '../cloud/rows.js'
 import { thingHappened } from '../events.js'
 

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import type { LocalCloud } from 'serverless-outbox/local'
-import { run } from '../../../lib/cli/run.js'
+import { run } from '../../../cli/commands/run.js'
 import { OFFLINE_VARIABLES } from '../../../scripts/offline/environment.js'
 
 export interface CliResult {

@@ -20,7 +20,7 @@ import {
   type LocalCloudOptions,
 } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
-import { startEnforcedCloud } from './enforced-cloud.js'
+import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 
 const SOURCE = 'guarantees'
 

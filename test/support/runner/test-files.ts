@@ -1,11 +1,15 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Lists the test files of a checkout, as paths such as `test/relay/relay.unit.test.ts`. */
 export function testFiles(root: string): string[] {
-  return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.test.ts'))
-    .map((path) => `test/${path.replaceAll('\\', '/')}`)
+  // Earlier releases have only the first folder.
+  const folders = ['test', 'cli/test', 'local/test'].filter((folder) => existsSync(join(root, folder)))
+  return folders.flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+      .filter((path) => path.endsWith('.test.ts'))
+      .map((path) => `${folder}/${path.replaceAll('\\', '/')}`),
+  )
 }
 
 /** Test files share a process, which halves their time. Those that replace modules or mock a whole class cannot. */

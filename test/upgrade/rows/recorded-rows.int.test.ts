@@ -1,8 +1,8 @@
 import { GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it, vi } from 'vitest'
+import { registerRunningCloud } from '../../../cli/commands/local/running-cloud.js'
 import { isInvalidLine, readArchivedEvent } from '../../../lib/archive/read-archive.js'
-import { registerRunningCloud } from '../../../lib/cli/local/running-cloud.js'
 import { METRIC } from '../../../lib/telemetry/names.js'
 import {
   type RecordedRow,

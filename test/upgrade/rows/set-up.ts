@@ -9,7 +9,7 @@ import type { KeyNames } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll } from 'vitest'
-import { startEnforcedCloud } from '../../support/cloud/enforced-cloud.js'
+import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 
 /** An outbox for the rows of one layout. */
 export interface UpgradedOutbox {

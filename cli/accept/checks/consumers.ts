@@ -1,0 +1,92 @@
+import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
+import { newFence, shardKey, shardOf } from '../../../lib/store/row.js'
+import { CannotRun, type Check } from '../check.js'
+import { itemKey, RECEIPT_ATTRIBUTE } from '../probe/protocol.js'
+import { poll } from './context.js'
+import { delivering, history } from './delivery.js'
+import { arrivalsOf, effectsOf, isAscending, LATER, positions, readItem, SOON } from './evidence.js'
+import { commit } from './probe.js'
+
+export const CONSUMER_CHECKS: readonly Check[] = [
+  {
+    id: 'consumer-order',
+    kind: 'requirement',
+    assumption: "A consumer with `hold` handles an aggregate's events once and in order.",
+    dependents: ['lib/consumer/unhandled.ts', 'docs/guarantees.md'],
+    expected: '20 handled in order',
+    run: async (context) => {
+      const events = await history(context)
+      const handled = positions(events, await effectsOf(context, events, LATER))
+      const arrived = positions(events, await arrivalsOf(context, events))
+      const isInOrder = handled.every((position, index) => position === index)
+      return {
+        actual: `${handled.length} handled ${isInOrder ? 'in order' : `as ${handled.join(' ')}`}`,
+        detail: `They left the bus ${isAscending(arrived) ? 'in order' : `as ${arrived.join(' ')}`}.`,
+      }
+    },
+  },
+  {
+    id: 'consumer-once',
+    kind: 'requirement',
+    assumption: 'A consumer with an inbox skips an event that is delivered a second time.',
+    dependents: ['lib/consumer/transactional-inbox.ts', 'lib/cdk/consumer/inbox.ts'],
+    expected: 'effects: 1',
+    run: async (context) => {
+      await delivering(context)
+      const events = await commit(context, 'Main', { aggregateId: 'twice' })
+      const [arrival] = await arrivalsOf(context, events)
+      if (arrival === undefined || (await effectsOf(context, events)).length === 0)
+        throw new CannotRun('The event was not delivered the first time.')
+      const { MessageId = '' } = await context.client(SQSClient).send(
+        new SendMessageCommand({
+          QueueUrl: context.output('StandardQueue'),
+          MessageBody: arrival.body,
+          MessageAttributes: { [RECEIPT_ATTRIBUTE]: { DataType: 'String', StringValue: 'true' } },
+        }),
+      )
+      const receipt = await poll(
+        context,
+        SOON,
+        () => readItem(context, 'StandardInbox', itemKey('RECEIPT', MessageId)),
+        Boolean,
+      )
+      if (receipt === undefined) return 'the second copy was never finished'
+      return `effects: ${(await effectsOf(context, events)).length}`
+    },
+  },
+  {
+    id: 'consumer-fifo',
+    kind: 'requirement',
+    assumption: 'A rule whose message group is a path into the event delivers to a FIFO consumer.',
+    dependents: ['lib/cdk/consumer/rule.ts'],
+    expected: '3 handled',
+    run: async (context) => {
+      await delivering(context)
+      const events = await commit(context, 'Main', { aggregateType: 'Fifo', aggregateId: 'fifo', events: 3 })
+      return `${(await effectsOf(context, events)).length} handled`
+    },
+  },
+  {
+    id: 'consumer-hold',
+    kind: 'requirement',
+    assumption:
+      'When an event overtakes one that is being retried, a consumer with `hold` waits for the earlier one.',
+    dependents: ['lib/consumer/unhandled.ts', 'lib/cdk/consumer/hold.ts'],
+    expected: 'versions handled: 1, 2',
+    run: async (context) => {
+      await delivering(context)
+      const aggregateId = 'overtaken'
+      // This is how a row looks after the relay has handed it over to the sweeper.
+      const overwrite = {
+        [ATTRIBUTE.shard]: shardKey(OWNER.retry, context.output('Region'), shardOf('Standard', aggregateId)),
+        [ATTRIBUTE.due]: newFence(context.clock.now() + 60_000),
+      }
+      const events = await commit(context, 'Main', { aggregateId, overwrite }, { aggregateId, version: 2 })
+      if (isAscending(positions(events, await arrivalsOf(context, events, LATER))))
+        throw new CannotRun('The two events did not arrive in reverse order.')
+      const handled = positions(events, await effectsOf(context, events))
+      return `versions handled: ${handled.map((position) => position + 1).join(', ') || 'none'}`
+    },
+  },
+]

@@ -1,0 +1,29 @@
+import { documentClient } from '../../../lib/aws/clients.js'
+import type { InvocationContext } from '../../../lib/util/clock.js'
+import type { ProbeApi } from './protocol.js'
+import { commit, type QueueBatch, type QueueHandler, recordingConsumer } from './service.js'
+
+// Only the acceptance stack deploys this function. protocol.ts explains it.
+const table = documentClient()
+let consume: QueueHandler | undefined
+
+// The other clients are loaded on demand, so that they do not count towards a consumer's cold start.
+const api: ProbeApi = {
+  commit: (request) => commit(table, request),
+  call: async (calls) => (await import('./calls.js')).makeCalls(table, calls),
+  replay: async (request) => (await import('./calls.js')).replay(request),
+}
+
+interface ProbeRequest {
+  readonly action: keyof ProbeApi
+  readonly request: unknown
+}
+
+export async function handler(
+  event: ProbeRequest | QueueBatch,
+  context: InvocationContext,
+): Promise<unknown> {
+  if ('action' in event) return api[event.action](event.request as never)
+  consume ??= recordingConsumer(table)
+  return consume(event, context)
+}

@@ -1,0 +1,149 @@
+import { Duration, type Stack } from 'aws-cdk-lib'
+import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { EventBus, Rule } from 'aws-cdk-lib/aws-events'
+import type { CfnFunction } from 'aws-cdk-lib/aws-lambda'
+import { Queue } from 'aws-cdk-lib/aws-sqs'
+import { allowEventBridge } from '../../lib/cdk/bus.js'
+import { encryptedQueue } from '../../lib/cdk/queue.js'
+import { OUTBOX_INDEX } from '../../lib/cdk/table/table.js'
+import { TransactionalOutbox } from '../../lib/cdk/transactional-outbox.js'
+import { DEFAULT_TTL_ATTRIBUTE } from '../../lib/environment.js'
+import { GIVE_UP_SECONDS, SOURCE } from './probe/protocol.js'
+import { addOutputs, allow, probeFunction, recordEffects } from './stack-probe.js'
+
+/** Every way to write an item. */
+const WRITES = [
+  'BatchWriteItem',
+  'DeleteItem',
+  'PartiQLDelete',
+  'PartiQLInsert',
+  'PartiQLUpdate',
+  'PutItem',
+  'UpdateItem',
+].map((action) => `dynamodb:${action}`)
+
+/** Adds what the checks of the classic bus need. There are three outboxes, so that breaking one disturbs no other check. */
+export function addAcceptanceResources(stack: Stack): void {
+  const main = mainOutbox(stack)
+  const blocked = blockedOutbox(stack)
+  const broken = brokenOutbox(stack)
+
+  const writer = probeFunction(stack, 'Writer')
+  const arrivals = new Queue(stack, 'Arrivals', encryptedQueue(undefined))
+  addOutputs(stack, { Arrivals: arrivals.queueUrl, Region: stack.region })
+  for (const outbox of [main, blocked, broken]) {
+    outbox.grantWrite(writer.grantPrincipal)
+    copyEvents(outbox, arrivals)
+    describeOutbox(outbox)
+  }
+  // This table has no policy, so only the denials of `grantWrite` can stop the writer there.
+  allow(writer, WRITES, [blocked.table.tableArn])
+
+  addNeighbour(stack, main, blocked)
+  main.grantOperate(probeFunction(stack, 'Operator'))
+  probeFunction(stack, 'Relay', main.relayFunction.role)
+  probeFunction(stack, 'Sweeper', main.sweeperFunction.role)
+  probeFunction(stack, 'Redrive', main.redriveFunction.role)
+}
+
+/** The default settings and guards, with an archive and two consumers. */
+function mainOutbox(stack: Stack): TransactionalOutbox {
+  const outbox = new TransactionalOutbox(stack, 'Main', { source: SOURCE, archive: true })
+  const retry = { giveUpAfter: Duration.seconds(GIVE_UP_SECONDS) }
+  // A new account runs only ten functions at once, and cannot reserve any of them.
+  const common = { inbox: true, maxConcurrency: 2, retry } as const
+  recordEffects(
+    outbox.addConsumer('Standard', {
+      ...common,
+      handler: probeFunction(stack, 'StandardConsumer'),
+      allEventsOf: 'Standard',
+      hold: { deadline: Duration.minutes(80), retryAfter: Duration.seconds(5) },
+    }),
+  )
+  recordEffects(
+    outbox.addConsumer('Fifo', {
+      ...common,
+      handler: probeFunction(stack, 'FifoConsumer'),
+      events: ['Fifo'],
+      fifo: true,
+    }),
+  )
+  return outbox
+}
+
+/** Uses an app's own table and bus, which have no guards. A check blocks this bus for a minute. */
+function blockedOutbox(stack: Stack): TransactionalOutbox {
+  return new TransactionalOutbox(stack, 'Blocked', {
+    source: SOURCE,
+    table: new TableV2(stack, 'AppTable', {
+      partitionKey: { name: 'pk', type: AttributeType.STRING },
+      sortKey: { name: 'sk', type: AttributeType.STRING },
+      dynamoStream: StreamViewType.NEW_IMAGE,
+      timeToLiveAttribute: DEFAULT_TTL_ATTRIBUTE,
+      globalSecondaryIndexes: [OUTBOX_INDEX],
+    }),
+    eventBus: new EventBus(stack, 'AppBus', { eventBusName: `${stack.stackName}-app` }),
+    monitoring: { iteratorAge: Duration.seconds(10) },
+  })
+}
+
+/** Its relay cannot start, so Lambda gives up on every stream batch after a minute at most. */
+function brokenOutbox(stack: Stack): TransactionalOutbox {
+  const outbox = new TransactionalOutbox(stack, 'Broken', {
+    source: SOURCE,
+    relay: { maxRecordAge: Duration.minutes(1) },
+    monitoring: { oldestPendingAge: Duration.minutes(1) },
+  })
+  const relay = outbox.relayFunction.node.defaultChild as CfnFunction
+  relay.handler = 'missing.handler'
+  return outbox
+}
+
+/** Another service in the account, whose role allows too much. Only the outbox's resource policies can stop it. */
+function addNeighbour(stack: Stack, main: TransactionalOutbox, blocked: TransactionalOutbox): void {
+  const neighbour = probeFunction(stack, 'Neighbour')
+  const { table, eventBus, deadLetterQueue, relayFailureQueue, archiveBucket } = main
+  const missingBus = `${eventBus.eventBusArn}-missing`
+  addOutputs(stack, { MissingBus: missingBus })
+  allow(neighbour, WRITES, [table.tableArn])
+  // The local cloud would take an exact ARN for an imported bus, and create it.
+  allow(
+    neighbour,
+    ['events:DescribeEventBus', 'events:PutEvents'],
+    [eventBus.eventBusArn, blocked.eventBus.eventBusArn, `${missingBus}*`],
+  )
+  allow(
+    neighbour,
+    ['sqs:GetQueueAttributes', 'sqs:SendMessage'],
+    [deadLetterQueue.queueArn, relayFailureQueue.queueArn],
+  )
+  archiveBucket?.grantReadWrite(neighbour)
+}
+
+/** Copies the outbox's events to a queue, where the checks can see exactly what came out of the bus. */
+function copyEvents(outbox: TransactionalOutbox, queue: Queue): void {
+  const rule = new Rule(outbox, 'Copy', {
+    eventBus: outbox.eventBus,
+    eventPattern: { source: [SOURCE] },
+    targets: [{ bind: () => ({ arn: queue.queueArn, targetResource: queue }) }],
+  })
+  allowEventBridge(queue, rule.ruleArn)
+}
+
+function describeOutbox(outbox: TransactionalOutbox): void {
+  const { id } = outbox.node
+  addOutputs(outbox, {
+    [`${id}Name`]: outbox.outboxName,
+    [`${id}Table`]: outbox.table.tableName,
+    [`${id}Stream`]: outbox.table.tableStreamArn,
+    [`${id}Mapping`]: outbox.relayMapping.eventSourceMappingId,
+    [`${id}Bus`]: outbox.eventBus.eventBusArn,
+    [`${id}BusName`]: outbox.eventBus.eventBusName,
+    [`${id}Archive`]: outbox.archiveBucket?.bucketName,
+    [`${id}DeadLetters`]: outbox.deadLetterQueue.queueUrl,
+    [`${id}DeadLettersArn`]: outbox.deadLetterQueue.queueArn,
+    [`${id}Redrives`]: outbox.redriveQueue.queueUrl,
+    [`${id}RedrivesArn`]: outbox.redriveQueue.queueArn,
+    [`${id}Failures`]: outbox.relayFailureQueue.queueUrl,
+  })
+}

@@ -1,0 +1,86 @@
+import { createRequire } from 'node:module'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { packageManifest } from '../../../lib/util/package-manifest.js'
+import { regionArgument } from '../arguments.js'
+import { CliError } from '../errors.js'
+import { interruptible } from '../interrupt.js'
+import type { ExitCode, Terminal } from '../terminal.js'
+
+export interface AcceptOptions {
+  readonly profile?: string
+  readonly region?: string
+  readonly local?: true
+  /** The folder for the reports. */
+  readonly out: string
+  readonly yes?: true
+  readonly dryRun?: true
+}
+
+const CDK_PEERS = ['aws-cdk', 'aws-cdk-lib', 'constructs']
+const LOCAL_PEERS = ['fauxqs', '@cloud-copilot/iam-policy', '@cloud-copilot/iam-simulate']
+
+export function acceptCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
+  return new Command('accept')
+    .description("Deploys temporary stacks, checks the outbox's assumptions about AWS, and deletes them.")
+    .option('--profile <name>', 'the AWS profile (default: from your AWS configuration)', nonEmpty)
+    .option('--region <region>', 'where to deploy (default: from your AWS configuration)', (text) =>
+      regionArgument(nonEmpty(text)),
+    )
+    .addOption(new Option('--local', 'use a new local cloud instead of AWS').conflicts(['profile', 'region']))
+    .option('--out <folder>', 'where to write the reports', '.')
+    .option('--dry-run', 'only show the account, the resources and the cost')
+    .option('--yes', 'do not ask for confirmation')
+    .action(async (options: AcceptOptions) => {
+      assertNoFlagsLost()
+      assertInstalled(options.local ? [...CDK_PEERS, ...LOCAL_PEERS] : CDK_PEERS)
+      const { awsTarget, localTarget } = await import('./target.js')
+      const { accept } = await import('./accept.js')
+      const { SUITES } = await import('../../accept/suites.js')
+      await interruptible(async (_, signal) => {
+        const target = await (options.local ? localTarget() : awsTarget(options))
+        try {
+          ended(await accept(options, { terminal, target, signal, suites: SUITES }))
+        } finally {
+          await target.close()
+        }
+      })
+    })
+}
+
+/** @throws CliError with one command that installs all missing optional peers */
+export function assertInstalled(
+  names: readonly string[],
+  resolve: (name: string) => string = createRequire(import.meta.url).resolve,
+): void {
+  const missing = names.filter((name) => {
+    try {
+      resolve(`${name}/package.json`)
+      return false
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code !== 'ERR_PACKAGE_PATH_NOT_EXPORTED'
+    }
+  })
+  if (missing.length === 0) return
+  const { peers } = packageManifest()
+  const packages = missing.map((name) => `"${name}@${peers.get(name)}"`).join(' ')
+  const licence = packages.includes('@cloud-copilot') ? ' (those of @cloud-copilot are under the AGPL)' : ''
+  throw new CliError(`This command needs more packages${licence}. Run: npm install --save-dev ${packages}`)
+}
+
+/** Rejects an empty value, so that an unset shell variable does not select the default account. */
+function nonEmpty(text: string): string {
+  if (text.trim() === '') throw new InvalidArgumentError('It must not be empty.')
+  return text
+}
+
+/**
+ * npm takes any flags before `--` for itself, and turns them into environment variables. This detects all of them
+ * except `--local`, which leaves no variable.
+ */
+function assertNoFlagsLost(): void {
+  const isSet = (name: string): boolean => process.env[`npm_config_${name}`] !== undefined
+  if (process.env['npm_lifecycle_event'] === 'accept' && ['dry_run', 'profile', 'region'].some(isSet))
+    throw new CliError(
+      'npm did not pass your flags on. Put `--` before them, as in: npm run accept -- --local',
+    )
+}

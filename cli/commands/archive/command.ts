@@ -1,0 +1,73 @@
+import { Command } from 'commander'
+import { type Clock, systemClock } from '../../../lib/util/clock.js'
+import { bucketArgument } from '../arguments.js'
+import {
+  type FilterOptions,
+  refuseEmptyRange,
+  withFilterOptions,
+  withRangeOptions,
+} from '../filter-options.js'
+import { type OperateOptions, withOperateOptions } from '../options.js'
+import type { ExitCode, Terminal } from '../terminal.js'
+
+export interface ArchiveOptions extends OperateOptions {
+  /** The bucket's name. Defaults to the sweeper's bucket. */
+  readonly bucket?: string
+}
+
+interface CatOptions extends ArchiveOptions, FilterOptions {
+  readonly skipMalformed?: true
+}
+
+type LsOptions = ArchiveOptions & Pick<FilterOptions, 'since' | 'until'>
+
+/** `outbox archive ls` and `cat`: show what is in the archive. */
+export function archiveCommand(
+  terminal: Terminal,
+  ended: (code: ExitCode) => void,
+  clock: Clock = systemClock,
+): Command {
+  const command = new Command('archive').description('Reads the archive in S3. Changes nothing.')
+  // Subcommands must inherit the program's exit and output settings. Copy them late, because this command has not been
+  // added to the program yet.
+  command.hook('preSubcommand', (parent, sub) => void sub.copyInheritedSettings(parent))
+  command.addCommand(lsCommand(terminal, ended, clock))
+  command.addCommand(catCommand(terminal, ended, clock))
+  return command
+}
+
+function lsCommand(terminal: Terminal, ended: (code: ExitCode) => void, clock: Clock): Command {
+  const command = new Command('ls').description(
+    'Lists the objects, by the hour in which their events occurred.',
+  )
+  withRangeOptions(command.optionsGroup('Which objects:'), clock)
+  return withOperateOptions(withBucket(command)).action(async (options: LsOptions) => {
+    refuseEmptyRange(command, options)
+    // Imported lazily, because loading the SDK's clients would slow down every other command.
+    const { listArchive } = await import('./archive.js')
+    ended(await listArchive(options, terminal))
+  })
+}
+
+function catCommand(terminal: Terminal, ended: (code: ExitCode) => void, clock: Clock): Command {
+  const command = new Command('cat').description(
+    'Prints each event once, including its payload. The output is always one JSON document per line.',
+  )
+  withFilterOptions(command, clock).option(
+    '--skip-malformed',
+    'skip invalid lines instead of stopping at the first one',
+  )
+  return withOperateOptions(withBucket(command)).action(async (options: CatOptions) => {
+    refuseEmptyRange(command, options)
+    const { printArchive } = await import('./archive.js')
+    ended(await printArchive(options, terminal))
+  })
+}
+
+function withBucket(command: Command): Command {
+  return command.option(
+    '--bucket <name>',
+    "the bucket of an archive that was switched off (default: the sweeper's bucket)",
+    bucketArgument,
+  )
+}

@@ -1,0 +1,114 @@
+import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import { CONSUMER_METRIC, METRICS_NAMESPACE } from '../../../../lib/telemetry/names.js'
+import { outboxBuses } from '../../aws/outbox-buses.js'
+import { whyUnseen } from '../../consumers/consumer.js'
+import { gapAdvice } from '../../consumers/consumer-hint.js'
+import { type ConsumerStatus, consumerStatuses } from '../../consumers/consumer-status.js'
+import { ageText, plural, shellWord } from '../../text.js'
+import { type Answer, type Check, ok, problem, unknown } from '../check.js'
+import type { DoctorContext } from '../context.js'
+
+/** Reports nothing for an outbox without consumers. */
+export const consumerMessages: Check = {
+  name: 'consumers',
+  run: async (context) => {
+    const { clients, outbox } = context
+    const { consumers, consumersError } = await consumerStatuses(clients, outbox, { stack: outbox.stack })
+    if (consumers === null) return unknown(`Cannot list them: ${consumersError}`)
+    // With a custom bus, the checks `undelivered events` and `migration` report undelivered events.
+    const isClassic = outboxBuses(outbox).custom === undefined
+    const findings = consumers.flatMap((consumer) => findingsOf(consumer, isClassic))
+    if (findings.length === 0 && consumers.length > 0)
+      findings.push(ok(`${consumers.map(({ name }) => name).join(', ')}: no dead letters`))
+    for (const consumer of consumers) findings.push(...(await backlogOf(consumer, context)))
+    return findings
+  },
+}
+
+export function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer[] {
+  const { name, dead, isDeadLowerBound, undelivered, mapping, hasHold, error } = consumer
+  const flag = `--consumer ${shellWord(name)}`
+  const findings: Answer[] = []
+  if (dead !== null && dead > 0)
+    findings.push(
+      problem(
+        `${name} has ${isDeadLowerBound ? 'at least ' : ''}${plural(dead, 'dead letter')}`,
+        `\`outbox list ${flag} --status dead\`, fix the cause, then \`outbox redrive ${flag} --all\`${hasHold ? `. ${gapAdvice(name)}` : ''}`,
+      ),
+    )
+  if (isClassic && undelivered !== null && undelivered > 0)
+    findings.push(
+      problem(
+        `EventBridge could not deliver ${plural(undelivered, 'event')} to ${name}`,
+        'recover them before they expire; docs/operations.md#consumer-undelivered',
+      ),
+    )
+  if (mapping === 'Disabled')
+    findings.push(
+      problem(
+        `${name} is stopped, because its event source mapping is disabled`,
+        'enable the mapping before the waiting messages expire',
+      ),
+    )
+  if (error !== null) findings.push(unknown(`Cannot check ${name}: ${error}`))
+  return findings
+}
+
+/** The default of the alarm `consumer-failing`. Seconds. */
+const LONG_WAIT = 15 * 60
+/** With the default schedule, a failing event is tried at least once in this time. Minutes. */
+const LOOK_BACK = 30
+
+/** A backlog is at worst `unknown`, because nothing is lost, and a slow consumer or a held event looks the same. */
+export async function backlogOf(
+  consumer: ConsumerStatus,
+  context: Pick<DoctorContext, 'clients' | 'clock'>,
+): Promise<Answer[]> {
+  if (!consumer.waiting) return []
+  const backlog = `${consumer.name} has ${plural(consumer.waiting, 'message')} waiting`
+  try {
+    const values = await recentMetrics(consumer, context)
+    const age = Math.round(Math.max(0, ...values('retried'), ...values('oldest')))
+    const crashes = values('crashes').reduce((sum, count) => sum + count, 0)
+    const signs = [
+      ...(age > LONG_WAIT ? [`one had waited for ${ageText(age)}`] : []),
+      ...(crashes > 0 ? [`${plural(crashes, 'invocation')} crashed`] : []),
+    ]
+    if (signs.length === 0) return [ok(`${backlog}, with no sign of a long wait`)]
+    const mend = `read its handler's log; docs/operations.md#consumer-${crashes > 0 ? 'crashing' : 'failing'}`
+    return [unknown(`${backlog}. In the last ${LOOK_BACK} minutes, ${signs.join(', and ')}`, mend)]
+  } catch (error) {
+    return [unknown(`${backlog}. Cannot tell for how long: ${whyUnseen(error, {}, 'outbox.grantOperate')}`)]
+  }
+}
+
+/** SQS's own age leaves out a message that has been received three times, so it takes three metrics. */
+async function recentMetrics(
+  { queue, functionName }: ConsumerStatus,
+  { clients, clock }: Pick<DoctorContext, 'clients' | 'clock'>,
+): Promise<(id: 'retried' | 'oldest' | 'crashes') => number[]> {
+  const metrics = [
+    ['retried', METRICS_NAMESPACE, CONSUMER_METRIC.retryAge, 'service', queue, 'Maximum'],
+    ['oldest', 'AWS/SQS', 'ApproximateAgeOfOldestMessage', 'QueueName', queue, 'Maximum'],
+    ['crashes', 'AWS/Lambda', 'Errors', 'FunctionName', functionName, 'Sum'],
+  ] as const
+  const { MetricDataResults = [] } = await clients.cloudWatch.send(
+    new GetMetricDataCommand({
+      StartTime: new Date(clock.now() - LOOK_BACK * 60_000),
+      EndTime: new Date(clock.now() + 60_000),
+      MetricDataQueries: metrics.flatMap(([Id, Namespace, MetricName, Name, Value, Stat]) =>
+        Value === null
+          ? []
+          : {
+              Id,
+              MetricStat: {
+                Metric: { Namespace, MetricName, Dimensions: [{ Name, Value }] },
+                Period: 60,
+                Stat,
+              },
+            },
+      ),
+    }),
+  )
+  return (id) => MetricDataResults.find(({ Id }) => Id === id)?.Values ?? []
+}

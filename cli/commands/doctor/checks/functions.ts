@@ -1,0 +1,111 @@
+import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { functionVariable } from '../../aws/find-outbox.js'
+import { ageText } from '../../text.js'
+import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
+import type { OutboxFunctions } from '../context.js'
+
+const OF_ALL = ['name', 'tableName', 'partitionKey', 'sortKey', 'ttlAttribute'] as const
+const OF_DELIVERY = ['eventBusArn', 'deadLetterQueueUrl', 'retentionSeconds'] as const
+const NAMES = ['relay', 'sweeper', 'redrive'] as const
+
+export const functionEnvironments: Check = {
+  name: 'functions',
+  run: async ({ functions, outbox }) => {
+    const found = await functions()
+    const absent = NAMES.filter((name) => found[name] === undefined)
+    if (absent.length > 0)
+      return problem(
+        `Some of the outbox's functions are missing: ${absent.join(', ')}`,
+        undoManualChange(outbox),
+      )
+    const differing = [
+      ...OF_ALL.filter((name) => differs(found, NAMES, ENVIRONMENT[name])),
+      ...OF_DELIVERY.filter((name) => differs(found, ['relay', 'sweeper'], ENVIRONMENT[name])),
+    ].map((name) => ENVIRONMENT[name])
+    return differing.length === 0
+      ? ok('relay, sweeper and redrive have the same settings')
+      : problem(
+          `Relay, sweeper and redrive have different values for ${differing.join(', ')}`,
+          undoManualChange(outbox),
+        )
+  },
+}
+
+function differs(
+  functions: OutboxFunctions,
+  names: readonly (keyof OutboxFunctions)[],
+  of: Parameters<typeof functionVariable>[1],
+): boolean {
+  const values = names.flatMap((name) => {
+    const fn = functions[name]
+    return fn === undefined ? [] : [functionVariable(fn, of)]
+  })
+  return new Set(values).size > 1
+}
+
+const MINUTE = 60
+/** The period in which sweeps count as recent. Minutes. */
+const LOOK_BACK = 30
+/** The longest gap to expect, because sweeps may be an hour apart. Minutes. */
+const LONGEST_INTERVAL = 65
+/** The number of missed sweeps that counts as a problem. The alarm uses the same number. */
+const LEFT_OUT = 5
+
+/** Checks that sweeps really happen, because an enabled schedule can still lack its role or target. */
+export const sweepSchedule: Check = {
+  name: 'sweeps',
+  run: async ({ clients, outbox: { sweeperFunctionName, stack }, functions, clock }) => {
+    if (sweeperFunctionName === undefined) return unknown('The sweeper is not known', 'pass --stack <name>')
+    const now = clock.now()
+    const { MetricDataResults = [] } = await clients.cloudWatch.send(
+      new GetMetricDataCommand({
+        StartTime: new Date(now - LONGEST_INTERVAL * MINUTE * 1_000),
+        EndTime: new Date(now + MINUTE * 1_000),
+        MetricDataQueries: [
+          {
+            Id: 'sweeps',
+            MetricStat: {
+              Metric: {
+                Namespace: 'AWS/Lambda',
+                MetricName: 'Invocations',
+                Dimensions: [{ Name: 'FunctionName', Value: sweeperFunctionName }],
+              },
+              Period: MINUTE,
+              Stat: 'Sum',
+            },
+          },
+        ],
+      }),
+    )
+    const { Timestamps = [], Values = [] } = MetricDataResults[0] ?? {}
+    const sweeps = Timestamps.flatMap((at, place) => {
+      const count = Values[place] ?? 0
+      return count > 0 ? [{ at: at.getTime(), count }] : []
+    })
+    const fix = `docs/operations.md#no-heartbeat; is the schedule of stack ${stack} enabled?`
+    if (sweeps.length === 0) {
+      const changedAt = Date.parse((await functions()).sweeper?.LastModified ?? '')
+      return now - changedAt < LOOK_BACK * MINUTE * 1_000
+        ? unknown('None yet: the sweeper was deployed a moment ago')
+        : problem(`None in the last ${LONGEST_INTERVAL} minutes: nothing is retried`, fix)
+    }
+    const silence = now - Math.max(...sweeps.map(({ at }) => at))
+    const interval = usualInterval(sweeps.map(({ at }) => at))
+    const age = ageText(Math.round(silence / 1_000))
+    // A data point's time is rounded down to the minute.
+    if (interval !== undefined && silence > (LEFT_OUT + 1) * interval)
+      return problem(`None for ${age}. Before that, there was one every ${ageText(interval / 1_000)}`, fix)
+    const count = sweeps
+      .filter(({ at }) => at >= now - LOOK_BACK * MINUTE * 1_000)
+      .reduce((sum, sweep) => sum + sweep.count, 0)
+    return ok(count === 0 ? `the last ${age} ago` : `${count} in the last ${LOOK_BACK} minutes`)
+  },
+}
+
+/** The usual time between sweeps, in milliseconds. Undefined if there were too few. */
+function usualInterval(times: readonly number[]): number | undefined {
+  const sorted = times.toSorted((one, other) => one - other)
+  const gaps = sorted.slice(1).map((at, place) => at - (sorted[place] ?? at))
+  return gaps.toSorted((one, other) => one - other)[Math.floor(gaps.length / 2)]
+}

@@ -1,0 +1,103 @@
+import { isNotFound } from '../../../../lib/errors.js'
+import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
+import { parseJson } from '../../../../lib/util/json.js'
+import { type Check, ok, problem, undoManualChange } from '../check.js'
+
+/** https://docs.aws.amazon.com/lambda/latest/api/API_GetEventSourceMapping.html */
+export const relayMapping: Check = {
+  name: 'relay mapping',
+  run: async ({ mapping, outbox }) => {
+    try {
+      const { State, LastProcessingResult = '' } = await mapping()
+      if (State === 'Disabled' || State === 'Disabling')
+        return problem(
+          `It is ${State}: events wait for the sweeper`,
+          `aws lambda update-event-source-mapping --uuid ${outbox.relayMappingId} --enabled`,
+        )
+      return LastProcessingResult.startsWith('PROBLEM')
+        ? problem(`It is ${State}, its last result: ${LastProcessingResult}`, "see the relay's log")
+        : ok(`${State}`)
+    } catch (error) {
+      if (!isNotFound(error)) throw error
+      return problem(
+        `There is no mapping ${outbox.relayMappingId}: events wait for the sweeper`,
+        undoManualChange(outbox),
+      )
+    }
+  },
+}
+
+/** Switching a stream off and on creates a new stream, which the existing mapping does not read. */
+export const mappingSource: Check = {
+  name: 'mapping source',
+  run: async ({ mapping, table, outbox }) => {
+    const { EventSourceArn } = await mapping()
+    const { LatestStreamArn, StreamSpecification } = await table()
+    const current = StreamSpecification?.StreamEnabled === true ? LatestStreamArn : undefined
+    if (current !== undefined && EventSourceArn === current) return ok("the table's stream")
+    const what = `The relay's mapping reads ${EventSourceArn}, but the table's stream is ${current ?? 'off'}`
+    if (EventSourceArn?.includes(`:table/${outbox.tableName}/`) !== true)
+      return problem(what, 'pass this table to the outbox as `table`, and deploy')
+    const step =
+      current === undefined
+        ? 'switch the stream on first'
+        : `set tableStreamArn: '${current}' on the outbox, and deploy`
+    return problem(what, `${step}; see docs/operations.md#reconnect-the-stream`)
+  },
+}
+
+/** https://docs.aws.amazon.com/lambda/latest/dg/invocation-eventfiltering.html */
+export const mappingFilter: Check = {
+  name: 'mapping filter',
+  run: async ({ mapping, outbox, region }) => {
+    const { FilterCriteria } = await mapping()
+    const patterns = (FilterCriteria?.Filters ?? []).map(({ Pattern = '' }) => Pattern)
+    const prefix = `${OWNER.relay}#${region}#`
+    const wanted = JSON.stringify({ [ATTRIBUTE.shard]: { S: [{ prefix }] } })
+    if (
+      patterns.length === 1 &&
+      patterns[0]?.includes('"INSERT"') &&
+      compactJson(patterns[0]).includes(wanted)
+    )
+      return ok(`new rows written in ${region}`)
+    return problem(
+      patterns.length === 0
+        ? 'There is no filter, so every change to the table invokes the relay'
+        : `The filter should select only new rows written in ${region}, but it is ${patterns.join(', ')}`,
+      undoManualChange(outbox),
+    )
+  },
+}
+
+/** Removes white space, in case someone edited the pattern by hand. */
+function compactJson(pattern: string): string {
+  return JSON.stringify(parseJson(pattern) ?? null)
+}
+
+/** Without these settings, events get lost or stuck. https://docs.aws.amazon.com/lambda/latest/dg/services-ddb-params.html */
+export const mappingSettings: Check = {
+  name: 'mapping settings',
+  run: async ({ mapping, outbox }) => {
+    const {
+      StartingPosition,
+      FunctionResponseTypes = [],
+      ParallelizationFactor = 1,
+      MaximumRecordAgeInSeconds = -1,
+      DestinationConfig,
+    } = await mapping()
+    const problems = [
+      StartingPosition !== 'TRIM_HORIZON' && `it starts at ${StartingPosition}, which skips events`,
+      !FunctionResponseTypes.includes('ReportBatchItemFailures') &&
+        'it ignores partial responses: delivered events are sent again',
+      ParallelizationFactor !== 1 &&
+        `its parallelization factor is ${ParallelizationFactor}: events of an aggregate lose their order`,
+      MaximumRecordAgeInSeconds <= 0 &&
+        'it has no maximum record age: a day-long outage loses records in the stream',
+      DestinationConfig?.OnFailure?.Destination === undefined &&
+        'it has no on-failure queue: discarded records are not reported',
+    ].filter((found) => found !== false)
+    return problems.length === 0
+      ? ok('starts at the oldest record, reports partial failures')
+      : problem(problems.join('; '), undoManualChange(outbox))
+  },
+}

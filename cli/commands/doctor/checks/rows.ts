@@ -1,0 +1,106 @@
+import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
+import { findStrays } from '../../../../lib/store/backlog.js'
+import { OWNER } from '../../../../lib/store/layout.js'
+import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
+import { groupBy } from '../../../../lib/util/collections.js'
+import { queueAttributes } from '../../aws/queues.js'
+import { ageText, plural, shellWord } from '../../text.js'
+import { type Answer, type Check, ok, problem } from '../check.js'
+import type { DoctorContext } from '../context.js'
+
+/** The states of a replica that is replicating or about to start. */
+const ALIVE: ReadonlySet<ReplicaStatus> = new Set(['ACTIVE', 'CREATING', 'UPDATING'])
+
+/**
+ * Each row names the Region that must deliver it. This checks that the table has a replica there. It cannot see whether
+ * that Region's workers are running.
+ * https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_ReplicaDescription.html
+ */
+export const foreignRegions: Check = {
+  name: "rows' Regions",
+  run: async ({ sample, table, region }) => {
+    const { entries, lookedAt, isComplete } = await sample()
+    const { Replicas = [] } = await table()
+    const byRegion = groupBy(entries, ({ shard }) => regionIn(shard) ?? region)
+    const alive = new Set(
+      Replicas.filter(({ ReplicaStatus: status = 'ACTIVE' }) => ALIVE.has(status)).map(
+        ({ RegionName }) => RegionName,
+      ),
+    )
+    const stranded = [...byRegion].filter(([named]) => named !== region && !alive.has(named))
+    const looked = isComplete ? plural(lookedAt, 'row') : `the first ${plural(lookedAt, 'row')} of the index`
+    return stranded.length === 0
+      ? ok(`${region}, or a replica of the table: ${looked}`)
+      : problem(
+          `Rows wait for Regions where this table has no replica: ${stranded.map(([named, rows]) => `${rows.length} for ${named}`).join(', ')}`,
+          `if a writer's client uses another Region's endpoint, set its Region to ${region}. After that, ` +
+            'or if the replica is lost, ' +
+            `run ${stranded.map(([named]) => `\`outbox takeover --from ${shellWord(named)}\``).join(', ')}`,
+        )
+  },
+}
+
+const SHOWN = 5
+
+/** Stray rows were edited by hand or written by other software. */
+export const strayRows: Check = {
+  name: 'stray rows',
+  run: async ({ sample, region }) => {
+    const { entries, lookedAt, isComplete } = await sample()
+    const strays = findStrays(entries, region)
+    if (strays.length === 0)
+      return ok(isComplete ? 'none' : `none among the first ${plural(lookedAt, 'row')} of the index`)
+    const ids = strays.slice(0, SHOWN).map((key) => {
+      const identity = rowIdentity(key)
+      return identity === undefined
+        ? key.partition
+        : `${identity.eventId} of ${identity.aggregateType}/${identity.aggregateId}`
+    })
+    return problem(
+      `An invalid owner, shard or due time hides ${plural(strays.length, 'row')} from the sweeper: ${ids.join(', ')}`,
+      `set obShard to ${OWNER.retry}#${region}#00 and obDue to a time such as 2026-11-30T12:00:00.000Z#0badcafe, so that the sweeper finds them`,
+    )
+  },
+}
+
+/** The alarm's default threshold. Seconds. */
+const LATE = 5 * 60
+
+export const oldPending: Check = {
+  name: 'pending events',
+  run: async ({ backlog, clock }) => {
+    const { pending, oldestPending } = await backlog()
+    const age = oldestPending === undefined ? 0 : Math.round((clock.now() - oldestPending) / 1_000)
+    return age < LATE
+      ? ok(`${pending}, none older than ${ageText(LATE)}`)
+      : problem(
+          `${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`,
+          'docs/operations.md#oldest-pending-age; `outbox list --status pending`',
+        )
+  },
+}
+
+export const deadLetters: Check = {
+  name: 'dead letters',
+  run: async (context) => {
+    const { dead, noticesWaiting } = await context.backlog()
+    if (dead === 0) return noticesWithoutRows(context)
+    const owed = noticesWaiting === 0 ? '' : `, ${noticesWaiting} without a notice yet`
+    return problem(
+      `${dead} ${dead === 1 ? 'event is' : 'events are'} dead${owed}`,
+      '`outbox list --status dead`, fix the cause, then `outbox redrive`',
+    )
+  },
+}
+
+/** A notice whose row was deleted is the last copy of its event, and SQS deletes it after 14 days. */
+async function noticesWithoutRows({ clients, outbox }: DoctorContext): Promise<Answer> {
+  const url = outbox.deadLetterQueueUrl
+  const attributes = url === undefined ? undefined : await queueAttributes(clients, Promise.resolve(url))
+  const count = Number(attributes?.['ApproximateNumberOfMessages'] ?? 0)
+  if (count === 0) return ok('none')
+  return problem(
+    `No row is dead, but the dead-letter queue holds ${plural(count, 'message')}`,
+    '`outbox orphans list` shows those whose row was deleted; docs/operations.md#dead-letters',
+  )
+}

@@ -1,0 +1,78 @@
+import { Command } from 'commander'
+import { systemClock } from '../../../lib/util/clock.js'
+import { type AggregateName, aggregateArgument } from '../arguments.js'
+import { type OperateOptions, withOperateOptions } from '../options.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import { timeArgument } from '../time-argument.js'
+
+export interface EraseOptions extends OperateOptions {
+  readonly undelivered?: true
+  /** ISO 8601, UTC, milliseconds. */
+  readonly archiveSince?: string
+  readonly dryRun?: true
+  readonly yes?: true
+}
+
+/** Only the stack knows the archive and the source, and a part from elsewhere may not belong to them. */
+const OVERRIDES: readonly string[] = [
+  'table',
+  'partitionKey',
+  'sortKey',
+  'ttlAttribute',
+  'bus',
+  'deadLetterQueue',
+  'redriveQueue',
+  'relayFailureQueue',
+  'relayMapping',
+]
+
+/** `outbox erase`: removes an aggregate's events from every place that lets us. */
+export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
+  const command = new Command('erase')
+    .description(
+      "Erases an aggregate's events from the table, the dead letters and the archive, and says when the other copies expire. This cannot be undone.",
+    )
+    .argument(
+      '<Type/id>',
+      'the aggregate, such as Customer/42; write a slash in the type as %2F',
+      aggregateArgument,
+    )
+    .option(
+      '--undelivered',
+      'also erase pending and scheduled events and dead letters, which then never arrive',
+    )
+    .option(
+      '--archive-since <time>',
+      'search the archive only from this time on: 2026-11-30T09:00Z, or an age such as 90d',
+      timeArgument(systemClock.now),
+    )
+    .option('--dry-run', 'show what would be erased, and change nothing')
+    .option('--yes', 'do not ask for confirmation')
+  const overrides = withOperateOptions(command).options.filter((one) =>
+    OVERRIDES.includes(one.attributeName()),
+  )
+  for (const option of overrides) option.hideHelp()
+  return command.action(async (aggregate: AggregateName, options: EraseOptions) => {
+    const problem = usageError(options, overrides.find((one) => one.attributeName() in options)?.long)
+    if (problem !== undefined) command.error(`error: ${problem}`, { exitCode: EXIT_CODE.usage })
+    // Imported lazily, because loading the SDK's clients would slow down every other command.
+    const { withOutbox } = await import('../aws/with-outbox.js')
+    const { erase } = await import('./erase.js')
+    // The aggregate is not left to `withOutbox`. That picks the split that has rows, so a second run could erase
+    // another aggregate.
+    ended(
+      await withOutbox(options, terminal, (clients, outbox) =>
+        erase({ clients, outbox, aggregate, options, terminal, clock: systemClock }),
+      ),
+    )
+  })
+}
+
+function usageError({ stack, local, archiveSince }: EraseOptions, override?: string): string | undefined {
+  const why = "only the stack knows all of the outbox's places"
+  if (override !== undefined) return `${override} does not work with erase, because ${why}. Use only --stack`
+  if (stack === undefined && local === undefined) return `erase needs --stack, because ${why}`
+  return archiveSince !== undefined && Date.parse(archiveSince) > systemClock.now()
+    ? '--archive-since is in the future, so nothing would be searched. Give a time before the first event'
+    : undefined
+}

@@ -1,0 +1,140 @@
+import { ENVIRONMENT } from '../../../lib/environment.js'
+import { queueDepth, queueUrl } from '../aws/queues.js'
+import { type Consumer, describeConsumer } from '../consumers/consumer.js'
+import { DeadLetters, type Survey } from '../consumers/dead-letters.js'
+import { type ConsumerRoute, findConsumers } from '../consumers/find-consumers.js'
+import type { Letter } from '../consumers/letter.js'
+import { Removal } from '../consumers/remove-letters.js'
+import type { Plan } from '../consumers/report.js'
+import { removeInRounds } from '../consumers/rounds.js'
+import { plural } from '../text.js'
+import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
+import { whoseLetters } from './whose-letters.js'
+
+interface ConsumerPlaces {
+  readonly places: readonly Place[]
+  /** Those that could be read. */
+  readonly consumers: readonly Consumer[]
+}
+
+/** One place for each consumer's dead letters. It never throws: what cannot be read is a place with a gap. */
+export async function consumerPlaces(erasure: Erasure): Promise<ConsumerPlaces> {
+  const { clients, outbox } = erasure
+  const places: Place[] = []
+  const consumers: Consumer[] = []
+  const addUnread = (name: string, error: unknown): void =>
+    void places.push(unreadPlace(`consumer ${name}`, whyFailed(error, erasure, 'consumer')))
+  const { routes, unread } = await findConsumers(clients, outbox).catch((error: unknown) => {
+    places.push(unreadPlace('consumers', whyFailed(error, erasure)))
+    return { routes: [], unread: [] }
+  })
+  for (const route of routes)
+    try {
+      const consumer = await describeConsumer(clients, route)
+      consumers.push(consumer)
+      places.push(lettersPlace(erasure, route, consumer))
+    } catch (error) {
+      addUnread(route.name, error)
+    }
+  for (const { name, error } of unread) addUnread(name, error)
+  return { places, consumers }
+}
+
+/** What was not seen may be the aggregate's dead letter, so it counts as not delivered. */
+const UNKNOWN = 'unknown'
+
+function unreadPlace(name: string, why: string): Place {
+  const outcome = async () => ({ events: 0, undelivered: [UNKNOWN], gaps: [why] })
+  return { name, find: outcome, erase: outcome }
+}
+
+function lettersPlace(erasure: Erasure, route: ConsumerRoute, consumer: Consumer): Place {
+  const { clients, options, clock } = erasure
+  const source = new DeadLetters(clients, consumer, options, clock)
+  const choice = chooser(erasure, route, consumer)
+  /** These messages may be the aggregate's. On a custom bus, `outbox recover` needs the event's row to deliver them. */
+  const stuck = async (): Promise<string[]> => {
+    let count = 0
+    for (const arn of route.undeliveredArns) count += (await queueDepth(clients, queueUrl(clients, arn))) ?? 0
+    return count === 0 ? [] : [`${plural(count, 'message')} of any aggregate in its undelivered queue`]
+  }
+  const notSearched = (what: string): string =>
+    `not searched: ${what}. Deliver them as docs/operations.md#consumer-undelivered says`
+  return {
+    name: `consumer ${consumer.name}`,
+    find: async () => {
+      const { chosen, gaps } = choice.planOf(await source.survey())
+      const dead =
+        chosen.length > 0 ? [plural(chosen.length, 'dead letter')] : gaps.length > 0 ? [UNKNOWN] : []
+      const messages = await stuck()
+      return {
+        events: chosen.length,
+        undelivered: [...dead, ...messages],
+        gaps: [...gaps, ...messages.map(notSearched)],
+      }
+    },
+    erase: async (isInterrupted) => {
+      const { events, gaps } = await eraseLetters(erasure, source, choice, isInterrupted)
+      return { events, gaps: [...gaps, ...(await stuck()).map(notSearched)] }
+    },
+    close: () => source.close(),
+  }
+}
+
+interface Chooser {
+  readonly select: (letters: readonly Letter[]) => Letter[]
+  readonly planOf: (survey: Survey, chosen?: readonly Letter[]) => Plan
+}
+
+function chooser({ aggregate, outbox }: Erasure, { patterns }: ConsumerRoute, consumer: Consumer): Chooser {
+  const wanted = { aggregate, patterns, source: outbox.environment[ENVIRONMENT.source] }
+  const orWait = consumer.bucket === undefined ? '' : ', or wait until they have moved to the bucket'
+  const remedy = `Run it again. If they are still hidden, redrive or drop the dead letters in front of them${orWait}`
+  return {
+    select: (letters) => [...whoseLetters(letters, wanted).ours],
+    planOf: ({ letters, gaps, unseen }, chosen) => {
+      const { ours, doubts } = whoseLetters(letters, wanted)
+      // The queue's gap comes first.
+      const explained = gaps.map((gap, at) => (at === 0 && unseen > 0 ? `${gap}. ${remedy}` : gap))
+      return { chosen: chosen ?? ours, skipped: [], unseen, gaps: [...explained, ...doubts] }
+    },
+  }
+}
+
+/** It looks again first, because the keeper may have moved letters while the user read the plan. */
+async function eraseLetters(
+  erasure: Erasure,
+  source: DeadLetters,
+  { select, planOf }: Chooser,
+  isInterrupted: () => boolean,
+): Promise<Outcome> {
+  const { options } = erasure
+  const removal = new Removal(source, {
+    first: async () => undefined,
+    keepsOrder: false,
+    isInterrupted,
+    onRemoved: () => undefined,
+  })
+  const survey = await source.survey()
+  const rounds = {
+    survey,
+    plan: planOf(survey),
+    select,
+    planOf,
+    isNew: () => false,
+    whyNew: 'it died during this run',
+  }
+  const last = options.undelivered ? await removeInRounds(source, removal, rounds, options) : rounds.plan
+  const { removed, failures } = removal
+  const left = [...last.chosen, ...last.skipped.map(({ letter }) => letter)].filter(
+    ({ shown }) => !removed.has(shown.messageId) && !failures.has(shown.messageId),
+  )
+  return {
+    events: removed.size,
+    gaps: [
+      ...last.gaps,
+      ...[...failures].map(([id, { error }]) => `message ${id}: ${whyFailed(error, erasure, 'consumer')}`),
+      ...(left.length === 0 ? [] : [`${plural(left.length, 'dead letter')} left: run it again`]),
+    ],
+  }
+}

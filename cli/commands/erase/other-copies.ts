@@ -1,0 +1,93 @@
+// The copies that `outbox erase` cannot remove. docs/personal-data.md has the same list, with more detail.
+
+import { ListArchivesCommand } from '@aws-sdk/client-eventbridge'
+import { paginate } from '../../../lib/aws/paginate.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
+import { queueAttributes } from '../aws/queues.js'
+import type { Consumer } from '../consumers/consumer.js'
+import { plural } from '../text.js'
+import { type Erasure, whyFailed } from './place.js'
+
+export interface OtherCopy {
+  readonly place: string
+  readonly holds: 'events' | 'IDs' | 'results'
+  /** For the user, counted from now. */
+  readonly expires: string
+}
+
+const HOUR = 3_600
+const DAY = 24 * HOUR
+
+/** It rounds up, so that the answer is never too early. */
+function span(seconds: number): string {
+  return seconds > DAY ? plural(Math.ceil(seconds / DAY), 'day') : plural(Math.ceil(seconds / HOUR), 'hour')
+}
+
+function within(seconds: number): string {
+  return `within ${span(seconds)}`
+}
+
+const BY_TTL = ', plus a few days for TTL'
+
+/** Reads the deployed limits where it can. It never throws: a limit that it cannot read is `unknown`. */
+export async function otherCopies(erasure: Erasure, consumers: readonly Consumer[]): Promise<OtherCopy[]> {
+  const { archiveSince } = erasure.options
+  const orUnknown = (place: string, copies: Promise<OtherCopy[]>): Promise<OtherCopy[]> =>
+    copies.catch((error: unknown) => [events(place, `unknown: ${whyFailed(error, erasure)}`)])
+  const read = await Promise.all([
+    orUnknown('bus', onBuses(erasure)),
+    ...consumers.map((one) => orUnknown(`consumer ${one.name}`, ofConsumer(erasure, one))),
+  ])
+  return [
+    events("table's stream", within(DAY)),
+    events("table's point-in-time recovery", within(35 * DAY)),
+    events('backups, exports and S3 replicas', 'when you delete them'),
+    events('buckets of a former archive, consumer or retry', 'when you delete them'),
+    ...(archiveSince === undefined ? [] : [events(`archive before ${archiveSince}`, 'not searched')]),
+    events("redrive queue, bus's dead-letter queue", within(14 * DAY)),
+    ...read.flat(),
+    { place: 'idempotency records', holds: 'results', expires: `after their ttlSeconds${BY_TTL}` },
+    { place: 'logs', holds: 'IDs', expires: "after each log group's retention" },
+    { place: 'positions in inboxes', holds: 'IDs', expires: 'never' },
+    { place: 'records of replay, drop and skip', holds: 'IDs', expires: 'never' },
+  ]
+}
+
+function events(place: string, expires: string): OtherCopy {
+  return { place, holds: 'events', expires }
+}
+
+async function onBuses({ clients, outbox }: Erasure): Promise<OtherCopy[]> {
+  const { classic, custom } = outboxBuses(outbox)
+  const copies: OtherCopy[] = []
+  const days = custom === undefined ? undefined : await (await clients.customBus()).retentionDays(custom)
+  if (days !== undefined) copies.push(events('custom event bus', within(days * DAY)))
+  if (classic === undefined) return copies
+  const pages = paginate('NextToken', (NextToken?: string) =>
+    clients.events.send(new ListArchivesCommand({ EventSourceArn: classic, NextToken })),
+  )
+  for await (const { Archives = [] } of pages)
+    for (const { ArchiveName, RetentionDays } of Archives)
+      copies.push(
+        events(`EventBridge archive ${ArchiveName}`, RetentionDays ? within(RetentionDays * DAY) : 'never'),
+      )
+  return copies
+}
+
+async function ofConsumer(
+  { clients }: Erasure,
+  { name, queueUrl, inbox, hasHold }: Consumer,
+): Promise<OtherCopy[]> {
+  const attributes = await queueAttributes(clients, Promise.resolve(queueUrl))
+  const retention = span(Number(attributes?.['MessageRetentionPeriod'] ?? 14 * DAY))
+  const copies = [
+    events(
+      `queue of ${name}`,
+      `when handled; a failed event becomes a dead letter, so erase again in ${retention}`,
+    ),
+  ]
+  if (hasHold === true) copies.push(events(`held copies of ${name}`, `at their next check${BY_TTL}`))
+  if (inbox === undefined) return copies
+  const expires = `${within(inbox.ttlSeconds)}${BY_TTL}`
+  return [...copies, { place: `inbox of ${name}`, holds: 'IDs', expires }]
+}

@@ -1,0 +1,48 @@
+import type { Clock } from '../../../lib/util/clock.js'
+import type { AggregateName } from '../arguments.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { whyUnseen } from '../consumers/consumer.js'
+import type { Terminal } from '../terminal.js'
+import type { EraseOptions } from './command.js'
+
+/** What every part of an erasure works with. */
+export interface Erasure {
+  readonly clients: AwsClients
+  readonly outbox: OutboxResources
+  readonly aggregate: AggregateName
+  readonly options: EraseOptions
+  readonly terminal: Terminal
+  readonly clock: Clock
+}
+
+export interface Outcome {
+  /** How many of the aggregate's events were found, or erased. */
+  readonly events: number
+  /** Why more of them may be there. */
+  readonly gaps: readonly string[]
+}
+
+export interface Finding extends Outcome {
+  /** What has not been delivered, such as `2 dead letters`. Erasing needs `--undelivered` if there is any. */
+  readonly undelivered: readonly string[]
+}
+
+/** A place from which events can be erased. */
+export interface Place {
+  readonly name: string
+  /** Changes nothing. */
+  readonly find: () => Promise<Finding>
+  /** Follows `find`. Without `--undelivered`, it leaves what is not delivered, and reports that as a gap. */
+  readonly erase: (isInterrupted: () => boolean) => Promise<Outcome>
+  readonly close?: () => void
+}
+
+/** Says why a call failed. For a denial, it names the grant. */
+export function whyFailed(
+  error: unknown,
+  { options }: Erasure,
+  owner: 'outbox' | 'consumer' = 'outbox',
+): string {
+  return whyUnseen(error, options, `${owner}.grantErase`)
+}

@@ -1,0 +1,56 @@
+import { groupBy } from '../../../lib/util/collections.js'
+import { isPlainObject } from '../../../lib/util/json.js'
+import type { AggregateName } from '../arguments.js'
+import { type Letter, letterId } from '../consumers/letter.js'
+
+interface Wanted {
+  readonly aggregate: AggregateName
+  /** The outbox's source. */
+  readonly source: string | undefined
+  /** The event patterns that fill the consumer's queue. */
+  readonly patterns: readonly unknown[]
+}
+
+interface Verdict {
+  /** Known to be events of this outbox's aggregate. */
+  readonly ours: readonly Letter[]
+  /** Names the letters that may be, and says what to do. */
+  readonly doubts: readonly string[]
+}
+
+const MAX_NAMED_LETTERS = 5
+
+/**
+ * Never guesses. A consumer's own rule can match several sources, and another service may have an aggregate of the same
+ * name. So a letter without a source, from a rule that passes only `$.detail`, is ours only if the rule matches no other
+ * source. `aggregateIdPath` is not used, because it may name another ID.
+ */
+export function whoseLetters(letters: readonly Letter[], { aggregate, source, patterns }: Wanted): Verdict {
+  const onlySource = patterns.every((pattern) => matchesOnly(pattern, source)) ? source : undefined
+  const ours: Letter[] = []
+  const doubtful: { readonly id: string; readonly why: string }[] = []
+  for (const letter of letters) {
+    const { writtenFor, source: from = onlySource } = letter
+    const id = letterId(letter.shown)
+    if (writtenFor === undefined) doubtful.push({ id, why: 'it names no aggregate' })
+    else if (!isSame(writtenFor, aggregate)) continue
+    else if (from !== undefined && from === source) ours.push(letter)
+    else doubtful.push({ id, why: `its source is ${from ?? 'unknown'}` })
+  }
+  const doubts = [...groupBy(doubtful, ({ why }) => why)].map(([why, some]) => {
+    const ids = some.slice(0, MAX_NAMED_LETTERS).map(({ id }) => id)
+    const more = some.length > ids.length ? ` and ${some.length - ids.length} more` : ''
+    return `a dead letter is left if ${why}. Redrive or drop ${ids.join(', ')}${more}`
+  })
+  return { ours, doubts }
+}
+
+/** The type and the ID are compared separately. As one text, `a/b` with `c` would equal `a` with `b/c`. */
+function isSame(a: AggregateName, b: AggregateName): boolean {
+  return a.aggregateType === b.aggregateType && a.aggregateId === b.aggregateId
+}
+
+function matchesOnly(pattern: unknown, source: string | undefined): boolean {
+  const sources = isPlainObject(pattern) ? pattern['source'] : undefined
+  return Array.isArray(sources) && sources.every((one) => one === source)
+}

@@ -1,0 +1,101 @@
+import { errorName } from '../../lib/errors.js'
+import { EncodingError } from '../../lib/util/decode-text.js'
+import { localFolder, noCloud } from './local/running-cloud.js'
+import type { OperateOptions } from './options.js'
+
+/** An error that the user can fix. Only its message is printed. */
+export class CliError extends Error {
+  override readonly name: string = 'CliError'
+}
+
+interface FailedCall {
+  /** For example `DynamoDB Query`. */
+  readonly name: string
+  /** Where the request went. */
+  readonly endpoint: string
+}
+
+/** The call behind an error. The SDK's errors name neither the operation nor the address. */
+export const FAILED_CALLS: WeakMap<Error, FailedCall> = new WeakMap()
+
+/** Whether AWS denied a call for a missing permission. Services use different names for this error. */
+export function isDenied(error: unknown): boolean {
+  return /AccessDenied|NotAuthorized|UnauthorizedOperation|AuthorizationError/.test(errorName(error))
+}
+
+/** Extracts the action from `User: … is not authorized to perform: dynamodb:DescribeTable on resource: …`. */
+export function deniedAction(error: unknown): string | undefined {
+  return /perform: ([\w-]+:\w+)/.exec(error instanceof Error ? error.message : '')?.[1]
+}
+
+type Where = Pick<OperateOptions, 'stack' | 'region' | 'endpointUrl' | 'local'>
+
+const EXPIRED = /^(ExpiredToken(Exception)?|RequestExpired|TokenRefreshRequired)$/
+const UNKNOWN_KEY =
+  /^(UnrecognizedClientException|InvalidClientTokenId|InvalidSignatureException|SignatureDoesNotMatch|InvalidAccessKeyId|IncompleteSignature)$/
+const UNREACHABLE = /ECONNREFUSED|ENOTFOUND|ECONNRESET|EAI_AGAIN|ETIMEDOUT|EHOSTUNREACH|TimeoutError/
+
+/** What went wrong, and what to do, in one line. */
+export function errorLine(error: unknown, where: Where): string {
+  if (error instanceof CliError || error instanceof EncodingError) return error.message
+  if (!(error instanceof Error)) return collapseSpaces(String(error))
+  const { message } = error
+  const name = errorName(error)
+  if (name === 'ValidationError' && /stack .*does not exist/i.test(message)) {
+    // It may be the one in --consumer-stack.
+    const stack = /with id (\S+)/.exec(message)?.[1] ?? where.stack
+    const flag = stack === where.stack ? '--stack' : 'its name'
+    return `There is no stack ${stack} here: check ${flag} and --region, and the account of your credentials`
+  }
+  // Most denial messages already name the action, so they need no prefix.
+  if (isDenied(error))
+    return (
+      `${message.includes('perform:') ? '' : callPrefix(error)}${collapseSpaces(message).replace(/\.?$/, '')}: ` +
+      'add the permission to your role'
+    )
+  if (EXPIRED.test(name) || (/expired/i.test(message) && /token|session/i.test(message)))
+    return 'Your credentials have expired: sign in again, for example with `aws sso login`'
+  if (UNKNOWN_KEY.test(name))
+    return `AWS rejected your credentials (${name}): check AWS_PROFILE and this machine's clock`
+  if (name === 'CredentialsProviderError' || /could not load credentials/i.test(message))
+    return 'No credentials were found: sign in, for example with `aws sso login`, or set AWS_PROFILE'
+  if (/Region is missing/.test(message)) return 'No Region is set: use --region, or set AWS_REGION'
+  if (codeOf(error) === 'ERR_INVALID_URL')
+    return 'An endpoint is not a URL: check that those in your AWS_ENDPOINT_URL variables and profile start with http:// or https://'
+  const fix = certificateFix(codeOf(error))
+  if (fix !== undefined)
+    return `${callPrefix(error)}The certificate is not trusted (${codeOf(error)}): ${fix}`
+  if (UNREACHABLE.test(`${name} ${message} ${codeOf(error)}`)) return unreachable(error, where)
+  if (name === 'ResourceNotFoundException' || name === 'QueueDoesNotExist')
+    return `${callPrefix(error)}${name}: ${collapseSpaces(message)}. Check --stack, --region and the flags that name a part of the outbox`
+  return `${callPrefix(error)}${name}: ${collapseSpaces(message)}`
+}
+
+const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_GET_ISSUER_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_UNTRUSTED/
+
+/** What to do if the error code means that a certificate's issuer is unknown. Undefined for any other code. */
+export function certificateFix(code: string): string | undefined {
+  return UNTRUSTED.test(code)
+    ? 'if a proxy or a private CA issued it, set NODE_EXTRA_CA_CERTS to the file with its root certificate'
+    : undefined
+}
+
+function unreachable(error: Error, { local, endpointUrl, region }: Where): string {
+  if (local !== undefined) return noCloud(localFolder(local))
+  const address =
+    FAILED_CALLS.get(error)?.endpoint ?? endpointUrl ?? `AWS${region === undefined ? '' : ` in ${region}`}`
+  return `${callPrefix(error)}No response from ${address} (${codeOf(error) || errorName(error)}): check --endpoint-url or AWS_ENDPOINT_URL, --region, your network and HTTPS_PROXY`
+}
+
+function callPrefix(error: Error): string {
+  const call = FAILED_CALLS.get(error)
+  return call === undefined ? '' : `${call.name}: `
+}
+
+function codeOf(error: Error): string {
+  return 'code' in error && typeof error.code === 'string' ? error.code : ''
+}
+
+function collapseSpaces(text: string): string {
+  return text.replace(/\s+/g, ' ').trim()
+}

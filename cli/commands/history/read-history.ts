@@ -1,0 +1,199 @@
+import type { Position } from '../../../lib/consumer/order.js'
+import { metadataIn } from '../../../lib/event/detail.js'
+import { eventTime } from '../../../lib/event/event-time.js'
+import { mapConcurrently } from '../../../lib/util/collections.js'
+import { hasArchive } from '../archive/archive.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { whyUnseen } from '../consumers/consumer.js'
+import { CONCURRENT_CONSUMERS, findConsumers } from '../consumers/find-consumers.js'
+import { type DropRecord, type Records, readRecords, type SkipRecord } from '../drop/drop-records.js'
+import { isoTime } from '../text.js'
+import type { HistoryOptions } from './command.js'
+import {
+  type ConsumerEvidence,
+  type InboxRecord,
+  type Progress,
+  readEvidence,
+  readInbox,
+  readProgress,
+  unreadConsumer,
+} from './evidence.js'
+import { eventsInArchive, eventsInTable, type FoundEvent, isInRange } from './find-events.js'
+import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
+import { dropText, outcomeOf } from './outcome.js'
+import { inHistoryOrder, positionIn, positionText, restartsIn, versionText } from './places.js'
+
+/**
+ * Finds an aggregate's events, and what each consumer did with them. The command and the console both use this.
+ *
+ * It reads the places in the order in which an event moves through them: the table before the archive, and dead
+ * letters and held copies before inboxes. So an event that moves on meanwhile is still seen.
+ *
+ * @param now milliseconds since the epoch
+ * @throws CliError or the SDK's error, if the outbox's table cannot be read. Any other failure becomes a gap.
+ */
+export async function readHistory(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  options: HistoryOptions,
+  now: number,
+): Promise<History> {
+  const table = await eventsInTable(clients, outbox, options)
+  const archive = await eventsInArchive(clients, outbox, options)
+  const gaps = new Set([...table.gaps, ...archive.gaps])
+  const consumers = await readConsumers(clients, outbox, options, gaps)
+  const { drops, skips } = await recordsOfAggregate(clients, outbox, options, gaps)
+  // Of several mentions of an event, the last one counts.
+  const mentions = [...leftovers(consumers, drops), ...archive.events, ...table.events]
+  const distinct = [...new Map(mentions.map((event) => [event.eventId, event])).values()]
+  const found = inHistoryOrder(distinct.filter((event) => isInRange(event, options)))
+  if (found.length > options.limit)
+    gaps.add(`There are older events than these ${options.limit}. Raise --limit.`)
+  const events = found.slice(-options.limit)
+  const ids = events.map(({ eventId }) => eventId)
+  const answers = await mapConcurrently(
+    consumers,
+    async (consumer) => {
+      const progress = await readProgress(clients, consumer, events, options, now).catch(
+        (error: unknown): Progress => {
+          gaps.add(`Cannot read the position of ${consumer.name}: ${whyUnseen(error, options)}.`)
+          return { heldIds: [] }
+        },
+      )
+      const records = await readInbox(clients, consumer, ids, options)
+      for (const record of records)
+        if (record.kind === 'unread') gaps.add(`Cannot read the inbox of ${consumer.name}: ${record.error}.`)
+      const outcomes = events.map((event, place) =>
+        outcomeOf({ event, consumer, record: records[place] as InboxRecord, progress, drops, now }),
+      )
+      return { outcomes, position: progress.position && shownPosition(consumer.name, progress.position) }
+    },
+    { concurrency: CONCURRENT_CONSUMERS },
+  )
+  const positions = answers.flatMap(({ position }) => position ?? [])
+  const isWhole = options.since === undefined && options.until === undefined && found.length <= options.limit
+  if (isWhole && !hasArchive(outbox)) for (const gap of expiryGaps(events, positions)) gaps.add(gap)
+  const restarts = new Set<FoundEvent | undefined>(restartsIn(found).firsts)
+  return {
+    outbox: outbox.name,
+    ...options.aggregate,
+    events: events.map((event, place) =>
+      shown(
+        event,
+        restarts.has(event),
+        answers.flatMap(({ outcomes }) => outcomes[place] ?? []),
+      ),
+    ),
+    positions,
+    skips: skips.map(shownSkip).reverse(),
+    complete: gaps.size === 0,
+    gaps: [...gaps],
+  }
+}
+
+/** Adds what it could not see to `gaps`. */
+async function readConsumers(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  options: HistoryOptions,
+  gaps: Set<string>,
+): Promise<ConsumerEvidence[]> {
+  const { routes, unread } = await findConsumers(clients, outbox).catch((error: unknown) => {
+    gaps.add(`Cannot list the consumers: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
+    return { routes: [], unread: [] }
+  })
+  const consumers = [
+    ...(await mapConcurrently(routes, (route) => readEvidence(clients, route, options), {
+      concurrency: CONCURRENT_CONSUMERS,
+    })),
+    ...unread.map(({ name, error }) => unreadConsumer(name, whyUnseen(error, options), [undefined])),
+  ]
+  for (const { name, error, letterGaps } of consumers) {
+    if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
+    for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
+  }
+  return consumers
+}
+
+/** Adds what it could not see to `gaps`. */
+async function recordsOfAggregate(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  options: HistoryOptions,
+  gaps: Set<string>,
+): Promise<Records> {
+  const { aggregateType, aggregateId } = options.aggregate
+  const isOurs = (record: DropRecord | SkipRecord): boolean =>
+    record.aggregateType === aggregateType && record.aggregateId === aggregateId
+  try {
+    const { drops, skips } = await readRecords(clients, outbox)
+    return { drops: drops.filter(isOurs), skips: skips.filter(isOurs) }
+  } catch (error) {
+    gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
+    return { drops: [], skips: [] }
+  }
+}
+
+/** Dead letters and the records of drops outlive an event's row, so they may be all that tells of it. */
+function leftovers(consumers: readonly ConsumerEvidence[], drops: readonly DropRecord[]): FoundEvent[] {
+  const gone = { status: 'gone', note: 'its row was not found' } as const
+  const ofDrops = drops.flatMap((drop): FoundEvent[] => {
+    const { eventId, eventType, consumer } = drop
+    if (eventId === null) return []
+    const occurredAt = isoTime(eventTime(eventId) ?? Number.NaN)
+    const status = consumer === null ? ({ status: 'dropped', note: dropText(drop) } as const) : gone
+    return [{ eventId, type: eventType ?? undefined, occurredAt, ...status }]
+  })
+  const ofLetters = consumers
+    .flatMap(({ letters }) => letters)
+    .flatMap((letter): FoundEvent[] => {
+      const { eventId, type, occurredAt } = letter
+      return eventId === null
+        ? []
+        : [{ eventId, type: type ?? undefined, occurredAt, position: positionIn(letter), ...gone }]
+    })
+  return [...ofDrops, ...ofLetters]
+}
+
+/** Rows expire oldest first, so the versions show whether any can be missing. */
+export function expiryGaps(
+  events: readonly Pick<FoundEvent, 'status' | 'position'>[],
+  positions: readonly Pick<HistoryPosition, 'version'>[],
+): string[] {
+  const why = 'Without an archive, a published event is gone when its row expires.'
+  // A dead letter's row never expires, so it says nothing about the rows after it.
+  const oldest = events.find(({ status, position }) => status === 'published' && position)?.position?.version
+  const listed = new Set(events.flatMap(({ position }) => position?.version ?? []))
+  const end =
+    oldest === undefined ? Math.max(0, ...listed, ...positions.map(({ version }) => version)) : oldest - 1
+  if ([...listed].filter((version) => version >= 1 && version <= end).length >= end) return []
+  return [`Events up to version ${end} may be missing. ${why}`]
+}
+
+function shown(event: FoundEvent, startsAgain: boolean, consumers: readonly ConsumerOutcome[]): HistoryEvent {
+  const { eventId, type = null, occurredAt, status, note, detail, position } = event
+  const id = metadataIn(detail)['correlationId']
+  return {
+    eventId,
+    type,
+    aggregateVersion: position?.version ?? null,
+    eventIndex: position?.index ?? null,
+    startsAgain,
+    occurredAt,
+    correlationId: typeof id === 'string' ? id : null,
+    status,
+    note,
+    consumers,
+  }
+}
+
+function shownPosition(consumer: string, position: Position): HistoryPosition {
+  const { version, index } = position
+  return { consumer, version, index, note: `${consumer} has got as far as ${positionText(position)}.` }
+}
+
+function shownSkip({ consumer, skippedAt, skippedBy, to, isBack }: SkipRecord): HistorySkip {
+  const note = `${consumer} was moved ${isBack ? 'back' : 'on'} to version ${versionText(to)} at ${skippedAt} by ${skippedBy}.`
+  return { consumer, skippedAt, skippedBy, to, isBack, note }
+}

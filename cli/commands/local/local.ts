@@ -1,0 +1,133 @@
+import { resolve } from 'node:path'
+import type { BusEvent, LocalCloud } from '../../../local/cloud/index.js'
+import type { RunningConsole } from '../../console/start-console.js'
+import { untilInterrupted } from '../interrupt.js'
+import type { Terminal } from '../terminal.js'
+import type { LocalOptions } from './command.js'
+import { newAddressLines, type Overview, overview, overviewLines, watchLines } from './overview.js'
+import { registerRunningCloud } from './running-cloud.js'
+
+export async function runUntilInterrupted(options: LocalOptions, terminal: Terminal): Promise<void> {
+  // Listen before starting, so that a Ctrl-C during start-up also stops whatever has been started.
+  const interrupted = untilInterrupted()
+  try {
+    if (options.watch) await runWatched(options, terminal, interrupted.promise)
+    else await runCloud(options.assembly, options, terminal, () => interrupted.promise)
+  } finally {
+    interrupted.stop()
+  }
+}
+
+async function runWatched(
+  options: LocalOptions,
+  terminal: Terminal,
+  interrupted: Promise<void>,
+): Promise<void> {
+  const stopping = new AbortController()
+  void interrupted.then(() => stopping.abort())
+  const { AppWatcher } = await import('../../watch/app-watcher.js')
+  const watcher = await AppWatcher.open({
+    root: process.cwd(),
+    output: resolve(options.assembly),
+    context: options.context ?? {},
+    region: options.region,
+    stacks: options.stack,
+    signal: stopping.signal,
+    onEvent: (watch) => {
+      for (const line of options.json ? [JSON.stringify({ watch })] : watchLines(watch)) terminal.out(line)
+    },
+  })
+  try {
+    const assembly = await watcher.firstAssembly()
+    if (assembly !== undefined)
+      await runCloud(assembly, options, terminal, (cloud, afterDeploy) => watcher.follow(cloud, afterDeploy))
+  } finally {
+    stopping.abort()
+    await watcher.close()
+  }
+}
+
+/** Runs the cloud and its console until `whileRunning` resolves. */
+async function runCloud(
+  assembly: string,
+  options: LocalOptions,
+  terminal: Terminal,
+  whileRunning: (cloud: LocalCloud, afterDeploy: () => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const json = options.json === true
+  // Loaded only now, so that a ctrl-C during this slow import is handled too.
+  const { LocalCloud } = await import('../../../local/cloud/index.js')
+  const cloud = await LocalCloud.start({
+    assembly,
+    ...(options.stack === undefined ? {} : { stacks: options.stack }),
+    ...(options.region === undefined ? {} : { region: options.region }),
+    ...(options.seed === undefined ? {} : { seed: options.seed }),
+    ...(options.standIn === undefined ? {} : { standIns: options.standIn }),
+    ...(json ? {} : { log: terminal.out }),
+  })
+  let unregister = async (): Promise<void> => undefined
+  let page: RunningConsole | undefined
+  try {
+    // Start the console before injecting faults, because they are not meant for its start-up requests.
+    page = await consoleOf(cloud, options, terminal)
+    for (const fault of options.fault) cloud.faults.inject(fault)
+    unregister = await tryRegister(options.assembly, cloud, terminal)
+    let shown = overview(cloud, page?.url)
+    if (json) report(cloud, shown, terminal)
+    else for (const line of overviewLines(shown)) terminal.out(line)
+    await whileRunning(cloud, async () => {
+      page?.update()
+      const before = shown
+      shown = overview(cloud, page?.url)
+      for (const line of json ? [JSON.stringify(shown)] : newAddressLines(before, shown)) terminal.out(line)
+    })
+    if (!json) terminal.out('Stopping …')
+  } finally {
+    await unregister()
+    await page?.stop()
+    await cloud.stop()
+  }
+}
+
+async function consoleOf(
+  cloud: LocalCloud,
+  { console: isWanted, consolePort: port }: LocalOptions,
+  terminal: Terminal,
+): Promise<RunningConsole | undefined> {
+  if (!isWanted) return undefined
+  const { startConsole } = await import('../../console/start-console.js')
+  return startConsole(cloud, { port, onWarning: (warning) => terminal.error(warning) })
+}
+
+/** Registers the cloud for `--local`. If the assembly's folder is read-only, it prints a warning and carries on. */
+async function tryRegister(
+  assembly: string,
+  cloud: LocalCloud,
+  terminal: Terminal,
+): Promise<() => Promise<void>> {
+  try {
+    return await registerRunningCloud(assembly, cloud)
+  } catch {
+    terminal.error(`Commands with --local will not find this cloud, because ${assembly} is not writable`)
+    return async () => undefined
+  }
+}
+
+/** Prints the `--json` output: first the overview, then one line for each thing that happens. */
+function report(cloud: LocalCloud, shown: Overview, terminal: Terminal): void {
+  const print = (value: unknown): void => terminal.out(JSON.stringify(value))
+  print({ ...shown, warnings: cloud.warnings() })
+  cloud.listen({
+    onEvent: (event) => print({ event: withoutDetail(event) }),
+    onDeduplicated: (event) => print({ deduplicated: withoutDetail(event) }),
+    onStandInDelivery: ({ targetArn, senderArn }) => print({ standInDelivery: { targetArn, senderArn } }),
+    onLogLine: ({ functionName, line }) => print({ log: { function: functionName, line } }),
+    onFault: (fault) => print({ fault }),
+    onWarning: (warning) => print({ warning }),
+  })
+}
+
+/** The detail is never printed, because it could contain personal data. */
+function withoutDetail({ busName, envelope: { id, source, 'detail-type': type, time } }: BusEvent): object {
+  return { bus: busName, id, source, 'detail-type': type, time }
+}

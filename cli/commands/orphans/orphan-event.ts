@@ -1,0 +1,80 @@
+import { readFile } from 'node:fs/promises'
+import { readMessage } from '../../../lib/consumer/message.js'
+import type { OutgoingEvent } from '../../../lib/destination/event-destination.js'
+import { isOutboxError } from '../../../lib/errors.js'
+import { escapeNoncharacters } from '../../../lib/event/detail.js'
+import { aggregateKey, fenceTime } from '../../../lib/store/row.js'
+import { decodeText, positionAfter } from '../../../lib/util/decode-text.js'
+import { parseJson } from '../../../lib/util/json.js'
+import { CliError } from '../errors.js'
+import type { Orphan } from './find-orphans.js'
+
+/**
+ * The event to publish for an orphan. Its notice is deleted afterwards, so this refuses whatever a consumer could not
+ * read.
+ *
+ * @param detailFile a file that replaces the notice's detail
+ * @throws CliError when the event is incomplete, EncodingError
+ */
+export async function orphanEvent(
+  { identity: { eventId, aggregateType, aggregateId }, diedAt, event = {} }: Orphan,
+  detailFile: string | undefined,
+): Promise<OutgoingEvent> {
+  const { source, type, time = '' } = event
+  if (!source || !type)
+    throw new CliError(
+      `The message for ${eventId} has no \`event.source\` or \`event.detailType\`, so it cannot be sent. Publish the event from your service, then run \`outbox orphans drop\``,
+    )
+  const given = detailFile === undefined ? event.detail : decodeText(await readFile(detailFile), detailFile)
+  const detail = typeof given === 'string' ? given : JSON.stringify(given ?? null)
+  const problem = detailProblem(detail, type, eventId)
+  if (problem !== undefined)
+    throw new CliError(
+      detailFile === undefined
+        ? `The detail in the notice of ${eventId} ${problem}. Read it with \`outbox orphans show\`, and pass the corrected detail with --detail <file>`
+        : `${detailFile} ${problem}. Nothing was sent`,
+    )
+  return {
+    id: eventId,
+    aggregate: aggregateKey({ aggregateType, aggregateId }),
+    source,
+    type,
+    detail: escapeNoncharacters(detail.trim()),
+    // A broken time may be why the event died. Consumers read the real one from the detail.
+    time: new Date(Date.parse(time) || fenceTime(diedAt)).toISOString(),
+  }
+}
+
+/** Says what is wrong with a detail, without quoting it. Undefined if nothing is. */
+function detailProblem(text: string, type: string, eventId: string): string | undefined {
+  const detail = parseJson(text.trim())
+  if (detail === undefined) return `is not valid JSON at ${positionAfter(validJsonStart(text))}`
+  try {
+    const { metadata } = readMessage({ 'detail-type': type, detail })
+    return metadata.eventId === eventId ? undefined : `must have the \`metadata.eventId\` ${eventId}`
+  } catch (error) {
+    if (!isOutboxError(error)) throw error
+    return `is not an event that a consumer can read. ${error.message}`
+  }
+}
+
+/** The text before the first syntax error. Only some errors of `JSON.parse` have a position, so this bisects. */
+function validJsonStart(text: string): string {
+  let valid = 0
+  for (let invalid = text.length + 1; invalid - valid > 1; ) {
+    const middle = Math.floor((valid + invalid) / 2)
+    if (isStartOfJson(text.slice(0, middle))) valid = middle
+    else invalid = middle
+  }
+  return text.slice(0, valid)
+}
+
+/** Whether the text is JSON, or only ends too early. */
+function isStartOfJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch (error) {
+    return new RegExp(`Unexpected end of JSON input$|JSON at position ${text.length}\\b`).test(String(error))
+  }
+}

@@ -1,0 +1,148 @@
+import { type Message, SQSClient } from '@aws-sdk/client-sqs'
+import { systemClock } from '../../../lib/util/clock.js'
+import { queueTarget } from '../../replay/targets.js'
+import { Recovery } from '../../replay/undelivered.js'
+import { archiveClient } from '../archive/archive.js'
+import { deleteMessages, receiveMessages, releaseMessages } from '../aws/browse-queue.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
+import { queueDepth, queueUrl } from '../aws/queues.js'
+import { CliError } from '../errors.js'
+import { interruptible } from '../interrupt.js'
+import { type ConsumerQueue, consumerStack, findConsumer, queueName } from '../replay/find-consumer.js'
+import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
+import { jsonText, plural, printable } from '../text.js'
+import type { RecoverOptions } from './command.js'
+import { EventFinder } from './event-finder.js'
+
+interface RecoverRun {
+  readonly clients: AwsClients
+  readonly outbox: OutboxResources
+  /** The consumer's name. */
+  readonly name: string
+  readonly options: RecoverOptions
+  readonly terminal: Terminal
+}
+
+interface Subscription {
+  readonly eventBusArn: string
+  readonly consumer: ConsumerQueue
+  readonly undeliveredUrl: string
+}
+
+/**
+ * The visibility timeout, which is longer than a call's retries. If the process is killed, its records become visible
+ * again after this. Seconds.
+ */
+const VISIBILITY = 300
+
+/** Empties a subscriber's undelivered queue into its consumer's queue. @throws CliError, the SDK's error */
+export async function runRecover(run: RecoverRun): Promise<ExitCode> {
+  const { clients, name, options, terminal } = run
+  const subscription = await findSubscription(run)
+  const records = (await queueDepth(clients, Promise.resolve(subscription.undeliveredUrl))) ?? 0
+  terminal.error(printable(`${name} has about ${plural(records, 'record')} of undelivered events`))
+  if (options.dryRun === true) {
+    terminal.out(
+      options.json === true
+        ? jsonText({ consumer: name, dryRun: true, records })
+        : 'Dry run: nothing was changed',
+    )
+    return EXIT_CODE.done
+  }
+  if (await confirmed(terminal, `Send their events to ${name}`, options))
+    return interruptible((isInterrupted) => recover(run, subscription, isInterrupted))
+  terminal.error('Nothing was sent.')
+  return EXIT_CODE.failed
+}
+
+async function findSubscription({ clients, outbox, name, options }: RecoverRun): Promise<Subscription> {
+  const { custom } = outboxBuses(outbox)
+  if (custom === undefined)
+    throw new CliError(
+      `Outbox ${outbox.name} has no custom event bus. On a classic bus, the undelivered queue holds whole events: move them to the consumer's queue`,
+    )
+  const stack = consumerStack(outbox, options.consumerStack)
+  const consumer = await findConsumer(clients, { name, stack, queueUrl: options.toQueue })
+  const api = await clients.customBus()
+  const subscriber = (await api.subscribers()).find(
+    ({ eventBusArn, targetArn }) =>
+      eventBusArn === custom && queueName(targetArn) === queueName(consumer.queueUrl),
+  )
+  const arn = subscriber && (await api.undeliveredQueue(subscriber))
+  if (arn === undefined)
+    throw new CliError(
+      `Consumer ${name} has no subscriber with an undelivered queue on ${custom}. Check --stack and --outbox, or run \`outbox doctor\``,
+    )
+  return { eventBusArn: custom, consumer, undeliveredUrl: await queueUrl(clients, arn) }
+}
+
+async function recover(
+  run: RecoverRun,
+  { eventBusArn, consumer, undeliveredUrl }: Subscription,
+  isInterrupted: () => boolean,
+): Promise<ExitCode> {
+  const { clients, outbox, name, options, terminal } = run
+  const s3 = archiveClient(clients)
+  const sqs = new SQSClient({ ...clients.settings, maxAttempts: 1 })
+  const finder = new EventFinder({ clients, s3, outbox, mayScan: options.scan === true })
+  const recovery = new Recovery({
+    target: queueTarget({ client: sqs, ...consumer, eventBusArn }),
+    find: (events) => finder.find(events),
+    isFifo: consumer.isFifo,
+    clock: systemClock,
+    random: Math.random,
+    isInterrupted,
+    onWait: ({ code, message }) => terminal.error(printable(`waiting  ${code}: ${message}`)),
+  })
+  try {
+    const { deleted, kept } = await drain(run, undeliveredUrl, recovery)
+    const { sent, failures } = recovery
+    const complete = kept === 0 && !recovery.isStopped
+    if (options.json === true)
+      terminal.out(jsonText({ consumer: name, sent, deleted, kept, failures, complete }))
+    else {
+      for (const { eventId, reason } of failures)
+        terminal.out(printable(`failed  ${eventId ?? '-'}  ${reason}`))
+      terminal.out(`${plural(sent, 'event')} sent, ${plural(deleted, 'record')} deleted, ${kept} kept`)
+    }
+    if (!complete) terminal.error('Not everything was recovered. Run the command again for the rest.')
+    return complete ? EXIT_CODE.done : EXIT_CODE.failed
+  } finally {
+    s3.destroy()
+    sqs.destroy()
+  }
+}
+
+/** Deletes each batch before it reads the next, because a FIFO queue holds back a group while part of it is in flight. */
+async function drain(
+  { clients, terminal }: RecoverRun,
+  url: string,
+  recovery: Recovery,
+): Promise<{ deleted: number; kept: number }> {
+  const showProgress = progress(terminal, systemClock)
+  const kept = new Map<string | undefined, Message>()
+  let deleted = 0
+  try {
+    while (!recovery.isStopped) {
+      const messages = await receiveMessages(clients, url, VISIBILITY)
+      if (messages.length === 0) break
+      // In a long run, the records that we kept become visible and are received again.
+      const fresh = messages.filter(({ MessageId }) => !kept.has(MessageId))
+      for (const message of messages) kept.set(message.MessageId, message)
+      const isDone = await recovery.recover(fresh.map(({ Body }) => Body))
+      const gone = await deleteMessages(
+        clients,
+        url,
+        fresh.filter((_, index) => isDone[index]),
+      )
+      for (const { MessageId } of gone) kept.delete(MessageId)
+      deleted += gone.length
+      showProgress(() => `${plural(recovery.sent, 'event')} sent`)
+    }
+  } finally {
+    await releaseMessages(clients, url, [...kept.values()])
+  }
+  return { deleted, kept: kept.size }
+}

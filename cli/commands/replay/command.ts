@@ -1,0 +1,67 @@
+import { Command } from 'commander'
+import { type Clock, systemClock } from '../../../lib/util/clock.js'
+import { bucketArgument, choiceOption, countArgument, tidy, uuidArgument } from '../arguments.js'
+import { withFilterOptions } from '../filter-options.js'
+import { withOperateOptions } from '../options.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import { type ReplayOptions, usageError } from './options.js'
+
+const MAX_RATE = 100_000
+const MAX_LIMIT = 10_000
+
+/** `outbox replay`: sends delivered events again, marked as a replay. */
+export function replayCommand(
+  terminal: Terminal,
+  ended: (code: ExitCode) => void,
+  clock: Clock = systemClock,
+): Command {
+  const command = new Command('replay').description(
+    'Sends delivered events again with their original IDs and content, marked as a replay. Consumers must opt in to replays.',
+  )
+  withFilterOptions(command, clock)
+    .addOption(
+      choiceOption(
+        '--from <where>',
+        "read from the table, the S3 archive, both, or EventBridge's archive (default: wherever the events are)",
+        ['rows', 'archive', 'both', 'event-bridge'],
+      ),
+    )
+    .option('--archive <name>', 'the EventBridge archive, if the bus has several', tidy)
+    .option(
+      '--bucket <name>',
+      'with --from archive: the bucket of an archive that was switched off',
+      bucketArgument,
+    )
+    .optionsGroup('How:')
+    .option('--to <consumer>', "send directly to this consumer's queue, bypassing the bus")
+    .option('--consumer-stack <name>', "the consumer's stack (default: the outbox's)", tidy)
+    .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
+    .option(
+      '--rate <number>',
+      'the maximum number of events per second (default: 100)',
+      countArgument(MAX_RATE),
+    )
+    .option('--skip-malformed', 'skip invalid lines instead of stopping at the first one')
+    .option('--skip-denied', 'skip events that the bus now denies instead of stopping at the first one')
+    .option(
+      '--skip-failing',
+      'skip any event that fails while others succeed (default: stop at a temporary error, or at ten failures in a row)',
+    )
+    .option('--dry-run', 'count by type, send nothing')
+    .option('--yes', 'do not ask for confirmation')
+    .optionsGroup('Earlier replays:')
+    .option('--resume <id>', 'continue a replay that was interrupted or failed', uuidArgument)
+    .option('--history', 'list earlier replays, newest first')
+    .option(
+      '--limit <number>',
+      'the maximum number of replays to list (default: 50)',
+      countArgument(MAX_LIMIT),
+    )
+  return withOperateOptions(command).action(async (options: ReplayOptions) => {
+    const message = usageError(options, clock.now())
+    if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
+    // Imported lazily, because loading the SDK's clients would slow down every other command.
+    const { replay } = await import('./replay.js')
+    ended(await replay(options, terminal, clock))
+  })
+}

@@ -1,0 +1,215 @@
+import type { S3Client } from '@aws-sdk/client-s3'
+import { MAX_ARCHIVE_WAIT } from '../../../lib/archive/archived-event.js'
+import { type ArchivePlace, archiveObjects } from '../../../lib/archive/read-archive.js'
+import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
+import { DEFAULT_INBOX_TTL_SECONDS, ENVIRONMENT } from '../../../lib/environment.js'
+import { eventBridgeArchive } from '../../replay/event-bridge-replay.js'
+import type { ReplayPlan, RowCounts } from '../../replay/replay-plan.js'
+import { type ReplaySource, tally } from '../../replay/source.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { filterText } from '../filter-options.js'
+import { interruptible } from '../interrupt.js'
+import { unmatchedTypeHints } from '../rows/no-match.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import { bytesText, fieldLines, jsonText, printable, textTable } from '../text.js'
+import { malformedLine, nothingFound } from './report.js'
+
+/** A summary of a source, made before the replay reads it. */
+interface Preview {
+  readonly text: string
+  /** When the oldest event occurred, if known. ISO 8601. */
+  readonly oldest?: string
+  /** Set only if the count is complete and reliable. It becomes `ReplayPlan.counted`. */
+  readonly counted?: RowCounts
+}
+
+/** The parts of the outbox that the plan shows. */
+type PreviewedOutbox = Pick<OutboxResources, 'name' | 'environment'>
+
+/** Describes the plan to the user. */
+export function planLines(
+  plan: ReplayPlan,
+  { name: outbox, environment }: PreviewedOutbox,
+  found: Preview,
+  now: number,
+): string[] {
+  const { from, filters, rate, consumer, archive, eventBusArn, waiting } = plan
+  const origin = {
+    rows: waiting === undefined ? 'the rows in the table' : 'the rows that wait for the archive',
+    archive: `the archive in bucket ${archive}`,
+    both: `the archive in bucket ${archive}, then the rows that wait for it`,
+    'event-bridge': `EventBridge's archive ${archive}`,
+  }[from]
+  const route = isCustomBusArn(eventBusArn) ? 'subscriber' : 'rule'
+  const lag = from === 'archive' ? archiveLag(environment, now) : undefined
+  const rows: readonly (readonly [string, string])[] = [
+    ['replay', `${outbox}, from ${origin}`],
+    ['events', filterText(filters)],
+    ['found', found.text],
+    ...(lag === undefined ? [] : [['missing', lag] as const]),
+    [
+      'to',
+      consumer === undefined
+        ? `${eventBusArn}: every ${route} that accepts replays`
+        : `the queue of consumer ${consumer.name} in ${consumer.stack}, bypassing its ${route}`,
+    ],
+    ...(from === 'event-bridge'
+      ? [['note', EVENT_BRIDGE_NOTE] as const]
+      : [['rate', `${rate ?? 'any number of'} events per second at most`] as const]),
+    ['inbox', inboxNote(found.oldest, now)],
+  ]
+  return fieldLines(rows)
+}
+
+const EVENT_BRIDGE_NOTE =
+  "events carry `replay-name` instead of the outbox's replay mark and can arrive out of order. " +
+  'Once started, the replay runs by itself'
+
+/**
+ * Describes which events are not archived yet. Rows are archived when their retention ends, or up to about an hour
+ * later, no matter when the event occurred. Undefined if the retention is unknown.
+ *
+ * @param now milliseconds since the epoch
+ */
+export function archiveLag(environment: OutboxResources['environment'], now: number): string | undefined {
+  const retention = Number(environment[ENVIRONMENT.retentionSeconds])
+  if (!(retention > 0)) return undefined
+  const archivedUntil = new Date(now - retention * 1_000 - MAX_ARCHIVE_WAIT).toISOString()
+  return `events delivered after ${archivedUntil} are not archived yet. Use --from both to include them`
+}
+
+const DAYS: number = DEFAULT_INBOX_TTL_SECONDS / 86_400
+
+/**
+ * Explains what the replay means for consumers with an inbox.
+ *
+ * @param oldest the earliest time at which an event may have occurred, or undefined if that is unknown. ISO 8601
+ * @param now milliseconds since the epoch
+ */
+export function inboxNote(oldest: string | undefined, now: number): string {
+  const isYoung = oldest !== undefined && now - Date.parse(oldest) < DEFAULT_INBOX_TTL_SECONDS * 1_000
+  return isYoung
+    ? `a consumer with an inbox skips what it has handled (an inbox remembers for ${DAYS} days unless its \`ttl\` says otherwise)`
+    : `WARNING: there may be events older than ${DAYS} days. ` +
+        'An inbox has forgotten those unless its `ttl` is longer, so consumers may apply them again'
+}
+
+interface PreviewOptions {
+  readonly clients: AwsClients
+  readonly s3: S3Client
+  readonly outboxName: string
+  readonly plan: ReplayPlan
+  /** The source, for a replay from rows. */
+  readonly source?: ReplaySource
+  readonly onUnread?: ArchivePlace['onUnread']
+}
+
+/** Summarises the plan's events with cheap reads only. @throws the SDK's error */
+export async function previewSource({
+  clients,
+  s3,
+  outboxName,
+  plan,
+  source,
+  onUnread,
+}: PreviewOptions): Promise<Preview> {
+  const { from, filters, archive = '', eventBusArn } = plan
+  if (from === 'event-bridge') {
+    const { eventCount, bytes } = await eventBridgeArchive(clients.events, eventBusArn, archive)
+    return {
+      text: `${eventCount} events in the whole archive, ${bytesText(bytes)}; EventBridge does not report how many are in the range`,
+      oldest: filters.since,
+    }
+  }
+  if (from === 'archive' || plan.waiting !== undefined) {
+    let objects = 0
+    let bytes = 0
+    let oldest: string | undefined
+    for await (const object of archiveObjects(s3, { bucket: archive, outboxName, onUnread }, filters)) {
+      objects += 1
+      bytes += object.bytes
+      oldest ??= `${object.hour}:00:00.000Z`
+    }
+    const isLater = oldest !== undefined && filters.since !== undefined && filters.since > oldest
+    const archived = `${objects} ${objects === 1 ? 'object' : 'objects'} in the range, ${bytesText(bytes)} compressed`
+    if (from === 'rows')
+      return {
+        text: `rows that wait for the archive, selected by their keys; --dry-run counts the events${objects === 0 ? '' : `. The archive has ${archived}: use --from both to include them`}`,
+        oldest: filters.since,
+      }
+    const rows = from === 'both' ? ', and rows that wait for the archive' : ''
+    return {
+      text:
+        objects === 0 && rows === ''
+          ? 'no objects in the range'
+          : `${objects === 0 ? 'no objects in the range' : archived}${rows}; --dry-run counts the events`,
+      oldest: isLater || oldest === undefined ? filters.since : oldest,
+    }
+  }
+  if (source === undefined) return { text: 'nothing' }
+  let last: string | undefined
+  const counted = await tally({
+    source,
+    filters,
+    onEvent: (position) => {
+      last = position
+    },
+    onMalformed: () => undefined,
+    isInterrupted: () => false,
+  })
+  if (counted === undefined) return { text: 'nothing' }
+  const waiting =
+    counted.unpublished === 0 ? '' : `; ${counted.unpublished} are not delivered yet and will be left out`
+  return {
+    text: `${counted.events} ${counted.events === 1 ? 'event' : 'events'}${waiting}`,
+    ...(counted.first === null ? {} : { oldest: counted.first.occurredAt }),
+    ...(last === undefined ? {} : { counted: { events: counted.events, last } }),
+  }
+}
+
+/** Counts what the plan would send. @throws the source's error */
+export async function dryRun(
+  plan: ReplayPlan,
+  source: ReplaySource | undefined,
+  { json, unreadObjects }: { readonly json?: true; readonly unreadObjects: number },
+  terminal: Terminal,
+): Promise<ExitCode> {
+  if (source === undefined) {
+    if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, events: null, unreadObjects }))
+    terminal.error('Nothing was sent. EventBridge counts the events of a range only by replaying them.')
+    return EXIT_CODE.done
+  }
+  const counted = await interruptible((isInterrupted) =>
+    tally({
+      source,
+      filters: plan.filters,
+      isInterrupted,
+      onMalformed: (item) => terminal.error(printable(malformedLine(item))),
+    }),
+  )
+  if (counted === undefined) {
+    terminal.error('Interrupted.')
+    return EXIT_CODE.failed
+  }
+  if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, ...counted, unreadObjects }))
+  else {
+    const { events, byType, first, last, malformed, duplicates, unpublished } = counted
+    for (const line of textTable(
+      ['type', 'events'],
+      [...Object.entries(byType).map(([type, count]) => [type, String(count)]), ['all', String(events)]],
+    ))
+      terminal.out(line)
+    if (first !== null) terminal.out(printable(`first  ${first.occurredAt}  ${first.eventId}`))
+    if (last !== null) terminal.out(printable(`last   ${last.occurredAt}  ${last.eventId}`))
+    if (duplicates > 0) terminal.out(`${duplicates} lines are archived twice, and would be sent once`)
+    if (unpublished > 0) terminal.out(`${unpublished} rows are not delivered yet, and would be left out`)
+    if (malformed > 0) terminal.out(`${malformed} are not valid events`)
+    for (const hint of unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType))) terminal.error(hint)
+  }
+  const nothing = counted.events === 0 ? nothingFound(plan, counted) : undefined
+  if (nothing !== undefined) terminal.error(nothing)
+  terminal.error('Nothing was sent.')
+  if (nothing !== undefined && plan.filters.eventId !== undefined) return EXIT_CODE.failed
+  return counted.malformed > 0 && !plan.skipMalformed ? EXIT_CODE.failed : EXIT_CODE.done
+}

@@ -1,0 +1,72 @@
+import { Command, CommanderError } from 'commander'
+import { packageManifest } from '../../lib/util/package-manifest.js'
+import { acceptCommand } from './accept/command.js'
+import { archiveCommand } from './archive/command.js'
+import { contractsCommand } from './contracts/command.js'
+import { doctorCommand } from './doctor/command.js'
+import { dropCommand } from './drop/command.js'
+import { eraseCommand } from './erase/command.js'
+import { historyCommand } from './history/command.js'
+import { listCommand } from './list/command.js'
+import { localCommand } from './local/command.js'
+import { orphansCommand } from './orphans/command.js'
+import { recoverCommand } from './recover/command.js'
+import { redriveCommand } from './redrive/command.js'
+import { refuseRepeatedFlags } from './repeated-flags.js'
+import { replayCommand } from './replay/command.js'
+import { showCommand } from './show/command.js'
+import { skipCommand } from './skip/command.js'
+import { statusCommand } from './status/command.js'
+import { takeoverCommand } from './takeover/command.js'
+import { EXIT_CODE, type ExitCode, escapingTerminal, type Terminal } from './terminal.js'
+
+/**
+ * Runs the command that the arguments name.
+ * @param args the command line, without the paths of Node and the script
+ */
+export async function run(args: readonly string[], output: Terminal): Promise<ExitCode> {
+  const terminal = escapingTerminal(output)
+  let code: ExitCode = EXIT_CODE.done
+  const lines = (write: (line: string) => void) => (text: string) => write(text.replace(/\n$/, ''))
+  const program = new Command('outbox')
+    .description(
+      'Operates outboxes, publishes the contracts of events, and runs a synthesised app on this machine.',
+    )
+    .version(packageManifest().version)
+    .configureOutput({ writeOut: lines(terminal.out), writeErr: lines(terminal.error) })
+    .exitOverride()
+    .showHelpAfterError('Run with --help to see the commands and options.')
+  const ended = (outcome: ExitCode): void => {
+    code = outcome
+  }
+  const commands = [
+    statusCommand(terminal, ended),
+    listCommand(terminal, ended),
+    showCommand(terminal, ended),
+    historyCommand(terminal, ended),
+    redriveCommand(terminal, ended),
+    dropCommand(terminal, ended),
+    skipCommand(terminal, ended),
+    eraseCommand(terminal, ended),
+    orphansCommand(terminal, ended),
+    takeoverCommand(terminal, ended),
+    doctorCommand(terminal, ended),
+    replayCommand(terminal, ended),
+    recoverCommand(terminal, ended),
+    archiveCommand(terminal, ended),
+    contractsCommand(terminal, ended),
+    acceptCommand(terminal, ended),
+    // It shows the logs of the user's own functions, which may have colours.
+    await localCommand(escapingTerminal(output, { keepColours: true }), ended, args),
+  ]
+  for (const command of commands) program.addCommand(command.copyInheritedSettings(program))
+  refuseRepeatedFlags(program)
+  try {
+    await program.parseAsync([...args], { from: 'user' })
+    return code
+  } catch (error) {
+    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_CODE.done : EXIT_CODE.usage
+    terminal.error(error instanceof Error ? error.message : String(error))
+    return EXIT_CODE.failed
+  }
+}

@@ -1,0 +1,45 @@
+import { Command, InvalidArgumentError } from 'commander'
+import type { Place } from '../../../lib/consumer/order.js'
+import { type AggregateName, aggregateArgument, tidy } from '../arguments.js'
+import { type ConsumerOptions, consumerUsageError, withOperateOptions } from '../options.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+
+export interface SkipOptions extends ConsumerOptions {
+  readonly consumer: string
+  readonly to: Place
+  readonly back?: true
+  readonly force?: true
+  readonly dryRun?: true
+  readonly yes?: true
+}
+
+/** `outbox skip`: moves an aggregate past a gap, or back after its versions restarted, for one consumer. */
+export function skipCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
+  const command = new Command('skip')
+    .description('Makes a consumer with `hold` stop waiting for missing events, and records who did it.')
+    .argument('<Type/id>', 'the aggregate', aggregateArgument)
+    .requiredOption('--consumer <name>', 'the consumer that waits', tidy)
+    .requiredOption('--to <version[.index]>', 'the event to continue with', placeArgument)
+    .option('--back', 'move the position back, because the versions have started again')
+    .option('--force', 'move although the command finds no sign of that event')
+    .option('--consumer-stack <name>', 'look for the consumer in this stack, instead of on the bus', tidy)
+    .option('--to-queue <url>', "the consumer's queue, if its function in that stack reads several", tidy)
+    .option('--dry-run', 'show what would be skipped and change nothing')
+    .option('--yes', 'do not ask for confirmation')
+  return withOperateOptions(command).action(async (aggregate: AggregateName, options: SkipOptions) => {
+    const message = consumerUsageError(options)
+    if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
+    // Imported lazily, because loading the SDK's clients would slow down every other command.
+    const { skip } = await import('./skip.js')
+    ended(await skip(aggregate, options, terminal))
+  })
+}
+
+function placeArgument(text: string): Place {
+  const [, version, index = '0'] = /^(\d{1,15})(?:\.(\d{1,2}))?$/.exec(tidy(text)) ?? []
+  if (version === undefined)
+    throw new InvalidArgumentError(
+      'Expected an aggregateVersion such as 7, or one with an eventIndex such as 7.1.',
+    )
+  return { version: Number(version), index: Number(index) }
+}

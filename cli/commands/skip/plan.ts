@@ -1,0 +1,149 @@
+// Decides whether a move makes sense. Each refusal says what to do instead.
+
+import { missingBefore, type Place, type Position, placesAfter } from '../../../lib/consumer/order.js'
+import { TRANSACTION_MAX_ACTIONS } from '../../../lib/limits.js'
+import { CliError } from '../errors.js'
+import { comparePlaces, compareTimes, livesOf, versionText } from '../history/places.js'
+import type { KnownEvent } from './known-events.js'
+
+export interface Situation {
+  readonly from: Position | undefined
+  readonly to: Place
+  /** Sorted by place. */
+  readonly known: readonly KnownEvent[]
+  readonly force?: boolean
+}
+
+export interface Plan {
+  /** Describes the versions that the consumer stops waiting for. */
+  readonly skipped: readonly string[]
+  /** Events before the target that exist, and are not handled. If they reach the handler later, they are `old`. */
+  readonly passed: readonly KnownEvent[]
+}
+
+/** The checks that need only the position, so they come before any search. @throws CliError */
+export function checkDirection(from: Position | undefined, to: Place, isBack: boolean): void {
+  const isBelow = from !== undefined && comparePlaces(to, from) <= 0
+  if (isBack && from === undefined)
+    throw new CliError('There is no position to move back. Check the type and the ID with `outbox history`')
+  if (isBack && !isBelow)
+    throw new CliError(`Version ${versionText(to)} is ahead of that, so leave out --back`)
+  if (isBack || skippedEvents(from, to).length > 0) return
+  const advice = isBelow ? '. If the versions have started again, add --back' : ''
+  throw new CliError(`Nothing is missing before version ${versionText(to)}${advice}`)
+}
+
+/** @throws CliError */
+export function planForward({ from, to, known, force }: Situation): Plan {
+  const ahead = known.filter(
+    ({ state, position }) => state !== 'handled' && (from === undefined || comparePlaces(position, from) > 0),
+  )
+  if (from === undefined && !force && known.every(({ state }) => state === 'row'))
+    throw new CliError(
+      'The consumer has never seen this aggregate: it has no position, held event or dead letter. ' +
+        'Check the type and the ID with `outbox history`. If they are right, add --force',
+    )
+  const passed = ahead.filter(({ position }) => comparePlaces(position, to) < 0)
+  const waiting = ahead.find(({ state }) => state === 'held' || state === 'gaveUp')
+  if (waiting !== undefined && passed.includes(waiting)) throw overtaken(from, waiting)
+  const canCome = ahead.filter(({ state }) => state !== 'dropped')
+  if (!force && !canCome.some(({ position }) => comparePlaces(position, to) === 0)) {
+    const advice = waiting
+      ? `Version ${fact(waiting)}: use --to ${versionText(waiting.position)}`
+      : 'See `outbox history`'
+    throw new CliError(
+      `Found no event with version ${versionText(to)}. ${advice}. If it is still to come, add --force`,
+    )
+  }
+  return { skipped: skippedEvents(from, to), passed }
+}
+
+function overtaken(from: Position | undefined, waiting: KnownEvent): CliError {
+  const first = waiting.state === 'held' ? 'Wait for it' : 'Redrive or drop it'
+  const advice =
+    skippedEvents(from, waiting.position).length === 0
+      ? `Nothing is missing before it. ${first}`
+      : `Use --to ${versionText(waiting.position)}`
+  return new CliError(
+    `Version ${fact(waiting)}, and would run out of order. ${advice}, and then skip any later gap`,
+  )
+}
+
+/**
+ * The events since the restart were handled as `old`. They will not come again, so the aggregate must continue after
+ * the newest of them.
+ *
+ * @throws CliError
+ */
+export function planBack({ from, to, known, force }: Situation & { readonly from: Position }): Plan {
+  // An event without a time is only known from its held copy, which may be left from the earlier life.
+  const newest = known
+    .filter(({ state, occurredAt }) => state === 'handled' && occurredAt !== null)
+    .sort(compareTimes)
+    .at(-1)
+  const isNewer = (event: KnownEvent): boolean =>
+    newest !== undefined && event.occurredAt !== null && compareTimes(event, newest) > 0
+  const open = known.filter(
+    ({ state, position }) => state !== 'handled' && state !== 'dropped' && comparePlaces(position, to) >= 0,
+  )
+  const stale = open.find(
+    (event) => event.state !== 'row' && (comparePlaces(event.position, from) > 0 || !isNewer(event)),
+  )
+  if (stale !== undefined) {
+    const advice =
+      stale.state === 'held' ? `Let it run with --to ${versionText(stale.position)}` : 'Redrive or drop it'
+    throw new CliError(
+      `Version ${fact(stale)}, and could take the place of a new event. ${advice}, and then move back`,
+    )
+  }
+  const hasRestarted = newest !== undefined && comparePlaces(newest.position, from) < 0
+  if (hasRestarted) {
+    const next = placesAfter(newest.position)
+    const isNext = next.some((place) => comparePlaces(place, to) === 0)
+    if (!isNext && !(force && comparePlaces(to, newest.position) > 0))
+      throw new CliError(
+        `The newest event that it has handled is version ${versionText(newest.position)}. ` +
+          `Continue after that, with ${next.map((place) => `--to ${versionText(place)}`).join(' or ')}`,
+      )
+  } else if (newest !== undefined && isInNewLife(newest, known)) {
+    const first = livesOf(timed(known)).at(-1)?.[0]?.position ?? to
+    // Only the life's first version could also be the start of yet another life.
+    const mayStartAgain = comparePlaces(to, first) <= 0
+    if (!force || !mayStartAgain)
+      throw new CliError(
+        `The versions have started again, but the new version ${versionText(newest.position)} has already run, so the position is right. ` +
+          `After a move back, the aggregate would wait for it in vain${mayStartAgain ? '. If they are about to start once more, add --force' : ''}`,
+      )
+  } else if (!force && !open.some((event) => comparePlaces(event.position, to) === 0 && isNewer(event)))
+    throw new CliError(
+      'Found no sign that the versions have started again. If they are about to, add --force',
+    )
+  return { skipped: [], passed: [] }
+}
+
+function isInNewLife(event: KnownEvent, known: readonly KnownEvent[]): boolean {
+  return livesOf(timed(known)).slice(1).at(-1)?.includes(event) ?? false
+}
+
+function timed(known: readonly KnownEvent[]): KnownEvent[] {
+  return known.filter(({ occurredAt }) => occurredAt !== null)
+}
+
+export function fact({ position, note }: KnownEvent): string {
+  return `${versionText(position)} ${note}`
+}
+
+/** Describes what lies between the aggregate's position and the event. */
+export function skippedEvents(from: Position | undefined, to: Place): string[] {
+  if (from === undefined)
+    return to.version + to.index === 0 ? [] : [`everything before version ${versionText(to)}`]
+  // The size of the event's transaction is unknown, so it does not count as the rest of the current one.
+  return missingBefore(from, { ...to, count: Number.POSITIVE_INFINITY }, { kind: 'here' })
+}
+
+/** A position that the event follows directly, and that no skipped event can move, whatever the transactions' sizes. */
+export function positionBefore({ version, index }: Place): Position {
+  return index === 0
+    ? { version: version - 1, index: TRANSACTION_MAX_ACTIONS - 1, count: TRANSACTION_MAX_ACTIONS }
+    : { version, index: index - 1, count: index + 1 }
+}

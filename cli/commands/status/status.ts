@@ -1,0 +1,284 @@
+import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import { DescribeTableCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
+import { GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
+import { isNotFound } from '../../../lib/errors.js'
+import {
+  type Backlog,
+  type BacklogCounts,
+  type BacklogFigure,
+  backlogOf,
+  countBacklog,
+  findStrays,
+  MAX_SCANNED,
+} from '../../../lib/store/backlog.js'
+import { OWNER_INDEX } from '../../../lib/store/layout.js'
+import { OwnerIndex } from '../../../lib/store/owner-index.js'
+import { type Clock, systemClock } from '../../../lib/util/clock.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
+import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../aws/queues.js'
+import { type ConsumerStatuses, consumerStatuses, consumerText } from '../consumers/consumer-status.js'
+import { isDenied } from '../errors.js'
+import type { OperateOptions } from '../options.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import { ageText, fieldLines, jsonText, plural, printable } from '../text.js'
+
+/** Prints the backlog and the state of the queues, the relay and the table. @throws CliError, the SDK's error */
+export async function runStatus(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  options: OperateOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const status = await readStatus(clients, outbox, options, systemClock)
+  if (options.json === true) terminal.out(jsonText(status))
+  else for (const line of statusLines(status)) terminal.out(line)
+  return EXIT_CODE.done
+}
+
+/** An outbox's current state. Null means unknown or not applicable. */
+interface Status extends BacklogCounts, ConsumerStatuses {
+  readonly outbox: string
+  readonly region: string
+  /** Seconds since the oldest pending event was written. Null if no event is pending. */
+  readonly oldestPendingAge: number | null
+  /** False if some figures are lower bounds. The name `isWhole` stays because it appears in the `--json` output. */
+  readonly isWhole: boolean
+  /** The figures that may be too low, because not all rows were read. */
+  readonly lowerBounds: readonly BacklogFigure[]
+  /** Message counts, including messages in flight. */
+  readonly queues: {
+    readonly deadLetter: number | null
+    readonly redrive: number | null
+    readonly relayFailure: number | null
+  }
+  /** The mapping's state as Lambda reports it (`Enabled`, `Disabled`, …), or `absent` if it was deleted. */
+  readonly relayMapping: string | null
+  /** The age of the relay's records, as Lambda last reported it within 15 minutes. Seconds. */
+  readonly iteratorAge: number | null
+  /** Absent if the outbox has only a classic bus. */
+  readonly customBus?: CustomBusStatus
+  readonly table: {
+    readonly name: string
+    readonly status: string
+    /** DynamoDB updates these counts and sizes about every six hours. */
+    readonly items: number
+    readonly bytes: number
+    readonly indexItems: number
+    readonly indexBytes: number
+  }
+}
+
+/** `state` and `subscribers` are null if the caller may not read them. */
+interface CustomBusStatus {
+  readonly arn: string
+  /** `ACTIVE` and so on, or `absent` if the bus was deleted. */
+  readonly state: string | null
+  readonly migration: 'listen' | 'publish' | null
+  /** This account's subscribers on the bus. */
+  readonly subscribers: readonly { readonly name: string; readonly state: string }[] | null
+}
+
+/** Reads the status with a bounded number of calls, and changes nothing. @throws the SDK's error */
+async function readStatus(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  options: OperateOptions,
+  clock: Clock,
+): Promise<Status> {
+  const region = await clients.region()
+  // This comes first, so that a missing table is reported as such.
+  const { Table } = await clients.dynamodb.send(new DescribeTableCommand({ TableName: outbox.tableName }))
+  const index = new OwnerIndex(clients.documents, outbox)
+  const {
+    pending,
+    oldestPending: oldest,
+    lowerBounds,
+    empty: _,
+    ...otherCounts
+  } = await readBacklog(index, region, options)
+  return {
+    outbox: outbox.name,
+    region,
+    pending,
+    oldestPendingAge: oldest === undefined ? null : Math.max(0, Math.round((clock.now() - oldest) / 1_000)),
+    ...otherCounts,
+    isWhole: lowerBounds.length === 0,
+    lowerBounds,
+    queues: {
+      deadLetter: await queueDepth(clients, Promise.resolve(outbox.deadLetterQueueUrl)),
+      redrive: await queueDepth(clients, redriveQueueUrl(clients, outbox)),
+      relayFailure: await queueDepth(clients, relayFailureQueueUrl(clients, outbox)),
+    },
+    relayMapping: await mappingState(clients, outbox),
+    iteratorAge: await iteratorAge(clients, outbox, clock),
+    customBus: await customBusStatus(clients, outbox),
+    ...(await consumerStatuses(clients, outbox, options)),
+    table: { name: outbox.tableName, ...size(Table) },
+  }
+}
+
+/**
+ * In a local cloud, one Scan of a small index replaces 192 queries. On AWS, `status` only needs permission to query. A
+ * Scan would also count stray rows, so it is not used when there are any: both ways must give the same figures.
+ */
+async function readBacklog(index: OwnerIndex, region: string, { local }: OperateOptions): Promise<Backlog> {
+  const all = local === undefined ? undefined : await index.all(MAX_SCANNED, () => false)
+  return all === undefined || findStrays(all, region).length > 0
+    ? countBacklog(index, region)
+    : backlogOf(all, region)
+}
+
+async function customBusStatus(
+  clients: AwsClients,
+  outbox: OutboxResources,
+): Promise<CustomBusStatus | undefined> {
+  const { custom: arn, migration = null } = outboxBuses(outbox)
+  if (arn === undefined) return undefined
+  const api = await clients.customBus()
+  const ignoreDenial = (error: unknown): undefined => {
+    if (!isDenied(error)) throw error
+  }
+  const [bus, all] = await Promise.all([
+    api.describe(arn).catch(ignoreDenial),
+    api.subscribers().catch(ignoreDenial),
+  ])
+  const subscribers = all
+    ?.filter(({ eventBusArn }) => eventBusArn === arn)
+    .map(({ name, state }) => ({ name, state }))
+  return { arn, state: bus?.state ?? null, migration, subscribers: subscribers ?? null }
+}
+
+async function mappingState(
+  { lambda }: AwsClients,
+  { relayMappingId: UUID }: OutboxResources,
+): Promise<string | null> {
+  if (UUID === undefined) return null
+  try {
+    return (await lambda.send(new GetEventSourceMappingCommand({ UUID }))).State ?? null
+  } catch (error) {
+    if (isNotFound(error)) return 'absent'
+    throw error
+  }
+}
+
+function size(table: TableDescription | undefined): Omit<Status['table'], 'name'> {
+  const index = table?.GlobalSecondaryIndexes?.find(({ IndexName }) => IndexName === OWNER_INDEX)
+  return {
+    status: table?.TableStatus ?? 'unknown',
+    items: table?.ItemCount ?? 0,
+    bytes: table?.TableSizeBytes ?? 0,
+    indexItems: index?.ItemCount ?? 0,
+    indexBytes: index?.IndexSizeBytes ?? 0,
+  }
+}
+
+const MINUTE = 60
+/** Seconds. */
+const LOOK_BACK = 15 * MINUTE
+
+/**
+ * The age of the relay's last record, in seconds. Null if there was none recently. Also null if the caller may not read
+ * metrics, because the rest of the status is still useful.
+ * https://docs.aws.amazon.com/lambda/latest/dg/monitoring-metrics-types.html
+ *
+ * @throws the SDK's error
+ */
+async function iteratorAge(
+  { cloudWatch }: AwsClients,
+  { relayFunctionName }: OutboxResources,
+  clock: Clock,
+): Promise<number | null> {
+  if (relayFunctionName === undefined) return null
+  const now = clock.now()
+  try {
+    const { MetricDataResults = [] } = await cloudWatch.send(
+      new GetMetricDataCommand({
+        StartTime: new Date(now - LOOK_BACK * 1_000),
+        // Include the current minute, which is not over yet.
+        EndTime: new Date(now + MINUTE * 1_000),
+        ScanBy: 'TimestampDescending',
+        MetricDataQueries: [
+          {
+            Id: 'age',
+            MetricStat: {
+              Metric: {
+                Namespace: 'AWS/Lambda',
+                MetricName: 'IteratorAge',
+                Dimensions: [{ Name: 'FunctionName', Value: relayFunctionName }],
+              },
+              Period: MINUTE,
+              Stat: 'Maximum',
+            },
+          },
+        ],
+      }),
+    )
+    const [latest] = MetricDataResults[0]?.Values ?? []
+    return latest === undefined ? null : Math.round(latest / 1_000)
+  } catch (error) {
+    if (isDenied(error)) return null
+    throw error
+  }
+}
+
+/** The text output, with the most urgent figures first. */
+function statusLines(status: Status): string[] {
+  const { queues, table } = status
+  const least = (figure: BacklogFigure): string => (status.lowerBounds.includes(figure) ? ' or more' : '')
+  const oldest =
+    status.oldestPendingAge === null
+      ? ''
+      : `, the oldest for ${ageText(status.oldestPendingAge)}${least('oldestPendingAge')}`
+  const rows: readonly (readonly [string, string])[] = [
+    ['outbox', `${status.outbox} in ${status.region}`],
+    ['pending', `${status.pending}${least('pending')}${oldest}`],
+    ['retrying', `${status.retrying}${least('retrying')}`],
+    ['scheduled', `${status.scheduled}${least('scheduled')}`],
+    ['dead', `${status.dead}${least('dead')}`],
+    ['unsent notices', `${status.noticesWaiting}${least('noticesWaiting')}`],
+    ['waiting for archive', `${status.waitingForArchive}${least('waitingForArchive')}`],
+    ['dead-letter queue', messages(queues.deadLetter)],
+    ['redrive queue', messages(queues.redrive)],
+    ['relay-failure queue', messages(queues.relayFailure)],
+    ['relay mapping', status.relayMapping ?? 'unknown'],
+    ['iterator age', status.iteratorAge === null ? 'none in 15 min' : ageText(status.iteratorAge)],
+    ...(status.customBus === undefined ? [] : customBusRows(status.customBus)),
+    ...consumerRows(status),
+    ['table', `${table.name} ${table.status}: ${table.items} items, ${table.bytes} bytes`],
+    ['index', `${table.indexItems} items, ${table.indexBytes} bytes`],
+  ]
+  return fieldLines(rows)
+}
+
+function consumerRows({ consumers, consumersError }: ConsumerStatuses): [string, string][] {
+  if (consumers === null) return [['consumers', `unknown: ${consumersError}`]]
+  return consumers.map((consumer) => {
+    const hasNamesake = consumers.some((other) => other !== consumer && other.name === consumer.name)
+    const queue = hasNamesake && consumer.queue !== null ? ` (${consumer.queue})` : ''
+    return [`consumer ${printable(consumer.name)}`, `${consumerText(consumer)}${queue}`]
+  })
+}
+
+function customBusRows({ arn, state, migration, subscribers }: CustomBusStatus): [string, string][] {
+  const idle =
+    subscribers?.filter((one) => one.state !== 'RUNNING').map((one) => `${one.name} ${one.state}`) ?? []
+  const rows: [string, string][] = [
+    ['custom bus', `${arn.split('/')[1]} ${state ?? 'unknown'}`],
+    [
+      'subscribers',
+      subscribers === null ? 'unknown' : [`${subscribers.length - idle.length} running`, ...idle].join(', '),
+    ],
+  ]
+  if (migration !== null)
+    rows.push([
+      'migration',
+      `${migration}: events go to the ${migration === 'listen' ? 'classic' : 'custom'} bus`,
+    ])
+  return rows
+}
+
+function messages(count: number | null): string {
+  return count === null ? 'unknown' : plural(count, 'message')
+}

@@ -1,0 +1,133 @@
+import type { Clock } from '../../lib/util/clock.js'
+import { parseJson } from '../../lib/util/json.js'
+import { dropOldest } from '../../local/cloud/recording/bounded-log.js'
+import { browseQueue } from '../commands/aws/browse-queue.js'
+import type { AwsClients } from '../commands/aws/clients.js'
+import type { OutboxResources } from '../commands/aws/find-outbox.js'
+import { type DeathName, deathInMessage, deathText } from '../commands/aws/notices.js'
+import { readItem } from '../commands/rows/read-rows.js'
+import type { SelectedRow } from '../commands/rows/row-summary.js'
+import { type ShownEvent, shownEvent } from '../commands/show/show.js'
+import type { OpenedEvent } from './console-state.js'
+import type { ConsoleWatch } from './watch/console-watch.js'
+import { eventLine } from './watch/journeys.js'
+import type { WatchedOutbox } from './watch/watched-outbox.js'
+
+/** Notices are cached, because each search of the queue raises its messages' receive counts. */
+const MAX_NOTICES = 50
+
+interface FoundEvent {
+  readonly row: SelectedRow
+  readonly watched: WatchedOutbox
+}
+
+interface EventReaderOptions {
+  readonly clients: AwsClients
+  readonly watch: ConsoleWatch
+  readonly clock: Clock
+  readonly isRepairable: (eventId: string) => boolean
+}
+
+/** Reads an event's row and notice when the user opens it. */
+export class EventReader {
+  readonly #options: EventReaderOptions
+  readonly #notices = new Map<string, Promise<string | null>>()
+
+  constructor(options: EventReaderOptions) {
+    this.#options = options
+  }
+
+  /** Searches the newest events, and all events that are waiting or dead. */
+  find(eventId: string): FoundEvent | undefined {
+    const { journeys, outboxes } = this.#options.watch
+    const journey = journeys.find(eventId)
+    for (const watched of outboxes) {
+      const row = journey?.outbox === watched.outbox.name ? journey.row : watched.open.find(eventId)
+      if (row !== undefined) return { row, watched }
+    }
+    return undefined
+  }
+
+  /** Returns undefined for an unknown event. @throws the SDK's error */
+  async open(eventId: string): Promise<OpenedEvent | undefined> {
+    const found = this.find(eventId)
+    if (found === undefined) return undefined
+    const { clients, watch, isRepairable } = this.#options
+    const { row, watched } = found
+    const { outbox } = watched
+    const journey = watch.journeys.find(eventId)
+    const item = await readItem(clients, outbox, row.key)
+    const shown = item === undefined ? undefined : shownEvent(row.key, item, outbox, await clients.region())
+    return {
+      line: eventLine(row, outbox.name, journey),
+      journey: [...(journey?.steps ?? [])].sort((a, b) => a.at - b.at),
+      row: shown === undefined ? [] : members(shown, watched.tooOld()(row)),
+      detail: pretty(shown?.detail ?? null),
+      notice: shown?.status === 'DEAD' ? await this.#notice(found) : null,
+      isRepairable: isRepairable(eventId),
+    }
+  }
+
+  async #notice({ row, watched }: FoundEvent): Promise<string | null> {
+    const { clients, clock } = this.#options
+    const { key, diedAt } = row
+    if (diedAt === undefined) return null
+    const known = this.#notices.get(diedAt)
+    if (known !== undefined) return known
+    const reading = readNotice(clients, watched.outbox, { key, diedAt }, clock)
+    this.#notices.set(diedAt, reading)
+    dropOldest(this.#notices, MAX_NOTICES)
+    // A notice may still be on its way, so look again next time.
+    const notice = await reading.catch(() => null)
+    if (notice === null) this.#notices.delete(diedAt)
+    return notice
+  }
+}
+
+/** The row's fields, by name. Missing ones are left out. */
+function members(
+  { detail: _, row, next, outbox: __, ...others }: ShownEvent,
+  isTooOld: boolean,
+): OpenedEvent['row'] {
+  const who = isTooOld ? 'too old for the relay; the sweeper takes it over' : next.who
+  const fields = { ...others, next: [who, next.at ?? []].flat().join(' '), ...row }
+  return Object.entries(fields).flatMap(([name, value]) =>
+    value === null || value === undefined || value === 0 ? [] : [[name, String(value)] as const],
+  )
+}
+
+function pretty(detail: string | null): string | null {
+  const value = parseJson(detail ?? undefined)
+  return value === undefined ? detail : JSON.stringify(value, undefined, 2)
+}
+
+const MAX_MESSAGES = 500
+
+/**
+ * Reads a notice and leaves it in the dead-letter queue. Null if it is missing or too far back in the queue.
+ *
+ * @throws the SDK's error
+ */
+async function readNotice(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  death: DeathName,
+  clock: Clock,
+): Promise<string | null> {
+  const { deadLetterQueueUrl: url } = outbox
+  if (url === undefined) return null
+  const wanted = deathText(death)
+  let found: string | undefined
+  await browseQueue(clients, {
+    url,
+    maxMessages: MAX_MESSAGES,
+    clock,
+    visit: ({ Body }) => {
+      const fields = deathInMessage(Body, outbox)
+      if (fields !== undefined && deathText(fields) === wanted) found = Body
+      return 'putBack'
+    },
+    isDone: () => found !== undefined,
+  })
+  return found ?? null
+}

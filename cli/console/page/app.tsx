@@ -1,0 +1,105 @@
+import type { JSX } from 'preact'
+import { useRef, useState } from 'preact/hooks'
+import { ageText } from '../../commands/text.js'
+import type { ConsoleState } from '../console-state.js'
+import { clockText, useNow } from './clock.js'
+import { act, type Outcome, useConsoleState } from './connection.js'
+import { DeliveryList } from './delivery-list.js'
+import { EventList } from './event-list.js'
+import { HistorySearch } from './history-search.js'
+import { OpenedEventPanel } from './opened-event-panel.js'
+import { Pipeline } from './pipeline.js'
+import { QueueList } from './queue-list.js'
+import { Toolbar } from './toolbar.js'
+
+/** Runs an action and shows its result. @param meanwhile shown while it runs */
+export type Act = (action: string, input?: object, meanwhile?: string) => Promise<void>
+
+export function App(): JSX.Element {
+  const { state, isConnected } = useConsoleState()
+  const now = useNow(state?.ahead ?? 0)
+  const [outcome, setOutcome] = useState<Outcome>()
+  const [openedId, setOpenedId] = useState<string>()
+  const [messageCount, setMessageCount] = useState(0)
+  const opener = useRef<Element | null>(null)
+  const say = (next: Outcome): void => {
+    setOutcome(next)
+    setMessageCount((before) => before + 1)
+  }
+  const run: Act = async (action, input, meanwhile) => {
+    if (meanwhile !== undefined) say({ message: meanwhile, isProblem: false })
+    say(await act(action, input))
+  }
+  const open = (eventId: string): void => {
+    opener.current = document.activeElement
+    setOpenedId(eventId)
+  }
+  const close = (): void => {
+    setOpenedId(undefined)
+    // The row that opened the panel may no longer be in the list.
+    const next = opener.current?.isConnected === true ? opener.current : document.getElementById('newest')
+    if (next instanceof HTMLElement) next.focus()
+  }
+  if (state === undefined)
+    return (
+      <main class="waiting">
+        {isConnected ? 'Waiting for the local cloud …' : 'The local cloud is not responding.'}
+      </main>
+    )
+  const lines = [...state.events, ...state.outboxes.flatMap(({ deadLetters }) => deadLetters.rows)]
+  // Changes are not reported for an event that left the lists, so reload it with each new state.
+  const news = lines.find(({ eventId }) => eventId === openedId)?.changes ?? state
+  return (
+    <>
+      <Header state={state} now={now} isConnected={isConnected} />
+      <main>
+        <Toolbar state={state} run={run} />
+        <p role="status" class={outcome?.isProblem === true ? 'outcome problem' : 'outcome'}>
+          {/* The key creates a new element each time, so that screen readers announce a repeated message again. */}
+          <span key={messageCount}>
+            {outcome?.message ?? 'Send something, then break a part and watch where the events wait.'}
+          </span>
+        </p>
+        {state.outboxes.map((outbox) => (
+          <Pipeline key={outbox.name} outbox={outbox} isCut={state.isCut} now={now} run={run} open={open} />
+        ))}
+        {state.standInDeliveries.length > 0 && <DeliveryList lines={state.standInDeliveries} />}
+        <QueueList startsOpen={state.outboxes.length === 0} />
+        {state.outboxes.length > 0 && <HistorySearch lines={lines} />}
+        {state.outboxes.length > 0 && (
+          <div class={openedId === undefined ? 'events' : 'events with-opened'}>
+            <EventList lines={state.events} now={now} openedId={openedId} open={open} />
+            {openedId !== undefined && (
+              <OpenedEventPanel key={openedId} eventId={openedId} news={news} run={run} close={close} />
+            )}
+          </div>
+        )}
+      </main>
+    </>
+  )
+}
+
+interface HeaderProps {
+  readonly state: ConsoleState
+  readonly now: number
+  readonly isConnected: boolean
+}
+
+function Header({ state, now, isConnected }: HeaderProps): JSX.Element {
+  const { ahead, advancing, problem } = state
+  const connection = problem === null ? 'Live' : `Some counts may be out of date: ${problem}`
+  return (
+    <header>
+      <h1>Outbox console</h1>
+      <p class="clock">
+        Cloud time <span class="time">{clockText(now)}</span>
+        {advancing > 0
+          ? `, advancing: ${ageText(Math.round(advancing / 1_000))} to go`
+          : ahead >= 1_000 && `, ${ageText(Math.round(ahead / 1_000))} ahead`}
+      </p>
+      <p role="status" class={isConnected && problem === null ? 'connection' : 'connection problem'}>
+        {isConnected ? connection : 'The local cloud is not responding'}
+      </p>
+    </header>
+  )
+}

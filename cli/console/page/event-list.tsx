@@ -1,0 +1,88 @@
+import type { JSX, TargetedMouseEvent } from 'preact'
+import { useState } from 'preact/hooks'
+import { ageText } from '../../commands/text.js'
+import type { EventLine } from '../console-state.js'
+
+export interface EventListProps {
+  readonly lines: readonly EventLine[]
+  readonly now: number
+  readonly openedId: string | undefined
+  readonly open: (eventId: string) => void
+}
+
+/** The newest events. The list can be paused, because not everyone can read moving content. */
+export function EventList({ lines, now, openedId, open }: EventListProps): JSX.Element {
+  const [held, setHeld] = useState<readonly EventLine[]>()
+  const shown = held ?? lines
+  return (
+    <section class="event-list" aria-labelledby="newest">
+      <div class="heading">
+        <h2 id="newest" tabIndex={-1}>
+          Newest events
+        </h2>
+        <button
+          type="button"
+          aria-pressed={held !== undefined}
+          onClick={() => setHeld(held === undefined ? lines : undefined)}
+        >
+          Pause the list
+        </button>
+      </div>
+      {shown.length === 0 ? (
+        <p class="empty">None yet. Send one with the buttons above, or use your app.</p>
+      ) : (
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">Event</th>
+              <th scope="col">Aggregate</th>
+              <th scope="col">Status</th>
+              <th scope="col">Consumed by</th>
+              <th scope="col">Age</th>
+            </tr>
+          </thead>
+          <tbody>
+            {shown.map(
+              ({ eventId, type, aggregate, status, errorCode, consumedBy, givenUpBy, writtenAt }) => (
+                // Keyboard users open the event with the button on its name.
+                <tr key={eventId} class={eventId === openedId ? 'opened' : undefined} onClick={openByName}>
+                  <th scope="row">
+                    <button
+                      type="button"
+                      class="link"
+                      aria-expanded={eventId === openedId}
+                      onClick={() => open(eventId)}
+                    >
+                      {type}
+                    </button>
+                  </th>
+                  <td class="aggregate" title={aggregate}>
+                    {aggregate}
+                  </td>
+                  <td class="outcome-of">
+                    <span class={`status ${status}`}>{status}</span>
+                    {errorCode !== null && status !== 'published' && ` ${errorCode}`}
+                  </td>
+                  <td class="consumers">
+                    {[...consumedBy, ...givenUpBy.map((name) => `${name} gave up`)].join(', ')}
+                  </td>
+                  <td class="age">
+                    {writtenAt === null ? '' : ageText(Math.max(0, Math.round((now - writtenAt) / 1_000)))}
+                  </td>
+                </tr>
+              ),
+            )}
+          </tbody>
+        </table>
+      )}
+    </section>
+  )
+}
+
+/** A click anywhere in a row acts like a click on its name, which gets the focus back later. Selecting text does not. */
+function openByName({ currentTarget, target }: TargetedMouseEvent<HTMLElement>): void {
+  const name = currentTarget.querySelector('button')
+  if (name === null || name === target || getSelection()?.isCollapsed === false) return
+  name.focus()
+  name.click()
+}

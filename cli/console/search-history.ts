@@ -1,0 +1,38 @@
+import { type AggregateName, aggregateArgument } from '../commands/arguments.js'
+import type { AwsClients } from '../commands/aws/clients.js'
+import type { OutboxResources } from '../commands/aws/find-outbox.js'
+import { resolveAggregate } from '../commands/aws/with-outbox.js'
+import { DEFAULT_LIMIT, type History } from '../commands/history/history.js'
+import { readHistory } from '../commands/history/read-history.js'
+import { ActionRefused } from './console-state.js'
+
+/**
+ * What `outbox history` answers for each outbox.
+ *
+ * @param now the local cloud's time, in milliseconds since the epoch
+ * @throws ActionRefused if the text does not name an aggregate
+ * @throws the SDK's error
+ */
+export async function searchHistory(
+  clients: AwsClients,
+  outboxes: readonly OutboxResources[],
+  text: string,
+  now: number,
+): Promise<History[]> {
+  const given = parseAggregate(text)
+  const histories: History[] = []
+  // One at a time, because outboxes can share a consumer, and a reader hides its dead letters from others.
+  for (const outbox of outboxes) {
+    const aggregate = await resolveAggregate(clients, outbox, given, { error: () => undefined })
+    histories.push(await readHistory(clients, outbox, { aggregate, limit: DEFAULT_LIMIT }, now))
+  }
+  return histories
+}
+
+function parseAggregate(text: string): AggregateName {
+  try {
+    return aggregateArgument(text)
+  } catch (error) {
+    throw new ActionRefused((error as Error).message)
+  }
+}

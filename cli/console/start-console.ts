@@ -1,0 +1,155 @@
+import { systemClock } from '../../lib/util/clock.js'
+import type { LocalCloud } from '../../local/cloud/index.js'
+import { awsClients } from '../commands/aws/clients.js'
+import { outboxesOfStack } from '../commands/aws/find-outbox.js'
+import { ClockMover, Outage } from './actions/cloud-controls.js'
+import { act, consoleActions } from './actions/console-actions.js'
+import { type InvokeTarget, invokeTargets } from './actions/invoke.js'
+import { Poison } from './actions/poison.js'
+import { type AddressedRequest, findRequests } from './actions/sample-requests.js'
+import type { ConsoleState } from './console-state.js'
+import { EventReader } from './event-reader.js'
+import { searchHistory } from './search-history.js'
+import { ConsoleServer, pageAssets } from './server/console-server.js'
+import { LiveState, StateStream } from './server/state-stream.js'
+import { ConsoleWatch } from './watch/console-watch.js'
+import { allQueues } from './watch/resource-counts.js'
+
+/** The delay before a failed read is retried, unless a change comes first. Milliseconds. */
+const RETRY_DELAY = 2_000
+
+export interface ConsoleOptions {
+  /** The port to listen on. 0 picks a free one. */
+  readonly port: number
+  /** Called with a one-line message for each problem that does not stop the console. */
+  readonly onWarning: (warning: string) => void
+}
+
+export interface RunningConsole {
+  /** `http://127.0.0.1:<port>/` */
+  readonly url: string
+  /** Call this after a deployment. The page then shows the new resources, and keeps its events. */
+  readonly update: () => void
+  /** Stops immediately, even with open connections. */
+  readonly stop: () => Promise<void>
+}
+
+/**
+ * Serves a page that shows the outboxes, functions and queues of a local cloud, from now on.
+ *
+ * @throws Error when the port is taken, or the page was not built
+ * @throws the SDK's error
+ */
+export async function startConsole(
+  cloud: LocalCloud,
+  { port, onWarning }: ConsoleOptions,
+): Promise<RunningConsole> {
+  const { endpoint, region, clientConfig, clock } = cloud
+  const clients = awsClients({ region, endpointUrl: endpoint, credentials: clientConfig.credentials })
+  const stops: (() => unknown)[] = [() => clients.close()]
+  const stop = async (): Promise<void> => {
+    for (const end of stops.splice(0).reverse()) await end()
+  }
+  try {
+    // The first state includes any changes that happen before it.
+    let onChange = (): void => undefined
+    const changed = (): void => onChange()
+    const watch = new ConsoleWatch(cloud, clients, changed)
+    stops.push(() => watch.stop())
+    // The actions share these two lists, so a deployment changes them in place.
+    const requests: AddressedRequest[] = []
+    const targets: InvokeTarget[] = []
+    const follow = async (): Promise<void> => {
+      const stacks = Object.keys(cloud.outputs)
+      const found = (await Promise.all(stacks.map((stack) => outboxesOfStack(clients, stack)))).flat()
+      await watch.follow(found)
+      const lanes = watch.state().outboxes.flatMap((outbox) => outbox.lanes)
+      requests.splice(0, requests.length, ...(await findRequests(clients, cloud, onWarning)))
+      targets.splice(0, targets.length, ...invokeTargets(cloud, found, lanes))
+    }
+    await follow()
+    const deployments = { made: 0, followed: 0 }
+    const refresh = async (): Promise<void> => {
+      const { made, followed } = deployments
+      if (followed < made) await follow()
+      deployments.followed = made
+      await watch.refresh()
+    }
+    const outage = new Outage(cloud.faults, changed)
+    const mover = new ClockMover(clock, changed)
+    const poison = new Poison(clients, clock.now)
+    const events = new EventReader({
+      clients,
+      watch,
+      clock: systemClock,
+      isRepairable: (eventId) => poison.isRepairable(eventId),
+    })
+    const ahead = new Float64Array(clock.offset)
+    const live: LiveState = new LiveState({
+      read: async (): Promise<ConsoleState> => {
+        const problem = await refresh().then(
+          () => null,
+          (error: unknown) => {
+            // Retry on a timer, because there may never be another change.
+            setTimeout(changed, RETRY_DELAY).unref()
+            return String(error)
+          },
+        )
+        return {
+          ahead: ahead[0] ?? 0,
+          advancing: mover.left,
+          isCut: outage.isOn,
+          problem,
+          requests: requests.map(({ name }, id) => ({ id, name })),
+          targets: targets.map((target) => ({ name: target.name, isUrl: 'url' in target })),
+          ...watch.state(),
+        }
+      },
+      onState: () => states.publish(),
+      onError: (error) => onWarning(`The console could not read its state: ${String(error)}`),
+    })
+    onChange = live.changed
+    const states = new StateStream(() => live.text)
+    const actions = consoleActions({
+      cloud,
+      clients,
+      watch,
+      events,
+      requests,
+      targets,
+      outage,
+      mover,
+      poison,
+    })
+    const server = new ConsoleServer({
+      assets: await pageAssets(),
+      states,
+      open: (eventId) => events.open(eventId),
+      history: (aggregate) =>
+        searchHistory(
+          clients,
+          watch.outboxes.map(({ outbox }) => outbox),
+          aggregate,
+          clock.now(),
+        ),
+      queues: () => allQueues(cloud, clients),
+      act: (name, input) => act(actions, name, input),
+    })
+    stops.push(
+      () => live.stop(),
+      clock.onJump(changed),
+      () => mover.stop(),
+      () => server.stop(),
+    )
+    const url = await server.start(port)
+    changed()
+    const update = (): void => {
+      deployments.made += 1
+      changed()
+    }
+    return { url, update, stop }
+  } catch (error) {
+    await stop()
+    throw error
+  }
+}

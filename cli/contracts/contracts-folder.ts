@@ -1,0 +1,154 @@
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { decodeText, EncodingError } from '../../lib/util/decode-text.js'
+import { isPlainObject, parseJson } from '../../lib/util/json.js'
+import { type Change, compatible, incompatible } from './compare/rule.js'
+import { compareSchemas } from './compare/schemas.js'
+import { type Contract, ContractsError, contractFiles, contractNames } from './contract.js'
+import type { JsonSchema } from './schema.js'
+import { typeDeclarations } from './type-declarations.js'
+
+/** How a version of an event compares to what is published. */
+export interface Judgement {
+  readonly type: string
+  readonly version: number
+  readonly state: 'new' | 'unchanged' | 'changed'
+  /** False if consumers of the published contract would break. */
+  readonly compatible: boolean
+  readonly changes: readonly Change[]
+}
+
+/** A file with its expected content. */
+interface PlannedFile {
+  readonly name: string
+  readonly text: string
+  readonly state: 'missing' | 'outdated' | 'unchanged'
+}
+
+/** A file's text, or why it has none. Undefined if the file is missing. */
+type Published = string | EncodingError | undefined
+
+/** The difference between a contracts folder and its expected content. Files of other versions stay unchanged. */
+export interface Plan {
+  readonly folder: string
+  readonly events: readonly Judgement[]
+  readonly files: readonly PlannedFile[]
+  /** The schema files that cannot be compared because of their encoding. */
+  readonly encodingErrors: readonly EncodingError[]
+}
+
+/** Compares contracts with a folder, which need not exist. @throws ContractsError when the folder cannot be read */
+export async function planContracts(contracts: readonly Contract[], folder: string): Promise<Plan> {
+  const events: Judgement[] = []
+  const files: PlannedFile[] = []
+  const encodingErrors: EncodingError[] = []
+  const names = new Set(await list(folder))
+  for (const contract of contracts) {
+    const file = contractFiles(contract.names.file, contract.version)
+    const text = schemaText(contract.schema)
+    const published = await read(folder, file.schema)
+    if (published instanceof EncodingError) encodingErrors.push(published)
+    events.push(judge(contract, text, published))
+    files.push(planned(file.schema, text, published))
+    const types = await typeDeclarations(contract.schema, contract.names.type)
+    files.push(planned(file.types, types, await read(folder, file.types)))
+    names.add(file.schema)
+  }
+  files.push(planned('index.ts', indexFile(names), await read(folder, 'index.ts')))
+  return { folder, events, files, encodingErrors }
+}
+
+function planned(name: string, text: string, published: Published): PlannedFile {
+  if (published === undefined) return { name, text, state: 'missing' }
+  return { name, text, state: published === text ? 'unchanged' : 'outdated' }
+}
+
+async function list(folder: string): Promise<readonly string[]> {
+  try {
+    return await readdir(folder)
+  } catch (error) {
+    if (isMissing(error)) return []
+    throw unreadable(folder, error)
+  }
+}
+
+async function read(folder: string, name: string): Promise<Published> {
+  const path = join(folder, name)
+  try {
+    // Git or an editor may have changed the line endings, or the end of the file.
+    return `${decodeText(await readFile(path), path)
+      .replaceAll('\r\n', '\n')
+      .trimEnd()}\n`
+  } catch (error) {
+    if (isMissing(error)) return undefined
+    if (error instanceof EncodingError) return error
+    throw unreadable(path, error)
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'ENOENT'
+}
+
+function unreadable(path: string, cause: unknown): ContractsError {
+  const why = cause instanceof Error && 'code' in cause ? cause.code : cause
+  return new ContractsError(`Expected \`${path}\` to be readable, got ${why}`, { cause })
+}
+
+/** Returns the content of a schema file. */
+function schemaText(schema: JsonSchema): string {
+  return `${JSON.stringify(schema, undefined, 2)}\n`
+}
+
+function judge({ type, version, schema }: Contract, text: string, published: Published): Judgement {
+  if (published === undefined) return { type, version, state: 'new', compatible: true, changes: [] }
+  if (published === text) return { type, version, state: 'unchanged', compatible: true, changes: [] }
+  const changes = changesOf(published, schema)
+  return {
+    type,
+    version,
+    state: 'changed',
+    compatible: changes.every((change) => change.compatible),
+    changes,
+  }
+}
+
+function changesOf(published: string | EncodingError, schema: Contract['schema']): readonly Change[] {
+  if (published instanceof EncodingError) return [incompatible('', 'the published file cannot be read')]
+  const before = parseJson(published)
+  if (!isPlainObject(before)) return [incompatible('', 'the published file is not a JSON Schema: restore it')]
+  const changes = compareSchemas(before, schema)
+  return changes.length > 0 ? changes : [compatible('', 'only descriptions or formatting changed')]
+}
+
+const SCHEMA_FILE = /^(.+)\.v([1-9]\d*)\.schema\.json$/
+
+/**
+ * The text of `index.ts`: the types of the newest version of each event in the folder.
+ * @param files names of files; only schema files are used
+ */
+function indexFile(files: Iterable<string>): string {
+  const newest = new Map<string, number>()
+  for (const file of files) {
+    const [, name, version] = SCHEMA_FILE.exec(file) ?? []
+    if (name !== undefined) newest.set(name, Math.max(newest.get(name) ?? 0, Number(version)))
+  }
+  const lines = [...newest]
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .map(([name, version]) => {
+      const { type } = contractNames(name)
+      return `export type { ${type}, ${type}Data, ${type}Metadata } from "./${name}.v${version}.js";`
+    })
+  return [
+    '/** Written by `outbox contracts`. Do not edit. The newest version of each event. */',
+    ...lines,
+    '',
+  ].join('\n')
+}
+
+/** Writes only the files that are missing or outdated. */
+export async function writeContracts({ folder, files }: Plan): Promise<void> {
+  await mkdir(folder, { recursive: true })
+  for (const { name, text, state } of files)
+    if (state !== 'unchanged') await writeFile(join(folder, name), text)
+}

@@ -1,0 +1,116 @@
+import { stat } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { createJiti } from 'jiti'
+import type { EventDefinition } from '../../lib/event/define-event.js'
+import {
+  type Contract,
+  ContractsError,
+  contractFiles,
+  contractNames,
+  type DescribedEvent,
+} from './contract.js'
+import { detailSchema } from './detail-schema.js'
+
+/**
+ * The contracts of event definitions, by type and version.
+ * @throws ContractsError when two of them contradict each other, or would have the same files
+ */
+export function contractsOf(definitions: readonly DescribedEvent[]): readonly Contract[] {
+  assertDistinctNames(definitions)
+  const contracts: Contract[] = []
+  for (const definition of definitions) {
+    const { type, version } = definition
+    const names = contractNames(type)
+    const schema = detailSchema(definition, contractFiles(names.file, version).schema)
+    const other = contracts.find((contract) => contract.type === type && contract.version === version)
+    if (other === undefined) contracts.push({ type, version, names, schema })
+    else if (!isDeepStrictEqual(other.schema, schema))
+      throw new ContractsError(
+        `Expected one definition of event \`${type}\` v${version}, got two with different schemas: raise the \`version\` of the newer one`,
+      )
+  }
+  return contracts.sort((one, other) => compareTexts(one.type, other.type) || one.version - other.version)
+}
+
+/**
+ * Names are compared without case, because many file systems ignore it. They must differ across events, because the
+ * index exports the types of all events.
+ */
+function assertDistinctNames(definitions: readonly DescribedEvent[]): void {
+  const types = new Map<string, string>()
+  for (const { type } of definitions) {
+    const { type: name } = contractNames(type)
+    for (const exported of [name, `${name}Data`, `${name}Metadata`]) {
+      const other = types.get(exported.toLowerCase())
+      if (other !== undefined && other !== type)
+        throw new ContractsError(
+          `Events \`${other}\` and \`${type}\` would both generate \`${exported}\`. Rename one of them, ` +
+            'or export it from another module and use a separate --out',
+        )
+      types.set(exported.toLowerCase(), type)
+    }
+  }
+}
+
+function compareTexts(one: string, other: string): number {
+  if (one === other) return 0
+  return one < other ? -1 : 1
+}
+
+/**
+ * The event definitions that a TypeScript or JavaScript module exports. The module is run.
+ * @throws ContractsError when there is no such file, when it fails, and when it exports no event definition
+ */
+export async function loadDefinitions(module: string): Promise<readonly EventDefinition[]> {
+  const path = resolve(module)
+  const found = await stat(path).catch(() => undefined)
+  if (found?.isFile() !== true)
+    throw new ContractsError(
+      `Expected \`${module}\` to be a TypeScript or JavaScript file, but there is no file at ${path}`,
+    )
+  const exported = exportsOf(await load(path, module))
+  const definitions = exported.filter(isEventDefinition)
+  if (definitions.length > 0) return [...new Set(definitions)]
+  throw new ContractsError(
+    `Expected \`${module}\` to export event definitions, ` +
+      `but found none among its ${exported.length} exports. Export the result of \`defineEvent\``,
+  )
+}
+
+async function load(path: string, module: string): Promise<unknown> {
+  // The disk cache is off, because a check must not write files.
+  const jiti = createJiti(path, { fsCache: false, tsconfigPaths: true })
+  try {
+    return await jiti.import(path)
+  } catch (cause) {
+    const [line] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
+    throw new ContractsError(`Expected \`${module}\` to load, got an error: ${line}`, { cause })
+  }
+}
+
+/** A CommonJS module has its exports in `default`. */
+function exportsOf(loaded: unknown): readonly unknown[] {
+  if (typeof loaded !== 'object' || loaded === null) return [loaded]
+  const values: readonly unknown[] = Object.values(loaded)
+  const main = 'default' in loaded ? loaded.default : undefined
+  if (typeof main !== 'object' || main === null || isEventDefinition(main)) return values
+  return [...new Set([...values.filter((value) => value !== main), ...Object.values(main)])]
+}
+
+/** Checks the shape, because the module that exports the value may use another copy of this package. */
+function isEventDefinition(value: unknown): value is EventDefinition {
+  if (typeof value !== 'object' || value === null) return false
+  if (!('type' in value && 'version' in value && 'aggregateType' in value)) return false
+  if (!('schema' in value && 'create' in value)) return false
+  const { type, version, aggregateType, schema, create } = value
+  return (
+    typeof type === 'string' &&
+    Number.isSafeInteger(version) &&
+    typeof aggregateType === 'string' &&
+    (typeof schema === 'object' || typeof schema === 'function') &&
+    schema !== null &&
+    '~standard' in schema &&
+    typeof create === 'function'
+  )
+}

@@ -1,0 +1,84 @@
+import { standardDetail } from '../../lib/event/detail.js'
+import { eventTime } from '../../lib/event/event-time.js'
+import type { RowIdentity } from '../../lib/store/row.js'
+import { isPlainObject } from '../../lib/util/json.js'
+import type { ReplayedEvent } from './source.js'
+
+/** Selects events. An absent field matches all. */
+export interface ReplayFilters {
+  /** Matches events that occurred at or after this time. ISO 8601 in UTC, with milliseconds. */
+  readonly since?: string
+  /** Matches events that occurred before this time. ISO 8601 in UTC, with milliseconds. */
+  readonly until?: string
+  /** Matches any of these types. To match all types, leave it out instead of passing an empty list. */
+  readonly eventTypes?: readonly string[]
+  readonly aggregate?: { readonly aggregateType: string; readonly aggregateId: string }
+  /** Matches events that have all of these key-value pairs in `metadata.context`. */
+  readonly context?: Readonly<Record<string, string>>
+  readonly eventId?: string
+}
+
+/** Whether the event matches. */
+export function matchesFilters(event: ReplayedEvent, filters: ReplayFilters): boolean {
+  const { since, until, eventTypes, aggregate, context, eventId } = filters
+  const occurredAt = Date.parse(event.occurredAt)
+  return (
+    (since === undefined || occurredAt >= Date.parse(since)) &&
+    (until === undefined || occurredAt < Date.parse(until)) &&
+    (eventTypes === undefined || eventTypes.includes(event.eventType)) &&
+    (aggregate === undefined ||
+      (event.aggregateType === aggregate.aggregateType && event.aggregateId === aggregate.aggregateId)) &&
+    (eventId === undefined || event.eventId === eventId) &&
+    // Checked last, because it parses the detail.
+    (context === undefined || hasContext(event.detail, context))
+  )
+}
+
+function hasContext(detail: string, wanted: Readonly<Record<string, string>>): boolean {
+  const context = member(member(standardDetail(JSON.parse(detail)), 'metadata'), 'context')
+  return Object.entries(wanted).every(([key, value]) => member(context, key) === value)
+}
+
+function member(value: unknown, name: string): unknown {
+  return isPlainObject(value) && Object.hasOwn(value, name) ? value[name] : undefined
+}
+
+/**
+ * The allowed difference between an event's time and the time in its ID. They may come from different clocks.
+ * Milliseconds.
+ */
+const SLACK: number = 10 * 60_000
+
+/** Whether the event could match, judging by its key alone. Use `matchesFilters` once you have the row. */
+export function mayMatchFilters(
+  { aggregateType, aggregateId, eventId }: RowIdentity,
+  { since, until, aggregate, eventId: wanted }: ReplayFilters,
+): boolean {
+  if (wanted !== undefined && eventId !== wanted) return false
+  if (
+    aggregate !== undefined &&
+    (aggregateType !== aggregate.aggregateType || aggregateId !== aggregate.aggregateId)
+  )
+    return false
+  const time = eventTime(eventId)
+  if (time === undefined) return true
+  return (
+    (since === undefined || time >= Date.parse(since) - SLACK) &&
+    (until === undefined || time < Date.parse(until) + SLACK)
+  )
+}
+
+/** An event's ID is created within moments of its `occurredAt`. Milliseconds. */
+const AROUND = 60_000
+
+/** The time range in which one or more events occurred, judging by their IDs. Undefined if an ID contains no time. */
+export function rangeAroundIds(
+  eventIds: readonly string[],
+): Pick<ReplayFilters, 'since' | 'until'> | undefined {
+  const times = eventIds.flatMap((eventId) => eventTime(eventId) ?? [])
+  if (times.length < eventIds.length) return undefined
+  return {
+    since: new Date(times.reduce((a, b) => Math.min(a, b)) - AROUND).toISOString(),
+    until: new Date(times.reduce((a, b) => Math.max(a, b)) + AROUND).toISOString(),
+  }
+}

@@ -1,0 +1,113 @@
+import type { ArchivedEvent } from '../../lib/archive/archived-event.js'
+import { matchesFilters, type ReplayFilters } from './filters.js'
+
+/** A source of delivered events. It always yields them in the same order. */
+export interface ReplaySource {
+  /**
+   * @param after the position of the last processed item. Leave it out to read from the beginning.
+   * @throws ReplayError, the SDK's error
+   */
+  readonly read: (after?: string) => AsyncGenerator<SourceItem, void, undefined>
+}
+
+/** One item from a source. Pass its `position` to `read` to continue after it. */
+export type SourceItem =
+  | { readonly kind: 'event'; readonly event: ReplayedEvent; readonly position: string }
+  /** A second copy of an event that was already read. */
+  | { readonly kind: 'duplicate'; readonly position: string }
+  /** Carries only a position, so that a long stretch without matches can be interrupted and checkpointed. */
+  | { readonly kind: 'passed'; readonly position: string }
+  /** A row that the outbox has yet to deliver. */
+  | { readonly kind: 'unpublished'; readonly position: string }
+  | {
+      readonly kind: 'malformed'
+      /** Tells the user where the item is: the object and line, or the row. */
+      readonly place: string
+      /** Never contains the event's payload. */
+      readonly reason: string
+      readonly position: string
+    }
+
+/** A delivered event to send again: what EventBridge received, plus the event's identity. */
+export type ReplayedEvent = Pick<
+  ArchivedEvent,
+  | 'eventId'
+  | 'eventType'
+  | 'source'
+  | 'aggregateType'
+  | 'aggregateId'
+  | 'occurredAt'
+  | 'detail'
+  | 'traceHeader'
+> & {
+  /** Set when the event is recovered from a subscriber's record of a failed replay. It is that replay's ID. */
+  readonly replayId?: string
+}
+
+/** What a replay would send. */
+interface Tally {
+  readonly events: number
+  /** Events by type, sorted by name. */
+  readonly byType: Readonly<Record<string, number>>
+  /** The earliest and the latest event by `occurredAt`. Both are null if there are no events. */
+  readonly first: TalliedEvent | null
+  readonly last: TalliedEvent | null
+  readonly malformed: number
+  readonly duplicates: number
+  readonly unpublished: number
+}
+
+interface TalliedEvent {
+  readonly eventId: string
+  /** ISO 8601, UTC. */
+  readonly occurredAt: string
+}
+
+interface TallyOptions {
+  readonly source: ReplaySource
+  readonly filters: ReplayFilters
+  /** Called with the position of each event that would be sent. */
+  readonly onEvent?: (position: string) => void
+  readonly onMalformed: (item: Extract<SourceItem, { kind: 'malformed' }>) => void
+  readonly isInterrupted: () => boolean
+}
+
+/** Counts the events without sending them. Returns undefined if interrupted. @throws what the source throws */
+export async function tally(options: TallyOptions): Promise<Tally | undefined> {
+  const byType = new Map<string, number>()
+  const counts = { event: 0, malformed: 0, duplicate: 0, unpublished: 0, passed: 0 }
+  let first: TalliedEvent | null = null
+  let last: TalliedEvent | null = null
+  for await (const item of options.source.read()) {
+    if (options.isInterrupted()) return undefined
+    if (item.kind === 'malformed') options.onMalformed(item)
+    if (item.kind !== 'event') {
+      counts[item.kind] += 1
+      continue
+    }
+    if (!matchesFilters(item.event, options.filters)) continue
+    const { eventType } = item.event
+    options.onEvent?.(item.position)
+    counts.event += 1
+    byType.set(eventType, (byType.get(eventType) ?? 0) + 1)
+    if (isBefore(item.event, first)) first = shown(item.event)
+    if (last === null || !isBefore(item.event, last)) last = shown(item.event)
+  }
+  return {
+    events: counts.event,
+    byType: Object.fromEntries([...byType].sort(([a], [b]) => (a < b ? -1 : 1))),
+    first,
+    last,
+    malformed: counts.malformed,
+    duplicates: counts.duplicate,
+    unpublished: counts.unpublished,
+  }
+}
+
+function isBefore({ occurredAt }: ReplayedEvent, other: TalliedEvent | null): boolean {
+  return other === null || Date.parse(occurredAt) < Date.parse(other.occurredAt)
+}
+
+function shown({ eventId, occurredAt }: ReplayedEvent): TalliedEvent {
+  return { eventId, occurredAt }
+}

@@ -1,0 +1,126 @@
+import { createHash } from 'node:crypto'
+import { App, type CfnResource, Stack } from 'aws-cdk-lib'
+import { beforeAll, expect, it } from 'vitest'
+import type { OutboxConsumer, TransactionalOutbox } from '../../../../lib/cdk/index.js'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { simulatedAuthoriser } from '../../../../local/cloud/iam/simulator/simulated-authoriser.js'
+import { AwsError, type Interceptor, jsonResponse, LocalCloud } from '../../../../local/cloud/index.js'
+import { type CheckResult, runCheck, type Verdict } from '../../../accept/check.js'
+import { CheckRun } from '../../../accept/checks/context.js'
+import { CHECKS } from '../../../accept/checks/index.js'
+import { addAcceptanceResources } from '../../../accept/stack.js'
+import { allow } from '../../../accept/stack-probe.js'
+
+// A check is only worth something if it can fail. One cloud has all the faults, each aimed at different checks.
+const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string])[] = [
+  ['guard-table-policy', 'fail', 'put row: allowed'],
+  ['guard-identity-policy', 'pass', 'as intended'],
+  ['guard-bus', 'fail', 'publish: allowed'],
+  ['guard-queues-and-archive', 'not run', 'count dead letters: QueueDoesNotExist'],
+  ['bus-policies', 'fail', 'DenyUnencrypted'],
+  ['bus-denied-source', 'differs', 'ok'],
+  ['role-redrive', 'fail', 'read aggregate: allowed'],
+  ['transaction-commits', 'pass', '1 row'],
+  ['partiql-transitions', 'fail', 'publish: wrong row'],
+  ['partiql-conditions', 'fail', 'publish: ok'],
+  ['consumer-hold', 'fail', '2, 1'],
+  ['consumer-fifo', 'fail', '0 handled'],
+  ['retry-backoff', 'fail', 'not on time'],
+  ['retry-backoff-fifo', 'fail', 'no dead letter'],
+  ['retry-fifo-deduplication', 'fail', 'no second dead letter'],
+  ['permission-removed', 'not run', 'had no effect'],
+  ['alarm-iterator-age', 'not run', 'had no effect'],
+  ['stream-failure-message', 'fail', 'no message'],
+  ['redrive', 'fail', 'SQS rejected the move'],
+  ['replay', 'fail', 'the consumer got it'],
+  ['alarm-heartbeat', 'fail', 'ALARM'],
+  ['alarm-dead-letters', 'fail', 'INSUFFICIENT_DATA'],
+  ['metric-relay-errors', 'fail', 'no data'],
+]
+
+function sabotage(stack: Stack): void {
+  const at = (path: string): unknown =>
+    stack.node.findAll().find(({ node }) => node.path === `Checked/${path}`)
+  const resource = (path: string): CfnResource => at(`${path}/Resource`) as CfnResource
+  const main = at('Main') as TransactionalOutbox
+  const rule = (consumer: string): CfnResource =>
+    (at(`Main/${consumer}`) as OutboxConsumer).rule.node.defaultChild as CfnResource
+
+  resource('Main/Table').addPropertyDeletionOverride('Replicas.0.ResourcePolicy')
+  main.node.tryRemoveChild('DenyForgedEvents')
+  allow(main.redriveFunction, ['dynamodb:BatchGetItem'], [main.table.tableArn])
+  for (const name of [ENVIRONMENT.holdDeadlineSeconds, ENVIRONMENT.holdRetrySeconds])
+    resource('StandardConsumer').addPropertyDeletionOverride(`Environment.Variables.${name}`)
+  rule('Fifo').addPropertyOverride('EventPattern.detail.metadata.aggregateId', ['failing-Fifo'])
+  rule('Standard').addPropertyDeletionOverride('EventPattern.resources')
+  resource('Broken/RelayMapping').addPropertyDeletionOverride('DestinationConfig')
+  for (const alarm of [
+    'Main/Monitoring/NoHeartbeat',
+    'Main/Monitoring/DeadLetters',
+    'Broken/Monitoring/RelayErrors',
+  ])
+    resource(alarm).addPropertyOverride('MetricName', 'Misspelt')
+}
+
+const misbehave: Interceptor = async ({ operation, caller, input }, next) => {
+  if (operation === 'PutPermission') return jsonResponse({})
+  // Like a poller that restores the queue's own timeout.
+  if (operation === 'ChangeMessageVisibility' && caller.kind === 'function') return jsonResponse({})
+  // Like a FIFO queue that drops the attributes, and deduplicates by content whatever ID it is given.
+  if (operation === 'SendMessage' && input['MessageGroupId'] === 'failing-Fifo') {
+    const { MessageAttributes: _dropped, ...rest } = input
+    const MD5OfMessageBody = createHash('md5').update(String(input['MessageBody'])).digest('hex')
+    return caller.kind === 'user' ? jsonResponse({ MD5OfMessageBody }) : next(rest)
+  }
+  if (operation === 'StartMessageMoveTask')
+    throw new AwsError('InvalidParameterValue', 'Not a dead-letter queue.')
+  if (operation === 'GetQueueAttributes' && caller.name.startsWith('Neighbour'))
+    throw new AwsError('QueueDoesNotExist', 'No such queue.')
+  if (operation === 'BatchExecuteStatement' && caller.name.startsWith('Sweeper'))
+    return jsonResponse({ Responses: (input['Statements'] as unknown[]).map(() => ({})) })
+  return next()
+}
+
+let results: readonly CheckResult[]
+
+beforeAll(async () => {
+  const app = new App()
+  const stack = new Stack(app, 'Checked')
+  addAcceptanceResources(stack)
+  sabotage(stack)
+  const cloud = await LocalCloud.start({ authoriser: simulatedAuthoriser(), assembly: app.synth().directory })
+  const run = new CheckRun({
+    settings: cloud.clientConfig,
+    signal: new AbortController().signal,
+    localClock: cloud.clock,
+  })
+  try {
+    cloud.intercept(misbehave)
+    // The checks have to get past these two: a new account's throttling, and a permission that applies late.
+    cloud.faults.inject({
+      service: 'lambda',
+      operation: 'Invoke',
+      kind: 'throttle',
+      caller: 'user',
+      times: 1,
+    })
+    const undo = cloud.intercept((call, next) => {
+      if (!JSON.stringify(call.input).includes('AGGREGATE#first')) return next()
+      undo()
+      throw new AwsError('AccessDeniedException', 'The role is not authorized yet.')
+    })
+    const context = run.context(cloud.outputs['Checked'] ?? {})
+    const checks = CHECKS.filter((check) => OUTCOMES.some(([id]) => id === check.id))
+    results = await Promise.all(checks.map((check) => runCheck(check, context)))
+  } finally {
+    run.close()
+    await cloud.stop()
+  }
+})
+
+it.each(OUTCOMES)('in a sabotaged cloud, the check %s reports "%s" and "%s"', (id, verdict, actual) => {
+  expect(results.find((result) => result.id === id)).toMatchObject({
+    verdict,
+    actual: expect.stringContaining(actual),
+  })
+})

@@ -1,0 +1,341 @@
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { type ContractsSetup, setUpContracts } from '../../../../test/support/cli/contracts-project.js'
+import { runCli } from '../../../../test/support/cli/run-cli.js'
+
+const execute = promisify(execFile)
+
+async function setUp(): Promise<ContractsSetup> {
+  const setup = await setUpContracts()
+  onTestFinished(setup.remove)
+  return setup
+}
+
+/** Type-checks a file, and returns the errors. */
+function compilerErrors(file: string): Promise<string> {
+  const flags =
+    '--ignoreConfig --noEmit --strict --noUncheckedIndexedAccess --module nodenext --target es2022'
+  return execute('node_modules/.bin/tsc', [...flags.split(' '), '--types', '', file]).then(
+    () => '',
+    (error: Error & { readonly stdout?: string }) => error.stdout || error.message,
+  )
+}
+
+const PAID = 'z.object({ total: z.object({ cents: z.int() }) })'
+
+describe('outbox contracts', () => {
+  it('refuses to create an output folder whose name almost matches an existing one', async () => {
+    const { event, contracts, folder } = await setUp()
+    await contracts(await event('OrderPaid', 1, PAID))
+    const lookAlike = join(folder, 'contracts ')
+    const args = ['contracts', await event('OrderPaid', 1, 'z.object({})'), '--out', lookAlike]
+    expect(await runCli(args)).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('Did you mean --out'),
+    })
+    expect(existsSync(lookAlike)).toBe(false)
+    await mkdir(lookAlike)
+    expect(await runCli(args)).toMatchObject({ code: 0 })
+  })
+
+  it('writes a schema and types per version plus an index, and rewrites nothing that is unchanged', async () => {
+    const { event, contracts, files } = await setUp()
+    const module = await event('OrderPaid', 1, PAID)
+    expect(await contracts(module)).toMatchObject({ code: 0, error: '' })
+    const written = await files()
+    expect(Object.keys(written).sort()).toEqual(['OrderPaid.v1.schema.json', 'OrderPaid.v1.ts', 'index.ts'])
+    expect(JSON.parse(written['OrderPaid.v1.schema.json'] ?? '')).toMatchObject({
+      $schema: 'https://json-schema.org/draft/2020-12/schema',
+      $id: 'OrderPaid.v1.schema.json',
+      title: 'OrderPaid',
+      properties: {
+        metadata: { properties: { eventType: { const: 'OrderPaid' } } },
+        data: { properties: { total: { required: ['cents'] } } },
+      },
+    })
+    const again = await contracts(module)
+    expect(again).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/^1 contracts in .*: 3 of 3 files were up to date\.\n$/),
+    })
+    expect(await files()).toEqual(written)
+    expect(await contracts(module, '--check')).toMatchObject({ code: 0, error: '' })
+    // Reordering properties is not a change.
+    const reordered = (properties: string): Promise<string> =>
+      event('Thing', 1, `z.object({ ${properties} })`)
+    await contracts(await reordered('a: z.int(), b: z.int()'))
+    expect(await contracts(await reordered('b: z.int(), a: z.int()'), '--check')).toMatchObject({ code: 0 })
+  })
+
+  it('reports missing and edited files with --check, and writes nothing', async () => {
+    const { folder, event, contracts, files } = await setUp()
+    const module = await event('OrderPaid', 1, PAID)
+    const missing = await contracts(module, '--check')
+    expect(missing).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('Out of date. Run `outbox contracts'),
+    })
+    expect(missing.out).toMatch(/^missing {3}.*OrderPaid\.v1\.schema\.json$/m)
+    expect(await files()).toEqual({})
+
+    await contracts(module)
+    await writeFile(join(folder, 'contracts', 'OrderPaid.v1.ts'), 'edited')
+    const edited = await contracts(module, '--check')
+    expect(edited).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/^outdated {2}.*OrderPaid\.v1\.ts\n1 contracts/),
+    })
+    await writeFile(join(folder, 'contracts', 'OrderPaid.v1.schema.json'), 'no JSON')
+    expect(await contracts(module, '--check')).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('OrderPaid v1: the published file is not a JSON Schema: restore it\n'),
+    })
+  })
+
+  it('treats files with Windows line endings as unchanged', async () => {
+    const { folder, event, contracts, files } = await setUp()
+    const module = await event('OrderPaid', 1, PAID)
+    await contracts(module)
+    for (const [name, text] of Object.entries(await files()))
+      await writeFile(join(folder, 'contracts', name), text.replaceAll('\n', '\r\n'))
+    expect(await contracts(module, '--check')).toMatchObject({ code: 0 })
+  })
+
+  it.each<[string, (text: string) => string | Buffer]>([
+    ['a byte order mark', (text) => `\ufeff${text}`],
+    ['UTF-16 and CRLF', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
+    ['a blank last line', (text) => `${text}\n`],
+    ['no last line break', (text) => text.trimEnd()],
+  ])('reads files that were saved with %s', async (_, saved) => {
+    const { event, contracts, files, folder } = await setUp()
+    const module = await event('OrderPaid', 1, PAID)
+    await contracts(module)
+    for (const [name, text] of Object.entries(await files()))
+      await writeFile(join(folder, 'contracts', name), saved(text))
+    expect(await contracts(module, '--check')).toMatchObject({ code: 0 })
+  })
+
+  it('reports a schema file that is not UTF-8, and replaces it with --force', async () => {
+    const { event, contracts, files, folder } = await setUp()
+    const module = await event('OrderPaid', 1, "z.object({ city: z.literal('Köln') })")
+    await contracts(module)
+    const written = await files()
+    for (const [name, text] of Object.entries(written))
+      await writeFile(join(folder, 'contracts', name), text, 'latin1')
+    expect(await contracts(module, '--check')).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(
+        /OrderPaid\.v1\.schema\.json is not valid UTF-8 at line \d+, column \d+: save it/,
+      ),
+    })
+    expect(await contracts(module, '--force')).toMatchObject({ code: 0 })
+    expect(await files()).toEqual(written)
+  })
+
+  it('quotes a path with a space in the command that it suggests', async () => {
+    const { event, module, contracts } = await setUp()
+    await event('OrderPaid', 1, PAID)
+    const path = await module(`export * from './events-1.js'`, 'my events.ts')
+    expect((await contracts(path, '--check')).error).toContain(`outbox contracts '${path}' --out`)
+  })
+
+  it('describes a compatible change, and writes it', async () => {
+    const { event, contracts, files } = await setUp()
+    await contracts(await event('OrderPaid', 1, PAID))
+    const wider = await event('OrderPaid', 1, PAID.replace('z.int()', 'z.int(), note: z.string().optional()'))
+    const line = 'OrderPaid v1: data.total.note: optional property added (compatible)\n'
+    expect(await contracts(wider, '--check')).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(line),
+      error: expect.stringContaining('Out of date.'),
+    })
+    expect(await contracts(wider)).toMatchObject({ code: 0, out: expect.stringContaining(line), error: '' })
+    expect((await files())['OrderPaid.v1.ts']).toContain('note?: string')
+
+    const described = await event(
+      'OrderPaid',
+      1,
+      `${PAID.replace('z.int()', 'z.int(), note: z.string().optional()')}.describe('Money came')`,
+    )
+    expect(await contracts(described)).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('OrderPaid v1: only descriptions or formatting changed (compatible)\n'),
+    })
+  })
+
+  it('refuses a change that would break consumers, unless --force is given', async () => {
+    const { event, contracts, files } = await setUp()
+    await contracts(await event('OrderPaid', 1, PAID))
+    const before = await files()
+    const broken = await event('OrderPaid', 1, 'z.object({ total: z.object({}) })')
+    const line = 'OrderPaid v1: data.total.cents: required property removed\n'
+    expect(await contracts(broken, '--check')).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(line),
+      error:
+        'Incompatible with the published contracts: OrderPaid v1. Raise its `version` and give it an `upcast`.\n',
+    })
+    expect(await contracts(broken)).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(line),
+      error:
+        'Nothing was written, because the changes would break existing consumers: OrderPaid v1. Raise its `version` and give it an `upcast`, or overwrite it with --force.\n',
+    })
+    expect(await files()).toEqual(before)
+    expect(await contracts(broken, '--force')).toMatchObject({ code: 0, out: expect.stringContaining(line) })
+    expect((await files())['OrderPaid.v1.ts']).not.toContain('cents')
+  })
+
+  it('keeps the old version when a new one is added, and exports the newest from the index', async () => {
+    const { event, contracts, files } = await setUp()
+    await contracts(await event('OrderPaid', 9, PAID))
+    await contracts(await event('OrderLost', 1, PAID))
+    const before = await files()
+    const raised = await event('OrderPaid', 10, 'z.object({ total: z.string() })')
+    expect(await contracts(raised)).toMatchObject({ code: 0, error: '' })
+    const after = await files()
+    expect(after).toMatchObject({ ...before, 'index.ts': expect.any(String) })
+    expect(after['OrderPaid.v10.ts']).toContain('total: string')
+    expect(after['index.ts']).toContain('from "./OrderLost.v1.js"')
+    expect(after['index.ts']).toContain('from "./OrderPaid.v10.js"')
+    expect(after['index.ts']).not.toContain('OrderPaid.v9')
+    expect(await contracts(raised, '--check')).toMatchObject({ code: 0 })
+  })
+
+  it('prints one JSON document with --json', async () => {
+    const { folder, event, contracts } = await setUp()
+    await contracts(await event('OrderPaid', 1, PAID))
+    const { code, out, error } = await contracts(await event('OrderPaid', 1, 'z.object({})'), '--json')
+    expect(code).toBe(1)
+    expect(JSON.parse(out)).toEqual({
+      out: join(folder, 'contracts'),
+      ok: false,
+      written: false,
+      events: [
+        {
+          type: 'OrderPaid',
+          version: 1,
+          state: 'changed',
+          compatible: false,
+          changes: [{ path: 'data.total', what: 'required property removed', compatible: false }],
+        },
+      ],
+      files: [
+        { name: 'OrderPaid.v1.schema.json', state: 'outdated' },
+        { name: 'OrderPaid.v1.ts', state: 'outdated' },
+        { name: 'index.ts', state: 'unchanged' },
+      ],
+    })
+    expect(error).toContain('Nothing was written')
+  })
+
+  it.each<[string, (setup: ContractsSetup) => Promise<string>, string]>([
+    [
+      'the module does not exist',
+      async () => '/nowhere/events.ts',
+      'Expected `/nowhere/events.ts` to be a TypeScript or JavaScript file, but there is no file',
+    ],
+    [
+      'the module throws',
+      ({ module }) => module("throw new Error('no table\\nsecond line')"),
+      'to load, got an error: no table\n',
+    ],
+    ['the module has a syntax error', ({ module }) => module('export const = 1'), 'to load, got an error: '],
+    [
+      'the module defines no events',
+      ({ module }) => module('export const a = 1, b = { type: "x" }'),
+      'but found none among its 2 exports. Export the result of `defineEvent`\n',
+    ],
+    [
+      'a type has no JSON Schema',
+      ({ event }) => event('OrderPaid', 1, 'z.object({ at: z.date() })'),
+      'Expected `data.at` of event `OrderPaid` v1 to have a type that JSON Schema supports',
+    ],
+  ])('fails with one line when %s', async (_, make, message) => {
+    const setup = await setUp()
+    const { code, out, error } = await setup.contracts(await make(setup))
+    expect({ code, out }).toEqual({ code: 1, out: '' })
+    expect(error).toContain(message)
+    expect(error.trimEnd()).not.toContain('\n')
+  })
+
+  it('reads a CommonJS module that uses an unknown schema library', async () => {
+    const { module, contracts, files } = await setUp()
+    const path = await module(
+      `const schema = { '~standard': { version: 1, vendor: 'own', validate: (value) => ({ value }), jsonSchema: { output: () => ({ type: 'string' }) } } }
+       module.exports = { paid: { type: 'OrderPaid', version: 1, aggregateType: 'Order', schema, create() {} } }`,
+      'cjs',
+    )
+    expect(await contracts(path)).toMatchObject({ code: 0 })
+    expect((await files())['OrderPaid.v1.ts']).toContain('data: OrderPaidData')
+  })
+
+  it('writes types that accept correct consumer code and reject mistakes', async () => {
+    const { folder, event, contracts } = await setUp()
+    const schema = `z.object({
+      items: z.array(z.object({ minItems: z.int(), required: z.boolean().optional() })).min(1).max(3),
+      pair: z.tuple([z.string(), z.number()]),
+      prices: z.record(z.string(), z.number()),
+      fees: z.record(z.enum(['card', 'cash']), z.number()),
+      note: z.string().nullable(),
+      payment: z.discriminatedUnion('kind', [
+        z.object({ kind: z.literal('card'), digits: z.string() }),
+        z.object({ kind: z.literal('cash') }),
+      ]),
+      get parent() { return schema.optional() },
+      money: z.object({ cents: z.int() }).meta({ id: 'Money', title: 'Money' }),
+    })`
+    const module = await event('order.paid', 2, 'null')
+    await writeFile(
+      module,
+      `import { z } from 'zod'\nimport { defineEvent } from ${JSON.stringify(join(process.cwd(), 'lib/event/define-event.ts'))}\nconst schema = ${schema}\nexport default defineEvent('order.paid', { version: 2, aggregateType: 'Order', schema })\n`,
+    )
+    expect(await contracts(module)).toMatchObject({ code: 0, error: '' })
+    await writeFile(
+      join(folder, 'consumer.ts'),
+      `import type { OrderPaid, OrderPaidData } from './contracts/index.js'
+export function read({ metadata, data }: OrderPaid): readonly unknown[] {
+  const version: 2 = metadata.schemaVersion
+  const first: number | undefined = data.items[0]?.minItems
+  const [text, number]: [string, number] = data.pair
+  const parent: OrderPaidData | undefined = data.parent
+  const digits = data.payment.kind === 'card' ? data.payment.digits.length : 0
+  const fee: number = data.fees.card
+  // @ts-expect-error no such property
+  data.total
+  // @ts-expect-error it may be null
+  data.note.length
+  // @ts-expect-error it may be absent
+  metadata.aggregateVersion.toFixed()
+  return [version, first, text, number, parent, digits, data.prices['x'], data.money.cents, fee, metadata.context?.['tenant']]
+}
+`,
+    )
+    expect(await compilerErrors(join(folder, 'consumer.ts'))).toBe('')
+  })
+
+  it('runs as a separate process, on a module that imports this package', async () => {
+    const { folder } = await setUp()
+    await mkdir(join(folder, 'out'))
+    await rm(join(folder, 'node_modules'))
+    const args = [
+      '--import',
+      'tsx',
+      'bin/outbox.ts',
+      'contracts',
+      'examples/orders/events.ts',
+      '--json',
+      '--out',
+      join(folder, 'out'),
+    ]
+    const { stdout, stderr } = await execute(process.execPath, args, {
+      env: { ...process.env, NODE_NO_WARNINGS: '1' },
+    })
+    expect(JSON.parse(stdout)).toMatchObject({ ok: true, written: true })
+    expect(stderr).toBe('')
+  })
+})

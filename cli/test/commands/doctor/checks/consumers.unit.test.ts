@@ -1,0 +1,58 @@
+import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import { mockClient } from 'aws-sdk-client-mock'
+import { expect, it, onTestFinished } from 'vitest'
+import { FakeClock } from '../../../../../test/support/fake-clock.js'
+import { awsClients } from '../../../../commands/aws/clients.js'
+import { backlogOf, findingsOf } from '../../../../commands/doctor/checks/consumers.js'
+
+const mail = {
+  name: 'Mail',
+  queue: 'mail',
+  mapping: 'Enabled',
+  functionName: 'mailer',
+  hasHold: false,
+  waiting: 2,
+  dead: 1,
+  isDeadLowerBound: false,
+  undelivered: 0,
+  error: null,
+}
+
+function backlog(waiting: number, ages: number[] | Error, Id = 'retried') {
+  const clients = awsClients({ region: 'us-east-1' })
+  onTestFinished(() => clients.close())
+  mockClient(clients.cloudWatch)
+    .on(GetMetricDataCommand)
+    .callsFake(async () =>
+      ages instanceof Error ? Promise.reject(ages) : { MetricDataResults: [{ Id, Values: ages }] },
+    )
+  return backlogOf({ ...mail, waiting }, { clients, clock: new FakeClock() })
+}
+
+it('reports a long wait, but not as a problem', async () => {
+  expect(await backlog(2, [60, 7_200])).toMatchObject([
+    { result: 'unknown', what: expect.stringMatching(/2 messages waiting.*2 h 0 min/) },
+  ])
+})
+
+it('reports crashed invocations, which the age metric does not show', async () => {
+  expect(await backlog(2, [1, 2], 'crashes')).toMatchObject([
+    { result: 'unknown', what: expect.stringContaining('3 invocations crashed') },
+  ])
+})
+
+it('accepts a short wait, and ignores a long one that is over', async () => {
+  expect(await backlog(2, [60])).toMatchObject([{ result: 'ok' }])
+  expect(await backlog(0, [7_200])).toEqual([])
+})
+
+it('says when it cannot tell how long messages have waited', async () => {
+  expect(await backlog(2, new Error('throttled'))).toMatchObject([
+    { what: expect.stringContaining('Cannot tell') },
+  ])
+})
+
+it('suggests `skip` only for a consumer with `hold`', () => {
+  expect(findingsOf({ ...mail, hasHold: true }, true)[0]?.mend).toMatch(/GapNotFilled.*outbox skip/)
+  expect(findingsOf(mail, true)[0]?.mend).not.toContain('skip')
+})

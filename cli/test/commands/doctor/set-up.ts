@@ -1,0 +1,188 @@
+import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import type { TableDescription } from '@aws-sdk/client-dynamodb'
+import { type EventSourceMappingConfiguration, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
+import { ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
+import { GetQueueAttributesCommand, GetQueueUrlCommand } from '@aws-sdk/client-sqs'
+import { QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { mockClient } from 'aws-sdk-client-mock'
+import { onTestFinished } from 'vitest'
+import { newFence } from '../../../../lib/store/row.js'
+import { FakeClock, START } from '../../../../test/support/fake-clock.js'
+import { awsClients } from '../../../commands/aws/clients.js'
+import type { Finding } from '../../../commands/doctor/check.js'
+import type { DoctorContext } from '../../../commands/doctor/context.js'
+import { CHECKS, examine } from '../../../commands/doctor/doctor.js'
+
+export const MINUTE = 60_000
+export const HOUR = 60 * MINUTE
+
+export const TABLE: TableDescription = {
+  TableStatus: 'ACTIVE',
+  KeySchema: [
+    { AttributeName: 'pk', KeyType: 'HASH' },
+    { AttributeName: 'sk', KeyType: 'RANGE' },
+  ],
+  AttributeDefinitions: ['pk', 'sk', 'obShard', 'obDue'].map((AttributeName) => ({
+    AttributeName,
+    AttributeType: 'S',
+  })),
+  StreamSpecification: { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' },
+  LatestStreamArn: 'arn:stream',
+  GlobalSecondaryIndexes: [
+    {
+      IndexName: 'outbox-by-owner',
+      IndexStatus: 'ACTIVE',
+      KeySchema: [
+        { AttributeName: 'obShard', KeyType: 'HASH' },
+        { AttributeName: 'obDue', KeyType: 'RANGE' },
+      ],
+      Projection: { ProjectionType: 'KEYS_ONLY' },
+    },
+  ],
+}
+
+export const PATTERN =
+  '{"eventName":["INSERT"],"dynamodb":{"NewImage":{"obShard":{"S":[{"prefix":"P#us-east-1#"}]}}}}'
+
+const MAPPING: EventSourceMappingConfiguration = {
+  State: 'Enabled',
+  EventSourceArn: 'arn:stream',
+  FilterCriteria: { Filters: [{ Pattern: PATTERN }] },
+  StartingPosition: 'TRIM_HORIZON',
+  FunctionResponseTypes: ['ReportBatchItemFailures'],
+  ParallelizationFactor: 1,
+  MaximumRecordAgeInSeconds: 3_600,
+  DestinationConfig: { OnFailure: { Destination: 'arn:aws:sqs:us-east-1:1:failures' } },
+}
+
+/** How the mocked deployment differs from the defaults. An `Error` makes the call for that part fail. */
+export interface Deployment {
+  readonly table?: Partial<TableDescription> | Error
+  readonly mapping?: Partial<EventSourceMappingConfiguration> | Error
+  /** The number of sweeps in each minute, newest first. */
+  readonly sweeps?: readonly number[]
+  /** Minutes since the last sweep. */
+  readonly silence?: number
+  readonly deployedAt?: number
+  /** Name of the archive's bucket. */
+  readonly bucket?: string
+  /** The error that S3 responds with. */
+  readonly s3?: Error
+  /** `obDue` of rows that wait for the archive. */
+  readonly dues?: readonly string[]
+  /** Messages in the dead-letter queue. */
+  readonly notices?: number
+  /** The state of each mapping on the table's stream. */
+  readonly readers?: readonly string[]
+}
+
+export function notFound(): Error {
+  return Object.assign(new Error('not there'), { name: 'ResourceNotFoundException' })
+}
+
+export function namedError(name: string): Error {
+  return Object.assign(new Error(name), { name })
+}
+
+export function dueBefore(milliseconds: number): string {
+  return newFence(START - milliseconds)
+}
+
+/** Runs the check with this name against a mocked deployment. */
+export async function runCheck(
+  check: string,
+  {
+    table = {},
+    mapping = {},
+    sweeps = [],
+    silence = 0,
+    deployedAt = 0,
+    bucket,
+    s3,
+    dues = [],
+    notices,
+    readers = [],
+  }: Deployment,
+): Promise<Finding[]> {
+  const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
+  onTestFinished(clients.close)
+  mockClient(clients.cloudWatch)
+    .on(GetMetricDataCommand)
+    .resolves({
+      MetricDataResults: [
+        {
+          Timestamps: sweeps.map((_, place) => new Date(START - (silence + place) * MINUTE)),
+          Values: [...sweeps],
+        },
+      ],
+    })
+  mockClient(clients.sqs)
+    .on(GetQueueAttributesCommand)
+    .resolves({ Attributes: { ApproximateNumberOfMessages: String(notices) } })
+    .on(GetQueueUrlCommand)
+    .rejects(Object.assign(new Error('not there'), { name: 'QueueDoesNotExist' }))
+  mockClient(clients.lambda)
+    .resolves(MAPPING)
+    .on(ListEventSourceMappingsCommand, { EventSourceArn: 'arn:stream' })
+    .resolves({
+      EventSourceMappings: readers.map((State, place) => ({ State, FunctionArn: `arn:function:f${place}` })),
+    })
+  const archive = mockClient(S3Client)
+  onTestFinished(() => archive.restore())
+  if (s3 === undefined) archive.on(ListObjectsV2Command).resolves({})
+  else archive.on(ListObjectsV2Command).rejects(s3)
+  const rows = mockClient(clients.documents)
+  rows.on(QueryCommand).resolves({})
+  for (const [place, obDue] of dues.entries()) {
+    const obShard = `A#us-east-1#0${place}`
+    rows
+      .on(QueryCommand, { ExpressionAttributeValues: { ':shard': obShard } })
+      .resolves({ Items: [{ pk: 'OUTBOX#Order#1', sk: 'e', obShard, obDue }] })
+  }
+  const context: DoctorContext = {
+    clients,
+    outbox: {
+      name: 'outbox',
+      tableName: 'table',
+      keys: { partitionKey: 'pk', sortKey: 'sk' },
+      ttlAttribute: 'expiresAt',
+      relayMappingId: 'uuid',
+      sweeperFunctionName: 'sweeper',
+      stack: 'Shop',
+      deadLetterQueueUrl: notices === undefined ? undefined : 'dead-letters',
+      environment: bucket === undefined ? {} : { OUTBOX_ARCHIVE_BUCKET: bucket },
+    },
+    region: 'us-east-1',
+    clock: new FakeClock(),
+    table: async () => {
+      if (table instanceof Error) throw table
+      return { ...TABLE, ...table }
+    },
+    mapping: async () => {
+      if (mapping instanceof Error) throw mapping
+      return { ...MAPPING, ...mapping }
+    },
+    functions: async () => ({ sweeper: { LastModified: new Date(deployedAt).toISOString() } }),
+    backlog: async () => ({
+      pending: 0,
+      scheduled: 0,
+      dead: 0,
+      noticesWaiting: 0,
+      oldestPending: undefined,
+      empty: new Set(),
+      strays: [],
+      isComplete: true,
+    }),
+    subscribers: async () => ({ all: [], inStack: [], foreign: [] }),
+    sample: async () => ({
+      entries: [{ key: { partition: 'OUTBOX#Order#1', sort: 'e' }, shard: 'P#eu-west-1#00', due: '' }],
+      lookedAt: 1,
+      isComplete: false,
+    }),
+  }
+  return examine(
+    CHECKS.filter(({ name }) => name === check),
+    context,
+    { stack: 'Shop' },
+  )
+}

@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest'
+import { runCli } from '../../../../test/support/cli/run-cli.js'
+
+it.each([
+  ['--table T --bus B --dead-letter-queue Q', '--table does not work with erase'],
+  ['--stack Shop --bus B', '--bus does not work with erase'],
+  ['--stack Shop --sort-key id', '--sort-key does not work with erase'],
+  ['--yes', 'erase needs --stack'],
+  ['--stack Shop --archive-since 2962-01-01', '--archive-since is in the future'],
+])('refuses `erase %s`, which could miss a place', async (flags, why) => {
+  const args = `erase Customer/42 ${flags} --region us-east-1 --endpoint-url http://127.0.0.1:1`
+  expect(await runCli(args.split(' '))).toEqual({ code: 2, out: '', error: expect.stringContaining(why) })
+})

@@ -1,0 +1,154 @@
+import { expect, it } from 'vitest'
+import type { ShownLetter } from '../../../commands/consumers/letter.js'
+import type { DropRecord } from '../../../commands/drop/drop-records.js'
+import type { ConsumerEvidence } from '../../../commands/history/evidence.js'
+import type { EventStatus } from '../../../commands/history/history.js'
+import { type Facts, outcomeOf } from '../../../commands/history/outcome.js'
+
+const DAY = 86_400_000
+const inbox = {
+  tableName: 'inbox',
+  keys: { partitionKey: 'pk' },
+  ttlAttribute: 'ttl',
+  ttlSeconds: 35 * 86_400,
+}
+const letters = [{ eventId: 'e', reason: 'AddressRejected', attempts: 3, missing: null } as ShownLetter]
+const dropsOf = (consumer: string) => [
+  { eventId: 'e', consumer, droppedAt: 'noon', droppedBy: 'ops' } as DropRecord,
+]
+const patterns = [{ 'detail-type': ['Other'] }]
+
+const heldAfter = (version: number) => ({ heldIds: ['e'], position: { version, index: 0, count: 1 } })
+
+type Given = Partial<
+  ConsumerEvidence & Omit<Facts, 'event' | 'consumer'> & { status: EventStatus; detail: unknown }
+>
+
+function outcome({
+  record = { kind: 'absent' },
+  progress = { heldIds: [] },
+  drops = [],
+  now = DAY,
+  status = 'published',
+  detail,
+  ...consumer
+}: Given) {
+  const { state, note } = outcomeOf({
+    event: {
+      eventId: 'e',
+      type: 'OrderPaid',
+      occurredAt: new Date(0).toISOString(),
+      status,
+      detail,
+      note: null,
+      position: { version: 5, index: 0, count: 1 },
+    },
+    consumer: {
+      name: 'Mail',
+      patterns: [{}],
+      inbox,
+      letters: [],
+      letterGaps: [],
+      queued: 0,
+      undelivered: 0,
+      ...consumer,
+    },
+    record,
+    progress,
+    drops,
+    now,
+  })
+  return `${state}: ${note}`
+}
+
+it.each<[string, Given, RegExp]>([
+  [
+    'trusts the inbox over the pattern',
+    { record: { kind: 'handled', at: 'noon' }, patterns },
+    /^handled: at noon$/,
+  ],
+  ["trusts the inbox over the row's status", { record: { kind: 'handled' }, status: 'pending' }, /^handled/],
+  [
+    'mentions a dead copy of a handled event',
+    { record: { kind: 'handled' }, letters },
+    /^handled.*a copy is a dead/,
+  ],
+  ["gives a dead letter's reason", { letters }, /^dead: AddressRejected, after 3 attempts$/],
+  ['trusts a dead letter over the record of a failed drop', { letters, drops: dropsOf('Mail') }, /^dead/],
+  ['says who dropped an event', { drops: dropsOf('Mail') }, /^dropped: at noon by ops$/],
+  ["ignores another consumer's drop", { drops: dropsOf('Audit') }, /^notHandled/],
+  ['says what a held event waits for', { progress: heldAfter(3) }, /^waiting.*waits for version 4$/],
+  ['says that a held event is next', { progress: heldAfter(4) }, /^waiting.*runs at its next check$/],
+  [
+    "says that a held event waits for its aggregate's first event",
+    { progress: { heldIds: ['e'] } },
+    /^waiting.*first event$/,
+  ],
+  ['trusts the inbox over a held copy', { progress: heldAfter(3), record: { kind: 'handled' } }, /^handled/],
+  ['trusts a dead letter over a held copy', { progress: heldAfter(3), letters }, /^dead/],
+  ['ignores another held event at the same position', { progress: { heldIds: ['other'] } }, /^notHandled/],
+  [
+    'shows an event whose effect is running as waiting',
+    { record: { kind: 'started', until: DAY + 1 } },
+    /^waiting/,
+  ],
+  [
+    'shows an event whose effect crashed as unknown',
+    { record: { kind: 'started', until: DAY } },
+    /^unknown.*may have happened/,
+  ],
+  [
+    'warns that a dead letter may have had its effect',
+    { record: { kind: 'started', until: 0 }, letters },
+    /^dead.*may have happened/,
+  ],
+  [
+    'does not show an event as waiting if the pattern excludes it',
+    { patterns, status: 'scheduled' },
+    /^notMeant/,
+  ],
+  [
+    'shows an event that is dead in the outbox as waiting for a redrive',
+    { status: 'dead' },
+    /^waiting.*redrive/,
+  ],
+  ['says why a consumer cannot be read', { error: 'denied', status: 'pending' }, /^unknown: denied$/],
+  [
+    'does not call an event waiting just because the queue has messages',
+    { queued: 2 },
+    /^notHandled.*may be waiting.*2 messages/,
+  ],
+  [
+    'points to the undelivered queue',
+    { undelivered: 1 },
+    /queue is empty; its undelivered queue has 1 message$/,
+  ],
+  [
+    'does not rule out a dead letter that it could not see',
+    { letterGaps: ['denied'] },
+    /may be a dead letter/,
+  ],
+  [
+    'mentions a pattern that it cannot evaluate',
+    { patterns: [{ detail: { n: [1] } }] },
+    /pattern may exclude it$/,
+  ],
+  ['shows a bare event as unknown', { detail: { total: 5 } }, /^unknown.*another ID/],
+  [
+    'shows an event as unknown if the consumer has no inbox',
+    { inbox: undefined },
+    /^unknown: without an inbox/,
+  ],
+  [
+    'shows an event as unknown if the inbox cannot be read',
+    { record: { kind: 'unread', error: 'denied' } },
+    /^unknown.*denied/,
+  ],
+  [
+    'shows an event as unknown once its inbox record may have expired',
+    { now: 35 * DAY },
+    /^unknown.*forgets an event after 35 d/,
+  ],
+])('%s', (_, given, expected) => {
+  expect(outcome(given)).toMatch(expected)
+})

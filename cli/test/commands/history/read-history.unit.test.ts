@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest'
+import type { EventStatus } from '../../../commands/history/history.js'
+import { expiryGaps } from '../../../commands/history/read-history.js'
+
+/** The events are given as in `2:gone 3:published`. */
+function gaps(events: string, position: number): string[] {
+  const found = (events.match(/\S+/g) ?? []).map((text) => {
+    const [version, status] = text.split(':')
+    return { status: status as EventStatus, position: { version: Number(version), index: 0, count: 1 } }
+  })
+  return expiryGaps(found, [{ version: position }])
+}
+
+it.each([
+  ['only a position is left', '', 4, 4],
+  ['only dead letters are left', '2:gone 3:gone', 1, 3],
+  ['the oldest rows are gone', '1:dead 3:published', 3, 2],
+])('says that events may have expired if %s', (_, events, position, end) => {
+  expect(gaps(events, position)).toEqual([expect.stringContaining(`up to version ${end} may be missing`)])
+})
+
+it.each(['1:published 5:published', '0:published', '1:gone 2:published', '1:pending'])(
+  'reports no expired events before %s',
+  (events) => {
+    expect(gaps(events, 1)).toEqual([])
+  },
+)

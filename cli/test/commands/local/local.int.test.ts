@@ -1,0 +1,168 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { enginesOf, isRunning } from '../../../../local/test/support/processes.js'
+import { QUEUES, TABLE } from '../../../../local/test/support/templates.js'
+import { writeAssembly } from '../../../../local/test/support/write-assembly.js'
+import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { readRunningCloud } from '../../../commands/local/running-cloud.js'
+
+interface Started {
+  readonly child: ChildProcess
+  readonly pid: number
+  readonly lines: readonly string[]
+  /** Waits for the first line that contains the text. */
+  readonly line: (text: string) => Promise<string>
+  readonly exitCode: Promise<number | null>
+}
+
+function startCli(...args: readonly string[]): Started {
+  const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '' },
+  })
+  const lines: string[] = []
+  let rest = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream?.on('data', (chunk: Buffer) => {
+      const parts = `${rest}${chunk}`.split('\n')
+      rest = parts.pop() ?? ''
+      lines.push(...parts)
+    })
+  }
+  onTestFinished(() => {
+    child.kill('SIGKILL')
+  })
+  return {
+    child,
+    pid: child.pid ?? 0,
+    lines,
+    line: (text) =>
+      vi.waitUntil(() => lines.find((line) => line.includes(text)), { timeout: 50_000, interval: 20 }),
+    exitCode: once(child, 'close').then(([code]) => code),
+  }
+}
+
+async function writeShopAssembly(): Promise<string> {
+  const template = {
+    Resources: { Table: TABLE, ...QUEUES, Alien: { Type: 'AWS::Alien::Thing' } },
+    Outputs: {
+      OrdersUrl: { Value: { Ref: 'Orders' } },
+      Rate: { Value: { 'Fn::ImportValue': 'Rate' } },
+      Zone: { Value: { 'Fn::ImportValue': 'Zone' } },
+    },
+  }
+  const assembly = await writeAssembly({ stacks: { Shop: { template } } })
+  onTestFinished(assembly.remove)
+  return assembly.directory
+}
+
+describe('outbox local', () => {
+  it('prints its resources and events until Ctrl-C, and leaves no process behind', async () => {
+    const assembly = await writeShopAssembly()
+    const running = startCli('local', '--assembly', assembly, '--stand-in', 'import:Rate=a=b')
+    await running.line('Running. Ctrl-C ends it.')
+    const text = running.lines.join('\n')
+    expect(text).toMatch(/^warning {2}Skipped .*Alien/m)
+    expect(text).toMatch(/^Tables:\n {2}Shop\/Outbox\/Table {2}Shop-Table-/m)
+    expect(text).toMatch(/^Queues:\n {2}DeadLetters {2}http:.*\n {2}Orders {7}http:/m)
+    expect(text).toMatch(/^Outputs of Shop:\n {2}OrdersUrl {2}http:.*\n {2}Rate +a=b$/m)
+    expect(text).toMatch(/^ {2}import:Rate +\(set\)\n {2}import:Zone +stand-in-/m)
+
+    const [, endpoint] = /AWS_ENDPOINT_URL=(\S+)/.exec(text) ?? []
+    const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
+    await new EventBridgeClient({ endpoint, region: 'us-east-1', credentials }).send(
+      new PutEventsCommand({ Entries: [{ Source: 'shop', DetailType: 'OrderPlaced', Detail: '{}' }] }),
+    )
+    expect(await running.line('OrderPlaced')).toBe('event    OrderPlaced from shop on default')
+
+    expect(await readRunningCloud(assembly)).toMatchObject({ endpoint, pid: running.pid })
+
+    const [engine = 0] = await enginesOf(running.pid)
+    expect(await isRunning(engine)).toBe(true)
+    running.child.kill('SIGINT')
+    expect(await running.exitCode).toBe(0)
+    expect(await readRunningCloud(assembly)).toBeUndefined()
+    expect(await isRunning(engine)).toBe(false)
+  })
+
+  it('prints its resources, injected faults and events as JSON lines with --json', async () => {
+    const faults = ['--fault', 'events:PutEvents throttle #1', '--fault', 'sqs:* server-error 10%']
+    const running = startCli(
+      'local',
+      '--json',
+      '--stack',
+      'Shop',
+      '--seed',
+      '7',
+      ...faults,
+      '--assembly',
+      await writeShopAssembly(),
+    )
+    const first = JSON.parse(await running.line('"endpoint"'))
+    expect(first).toMatchObject({
+      region: 'us-east-1',
+      seed: 7,
+      tables: { 'Shop/Outbox/Table': expect.stringMatching(/^Shop-Table-/) },
+      outputs: { Shop: { OrdersUrl: expect.stringMatching(/^http:/) } },
+      warnings: [expect.stringContaining('Alien')],
+    })
+    const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
+    const events = new EventBridgeClient({ endpoint: first.endpoint, region: 'us-east-1', credentials })
+    // The first request is throttled, and the SDK retries it.
+    await events.send(
+      new PutEventsCommand({
+        Entries: [{ Source: 'shop', DetailType: 'OrderPlaced', Detail: '{"card":"4111"}' }],
+      }),
+    )
+    expect(JSON.parse(await running.line('"fault"')).fault).toMatchObject({
+      kind: 'throttle',
+      service: 'events',
+      operation: 'PutEvents',
+      caller: { kind: 'user', name: 'user' },
+    })
+    // The line must not contain the payload.
+    expect(JSON.parse(await running.line('"event"')).event).toEqual({
+      bus: 'default',
+      id: expect.any(String),
+      source: 'shop',
+      'detail-type': 'OrderPlaced',
+      time: expect.any(String),
+    })
+    running.child.kill('SIGTERM')
+    expect(await running.exitCode).toBe(0)
+    expect(running.lines).toHaveLength(3)
+  })
+
+  it('fails if a fault names a caller that does not exist', async () => {
+    const running = startCli(
+      'local',
+      '--fault',
+      'sqs:* throttle by Nobody',
+      '--assembly',
+      await writeShopAssembly(),
+    )
+    expect(await running.exitCode).toBe(1)
+    expect(running.lines.join('\n')).toContain("There is no resource 'Nobody'")
+  })
+
+  it('shuts down cleanly on Ctrl-C during start-up', async () => {
+    const running = startCli('local', '--assembly', await writeShopAssembly())
+    await vi.waitUntil(async () => (await enginesOf(running.pid)).length > 0, {
+      timeout: 20_000,
+      interval: 5,
+    })
+    const [engine = 0] = await enginesOf(running.pid)
+    running.child.kill('SIGINT')
+    expect(await running.exitCode).toBe(0)
+    expect(await isRunning(engine)).toBe(false)
+  })
+
+  it('fails with the reason when there is no cloud assembly', async () => {
+    expect(await runCli(['local', '--assembly', '/nowhere'])).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('There is no cloud assembly in /nowhere'),
+    })
+  })
+})

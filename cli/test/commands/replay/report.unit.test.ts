@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest'
+import { archiveLag, inboxNote } from '../../../commands/replay/preview.js'
+import { nothingFound, resumeCommand } from '../../../commands/replay/report.js'
+
+const NOW = Date.parse('2026-11-30T12:00:00.000Z')
+const SINCE = '2026-11-30T09:00:00.000Z'
+
+it("inboxNote warns if events may be older than an inbox's TTL", () => {
+  expect(inboxNote('2026-11-20T00:00:00.000Z', NOW)).toContain('skips what it has handled')
+  expect(inboxNote('2026-10-20T00:00:00.000Z', NOW)).toContain(
+    'WARNING: there may be events older than 35 days',
+  )
+  expect(inboxNote(undefined, NOW)).toContain('WARNING')
+})
+
+it('archiveLag says which recent events are not archived yet', () => {
+  const environment = { OUTBOX_RETENTION_SECONDS: String(86_400) }
+  expect(archiveLag(environment, NOW)).toBe(
+    'events delivered after 2026-11-29T11:00:00.000Z are not archived yet. Use --from both to include them',
+  )
+  expect(archiveLag({}, NOW)).toBeUndefined()
+})
+
+it.each([
+  [
+    { from: 'archive', filters: { eventId: 'e\u001b]0;x\u0007' } },
+    0,
+    'Nothing was found: the archive has no delivered event with the id e\\u001b]0;x\\u0007.',
+  ],
+  [
+    { from: 'both', filters: { since: SINCE } },
+    2,
+    `Nothing was found: the archive and the rows that wait for it have no delivered event since ${SINCE}. 2 rows are not delivered yet. A replay only sends delivered events.`,
+  ],
+] as const)('nothingFound explains an empty replay of %j', (plan, unpublished, line) => {
+  expect(nothingFound(plan, { unpublished })).toBe(line)
+})
+
+it('resumeCommand repeats the flags that locate the outbox', () => {
+  expect(resumeCommand('r1', { stack: 'Shop', region: 'eu-west-1', json: true })).toBe(
+    'outbox replay --resume r1 --stack Shop --region eu-west-1',
+  )
+  expect(resumeCommand('r1', { local: true, outbox: "it's" })).toBe(
+    "outbox replay --resume r1 --outbox 'it'\\''s' --local",
+  )
+  expect(resumeCommand('r1', { table: 't', sortKey: '' })).toBe(
+    "outbox replay --resume r1 --table t --sort-key ''",
+  )
+})

@@ -1,0 +1,307 @@
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import axe from 'axe-core'
+import type { Browser, Locator, Page } from 'playwright-core'
+import { defineEvent, Outbox } from 'serverless-outbox'
+import type { LocalCloud } from 'serverless-outbox/local'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { z } from 'zod'
+import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
+import { startBrowser } from '../../../../test/support/browser.js'
+import { type RunningConsole, startConsole } from '../../../console/start-console.js'
+
+// These tests use the example's console in a browser. Each test continues where the previous one ended.
+
+const MARKUP = '<img src=x onerror="document.title=\'damaged\'">'
+
+let cloud: LocalCloud
+let console: RunningConsole | undefined
+let browser: Browser
+let page: Page
+const complaints: string[] = []
+
+beforeAll(async () => {
+  cloud = await startEnforcedCloud({ assembly: 'cdk.out' })
+  ;[console, browser] = await Promise.all([
+    startConsole(cloud, { port: 0, onWarning: (warning) => complaints.push(warning) }),
+    startBrowser(),
+  ])
+  page = await browser.newPage({ viewport: { width: 1360, height: 900 } })
+  page.on('console', (message) => {
+    if (message.type() !== 'log') complaints.push(message.text())
+  })
+  page.on('pageerror', (error) => complaints.push(String(error)))
+  await page.goto(console?.url ?? '')
+})
+
+afterAll(async () => {
+  await browser?.close()
+  await console?.stop()
+  await cloud?.stop()
+})
+
+const button = (name: string | RegExp): Locator => page.getByRole('button', { name, exact: true })
+const outcome = (text: string): Promise<void> => page.getByRole('status').filter({ hasText: text }).waitFor()
+const stage = (title: string): Locator =>
+  page.locator('.stage').filter({ has: page.getByRole('heading', { name: title, exact: true }) })
+/** The newest event's line. */
+const newest = (): Locator => page.locator('tbody tr').first()
+
+const history = (): Locator => page.getByRole('region', { name: 'What happened to an aggregate?' })
+
+async function search(aggregate: string): Promise<void> {
+  await history().getByLabel('Aggregate', { exact: true }).fill(aggregate)
+  await button('Search').click()
+}
+
+async function advance(minutes: string): Promise<void> {
+  await button(`Advance the clock by ${minutes}`).click()
+  await outcome('The clock was moved')
+}
+
+/** How often the opened event's journey has a step. */
+async function timesOf(step: string): Promise<number> {
+  const lines = await page.getByRole('listitem').filter({ hasText: step }).allInnerTexts()
+  return lines.reduce((sum, line) => sum + Number(/\((\d+) times\)/.exec(line)?.[1] ?? 1), 0)
+}
+
+/** Waits until the newest event's journey shows the step. */
+async function expectJourneyStep(step: string): Promise<void> {
+  await newest().getByRole('button').click()
+  await page.getByRole('listitem').filter({ hasText: step }).waitFor()
+  await button('Close').click()
+}
+
+it('shows how an order goes from the table to its consumers', async () => {
+  await button('Place an order').click()
+  await outcome('responded with 201')
+  await newest()
+    .filter({ hasText: /OrderPlaced.*published.*audit/ })
+    .waitFor()
+  await stage('Table').getByText('nothing is waiting').waitFor()
+
+  await newest().getByRole('button').click()
+  const journey = page.getByRole('region', { name: 'OrderPlaced' }).getByRole('listitem')
+  await journey.filter({ hasText: 'Handled by audit' }).waitFor()
+  const steps = (await journey.allTextContents()).map((step) => step.replace(/^[\d:.]+/, ''))
+  // The row may be marked before or after the rule is looked at, and the first poll began before the console did.
+  expect(steps.filter((step) => !/PUBLISHED|Handed to/.test(step))).toEqual([
+    'Committed by OrdersApi',
+    'The relay received it from the stream',
+    'On the bus Outbox/EventBus, sent by the relay',
+    'Matched by the rule of audit, and put into its queue',
+    'Handled by audit',
+  ])
+  expect(await page.getByLabel('Detail').inputValue()).toContain('"customerId": "customer-1"')
+  await button('Close').click()
+})
+
+it('finds what happened to an order, and says when the text names no aggregate', async () => {
+  await search('42')
+  await history().getByText('Expected <Type>/<id>, such as Order/42.').waitFor()
+  await expect.poll(() => complaints.splice(0)).toEqual([expect.stringContaining('status of 400')])
+  await search(await newest().locator('.aggregate').innerText())
+  await history().getByText('OrderPlaced').waitFor()
+  const answer = await history().locator('article').innerText()
+  expect(answer).toMatch(/the outbox\s+published/)
+  expect(answer).toMatch(/shipping\s+not meant for it/)
+})
+
+it('shows the waiting events and their age during an outage, and their delivery after it', async () => {
+  await button('Cut EventBridge').click()
+  await outcome('EventBridge is cut off')
+  await button('Place an order').click()
+  await stage('Table').getByText('1 pending').waitFor()
+  await stage('Table')
+    .getByText(/the oldest has waited \d+ (s|min)/)
+    .waitFor()
+  await advance('1 min')
+  await stage('Table')
+    .getByText(/the oldest has waited \d+ min/)
+    .waitFor()
+  await stage('Event bus').getByText('EventBridge is cut off').waitFor()
+
+  await button('Restore EventBridge').click()
+  await advance('15 min')
+  await stage('Table').getByText('nothing is waiting').waitFor()
+  await newest()
+    .filter({ hasText: /published.*audit/ })
+    .waitFor()
+  await expectJourneyStep('The relay could not send it: EventBridge is not responding')
+})
+
+it('shows the dead letter of a poison event, and delivers it after the repair', async () => {
+  await button('Poison event').click()
+  await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
+  await stage('Dead letters').getByRole('listitem').getByRole('button').click()
+  const notice = page.getByLabel('Notice in the dead-letter queue')
+  await notice.waitFor()
+  expect(JSON.parse(await notice.inputValue())).toMatchObject({
+    notice: 'outbox-dead-letter',
+    errorCode: 'InvalidRow',
+  })
+
+  await button('Put the brace back').click()
+  await outcome('The brace is back')
+  // The button is gone, so the keyboard focus must stay near its place.
+  await expect.poll(() => focused()).toBe('OrderPlaced')
+  await button('Redrive').click()
+  await outcome('1 event redriven')
+  await advance('1 min')
+  await stage('Dead letters').getByText('0 dead, 0 in the queue').waitFor()
+  await page.getByRole('listitem').filter({ hasText: 'Handed to audit' }).waitFor()
+  await newest()
+    .filter({ hasText: /published.*audit/ })
+    .waitFor()
+  await button('Close').click()
+})
+
+it('redrives all dead letters together, and an unrepaired one dies again', async () => {
+  await button('Poison event').click()
+  await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
+  await button('Redrive all').click()
+  await outcome('Still broken: Order/')
+  await advance('1 min')
+  await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
+  // A click anywhere on the line opens the event.
+  await newest().getByRole('cell').last().click()
+  // Both steps share one line if the console did not read the row between them.
+  await expect.poll(() => timesOf('Dead: InvalidRow'), { timeout: 30_000 }).toBe(2)
+  await button('Close').click()
+  expect(await focused()).toBe('OrderPlaced')
+})
+
+it('shows a relay that is killed with its batch, and that nothing is lost', async () => {
+  await button('Kill the relay').click()
+  await outcome('The relay was idle')
+  await button('Place an order').click()
+  await stage('Relay')
+    .getByText(/killed or failed\s*1/)
+    .waitFor()
+  await advance('1 min')
+  await newest()
+    .filter({ hasText: /published.*audit/ })
+    .waitFor()
+  await expectJourneyStep('The relay was killed while handling it')
+})
+
+it('says that its counts may be old when a queue cannot be read, and retries', async () => {
+  const repair = cloud.faults.inject({
+    service: 'sqs',
+    operation: 'GetQueueAttributes',
+    caller: 'user',
+    // The SDK does not retry this error.
+    kind: 'error',
+    code: 'AccessDenied',
+    status: 403,
+  })
+  await button('Place an order').click()
+  await outcome('Some counts may be out of date')
+  repair()
+  await page.getByText('Live', { exact: true }).waitFor()
+})
+
+it('shows markup in an event as text', async () => {
+  const outbox = new Outbox({
+    tableName: cloud.physicalId('Orders/Outbox/Table'),
+    source: 'test',
+    client: new DynamoDBClient(cloud.clientConfig),
+    clock: cloud.clock,
+  })
+  const noted = defineEvent(MARKUP, {
+    version: 1,
+    aggregateType: 'Note',
+    schema: z.object({ text: z.string() }),
+  })
+  await outbox.transact((tx) => tx.publish(noted.create({ aggregateId: MARKUP, data: { text: MARKUP } })))
+  await newest().getByText(`Note/${MARKUP}`, { exact: true }).waitFor()
+  await newest().getByRole('button', { name: MARKUP }).click()
+  await page.getByRole('heading', { name: MARKUP }).waitFor()
+  expect(JSON.parse(await page.getByLabel('Detail').inputValue()).data).toEqual({ text: MARKUP })
+  await search(`Note/${MARKUP}`)
+  await history().getByText(MARKUP, { exact: true }).waitFor()
+  expect(await page.title()).toBe('Outbox console')
+  expect(await page.locator('img').count()).toBe(0)
+  await button('Close').click()
+})
+
+it('can be used with only a keyboard', async () => {
+  await page.reload()
+  await button('Place an order').waitFor()
+  const before = await page.locator('tbody tr').count()
+  await page.keyboard.press('Tab')
+  await page.keyboard.press('Enter')
+  await outcome('responded with 201')
+  await page.locator('tbody tr').nth(before).waitFor()
+
+  await newest().getByRole('button').focus()
+  await page.keyboard.press('Enter')
+  // The button has the same text as the panel's heading, so the text alone does not show that the focus has moved.
+  await page.locator('h2:focus', { hasText: 'OrderPlaced' }).waitFor()
+  await page.keyboard.press('Tab')
+  expect(await focused()).toBe('Close')
+  await page.keyboard.press('Escape')
+  await page.getByRole('region', { name: 'OrderPlaced' }).waitFor({ state: 'detached' })
+  expect(await focused()).toBe('OrderPlaced')
+})
+
+it('sends a request that the app did not declare', async () => {
+  await page.getByText('Invoke a function').click()
+  expect(await page.getByRole('option', { name: /Relay|Sweeper|Redrive/ }).count()).toBe(0)
+  expect(await page.getByRole('option').nth(1).textContent()).toContain('OrdersApi')
+  const orderId = crypto.randomUUID()
+  const lines = [{ sku: 'cup', quantity: 1, priceCents: 500 }]
+  await page.getByLabel('Path').fill('/orders')
+  await page
+    .getByLabel('JSON to send')
+    .fill(JSON.stringify({ orderId, customerId: 'c', currency: 'EUR', lines }))
+  await button('Invoke').click()
+  await newest().getByText(`Order/${orderId}`).waitFor()
+})
+
+it('passes the accessibility checks of axe in light and dark mode, with an event open', async () => {
+  await search(await newest().locator('.aggregate').innerText())
+  await history().locator('article').first().waitFor()
+  await newest().getByRole('button').click()
+  await page.getByLabel('Detail').waitFor()
+  await page.evaluate(axe.source)
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme })
+    const faults = await page.evaluate<string[]>(
+      'axe.run().then(({ violations }) => violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => id + " " + html)))',
+    )
+    expect(faults).toEqual([])
+  }
+})
+
+it('fits a phone screen without horizontal scrolling', async () => {
+  await page.setViewportSize({ width: 375, height: 700 })
+  const wide = await page.evaluate<string[]>(
+    '[...document.querySelectorAll("main *")].filter((element) => element.getBoundingClientRect().right > 375).map(({ outerHTML }) => outerHTML)',
+  )
+  expect(wide).toEqual([])
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375)
+})
+
+it('scrolls an opened event into view on a phone', async () => {
+  await button('Close').click()
+  await newest().getByRole('button').click()
+  const firstStep = page.locator('.journey li').first()
+  await firstStep.waitFor()
+  await expect.poll(async () => (await firstStep.boundingBox())?.y).toBeLessThan(350)
+})
+
+it('shows the result of a button at any scroll position', async () => {
+  await page.getByText('Row', { exact: true }).scrollIntoViewIfNeeded()
+  const place = await page.evaluate<{ readonly top: number }>(
+    'scrollY > 700 && document.querySelector(".outcome").getBoundingClientRect()',
+  )
+  expect(place.top).toBe(0)
+})
+
+it('logged no errors in the page or the server during these tests', () => {
+  expect(complaints).toEqual([])
+})
+
+function focused(): Promise<string> {
+  return page.evaluate<string>('document.activeElement.textContent')
+}

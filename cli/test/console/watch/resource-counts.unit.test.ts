@@ -1,0 +1,17 @@
+import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { mockClient } from 'aws-sdk-client-mock'
+import { expect, it } from 'vitest'
+import type { AwsClients } from '../../../commands/aws/clients.js'
+import { QueueDepths } from '../../../console/watch/resource-counts.js'
+
+it('reads the depth of a queue again after a failed read, even without new activity', async () => {
+  const sqs = new SQSClient({ region: 'us-east-1' })
+  mockClient(sqs)
+    .on(GetQueueAttributesCommand)
+    .rejectsOnce(new Error('throttled'))
+    .resolves({ Attributes: { ApproximateNumberOfMessages: '3' } })
+  const depths = new QueueDepths({ sqs } as unknown as AwsClients, ['url'])
+  await expect(depths.refresh()).rejects.toThrow('throttled')
+  await depths.refresh()
+  expect(depths.of('url')).toBe(3)
+})
