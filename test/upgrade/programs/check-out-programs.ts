@@ -23,9 +23,10 @@ export function checkOutPrograms(version: string): string {
 
   // Without a manifest and without `paths`, the package's name resolves to the build of the enclosing project.
   rmSync(join(folder, 'package.json'))
-  const { paths: _, ...compilerOptions } = json('tsconfig.json').compilerOptions
+  const { compilerOptions: released, exclude } = json('tsconfig.json')
+  const { paths: _, ...compilerOptions } = released
   const include = ['examples', 'exports*.ts']
-  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include }))
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include, exclude }))
 
   applyExceptions(version, folder)
   return folder
