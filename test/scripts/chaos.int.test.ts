@@ -75,7 +75,8 @@ describe('a chaos run', () => {
   it('loses no event while the relay, the sweeper and the redrive function are killed', async () => {
     const { code, result, errors } = await runChaos(7)
     expect(errors.at(-1)).toMatch(/min of the cloud's time took/)
-    const { duplicates, duplicateBound, reordered, repeats, ...exact } = result
+    // Retried events may be overtaken, so any number of reordered events is right.
+    const { duplicates, duplicateBound, reordered: _, repeats, ...exact } = result
     expect(exact).toEqual({
       committed: 60,
       delivered: 60,
@@ -90,7 +91,6 @@ describe('a chaos run', () => {
     })
     expect(repeats).toBeGreaterThan(5)
     expect(duplicates).toBeLessThanOrEqual(duplicateBound)
-    expect(reordered).toBeGreaterThanOrEqual(0)
     expect(code).toBe(0)
   })
 
