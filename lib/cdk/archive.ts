@@ -12,7 +12,6 @@ import { allowDescribeKey } from './encryption-key.js'
 import { resourceOf } from './synth/resource-type.js'
 import { DAY, NO_MAXIMUM, seconds, validateDuration, validateEnvironment } from './synth/validation.js'
 import { ONLY_OUTBOX_KEYS } from './table/access.js'
-import type { TransactionalOutboxProps } from './transactional-outbox-props.js'
 
 /** Objects move to cheaper storage after this time. Replays read them soon after they are written, or hardly ever. */
 const INFREQUENT_ACCESS_AFTER: Duration = Duration.days(90)
@@ -23,7 +22,11 @@ const INFREQUENT_ACCESS_AFTER: Duration = Duration.days(90)
  */
 const MIN_GLACIER_DAYS = 90
 
-type ArchiveProps = Pick<TransactionalOutboxProps, 'archive' | 'keepArchiveFor' | 'encryptionKey'>
+interface ArchiveProps {
+  readonly archive?: boolean | IBucket
+  readonly keepArchiveFor?: Duration
+  readonly encryptionKey?: IKey
+}
 
 /** Returns the bucket for published events. A bucket that we create is kept when the stack is deleted. */
 export function archiveBucket(
@@ -115,7 +118,7 @@ export interface EventArchiveProps {
 
 export function validateEventArchive(
   scope: IConstruct,
-  { eventArchive, eventBus }: Pick<TransactionalOutboxProps, 'eventArchive' | 'eventBus'>,
+  { eventArchive, eventBus }: { readonly eventArchive?: EventArchiveProps; readonly eventBus?: IEventBus },
 ): string[] {
   if (eventArchive === undefined) return []
   const errors = validateDays('eventArchive.retention', eventArchive.retention)

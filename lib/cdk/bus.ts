@@ -1,6 +1,7 @@
 import { Lazy, RemovalPolicy, Stack, Token, TokenComparison } from 'aws-cdk-lib'
 import { CfnEventBus, EventBus, type EventPattern, type IEventBus, Match } from 'aws-cdk-lib/aws-events'
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
+import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
 import { MIGRATION_BUS_VARIABLE } from '../environment.js'
@@ -11,7 +12,6 @@ import { allowDescribeKey } from './encryption-key.js'
 import { encryptedQueue, NO_DEAD_LETTERS, QUEUE_RETENTION } from './queue.js'
 import { finalProperty } from './synth/final-values.js'
 import { validateEnvironment, validationError, type Warning } from './synth/validation.js'
-import type { TransactionalOutboxProps } from './transactional-outbox-props.js'
 
 /** An outbox has a classic bus or a custom bus. During a migration it has both. */
 export interface Buses {
@@ -21,7 +21,10 @@ export interface Buses {
   readonly migration?: BusMigration
 }
 
-type BusChoice = Pick<TransactionalOutboxProps, 'customEventBus' | 'migration'>
+interface BusChoice {
+  readonly customEventBus?: boolean | object
+  readonly migration?: BusMigration
+}
 
 export function hasClassicBus({ customEventBus, migration }: BusChoice): boolean {
   return !customEventBus || migration !== undefined
@@ -67,7 +70,7 @@ interface OutboxBus {
 export function outboxBus(
   scope: Construct,
   eventBusName: string,
-  { eventBus, encryptionKey }: Pick<TransactionalOutboxProps, 'eventBus' | 'encryptionKey'>,
+  { eventBus, encryptionKey }: { readonly eventBus?: IEventBus; readonly encryptionKey?: IKey },
 ): OutboxBus {
   if (eventBus !== undefined) return { eventBus }
   if (encryptionKey === undefined) return { eventBus: new EventBus(scope, 'EventBus', { eventBusName }) }

@@ -1,4 +1,5 @@
 import { ArnFormat, CfnResource, Duration, Stack, Token, TokenComparison } from 'aws-cdk-lib'
+import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import {
   AnyPrincipal,
   Effect,
@@ -14,7 +15,6 @@ import { isPlainObject } from '../util/json.js'
 import { allowDescribeKey } from './encryption-key.js'
 import { TaggedResource } from './synth/tagged-resource.js'
 import { DAY, type PropType, seconds, validationError, type Warning } from './synth/validation.js'
-import type { TransactionalOutboxProps } from './transactional-outbox-props.js'
 
 /**
  * Settings of a custom event bus that the outbox creates.
@@ -50,10 +50,13 @@ export interface CustomEventBusAttributes {
  */
 export type BusMigration = 'listen' | 'publish'
 
-type BusProps = Pick<
-  TransactionalOutboxProps,
-  'customEventBus' | 'migration' | 'eventBus' | 'eventArchive' | 'encryptionKey'
->
+interface BusProps {
+  readonly customEventBus?: boolean | NewCustomEventBusProps | CustomEventBusAttributes
+  readonly migration?: BusMigration
+  readonly eventBus?: IEventBus
+  readonly eventArchive?: object
+  readonly encryptionKey?: IKey
+}
 
 export const EXISTING_CUSTOM_BUS: PropType = {
   expected: '`{ eventBusArn }`',

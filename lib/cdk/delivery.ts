@@ -6,11 +6,11 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { DEFAULT_BACKOFF_BASE_SECONDS, DEFAULT_BACKOFF_CAP_SECONDS, ENVIRONMENT } from '../environment.js'
 import { type Buses, classicBus, destinationArn, publishesToCustomBus } from './bus.js'
 import { grantPublish } from './custom-bus.js'
+import type { CommonFunctionOptions } from './function.js'
 import { grantSendOnly } from './queue.js'
 import { DURATION, HOUR, type PropTypes, seconds, validateDuration } from './synth/validation.js'
 import { grantTableKey, ONLY_OUTBOX_KEYS } from './table/access.js'
 import { type TableOptions, tableEnvironment } from './table/table.js'
-import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /**
  * How long an event waits for a retry when it fails outside an outage. The wait doubles each time, and half of it is
@@ -44,13 +44,13 @@ export function retrySettings(props: RetryProps): RetrySettings {
   }
 }
 
-export function validateRetry({ retry, sweeper }: Pick<OutboxSettings, 'retry' | 'sweeper'>): string[] {
+export function validateRetry(retry: RetrySettings, giveUpAfter: Duration): string[] {
   return [
     ...validateDuration(
       'retry.backoffCap',
       retry.backoffCap,
       1,
-      Math.max(HOUR, seconds(sweeper.giveUpAfter)),
+      Math.max(HOUR, seconds(giveUpAfter)),
       'at most `sweeper.giveUpAfter`, or an event would become a dead letter without a retry',
     ),
     ...validateDuration(
@@ -70,8 +70,12 @@ export interface DeliveryResources extends Buses {
   readonly archiveBucket?: IBucket
 }
 
-export type DeliveryOptions = TableOptions &
-  Pick<OutboxSettings, 'retention' | 'strictOrder' | 'retry' | 'metricsByEventType' | 'network'>
+export interface DeliveryOptions extends TableOptions, CommonFunctionOptions {
+  readonly retention: Duration
+  readonly strictOrder: boolean
+  readonly retry: RetrySettings
+  readonly metricsByEventType: readonly string[]
+}
 
 /** The environment variables that the relay and the sweeper share. */
 export function deliveryEnvironment(

@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path'
 import { type Duration, RemovalPolicy } from 'aws-cdk-lib'
 import type { ISecurityGroup, IVpc, SubnetSelection } from 'aws-cdk-lib/aws-ec2'
 import { Grant, type IRole, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
+import type { IKey } from 'aws-cdk-lib/aws-kms'
 import {
   Architecture,
   Code,
@@ -16,7 +17,6 @@ import type { Construct } from 'constructs'
 import { OutboxError } from '../errors.js'
 import { member } from './synth/final-values.js'
 import { validateInteger, type Warning } from './synth/validation.js'
-import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /** The lowest level that a function logs. */
 export type FunctionLogLevel = 'DEBUG' | 'INFO' | 'WARN' | 'ERROR'
@@ -84,14 +84,19 @@ function isOwnFunction(construct: unknown): construct is LambdaFunction {
   return typeof member(construct, 'addEnvironment') === 'function'
 }
 
+/** The settings that all functions of the outbox share. */
+export interface CommonFunctionOptions {
+  readonly encryptionKey?: IKey
+  readonly network: NetworkProps
+}
+
 interface OutboxFunctionOptions {
   readonly description: string
   /** Name of the bundled handler. */
   readonly handler: string
   readonly timeout: Duration
   readonly settings: FunctionSettings
-  /** The settings that all functions of the outbox share. */
-  readonly common: Pick<OutboxSettings, 'encryptionKey' | 'network'>
+  readonly common: CommonFunctionOptions
   readonly environment: Readonly<Record<string, string>>
   /** The retry settings for asynchronous invocations. @default - Lambda's own */
   readonly invocations?: Pick<EventInvokeConfigOptions, 'retryAttempts' | 'maxEventAge'>

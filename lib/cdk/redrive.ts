@@ -5,7 +5,7 @@ import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { EventSourceMapping, type IFunction, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
-import { outboxFunction } from './function.js'
+import { type CommonFunctionOptions, type FunctionSettings, outboxFunction } from './function.js'
 import {
   encryptedQueue,
   fitReservedConcurrency,
@@ -17,12 +17,15 @@ import {
 import { finalNumber, lazyNumber } from './synth/final-values.js'
 import { grantTableKey, ONLY_OUTBOX_KEYS } from './table/access.js'
 import { type TableOptions, tableEnvironment } from './table/table.js'
-import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /** How often a redrive is tried before its message goes back to the dead-letter queue. */
 const REDRIVE_MAX_RECEIVE_COUNT = 5
 const REDRIVE_BATCH_SIZE = 10
 const REDRIVE_TIMEOUT: Duration = Duration.minutes(1)
+
+interface RedriveOptions extends TableOptions, CommonFunctionOptions {
+  readonly redrive: FunctionSettings
+}
 
 interface RedriveResources {
   readonly table: ITable
@@ -32,7 +35,7 @@ interface RedriveResources {
 /** Creates the function that redrives dead letters, its permissions and its queue mapping. */
 export function createRedrive(
   scope: Construct,
-  settings: TableOptions & Pick<OutboxSettings, 'redrive' | 'encryptionKey' | 'network'>,
+  settings: RedriveOptions,
   { table, redriveQueue }: RedriveResources,
 ): LambdaFunction {
   const fn = outboxFunction(scope, 'Redrive', {

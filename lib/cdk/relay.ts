@@ -36,7 +36,6 @@ import {
   validationError,
   type Warning,
 } from './synth/validation.js'
-import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /** Settings of the function that forwards committed events to EventBridge, and of its stream mapping. */
 export interface RelayProps extends FunctionProps {
@@ -185,6 +184,10 @@ export function parallelizationWarnings({ parallelizationFactor }: RelaySettings
   ]
 }
 
+interface RelayOptions extends DeliveryOptions {
+  readonly relay: RelaySettings
+}
+
 interface RelayResources extends DeliveryResources {
   readonly tableStreamArn: string
   readonly relayFailureQueue: IQueue
@@ -198,9 +201,9 @@ export interface Relay {
 /** Creates the relay's function, its permissions and its stream mapping. */
 export function createRelay(
   scope: Construct,
-  settings: DeliveryOptions & Pick<OutboxSettings, 'relay' | 'encryptionKey'>,
+  settings: RelayOptions,
   resources: RelayResources,
-  final: () => Pick<OutboxSettings, 'relay'>,
+  final: () => RelayOptions,
 ): Relay {
   const relayFunction = outboxFunction(scope, 'Relay', {
     description: `Forwards the events of outbox ${settings.name} to EventBridge`,

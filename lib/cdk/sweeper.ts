@@ -28,7 +28,6 @@ import {
   validateInteger,
   validationError,
 } from './synth/validation.js'
-import type { OutboxSettings } from './transactional-outbox-props.js'
 
 /**
  * Settings of the sweeper. It delivers scheduled and redriven events, and events that the relay handed over or gave up
@@ -147,11 +146,15 @@ const HEALTH_CHECK_AND_CALL_SECONDS = 10
 /** A stream keeps its records for a day, so the relay never sees older ones. */
 const LONGEST_GRACE = 48 * HOUR
 
-export function validateSweeper({
-  relay,
-  sweeper,
-  hasArchive,
-}: Pick<OutboxSettings, 'relay' | 'sweeper' | 'hasArchive'>): string[] {
+/** The sweeper's timing depends on the relay's. */
+interface SweeperOptions extends DeliveryOptions {
+  readonly sweeper: SweeperSettings
+  readonly relay: RelaySettings
+  readonly source: string
+  readonly hasArchive: boolean
+}
+
+export function validateSweeper({ relay, sweeper, hasArchive }: SweeperOptions): string[] {
   const { maxPublishRate } = sweeper
   const archiving = hasArchive ? ARCHIVE_BUDGET_SECONDS : 0
   const minLease = minLeaseSeconds(seconds(sweeper.timeout))
@@ -217,9 +220,9 @@ interface SweeperResources extends DeliveryResources {
  */
 export function createSweeper(
   scope: Construct,
-  settings: DeliveryOptions & Pick<OutboxSettings, 'sweeper' | 'source' | 'encryptionKey'>,
+  settings: SweeperOptions,
   resources: SweeperResources,
-  final: () => Pick<OutboxSettings, 'relay' | 'sweeper'>,
+  final: () => SweeperOptions,
 ): LambdaFunction {
   const { sweeper } = settings
   const fn = outboxFunction(scope, 'Sweeper', {

@@ -272,21 +272,18 @@ export function validateSettings(settings: OutboxSettings): string[] {
     ...validateRelay(settings.relay, settings.strictOrder),
     ...validateRetention(settings),
     ...validateSweeper(settings),
-    ...validateRetry(settings),
+    ...validateRetry(settings.retry, settings.sweeper.giveUpAfter),
     ...validateFunction('redrive', settings.redrive),
   ]
 }
 
-function validateMaxEventBytes({
-  maxEventBytes,
-  hasCustomBus,
-}: Pick<OutboxSettings, 'maxEventBytes' | 'hasCustomBus'>): string[] {
+function validateMaxEventBytes({ maxEventBytes, hasCustomBus }: OutboxSettings): string[] {
   const max = hasCustomBus ? CUSTOM_BUS_MAX_EVENT_BYTES : PUT_EVENTS_MAX_BYTES - 1
   const reason = hasCustomBus ? 'a custom event bus may not deliver larger events to a queue' : undefined
   return validateInteger('maxEventBytes', maxEventBytes, MIN_EVENT_BYTES, max, reason)
 }
 
-function validateRetention({ retention, relay }: Pick<OutboxSettings, 'retention' | 'relay'>): string[] {
+function validateRetention({ retention, relay }: OutboxSettings): string[] {
   return validateDuration(
     'retention',
     retention,

@@ -9,7 +9,7 @@ import { functionOf, unqualified } from './function.js'
 import { member } from './synth/final-values.js'
 import { addWarnings, validateEnvironment, type Warning } from './synth/validation.js'
 import { grantTableKey, IN_TRANSACTION, onlyKeys, outboxRowDenials } from './table/access.js'
-import type { OutboxSettings } from './transactional-outbox-props.js'
+import type { TableAttributes } from './table/table.js'
 
 /**
  * Allows transactions on the table, and denies every other way to write an outbox row. Apart from bulk loads, the
@@ -68,11 +68,13 @@ export function grantReadOn({ tableArn }: ITable, grantee: IGrantable): Grant {
   )
 }
 
+interface WriterOptions extends TableAttributes {
+  readonly source: string
+  readonly maxEventBytes: number
+}
+
 /** What `Outbox.fromEnvironment()` reads. */
-export function writerEnvironment(
-  settings: Pick<OutboxSettings, 'keys' | 'ttlAttribute' | 'source' | 'maxEventBytes'>,
-  tableName: string,
-): Record<string, string> {
+export function writerEnvironment(settings: WriterOptions, tableName: string): Record<string, string> {
   return {
     [ENVIRONMENT.tableName]: tableName,
     [ENVIRONMENT.partitionKey]: settings.keys.partitionKey,

@@ -2,7 +2,6 @@ import type { Duration } from 'aws-cdk-lib'
 import type { IEventBus, IRule } from 'aws-cdk-lib/aws-events'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
-import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import type { IConstruct } from 'constructs'
 import { CONSUMER_NAME } from '../../environment.js'
 import { classicBus } from '../bus.js'
@@ -39,14 +38,21 @@ import {
 } from './inbox.js'
 import { ownQueueProps, validateOwnQueue } from './own-queue.js'
 import { validateOwnRule } from './own-rule.js'
-import { type QueueSettings, queueSettings, validateQueue } from './queues.js'
+import { type GivenQueueProps, type QueueSettings, queueSettings, validateQueue } from './queues.js'
 import { type ConsumerRetryProps, type ConsumerRetrySettings, consumerRetrySettings } from './retry.js'
-import { type FilterProps, validateEvents, validateFilter, validateOrigin } from './rule.js'
+import {
+  type FilterProps,
+  type OriginOptions,
+  type Selection,
+  validateEvents,
+  validateFilter,
+  validateOrigin,
+} from './rule.js'
 import { validateShapes } from './shapes.js'
 import { validateStartFrom } from './subscriber.js'
 
 /** The props as untyped code may pass them: every prop is optional, and any combination is possible. */
-export interface GivenConsumerProps {
+export interface GivenConsumerProps extends GivenQueueProps {
   readonly outbox?: EventOrigin
   readonly eventBus?: IEventBus
   readonly customEventBus?: CustomEventBusAttributes
@@ -62,15 +68,7 @@ export interface GivenConsumerProps {
   readonly inbox?: boolean | GivenInboxProps
   readonly hold?: HoldProps
   readonly retry?: boolean | ConsumerRetryProps
-  readonly fifo?: boolean
-  readonly retention?: Duration
-  readonly visibilityTimeout?: Duration
-  readonly maxReceiveCount?: number
-  readonly batchSize?: number
-  readonly maxBatchingWindow?: Duration
-  readonly maxConcurrency?: number
   readonly encryptionKey?: IKey
-  readonly queue?: Queue
   readonly rule?: IRule
 }
 
@@ -101,19 +99,10 @@ export const CONSUMER_PROP_TYPES: PropTypes = {
 }
 
 /** What the user asked for, with every default filled in. */
-export interface ConsumerSettings extends QueueSettings {
+export interface ConsumerSettings extends QueueSettings, OriginOptions, Selection {
   readonly name: string
   readonly handlerFunction?: LambdaFunction
-  readonly eventBus?: IEventBus
-  readonly customEventBus?: CustomEventBusAttributes
   readonly startFrom: string
-  readonly source: string
-  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`, or of the source. */
-  readonly eventTypes?: readonly string[]
-  readonly allEvents: boolean
-  readonly allEventsOf?: string
-  readonly filter?: FilterProps
-  readonly replays: boolean
   readonly inbox?: InboxSettings
   readonly hold?: HoldSettings
   readonly retry?: ConsumerRetrySettings
@@ -133,7 +122,7 @@ export function consumerSettings(
 ): ConsumerSettings {
   const handlerFunction = props.handler === undefined ? undefined : functionOf(props.handler)
   const queue = queueSettings(props, timeout ?? handlerFunction?.timeout)
-  const retry = consumerRetrySettings(props)
+  const retry = consumerRetrySettings(props.retry)
   const hold =
     props.hold === undefined ? undefined : holdSettings(props.hold, { ...queue, retry }, props.outbox)
   return {
@@ -148,7 +137,7 @@ export function consumerSettings(
     allEventsOf: props.allEventsOf,
     filter: props.filter,
     replays: props.replays ?? false,
-    inbox: inboxSettings(props),
+    inbox: inboxSettings(props.inbox, props.hold !== undefined),
     hold,
     retry,
     ...queue,
@@ -186,7 +175,7 @@ export function validateConsumer(
 ): string[] {
   return [
     ...validateOrigin(consumer, props, settings),
-    ...validateStartFrom(settings),
+    ...validateStartFrom(settings.startFrom, settings.customEventBus),
     ...validateEvents(settings),
     ...validateCombination(props, settings),
     ...validateOwnQueue(props),
@@ -197,11 +186,11 @@ export function validateConsumer(
     ...(CONSUMER_NAME.test(settings.name)
       ? []
       : [validationError('consumerName', 'be 1 to 64 characters of `A-Z a-z 0-9 _ . -`', settings.name)]),
-    ...validateHandler(consumer, settings),
+    ...validateHandler(consumer, settings.handlerFunction),
     ...validateEncryptionKey(consumer, props.encryptionKey),
     ...validateDuration('retention', settings.retention, 60, QUEUE_RETENTION.toSeconds()),
     ...validateQueue(props, settings),
-    ...validateInbox(settings),
+    ...validateInbox(settings.inbox, settings.retention),
     ...(settings.inbox !== undefined && settings.inbox.table === undefined
       ? validateTableEncryption(consumer, settings.encryptionKey)
       : []),
@@ -210,13 +199,7 @@ export function validateConsumer(
 }
 
 /** Rejects the combinations that the types forbid, for apps that run without a type check. */
-function validateCombination(
-  props: Pick<
-    GivenConsumerProps,
-    'maxBatchingWindow' | 'inbox' | 'allEventsOf' | 'filter' | 'maxReceiveCount'
-  >,
-  settings: Pick<ConsumerSettings, 'fifo' | 'hold' | 'inbox'>,
-): string[] {
+function validateCombination(props: GivenConsumerProps, settings: ConsumerSettings): string[] {
   return [
     ...(settings.fifo && props.maxBatchingWindow !== undefined
       ? [

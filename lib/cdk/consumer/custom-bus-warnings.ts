@@ -1,17 +1,24 @@
 // Settings that deploy without an error, but make a consumer miss, repeat or reorder events of a custom event bus.
+
 import type { IConstruct } from 'constructs'
 import { publishesToCustomBus } from '../bus.js'
 import { CustomEventBus } from '../custom-bus.js'
 import { seconds, type Warning } from '../synth/validation.js'
 import type { EventOrigin } from './consumer-props.js'
-import type { ConsumerSettings } from './consumer-settings.js'
+import type { HoldSettings } from './hold.js'
+import type { InboxSettings } from './inbox.js'
 import type { OriginOptions } from './rule.js'
 
-type StartOptions = Pick<ConsumerSettings, 'startFrom' | 'hold' | 'inbox' | 'customEventBus'>
+interface SubscribedConsumer extends OriginOptions {
+  readonly fifo: boolean
+  readonly startFrom: string
+  readonly hold?: HoldSettings
+  readonly inbox?: InboxSettings
+}
 
 export function customBusConsumerWarnings(
   consumer: IConstruct,
-  settings: Pick<ConsumerSettings, 'fifo'> & StartOptions & OriginOptions,
+  settings: SubscribedConsumer,
   outbox: EventOrigin | undefined,
 ): readonly Warning[] {
   return [
@@ -22,7 +29,7 @@ export function customBusConsumerWarnings(
 }
 
 function commitOrderWarnings(
-  { fifo }: Pick<ConsumerSettings, 'fifo'>,
+  { fifo }: SubscribedConsumer,
   outbox: EventOrigin | undefined,
 ): readonly Warning[] {
   if (!fifo || outbox?.strictOrder !== false || !publishesToCustomBus(outbox)) return []
@@ -34,7 +41,7 @@ function commitOrderWarnings(
   ]
 }
 
-function startFromWarnings({ startFrom, hold, inbox, customEventBus: bus }: StartOptions): Warning[] {
+function startFromWarnings({ startFrom, hold, inbox, customEventBus: bus }: SubscribedConsumer): Warning[] {
   if (startFrom !== 'earliest') return []
   const warnings: Warning[] = []
   if (hold !== undefined)

@@ -6,12 +6,10 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
 import { finalNumber, lazySecondsText } from '../synth/final-values.js'
-import type { ConsumerSettings } from './consumer-settings.js'
+import type { InboxSettings } from './inbox.js'
+import type { TriesOptions } from './retry.js'
 
-export function validateHandler(
-  consumer: IConstruct,
-  { handlerFunction }: Pick<ConsumerSettings, 'handlerFunction'>,
-): string[] {
+export function validateHandler(consumer: IConstruct, handlerFunction: LambdaFunction | undefined): string[] {
   if (handlerFunction === undefined)
     return [
       'Expected `handler` to be a function of this app, or an alias or version of one: an imported function ' +
@@ -42,6 +40,11 @@ export function claimHandler(fn: LambdaFunction, consumerPath: string): string[]
   return []
 }
 
+interface HandlerOptions extends TriesOptions {
+  readonly name: string
+  readonly inbox?: InboxSettings
+}
+
 interface ConsumerResources {
   readonly inboxTable?: ITable
   readonly queue: IQueue
@@ -51,9 +54,9 @@ interface ConsumerResources {
 
 /** The handler's environment variables. */
 export function consumerEnvironment(
-  { name, inbox, hold, retry }: Pick<ConsumerSettings, 'name' | 'inbox' | 'hold' | 'retry'>,
+  { name, inbox, hold, retry }: HandlerOptions,
   { inboxTable, queue, deadLetterQueue, deadLetterBucket }: ConsumerResources,
-  final: () => Pick<ConsumerSettings, 'hold' | 'retention' | 'maxReceiveCount'>,
+  final: () => TriesOptions,
   hasOwnMapping: boolean,
 ): Record<string, string> {
   return {

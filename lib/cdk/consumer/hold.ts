@@ -4,8 +4,7 @@ import { MAX_RECEIVE_COUNT } from '../queue.js'
 import { relaySettings } from '../relay.js'
 import { rescueDelay, sweeperSettings } from '../sweeper.js'
 import { seconds, validateDuration, type Warning } from '../synth/validation.js'
-import type { EventOrigin } from './consumer-props.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
+import type { InboxSettings } from './inbox.js'
 import { DEFAULT_CONSUMER_RECEIVE_COUNT, type QueueSettings } from './queues.js'
 import { type ConsumerRetrySettings, retrySeconds, retryTries, type TriesOptions } from './retry.js'
 
@@ -34,6 +33,10 @@ export interface HoldSettings {
   readonly retryAfter: Duration
 }
 
+interface RescuingOutbox {
+  readonly rescueDelay?: Duration
+}
+
 interface RetriedQueue extends QueueSettings {
   readonly retry?: ConsumerRetrySettings
 }
@@ -52,7 +55,7 @@ const LONGEST_RETRY_SECONDS = 60 * 60
 export function holdSettings(
   props: HoldProps,
   queue: RetriedQueue,
-  outbox: EventOrigin | undefined,
+  outbox: RescuingOutbox | undefined,
 ): HoldSettings {
   const deadline = props.deadline ?? defaultDeadline(props, queue, outbox)
   return { deadline, retryAfter: props.retryAfter ?? defaultRetry(seconds(deadline), queue) }
@@ -61,7 +64,7 @@ export function holdSettings(
 function defaultDeadline(
   { retryAfter }: HoldProps,
   queue: RetriedQueue,
-  outbox: EventOrigin | undefined,
+  outbox: RescuingOutbox | undefined,
 ): Duration {
   const wanted = rescueSeconds(outbox) + seconds(HOLD_MARGIN)
   if (queue.retry !== undefined) return Duration.seconds(Math.ceil(wanted + retrySeconds(queue.retry)))
@@ -102,7 +105,7 @@ function maxRetries({ retention, visibilityTimeout, retry }: RetriedQueue, deadl
 }
 
 /** A consumer that only knows the bus assumes an outbox with default settings. */
-function rescueSeconds(outbox: EventOrigin | undefined): number {
+function rescueSeconds(outbox: RescuingOutbox | undefined): number {
   return seconds(outbox?.rescueDelay ?? rescueDelay(sweeperSettings({}, relaySettings({}))))
 }
 
@@ -116,7 +119,7 @@ export function receiveCount(
   return held + retryTries(retry) + DEFAULT_CONSUMER_RECEIVE_COUNT
 }
 
-export function validateHold({ hold, retention }: Pick<ConsumerSettings, 'hold' | 'retention'>): string[] {
+export function validateHold({ hold, retention }: TriesOptions): string[] {
   if (hold === undefined) return []
   return [
     ...validateDuration(
@@ -136,9 +139,15 @@ export function validateHold({ hold, retention }: Pick<ConsumerSettings, 'hold' 
   ]
 }
 
+interface HeldSelection {
+  readonly allEventsOf?: string
+  readonly filter?: object
+  readonly maxReceiveCount?: number
+}
+
 export function validateHoldCombination(
-  props: Pick<GivenConsumerProps, 'allEventsOf' | 'filter' | 'maxReceiveCount'>,
-  settings: Pick<ConsumerSettings, 'fifo' | 'inbox'>,
+  props: HeldSelection,
+  settings: { readonly fifo: boolean; readonly inbox?: InboxSettings },
 ): string[] {
   const errors: readonly (readonly [boolean, string])[] = [
     [
@@ -170,7 +179,7 @@ export function validateHoldCombination(
 
 export function holdWarnings(
   { hold, retry, maxReceiveCount, retention, visibilityTimeout }: TriesOptions,
-  outbox: EventOrigin | undefined,
+  outbox: RescuingOutbox | undefined,
 ): readonly Warning[] {
   if (hold === undefined) return []
   const warnings: Warning[] = []

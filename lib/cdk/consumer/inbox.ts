@@ -32,7 +32,6 @@ import {
 import { missingTtlErrors } from '../table/imported-table.js'
 import { createTable, ownTableProps, validateAttributeNames } from '../table/table.js'
 import { warnOfTableRisks } from '../table/table-warnings.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 
 /**
  * The features of an imported inbox table. The CDK cannot inspect the table, so you declare them. If one is missing,
@@ -120,10 +119,10 @@ export interface InboxSettings {
 
 const OWN_TABLE_KEYS: KeyNames = { partitionKey: 'pk' }
 
-export function inboxSettings({
-  inbox: props,
-  hold,
-}: Pick<GivenConsumerProps, 'inbox' | 'hold'>): InboxSettings | undefined {
+export function inboxSettings(
+  props: boolean | GivenInboxProps | undefined,
+  hasHold: boolean,
+): InboxSettings | undefined {
   if (props === undefined || props === false) return undefined
   const given = props === true ? {} : props
   const shared = given.table !== undefined
@@ -133,13 +132,13 @@ export function inboxSettings({
     keys: given.keys ?? (shared ? DEFAULT_KEYS : OWN_TABLE_KEYS),
     ttlAttribute: given.ttlAttribute ?? DEFAULT_TTL_ATTRIBUTE,
     ttl: given.ttl ?? Duration.seconds(DEFAULT_INBOX_TTL_SECONDS),
-    effects: given.effects ?? (hold === undefined ? undefined : 'transaction'),
+    effects: given.effects ?? (hasHold ? 'transaction' : undefined),
   }
 }
 
 const EFFECTS: readonly string[] = ['transaction', 'outside']
 
-export function validateInbox({ inbox, retention }: Pick<ConsumerSettings, 'inbox' | 'retention'>): string[] {
+export function validateInbox(inbox: InboxSettings | undefined, retention: Duration): string[] {
   if (inbox === undefined) return []
   return [
     ...validateAttributeNames('inbox.', inbox),
@@ -156,7 +155,7 @@ export function validateInbox({ inbox, retention }: Pick<ConsumerSettings, 'inbo
   ]
 }
 
-export function validateOwnInbox(inbox: GivenConsumerProps['inbox']): string[] {
+export function validateOwnInbox(inbox: boolean | GivenInboxProps | undefined): string[] {
   if (typeof inbox !== 'object') return []
   const given = ['tableHas', 'keys', 'ttlAttribute'].filter((name) => name in inbox)
   return given.map(

@@ -232,10 +232,7 @@ export class OutboxConsumer extends ConsumerMetrics {
  * The consumer's own key, or the outbox's if they are in the same stack. A key from another stack would need an export,
  * which would lock the outbox's stack.
  */
-function consumerKey(
-  scope: Construct,
-  { encryptionKey, outbox }: Pick<GivenConsumerProps, 'encryptionKey' | 'outbox'>,
-): IKey | undefined {
+function consumerKey(scope: Construct, { encryptionKey, outbox }: GivenConsumerProps): IKey | undefined {
   if (encryptionKey !== undefined) return encryptionKey
   return Construct.isConstruct(outbox) && Stack.of(outbox) === Stack.of(scope)
     ? outbox.encryptionKey

@@ -10,9 +10,8 @@ import { minVisibilitySeconds, QUEUE_RETENTION } from '../queue.js'
 import { finalDuration, finalNumber, finalProperty } from '../synth/final-values.js'
 import { resourceOf, resourcesIn } from '../synth/resource-type.js'
 import { DAY, seconds, type Warning } from '../synth/validation.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 import { validateHold } from './hold.js'
-import { validateTries } from './queues.js'
+import { type GivenQueueProps, type QueueSettings, validateTries } from './queues.js'
 import type { TriesOptions } from './retry.js'
 
 /** https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html */
@@ -23,9 +22,7 @@ const MAPPING_PROPS = ['batchSize', 'maxBatchingWindow', 'maxConcurrency'] as co
 
 type QueueOrMappingProp = (typeof QUEUE_PROPS | typeof MAPPING_PROPS)[number]
 
-export function validateOwnQueue(
-  props: Pick<GivenConsumerProps, 'queue' | 'handler' | QueueOrMappingProp>,
-): string[] {
+export function validateOwnQueue(props: GivenQueueProps & { readonly handler?: IFunction }): string[] {
   const { queue, handler } = props
   if (queue === undefined) return []
   const deadLetterQueue = queue.deadLetterQueue?.queue
@@ -80,7 +77,7 @@ function isMappingTo({ functionName }: CfnEventSourceMapping, handler: IFunction
 }
 
 /** The queue's final settings, as the props that would have made them. */
-export function ownQueueProps(queue: Queue): Pick<GivenConsumerProps, 'retention' | 'visibilityTimeout'> {
+export function ownQueueProps(queue: Queue): GivenQueueProps {
   return {
     retention: retentionOf(queue),
     visibilityTimeout: finalDuration(queue, 'visibilityTimeout') ?? SQS_DEFAULTS.visibilityTimeout,
@@ -131,7 +128,7 @@ export function validateFinalOwnQueue(queue: Queue, handler: IFunction, settings
   ]
 }
 
-function validateDeadLetterQueue(queue: Queue, { retry }: Pick<ConsumerSettings, 'retry'>): string[] {
+function validateDeadLetterQueue(queue: Queue, { retry }: TriesOptions): string[] {
   const deadLetterQueue = deadLetterQueueOf(queue)
   const path = deadLetterQueue.node.path
   const sharing = resourcesIn(queue.node.root, CfnQueue).find(
@@ -165,11 +162,7 @@ export function isSameValue(resource: IConstruct, finalValue: unknown, value: st
 export function ownQueueWarnings(
   queue: Queue,
   { handler, mapping }: { readonly handler: IFunction; readonly mapping: IConstruct },
-  {
-    handlerTimeout,
-    maxBatchingWindow,
-    visibilityTimeout,
-  }: Pick<ConsumerSettings, 'handlerTimeout' | 'maxBatchingWindow' | 'visibilityTimeout'>,
+  { handlerTimeout, maxBatchingWindow, visibilityTimeout }: QueueSettings,
 ): Warning[] {
   const path = queue.node.path
   const warnings: Warning[] = []

@@ -6,12 +6,18 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { finalProperty, member } from '../synth/final-values.js'
 import { resourceOf } from '../synth/resource-type.js'
 import type { Warning } from '../synth/validation.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 import { isSameValue } from './own-queue.js'
+import type { OriginOptions, Selection } from './rule.js'
+
+interface OwnRuleProps {
+  readonly queue?: IQueue
+  readonly rule?: IRule
+  readonly filter?: object
+}
 
 export function validateOwnRule(
-  { queue, rule, filter }: Pick<GivenConsumerProps, 'queue' | 'rule' | 'filter'>,
-  { eventBus }: Pick<ConsumerSettings, 'eventBus'>,
+  { queue, rule, filter }: OwnRuleProps,
+  { eventBus }: OriginOptions,
 ): string[] {
   if (rule === undefined)
     return queue !== undefined && eventBus !== undefined
@@ -33,7 +39,7 @@ export function validateOwnRule(
   return errors.flatMap(([wrong, text]) => (wrong ? [text] : []))
 }
 
-type WantedEvents = Pick<ConsumerSettings, 'eventBus' | 'source' | 'eventTypes'>
+type WantedEvents = OriginOptions & Selection
 
 /** These are all warnings, because events can reach a queue in ways that synth cannot follow, such as through a second bus. */
 export function ownRuleWarnings(rule: IRule, queue: IQueue, settings: WantedEvents): Warning[] {

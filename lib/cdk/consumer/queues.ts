@@ -1,7 +1,10 @@
 import { Duration, RemovalPolicy } from 'aws-cdk-lib'
+import type { IEventBus } from 'aws-cdk-lib/aws-events'
+import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { EventSourceMapping, type IFunction } from 'aws-cdk-lib/aws-lambda'
 import { DeduplicationScope, FifoThroughputLimit, type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
+import type { CustomEventBusAttributes } from '../custom-bus.js'
 import {
   encryptedQueue,
   MAX_MAPPING_CONCURRENCY,
@@ -13,7 +16,6 @@ import {
 } from '../queue.js'
 import { finalDuration, finalProperty, lazyNumber } from '../synth/final-values.js'
 import { HOUR, MINUTE, seconds, validateDuration, validateInteger } from '../synth/validation.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 import { type TriesOptions, validateConsumerRetry } from './retry.js'
 
 export const DEFAULT_CONSUMER_RECEIVE_COUNT = 5
@@ -33,10 +35,16 @@ export interface QueueSettings {
   readonly maxConcurrency?: number
 }
 
-type GivenQueueProps = Pick<
-  GivenConsumerProps,
-  'queue' | 'fifo' | 'retention' | 'visibilityTimeout' | 'batchSize' | 'maxBatchingWindow' | 'maxConcurrency'
->
+export interface GivenQueueProps {
+  readonly queue?: Queue
+  readonly fifo?: boolean
+  readonly retention?: Duration
+  readonly visibilityTimeout?: Duration
+  readonly maxReceiveCount?: number
+  readonly batchSize?: number
+  readonly maxBatchingWindow?: Duration
+  readonly maxConcurrency?: number
+}
 
 export function queueSettings(
   props: GivenQueueProps,
@@ -70,10 +78,7 @@ const UNKNOWN_TIMEOUT =
   'is only known at deployment. Use at least six times that timeout.'
 
 /** https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-parameters.html */
-export function validateQueue(
-  props: Pick<GivenConsumerProps, 'visibilityTimeout' | 'maxReceiveCount'>,
-  settings: QueueSettings & TriesOptions,
-): string[] {
+export function validateQueue(props: GivenQueueProps, settings: QueueSettings & TriesOptions): string[] {
   const { batchSize, fifo, handlerTimeout, maxBatchingWindow, maxConcurrency, visibilityTimeout } = settings
   const unknownTimeout = handlerTimeout.isUnresolved()
   return [
@@ -119,10 +124,7 @@ export function validateQueue(
 }
 
 /** Checks that a message gets all its tries before it expires. */
-export function validateTries(
-  props: Pick<GivenConsumerProps, 'maxReceiveCount'>,
-  settings: TriesOptions,
-): string[] {
+export function validateTries(props: GivenQueueProps, settings: TriesOptions): string[] {
   return settings.retry === undefined
     ? validateQueueRetention(settings)
     : validateConsumerRetry(props, settings)
@@ -134,8 +136,8 @@ export function validateTries(
  */
 export function validateFinalQueue(
   queue: IConstruct,
-  props: Pick<GivenConsumerProps, 'visibilityTimeout' | 'maxReceiveCount'>,
-  settings: QueueSettings & TriesOptions & Pick<ConsumerSettings, 'handlerFunction'>,
+  props: GivenQueueProps,
+  settings: QueueSettings & TriesOptions & { readonly handlerFunction?: IFunction },
 ): string[] {
   const { handlerFunction } = settings
   const unknownTimeout =
@@ -171,7 +173,7 @@ function validateQueueRetention({
   ]
 }
 
-function holdReason({ hold }: Pick<ConsumerSettings, 'hold'>): string | undefined {
+function holdReason({ hold }: TriesOptions): string | undefined {
   if (hold === undefined) return undefined
   return (
     `\`hold.deadline\` of ${seconds(hold.deadline)} s / \`hold.retryAfter\` of ${seconds(hold.retryAfter)} ` +
@@ -188,14 +190,17 @@ export interface ConsumerQueues {
   readonly undeliveredFifoQueue?: Queue
 }
 
+interface QueuesOptions extends QueueSettings, TriesOptions {
+  readonly encryptionKey?: IKey
+  readonly eventBus?: IEventBus
+  readonly customEventBus?: CustomEventBusAttributes
+}
+
 /** The queues are kept when the consumer is removed, because they hold unhandled messages. */
 export function consumerQueues(
   scope: Construct,
-  settings: Pick<
-    ConsumerSettings,
-    'fifo' | 'retention' | 'retry' | 'encryptionKey' | 'eventBus' | 'customEventBus'
-  >,
-  final: () => Pick<ConsumerSettings, 'visibilityTimeout' | 'maxReceiveCount'>,
+  settings: QueuesOptions,
+  final: () => TriesOptions,
   own?: Pick<ConsumerQueues, 'queue' | 'deadLetterQueue'>,
 ): ConsumerQueues {
   const { fifo, retention, retry, encryptionKey } = settings
@@ -256,7 +261,7 @@ function makeMovable(scope: Construct, undeliveredQueue: IQueue): void {
  */
 function undeliveredQueues(
   scope: Construct,
-  { fifo, eventBus, customEventBus }: Pick<ConsumerSettings, 'fifo' | 'eventBus' | 'customEventBus'>,
+  { fifo, eventBus, customEventBus }: QueuesOptions,
 ): Pick<ConsumerQueues, 'undeliveredQueue' | 'undeliveredFifoQueue'> {
   const props = {
     removalPolicy: RemovalPolicy.RETAIN,
@@ -287,11 +292,7 @@ const FIFO = {
 /** Only failed messages are retried, not their whole batch. */
 export function consumerMapping(
   scope: Construct,
-  {
-    batchSize,
-    maxBatchingWindow,
-    maxConcurrency,
-  }: Pick<ConsumerSettings, 'batchSize' | 'maxBatchingWindow' | 'maxConcurrency'>,
+  { batchSize, maxBatchingWindow, maxConcurrency }: QueueSettings,
   { handler, queue }: { readonly handler: IFunction; readonly queue: IQueue },
 ): EventSourceMapping {
   return new EventSourceMapping(scope, 'Mapping', {

@@ -2,7 +2,6 @@ import { Duration } from 'aws-cdk-lib'
 import { HOLD_SLOWDOWN } from '../../limits.js'
 import { MAX_RECEIVE_COUNT } from '../queue.js'
 import { DAY, HOUR, NO_MAXIMUM, seconds, validateDuration } from '../synth/validation.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 
 /** How a consumer retries an event whose handler fails, and how long it keeps dead letters. */
 export interface ConsumerRetryProps {
@@ -39,9 +38,9 @@ export interface ConsumerRetrySettings {
   readonly keepDeadLettersFor?: Duration
 }
 
-export function consumerRetrySettings({
-  retry,
-}: Pick<GivenConsumerProps, 'retry'>): ConsumerRetrySettings | undefined {
+export function consumerRetrySettings(
+  retry: boolean | ConsumerRetryProps | undefined,
+): ConsumerRetrySettings | undefined {
   if (!retry) return undefined
   const given = retry === true ? {} : retry
   return {
@@ -80,13 +79,16 @@ export function retryTries(retry: ConsumerRetrySettings | undefined): number {
 const LONGEST_WAIT: number = 6 * HOUR
 
 /** The settings that decide how often, and for how long, a message is tried. */
-export type TriesOptions = Pick<
-  ConsumerSettings,
-  'retry' | 'hold' | 'maxReceiveCount' | 'visibilityTimeout' | 'retention'
->
+export interface TriesOptions {
+  readonly retry?: ConsumerRetrySettings
+  readonly hold?: { readonly deadline: Duration; readonly retryAfter: Duration }
+  readonly maxReceiveCount: number
+  readonly visibilityTimeout: Duration
+  readonly retention: Duration
+}
 
 export function validateConsumerRetry(
-  props: Pick<GivenConsumerProps, 'maxReceiveCount'>,
+  props: { readonly maxReceiveCount?: number },
   settings: TriesOptions,
 ): string[] {
   const { retry, retention } = settings
@@ -141,11 +143,7 @@ function validateSchedule(retry: ConsumerRetrySettings, settings: TriesOptions):
  */
 function longestLife(
   retry: ConsumerRetrySettings,
-  {
-    maxReceiveCount,
-    visibilityTimeout,
-    hold,
-  }: Pick<ConsumerSettings, 'maxReceiveCount' | 'visibilityTimeout' | 'hold'>,
+  { maxReceiveCount, visibilityTimeout, hold }: TriesOptions,
 ): number {
   const crash = seconds(visibilityTimeout)
   const allWaits = Math.max(retrySeconds(retry), hold === undefined ? 0 : seconds(hold.deadline))

@@ -8,15 +8,15 @@ import {
   Rule,
   RuleTargetInput,
 } from 'aws-cdk-lib/aws-events'
+import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../../limits.js'
 import { HEARTBEAT } from '../../telemetry/names.js'
 import { allowEventBridge, noReplay, validateClassicBus, validateSource } from '../bus.js'
-import { validateCustomBusArn } from '../custom-bus.js'
+import { type CustomEventBusAttributes, validateCustomBusArn } from '../custom-bus.js'
 import { allowEventBridgeKey } from '../encryption-key.js'
 import { resourceOf } from '../synth/resource-type.js'
 import { validateEnvironment, validationError } from '../synth/validation.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 import type { ConsumerQueues } from './queues.js'
 
 /**
@@ -55,6 +55,13 @@ export interface ContentFilter {
   readonly [name: string]: readonly unknown[] | ContentFilter
 }
 
+interface RuleOptions {
+  /** The consumer's name. */
+  readonly name: string
+  readonly fifo: boolean
+  readonly encryptionKey?: IKey
+}
+
 interface ConsumerRuleSource {
   readonly eventBus: IEventBus
   readonly eventPattern: EventPattern
@@ -76,7 +83,7 @@ interface ConsumerRuleSource {
  */
 export function consumerRule(
   scope: Construct,
-  { name, fifo, encryptionKey }: Pick<ConsumerSettings, 'name' | 'fifo' | 'encryptionKey'>,
+  { name, fifo, encryptionKey }: RuleOptions,
   { eventBus, eventPattern, queues: { queue, undeliveredQueue }, ownRule }: ConsumerRuleSource,
 ): Rule {
   const rule = new Rule(scope, 'Rule', {
@@ -113,10 +120,16 @@ const BY_AGGREGATE = {
   sqsParameters: { messageGroupId: '$.detail.metadata.aggregateId' },
 }
 
-type Selection = Pick<
-  ConsumerSettings,
-  'source' | 'eventTypes' | 'allEvents' | 'allEventsOf' | 'filter' | 'replays'
->
+/** Which events a consumer receives. */
+export interface Selection {
+  readonly source: string
+  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`, or of the source. */
+  readonly eventTypes?: readonly string[]
+  readonly allEvents: boolean
+  readonly allEventsOf?: string
+  readonly filter?: FilterProps
+  readonly replays: boolean
+}
 
 /** What the consumer's rule or subscriber matches. */
 export function consumerPattern(selection: Selection): EventPattern {
@@ -145,11 +158,16 @@ function detailPattern({ allEventsOf, filter = {} }: Selection): Record<string, 
   }
 }
 
-export type OriginOptions = Pick<ConsumerSettings, 'eventBus' | 'customEventBus' | 'source'>
+/** Where a consumer's events come from. */
+export interface OriginOptions {
+  readonly eventBus?: IEventBus
+  readonly customEventBus?: CustomEventBusAttributes
+  readonly source: string
+}
 
 export function validateOrigin(
   consumer: IConstruct,
-  props: Pick<GivenConsumerProps, 'outbox' | 'eventBus' | 'customEventBus' | 'source'>,
+  props: Partial<OriginOptions> & { readonly outbox?: object },
   { eventBus, customEventBus, source }: OriginOptions,
 ): string[] {
   const busProp = props.customEventBus === undefined ? 'eventBus' : 'customEventBus'
@@ -178,12 +196,7 @@ export function validateOrigin(
   ]
 }
 
-export function validateEvents({
-  eventTypes,
-  allEvents,
-  allEventsOf,
-  filter,
-}: Pick<ConsumerSettings, 'eventTypes' | 'allEvents' | 'allEventsOf' | 'filter'>): string[] {
+export function validateEvents({ eventTypes, allEvents, allEventsOf, filter }: Selection): string[] {
   if (allEvents)
     return (eventTypes ?? allEventsOf) === undefined
       ? []

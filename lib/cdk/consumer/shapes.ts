@@ -4,7 +4,7 @@
 import type { IConstruct } from 'constructs'
 import { member } from '../synth/final-values.js'
 import type { Warning } from '../synth/validation.js'
-import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
+import type { OriginOptions, Selection } from './rule.js'
 
 interface ShapedEvent {
   readonly source: string
@@ -12,19 +12,23 @@ interface ShapedEvent {
   readonly aggregateType: unknown
 }
 
-function shapedEvents(
-  { events = [] }: Pick<GivenConsumerProps, 'events'>,
-  { source }: Pick<ConsumerSettings, 'source'>,
-): ShapedEvent[] {
+interface ListedEvents {
+  readonly events?: readonly unknown[]
+  /** The user's own rule. */
+  readonly rule?: IConstruct
+}
+
+interface RuleOptions extends Selection, OriginOptions {
+  readonly fifo: boolean
+}
+
+function shapedEvents({ events = [] }: ListedEvents, { source }: OriginOptions): ShapedEvent[] {
   return events
     .filter((event) => ['flat', 'bare'].includes(String(member(event, 'shape'))))
     .map((event) => ({ source, type: member(event, 'type'), aggregateType: member(event, 'aggregateType') }))
 }
 
-export function validateShapes(
-  props: Pick<GivenConsumerProps, 'events' | 'rule'>,
-  settings: Pick<ConsumerSettings, 'source' | 'filter' | 'fifo' | 'eventBus'>,
-): string[] {
+export function validateShapes(props: ListedEvents, settings: RuleOptions): string[] {
   const [event] = shapedEvents(props, settings)
   if (event === undefined || props.rule !== undefined) return []
   const { filter, fifo, eventBus } = settings
@@ -42,18 +46,9 @@ export function validateShapes(
 const shapedEventsOf = new WeakMap<IConstruct, readonly ShapedEvent[]>()
 
 /** Synth only knows the definitions that a consumer lists. */
-export function noteShapes(
-  consumer: IConstruct,
-  props: Pick<GivenConsumerProps, 'events'>,
-  settings: Pick<ConsumerSettings, 'source'>,
-): void {
+export function noteShapes(consumer: IConstruct, props: ListedEvents, settings: OriginOptions): void {
   shapedEventsOf.set(consumer, shapedEvents(props, settings))
 }
-
-type RuleOptions = Pick<
-  ConsumerSettings,
-  'source' | 'allEvents' | 'allEventsOf' | 'filter' | 'fifo' | 'eventBus'
->
 
 export function missedShapeWarnings(
   consumers: readonly IConstruct[],

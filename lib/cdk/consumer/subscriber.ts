@@ -9,7 +9,6 @@ import { grantSendOnly } from '../queue.js'
 import { deployApart } from '../synth/deployment-order.js'
 import { TaggedResource } from '../synth/tagged-resource.js'
 import { DAY, validationError } from '../synth/validation.js'
-import type { ConsumerSettings } from './consumer-settings.js'
 import type { ConsumerQueues } from './queues.js'
 
 /**
@@ -33,7 +32,12 @@ interface SubscriberSource {
   readonly queues: ConsumerQueues
 }
 
-type SubscriberOptions = Pick<ConsumerSettings, 'name' | 'fifo' | 'startFrom'>
+interface SubscriberOptions {
+  /** The consumer's name. */
+  readonly name: string
+  readonly fifo: boolean
+  readonly startFrom: string
+}
 
 /**
  * The construct ID includes the settings whose change replaces the subscriber. Under the same logical ID,
@@ -195,10 +199,10 @@ export function validateSubscriberFilters(consumer: IConstruct, pattern: EventPa
       ]
 }
 
-export function validateStartFrom({
-  startFrom,
-  customEventBus,
-}: Pick<ConsumerSettings, 'startFrom' | 'customEventBus'>): string[] {
+export function validateStartFrom(
+  startFrom: string,
+  customEventBus: CustomEventBusAttributes | undefined,
+): string[] {
   if (startFrom === 'latest') return []
   if (startFrom !== 'earliest') return [validationError('startFrom', "be 'latest' or 'earliest'", startFrom)]
   return customEventBus === undefined

@@ -1,5 +1,6 @@
 import { Stack } from 'aws-cdk-lib'
 import { CfnGlobalTable, type ITable, type TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import { AnyPrincipal, Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
@@ -11,19 +12,23 @@ import { resourceOf } from '../synth/resource-type.js'
 import { invalidConfiguration } from '../synth/validation.js'
 import { type Condition, outboxRowDenials } from '../table/access.js'
 import { tableResource } from '../table/app-table.js'
-import type { TransactionalOutboxProps } from '../transactional-outbox-props.js'
 import { denyOnBus, guardBus, guardCustomBus } from './bus-guard.js'
 import { fromOtherRoles, fromRoles } from './guarded-roles.js'
+
+/** What the app passed in, and the outbox therefore did not create. */
+interface GivenResources {
+  readonly table?: ITable
+  readonly eventBus?: IEventBus
+  readonly customEventBus?: boolean | object
+  readonly archive?: boolean | IBucket
+}
 
 /**
  * Adds resource policies that stop other roles from forging events, whatever those roles were granted. Only
  * resources that the outbox creates are guarded, because other services may have rights to the user's. The redrive
  * queue needs no guard: its messages only name a dead row.
  */
-export function guardOutbox(
-  outbox: OperatedOutbox,
-  props: Pick<TransactionalOutboxProps, 'table' | 'eventBus' | 'customEventBus' | 'archive'>,
-): void {
+export function guardOutbox(outbox: OperatedOutbox, props: GivenResources): void {
   const { relayFunction, sweeperFunction, redriveFunction, customEventBus, source } = outbox
   const publishers = [relayFunction, sweeperFunction]
   guardQueue(outbox.deadLetterQueue, publishers)

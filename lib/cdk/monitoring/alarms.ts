@@ -11,6 +11,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { ConsumerSubscriber } from '../consumer/subscriber.js'
 import { seconds } from '../synth/validation.js'
 import { OUTBOX_INDEX } from '../table/table.js'
+import type { AlarmPlan } from './alarm-plan.js'
 import { queueDepth, sumOf, type TableDimensions, tableMetric } from './metrics.js'
 import type { MonitoredConsumer, MonitoredOutbox, MonitoringSettings } from './monitoring-props.js'
 import { keptDeadLettersAlarm } from './retry-alarms.js'
@@ -60,28 +61,6 @@ export type OutboxAlarms = Readonly<Record<OutboxAlarmName, Alarm>> & {
   readonly archiveDelay?: Alarm
   /** EventBridge could not encrypt or decrypt an event. Only if the outbox creates the bus with your key. */
   readonly busDeadLetters?: Alarm
-}
-
-/** The definition that an alarm is created from. */
-export interface AlarmPlan {
-  /** One sentence for the person on call. */
-  readonly meaning: string
-  /** The metric to watch, with its period already set. */
-  readonly metric: IMetric
-  /** @default - greater than the threshold */
-  readonly comparison?: ComparisonOperator
-  /** @default 0 */
-  readonly threshold?: number
-  /** How many of the latest periods are evaluated. @default 1 */
-  readonly periods?: number
-  /** How many of them must breach. @default - all */
-  readonly breaching?: number
-  /**
-   * Counters and idle queues report nothing while all is well. Use `IGNORE` for a gauge: a missing value does not mean
-   * that the problem is fixed, and the heartbeat alarm reports the silence.
-   * @default TreatMissingData.NOT_BREACHING
-   */
-  readonly missing?: TreatMissingData
 }
 
 /** For metrics that do not depend on the sweeper's interval. */

@@ -9,8 +9,8 @@ import {
 import { Construct } from 'constructs'
 import { acknowledgeFindings } from '../synth/cdk-nag.js'
 import { assertPropTypes, invalidConfiguration } from '../synth/validation.js'
+import type { AlarmPlan } from './alarm-plan.js'
 import {
-  type AlarmPlan,
   alarmPeriods,
   archiveDelayAlarm,
   busDeadLettersAlarm,

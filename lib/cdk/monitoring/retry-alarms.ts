@@ -10,7 +10,7 @@ import {
 import { CONSUMER_METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../telemetry/names.js'
 import { KEEPER_INTERVAL } from '../schedule.js'
 import { DAY, MINUTE, seconds } from '../synth/validation.js'
-import type { AlarmPlan } from './alarms.js'
+import type { AlarmPlan } from './alarm-plan.js'
 import { sumOf } from './metrics.js'
 import type { ConsumerRetries, MonitoredConsumer } from './monitoring-props.js'
 

@@ -22,9 +22,8 @@ import {
   validationError,
   warnAtSynth,
 } from '../synth/validation.js'
-import type { OutboxSettings, TransactionalOutboxProps } from '../transactional-outbox-props.js'
 import { describeTable, tableResource, validateAppTable, validateTableAtSynth } from './app-table.js'
-import { validateImportedTable, validateStreamArn } from './imported-table.js'
+import { type TableFeatures, validateImportedTable, validateStreamArn } from './imported-table.js'
 import { streamReaderWarnings } from './stream-readers.js'
 import { riskWarning, warnOfTableRisks } from './table-warnings.js'
 
@@ -33,9 +32,26 @@ interface StreamingTable {
   readonly tableStreamArn: string
 }
 
-type OwnTableOptions = Pick<OutboxSettings, 'keys' | 'ttlAttribute' | 'encryptionKey'>
+interface GivenTable {
+  readonly table?: ITable
+  readonly tableHas?: TableFeatures
+  readonly tableStreamArn?: string
+  readonly archive?: boolean | object
+}
 
-export type TableOptions = Pick<OutboxSettings, 'name' | 'keys' | 'ttlAttribute'>
+export interface TableAttributes {
+  readonly keys: KeyNames
+  readonly ttlAttribute: string
+}
+
+interface OwnTableOptions extends TableAttributes {
+  readonly encryptionKey?: IKey
+}
+
+export interface TableOptions extends TableAttributes {
+  /** The outbox's name. */
+  readonly name: string
+}
 
 /**
  * Returns the user's table if it has what the outbox needs. Creates a table if the user passed none.
@@ -44,11 +60,7 @@ export type TableOptions = Pick<OutboxSettings, 'name' | 'keys' | 'ttlAttribute'
  * only a missing stream throws here, and the error lists everything that the table lacks so far. Otherwise that is
  * reported at synth, because the app may still add it.
  */
-export function outboxTable(
-  scope: Construct,
-  props: Pick<TransactionalOutboxProps, 'table' | 'tableHas' | 'tableStreamArn' | 'archive'>,
-  settings: OwnTableOptions,
-): StreamingTable {
+export function outboxTable(scope: Construct, props: GivenTable, settings: OwnTableOptions): StreamingTable {
   const { keys, ttlAttribute } = settings
   const table = props.table ?? ownTable(scope, settings)
   const resource = tableResource(table)
@@ -185,10 +197,7 @@ const ATTRIBUTE_NAME_MAX_CHARACTERS = 255
  * @param parent the path of the prop that holds `keys` and `ttlAttribute`, with a trailing dot; empty for top-level
  * props
  */
-export function validateAttributeNames(
-  parent: string,
-  { keys, ttlAttribute }: { readonly keys: KeyNames; readonly ttlAttribute: string },
-): string[] {
+export function validateAttributeNames(parent: string, { keys, ttlAttribute }: TableAttributes): string[] {
   const names = [
     ['keys.partitionKey', keys.partitionKey],
     ...(keys.sortKey === undefined ? [] : [['keys.sortKey', keys.sortKey] as const]),

@@ -1,0 +1,23 @@
+import type { ComparisonOperator, IMetric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch'
+
+/** The definition that an alarm is created from. */
+export interface AlarmPlan {
+  /** One sentence for the person on call. */
+  readonly meaning: string
+  /** The metric to watch, with its period already set. */
+  readonly metric: IMetric
+  /** @default - greater than the threshold */
+  readonly comparison?: ComparisonOperator
+  /** @default 0 */
+  readonly threshold?: number
+  /** How many of the latest periods are evaluated. @default 1 */
+  readonly periods?: number
+  /** How many of them must breach. @default - all */
+  readonly breaching?: number
+  /**
+   * Counters and idle queues report nothing while all is well. Use `IGNORE` for a gauge: a missing value does not mean
+   * that the problem is fixed, and the heartbeat alarm reports the silence.
+   * @default TreatMissingData.NOT_BREACHING
+   */
+  readonly missing?: TreatMissingData
+}
