@@ -53,7 +53,10 @@ export function consumerHandler(
   const parts = {
     ...partsOf(name),
     retry: retry && { ...retry, queue: sqsQueue(retry), isOwnQueue: (arn: string) => arn === retry.queueArn },
-    batchFailer: new BatchFailer((queueArn) => reportsItemFailures(options, process.env, queueArn)),
+    batchFailer: new BatchFailer({
+      reportsItemFailures: (queueArn) => reportsItemFailures(options, process.env, queueArn),
+      hasInbox: options.inbox !== undefined,
+    }),
   }
   const consumer = loadConsumer(name, retry?.queueUrl.split('/').at(-1), parts, options.onError)
   // If loading fails, each invocation throws the error.

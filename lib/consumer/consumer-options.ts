@@ -117,8 +117,8 @@ interface CommonOptions {
   readonly concurrency?: number
   /**
    * Declares that your own event source mapping has `reportBatchItemFailures` turned on. Otherwise, in Lambda, a batch
-   * with a failed message makes the function throw, after it has deleted the messages that succeeded. If you set this
-   * here but not on the mapping, failed messages are lost.
+   * with a failed message makes the function throw. Without an inbox, the messages that succeeded then come again too.
+   * If you set this here but not on the mapping, failed messages are lost.
    * @default - true for the queue that `addConsumer` creates, and false for any other
    */
   readonly reportBatchItemFailures?: boolean

@@ -47,6 +47,8 @@ type ReadBody = { readonly message: Message } | { readonly message?: undefined; 
 interface HandledGroup {
   /** The messages that must stay in the queue. */
   readonly waiting: readonly ReceivedMessage[]
+  /** The messages that were sent to the dead-letter queue. */
+  readonly dead: readonly QueueRecord[]
   /** An event of the aggregate, if held events may be able to follow now. */
   readonly toDrain?: Metadata
 }
@@ -106,7 +108,8 @@ export class Consumer {
         .filter(({ message }) => message === undefined || !drained.has(message.metadata.eventId))
         .map(({ record }) => record),
     )
-    await this.#parts.batchFailer?.failIfNeeded(records, failed, invocation)
+    const dead = groups.flatMap((group) => group.dead)
+    await this.#parts.batchFailer?.failIfNeeded({ records, failed, dead }, invocation)
     return {
       batchItemFailures: records
         .filter((record) => failed.has(record))
@@ -124,6 +127,7 @@ export class Consumer {
 
   async #handleGroup(group: readonly ReceivedMessage[], invocation: Invocation): Promise<HandledGroup> {
     const waiting: ReceivedMessage[] = []
+    const dead: QueueRecord[] = []
     let toDrain: Metadata | undefined
     let hasFailed = false
     const guard = new CrashGuard(this.#parts, invocation, group)
@@ -139,11 +143,14 @@ export class Consumer {
       // To keep a message group in order, nothing may be handled after a message that stays in the queue.
       const followers = isFifo(received.record) ? group.slice(index + 1) : []
       const fate = await new Unhandled(this.#parts, invocation, received).settle(outcome, followers)
-      if (fate === 'dead') continue
+      if (fate === 'dead') {
+        dead.push(received.record)
+        continue
+      }
       waiting.push(received, ...followers)
       if (followers.length > 0) break
     }
-    return { waiting, toDrain: hasFailed ? undefined : toDrain }
+    return { waiting, dead, toDrain: hasFailed ? undefined : toDrain }
   }
 
   /** Returns the IDs of the events that were handled from their copies. */

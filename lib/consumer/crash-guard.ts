@@ -1,3 +1,4 @@
+import type { BatchFailer } from './fail-batch.js'
 import { PermanentError } from './handler-errors.js'
 import type { Invocation } from './invocation.js'
 import { isFifo, type QueueRecord, type ReceivedMessage, receiptOf } from './message.js'
@@ -5,7 +6,7 @@ import { crashWait, mustMakeWay, secondsLeftToTry } from './retry.js'
 import type { TransactionalInbox } from './transactional-inbox.js'
 import type { Problem, UnhandledParts } from './unhandled.js'
 
-type GuardParts = UnhandledParts & { readonly inbox?: TransactionalInbox }
+type GuardParts = UnhandledParts & { readonly inbox?: TransactionalInbox; readonly batchFailer?: BatchFailer }
 
 /** One crash proves little, because the process can die for other reasons. */
 const MAX_LATE_CRASHES = 5
@@ -31,7 +32,7 @@ export class CrashGuard {
 
   /** Returns a problem if the message must not run. If a call fails, it runs without the guard. */
   async before(received: ReceivedMessage, index: number): Promise<Problem | undefined> {
-    const { retry, report, clock, random } = this.#parts
+    const { retry, report, batchFailer, clock, random } = this.#parts
     const { record, message } = received
     const receipt = receiptOf(record, clock.now())
     if (receipt.attempt === 1 || !retry?.isOwnQueue(record.eventSourceARN)) return undefined
@@ -42,8 +43,9 @@ export class CrashGuard {
     const about = { messageId: record.messageId, metadata: message?.metadata, attempt: receipt.attempt }
     report.tryingAgain(about)
     // SQS delivers a FIFO group as a whole. Its earlier messages are finished, or this one would not run.
+    const deletesFinished = fifo && !batchFailer?.keepsHandled(record.eventSourceARN)
     const plan = {
-      finished: fifo ? this.#group.slice(this.#deleted, index) : [],
+      finished: deletesFinished ? this.#group.slice(this.#deleted, index) : [],
       waiting: fifo ? this.#group.slice(index) : [received],
       seconds: crashWait(retry, receipt, this.#invocation.getRemainingTimeInMillis() / 1000, random),
     }

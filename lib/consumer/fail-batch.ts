@@ -10,6 +10,20 @@ const DELETE_BATCH_MAX = 10
 /** Milliseconds reserved for throwing the error, so that the log shows it and not a timeout. */
 const THROW_RESERVE = 100
 
+interface BatchFailerOptions {
+  /** Whether that queue's mapping is known to read `batchItemFailures`. */
+  readonly reportsItemFailures: (queueArn: string) => boolean
+  readonly hasInbox: boolean
+}
+
+export interface BatchOutcome {
+  readonly records: readonly QueueRecord[]
+  /** The messages that must come again. */
+  readonly failed: ReadonlySet<QueueRecord>
+  /** The messages that have a copy in the dead-letter queue. */
+  readonly dead: readonly QueueRecord[]
+}
+
 /**
  * Reports failed messages to an event source mapping that may ignore `batchItemFailures`, as the CDK's default one does.
  * Such a mapping deletes the whole batch unless the function throws, and a function cannot see how its mapping is set.
@@ -17,29 +31,34 @@ const THROW_RESERVE = 100
  * https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-errorhandling.html
  */
 export class BatchFailer {
-  readonly #reportsItemFailures: (queueArn: string) => boolean
+  readonly #options: BatchFailerOptions
   #client: SQSClient | undefined
 
-  /** @param reportsItemFailures whether that queue's mapping is known to read `batchItemFailures` */
-  constructor(reportsItemFailures: (queueArn: string) => boolean) {
-    this.#reportsItemFailures = reportsItemFailures
+  constructor(options: BatchFailerOptions) {
+    this.#options = options
   }
 
   /**
-   * Does nothing if no message failed, or if the response is enough. Otherwise it deletes the messages that succeeded,
-   * so that only the others come again, and throws.
+   * Whether a handled message must stay in its queue until the function has returned. The consumer's caller may save the
+   * handlers' work afterwards, and a throw skips that. An inbox would skip the repeat anyway.
+   */
+  keepsHandled(queueArn: string): boolean {
+    return !this.#options.hasInbox && !this.#options.reportsItemFailures(queueArn)
+  }
+
+  /**
+   * Does nothing if no message failed, or if the response is enough. Otherwise it deletes the messages that need not
+   * come again, and throws.
    *
    * @throws OutboxError INVALID_CONFIGURATION naming `reportBatchItemFailures`
    */
-  async failIfNeeded(
-    records: readonly QueueRecord[],
-    failed: ReadonlySet<QueueRecord>,
-    invocation: InvocationContext,
-  ): Promise<void> {
+  async failIfNeeded({ records, failed, dead }: BatchOutcome, invocation: InvocationContext): Promise<void> {
     const [first] = failed
-    if (first === undefined || this.#reportsItemFailures(first.eventSourceARN)) return
-    const handled = records.filter((record) => !failed.has(record))
-    const problem = await this.#delete(handled, first.eventSourceARN, invocation).catch(errorName)
+    if (first === undefined || this.#options.reportsItemFailures(first.eventSourceARN)) return
+    const keepsHandled = this.keepsHandled(first.eventSourceARN)
+    const finished = keepsHandled ? dead : records.filter((record) => !failed.has(record))
+    const problem = await this.#delete(finished, first.eventSourceARN, invocation).catch(errorName)
+    const kept = keepsHandled ? ' The handled messages will arrive again too.' : ''
     const undeleted =
       problem === undefined
         ? ''
@@ -47,7 +66,7 @@ export class BatchFailer {
     throw new OutboxError(
       'INVALID_CONFIGURATION',
       `${failed.size} of ${records.length} messages must be retried. The invocation fails because the event source ` +
-        `mapping might otherwise delete them.${undeleted} To avoid this error, set \`reportBatchItemFailures: true\` ` +
+        `mapping might otherwise delete them.${kept}${undeleted} To avoid this error, set \`reportBatchItemFailures: true\` ` +
         'on both the mapping and `createConsumer`. If you use `addConsumer`, update and deploy your CDK app',
       { path: 'reportBatchItemFailures' },
     )

@@ -17,13 +17,20 @@ import { payment } from '../support/events.js'
 
 const HANDLER = `
 import { createConsumer } from './lib/index.js'
-export const handler = createConsumer({
+const buffer = []
+const consumer = createConsumer({
   events: [],
   onUnknown: ({ aggregateId }) => {
     if (aggregateId === 'bad') throw new Error('No')
-    console.log('handled ' + aggregateId)
+    buffer.push(aggregateId)
   },
-})`
+})
+export async function handler(event, context) {
+  buffer.length = 0
+  const response = await consumer(event, context)
+  for (const id of buffer) console.log('saved ' + id)
+  return response
+}`
 
 let directory: string
 let cloud: LocalCloud
@@ -43,14 +50,17 @@ beforeAll(async () => {
   const timeout = Duration.seconds(30)
   const handler = (id: string) =>
     new LambdaFunction(stack, id, { runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code, timeout })
-  for (const [id, fifo] of [
-    ['Standard', undefined],
-    ['Fifo', true],
+  for (const [id, fifo, reportBatchItemFailures] of [
+    ['Standard', undefined, false],
+    ['Fifo', true, false],
+    ['Partial', undefined, true],
   ] as const) {
     const fn = handler(id)
     const deadLetterQueue = { queue: new Queue(fn, 'DeadLetterQueue', { fifo }), maxReceiveCount: 2 }
     fn.addEventSource(
-      new SqsEventSource(new Queue(fn, 'Queue', { fifo, deadLetterQueue, visibilityTimeout: timeout })),
+      new SqsEventSource(new Queue(fn, 'Queue', { fifo, deadLetterQueue, visibilityTimeout: timeout }), {
+        reportBatchItemFailures,
+      }),
     )
   }
   const eventBus = new EventBus(stack, 'Bus')
@@ -81,8 +91,8 @@ async function sendGoodAndBad(queue: string): Promise<void> {
   await sqs.send(new SendMessageBatchCommand({ QueueUrl, Entries }))
 }
 
-it.each(['Standard', 'Fifo'])(
-  'with a mapping that ignores partial responses, only the failed message is retried and dead-lettered: %s',
+it.each(['Standard', 'Fifo', 'Partial'])(
+  "with a mapping of the user's, each message is either saved by the consumer's caller or kept as a dead letter: %s",
   async (id) => {
     await sendGoodAndBad(`Shop/${id}/Queue`)
     await cloud.clock.advance('2m')
@@ -92,8 +102,9 @@ it.each(['Standard', 'Fifo'])(
         MaxNumberOfMessages: 10,
       }),
     )
-    expect(Messages.map(({ Body = '' }) => JSON.parse(Body).detail.metadata.aggregateId)).toEqual(['bad'])
-    expect(cloud.logLines(`Shop/${id}`).filter((line) => line.includes('handled good'))).toHaveLength(1)
+    const dead = Messages.map(({ Body = '' }) => JSON.parse(Body).detail.metadata.aggregateId)
+    const saved = cloud.logLines(`Shop/${id}`).flatMap((line) => /saved (\w+)/.exec(line)?.[1] ?? [])
+    expect([...dead, ...saved].sort()).toEqual(['bad', 'good'])
   },
 )
 
@@ -102,5 +113,6 @@ it("with the construct's mapping, a failed message does not fail the invocation"
   await cloud.clock.advance('10s')
   const log = cloud.logLines('Shop/Added').join('\n')
   expect(log).toContain('An event could not be handled')
+  expect(log).toContain('saved good')
   expect(log).not.toContain('reportBatchItemFailures')
 })

@@ -2,12 +2,20 @@ import { ChangeMessageVisibilityCommand, DeleteMessageBatchCommand, SQSClient } 
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { createConsumer, on, type PlainConsumerOptions } from '../../lib/index.js'
+import {
+  type ConsumedEvent,
+  createConsumer,
+  on,
+  PermanentError,
+  type PlainConsumerOptions,
+} from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { rawClient } from '../support/mocked-outbox.js'
 import { setUpSqs } from '../support/mocked-sqs.js'
 import { capturedOutput } from '../support/output.js'
+import { receivedBatch, stubRetryVariables } from './set-up.js'
 
 const output = capturedOutput()
 const sqs = setUpSqs(mockClient(SQSClient))
@@ -19,15 +27,19 @@ beforeEach(() => {
   vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
 })
 
-const consumer = (options: Partial<PlainConsumerOptions> = {}) =>
-  createConsumer({
-    events: [
-      on(orderPaid, ({ aggregateId }) => {
-        if (aggregateId === 'bad') throw new Error('No')
-      }),
-    ],
-    ...options,
-  })
+function handle({ aggregateId }: ConsumedEvent): void {
+  if (aggregateId === 'bad') throw new Error('No')
+  if (aggregateId === 'hopeless') throw new PermanentError('Declined')
+}
+const events = [on(orderPaid, handle)]
+
+const withoutInbox = (options: Partial<PlainConsumerOptions> = {}) => createConsumer({ events, ...options })
+
+function withInbox() {
+  const client = DynamoDBDocumentClient.from(rawClient())
+  mockClient(client).resolves({})
+  return createConsumer({ name: 'c', events, inbox: { effects: 'transaction', tableName: 'inbox', client } })
+}
 
 function batchOf(ids: readonly string[], options?: Parameters<typeof sqsEvent>[1]) {
   const { Records } = sqsEvent(
@@ -40,9 +52,9 @@ function batchOf(ids: readonly string[], options?: Parameters<typeof sqsEvent>[1
 const deletions = () => sqs.commandCalls(DeleteMessageBatchCommand).map(({ args }) => args[0].input)
 const deleted = () => deletions().flatMap(({ Entries = [] }) => Entries.map((entry) => entry.ReceiptHandle))
 
-describe('in Lambda, if the mapping may ignore partial responses', () => {
+describe('with an inbox, if the mapping may ignore partial responses', () => {
   it('the consumer deletes the messages that succeeded, and throws an error that names the option', async () => {
-    const error = await consumer()(batchOf(['a', 'bad', 'b'])).catch((thrown) => thrown)
+    const error = await withInbox()(batchOf(['a', 'bad', 'b'])).catch((thrown) => thrown)
     expect(error).toMatchObject(failedInvocation)
     expect(error.message).toMatch(/^1 of 3 messages .*`reportBatchItemFailures: true`/)
     expect(deleted()).toEqual(['a', 'b'])
@@ -50,13 +62,23 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
   })
 
   it('the consumer leaves a batch without failures for Lambda to delete', async () => {
-    expect(await consumer()(batchOf(['a', 'b']))).toEqual({ batchItemFailures: [] })
+    expect(await withInbox()(batchOf(['a', 'b']))).toEqual({ batchItemFailures: [] })
     expect(sqs.calls()).toEqual([])
+  })
+
+  it('an inbox for outside effects counts too', async () => {
+    const client = rawClient()
+    mockClient(client).resolves({})
+    const inbox = { effects: 'outside', tableName: 'inbox', client } as const
+    await expect(createConsumer({ name: 'c', events, inbox })(batchOf(['a', 'bad']))).rejects.toMatchObject(
+      failedInvocation,
+    )
+    expect(deleted()).toEqual(['a'])
   })
 
   it('a large batch is deleted ten messages at a time', async () => {
     const ids = Array.from({ length: 23 }, (_, index) => `o-${index}`)
-    await expect(consumer()(batchOf([...ids, 'bad']))).rejects.toMatchObject(failedInvocation)
+    await expect(withInbox()(batchOf([...ids, 'bad']))).rejects.toMatchObject(failedInvocation)
     expect(deletions().map(({ Entries }) => Entries?.length)).toEqual([10, 10, 3])
     expect(deleted()).toEqual(ids)
   })
@@ -64,7 +86,7 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
   it('a FIFO queue keeps the messages behind the failed one', async () => {
     const options = { queueName: 'queue.fifo', messageGroupIds: ['1', '1', '1', '2'] }
     const batch = batchOf(['before', 'bad', 'behind', 'other'], options)
-    await expect(consumer()(batch)).rejects.toMatchObject(failedInvocation)
+    await expect(withInbox()(batch)).rejects.toMatchObject(failedInvocation)
     expect(deleted()).toEqual(['before', 'other'])
   })
 
@@ -92,7 +114,7 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
     'the consumer still throws if SQS rejects the %s, and says that handled messages will come again',
     async (_, deny) => {
       deny()
-      await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject({
+      await expect(withInbox()(batchOf(['a', 'bad']))).rejects.toMatchObject({
         ...failedInvocation,
         message: expect.stringContaining('could not be deleted (AccessDenied)'),
       })
@@ -100,20 +122,54 @@ describe('in Lambda, if the mapping may ignore partial responses', () => {
   )
 
   it('the metrics of the batch are written', async () => {
-    await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
+    await expect(withInbox()(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
     expect(output()).toContain('CloudWatchMetrics')
   })
 
   it('the consumer throws even if OUTBOX_CONSUMER_NAME is set, because you can set it yourself', async () => {
     vi.stubEnv('OUTBOX_CONSUMER_NAME', 'Shipping')
-    await expect(consumer()(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
+    await expect(withInbox()(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
     expect(deleted()).toEqual(['a'])
   })
 
   it('the consumer throws for a second queue that the construct did not map', async () => {
     vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
     const batch = batchOf(['a', 'bad'], { queueName: 'second' })
-    await expect(consumer()(batch)).rejects.toMatchObject(failedInvocation)
+    await expect(withInbox()(batch)).rejects.toMatchObject(failedInvocation)
+  })
+})
+
+describe('without an inbox, if the mapping may ignore partial responses', () => {
+  /** `addConsumer` with `retry`, and a mapping of the user's. */
+  function stubOwnMapping(queueName: string): void {
+    stubRetryVariables(queueName)
+    vi.stubEnv('OUTBOX_CONSUMER_QUEUE_ARN', process.env['OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN'])
+    vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', undefined)
+  }
+
+  it('the consumer throws and deletes nothing, because its caller may not have saved the work yet', async () => {
+    await expect(withoutInbox()(batchOf(['a', 'bad', 'b']))).rejects.toMatchObject({
+      ...failedInvocation,
+      message: expect.stringContaining('The handled messages will arrive again too'),
+    })
+    expect(sqs.calls()).toEqual([])
+  })
+
+  it('`retry` deletes nothing of a FIFO group at a later try either', async () => {
+    stubOwnMapping('queue.fifo')
+    const bodies = ['a', 'b', 'bad'].map((id) => eventBridgeEvent(payment(id)))
+    const batch = receivedBatch(bodies, { attempt: 2, queueName: 'queue.fifo' })
+    await expect(withoutInbox({ clock: new FakeClock() })(batch)).rejects.toMatchObject(failedInvocation)
+    expect(deleted()).toEqual([])
+  })
+
+  it('a message that `retry` has sent to the dead-letter queue is deleted, so it is not sent there again', async () => {
+    stubOwnMapping('queue')
+    const bodies = ['a', 'hopeless', 'bad'].map((id) => eventBridgeEvent(payment(id)))
+    await expect(withoutInbox({ clock: new FakeClock() })(receivedBatch(bodies))).rejects.toMatchObject(
+      failedInvocation,
+    )
+    expect(deleted()).toEqual(['message-1'])
   })
 })
 
@@ -122,15 +178,15 @@ describe('the consumer only returns `batchItemFailures`', () => {
 
   it("for the construct's queue", async () => {
     vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
-    expect(await consumer()(batchOf(['a', 'bad']))).toEqual(secondFailed)
+    expect(await withoutInbox()(batchOf(['a', 'bad']))).toEqual(secondFailed)
   })
 
   it('with `reportBatchItemFailures: true`', async () => {
-    expect(await consumer({ reportBatchItemFailures: true })(batchOf(['a', 'bad']))).toEqual(secondFailed)
+    expect(await withoutInbox({ reportBatchItemFailures: true })(batchOf(['a', 'bad']))).toEqual(secondFailed)
   })
 
   it('outside Lambda, as in a unit test', async () => {
     vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', undefined)
-    expect(await consumer()(batchOf(['a', 'bad']))).toEqual(secondFailed)
+    expect(await withoutInbox()(batchOf(['a', 'bad']))).toEqual(secondFailed)
   })
 })

@@ -54,8 +54,15 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   {
     without: 'failing the invocation when the mapping may ignore the response',
     file: 'lib/consumer/consumer.ts',
-    text: 'await this.#parts.batchFailer?.failIfNeeded(records, failed, invocation)',
+    text: 'await this.#parts.batchFailer?.failIfNeeded({ records, failed, dead }, invocation)',
     instead: '',
+    killedBy: 'test/consumer/fail-batch.unit.test.ts',
+  },
+  {
+    without: "keeping handled messages when a throw skips the work of the consumer's caller",
+    file: 'lib/consumer/fail-batch.ts',
+    text: '!this.#options.hasInbox &&',
+    instead: 'false &&',
     killedBy: 'test/consumer/fail-batch.unit.test.ts',
   },
   {
