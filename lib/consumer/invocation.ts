@@ -21,6 +21,11 @@ export class Invocation implements InvocationContext {
   readonly #pending: Promise<unknown>[] = []
   /** The milliseconds that the slowest event has taken so far. */
   #slowest = 0
+  /**
+   * The milliseconds to allow for the next event: the longest that two events have both taken, one after the other. A
+   * single delay predicts nothing, even if parallel events shared it. It may have been a database waking up.
+   */
+  #expected = 0
 
   constructor(context: LambdaContext | undefined) {
     this.context = context
@@ -31,18 +36,25 @@ export class Invocation implements InvocationContext {
   readonly getRemainingTimeInMillis = (): number =>
     this.context?.getRemainingTimeInMillis?.() ?? LAMBDA_MAX_TIMEOUT_SECONDS * 1000
 
-  /** Whether an event as slow as the slowest so far could finish. The first event always can. */
+  /** Whether the next event can be expected to finish. */
   hasTimeForEvent(): boolean {
-    return this.#timeForHandlers() > this.#slowest
+    return this.#timeForHandlers() > this.#expected
   }
 
   /** @throws whatever the work throws, and OutOfTime when the reserve begins */
   async runEvent<Result>(work: Work<Result>): Promise<Result> {
     const before = this.#timeForHandlers()
+    let slowestBefore = this.#slowest
     try {
       return await within(before, work)
+    } catch (error) {
+      // The timer can fire a little early. The rest of a millisecond must not start another event.
+      if (error instanceof OutOfTime) slowestBefore = before
+      throw error
     } finally {
-      this.#slowest = Math.max(this.#slowest, before - this.#timeForHandlers())
+      const took = before - this.#timeForHandlers()
+      this.#slowest = Math.max(this.#slowest, took)
+      this.#expected = Math.max(this.#expected, Math.min(slowestBefore, took))
     }
   }
 

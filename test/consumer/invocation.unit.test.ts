@@ -12,6 +12,7 @@ import {
 import { silentTelemetry } from '../../lib/telemetry/sink.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
+import { eventBatch } from './set-up.js'
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
@@ -57,6 +58,24 @@ describe('an invocation', () => {
       left: 2_000,
     })
     expect(effect).toHaveBeenCalledTimes(5)
+  })
+
+  it.each([1, 2])('handles the rest of the batch if only event %i is slow', async (slow) => {
+    const handle = ({ aggregateVersion }: ConsumedEvent) => delay(aggregateVersion === slow ? 3_000 : 10)
+    expect(await invoke(6_000, payments(10), handle)).toEqual({ failed: 0, left: 2_910 })
+  })
+
+  it('handles the rest of the batch after several aggregates have waited for the same thing', async () => {
+    const connection = delay(3_000)
+    const events = [1, 2, 3].flatMap((version) => ['a', 'b', 'c'].map((id) => payment(id, version)))
+    expect(await invoke(6_000, eventBatch(...events), () => connection)).toEqual({ failed: 0, left: 3_000 })
+  })
+
+  it('starts nothing after an event has run out of time, even if the timer was early', async () => {
+    const effect = vi.fn(never)
+    // The handlers have 833.3 ms, and a timer waits whole milliseconds.
+    expect(await invoke(1_000, payments(3), effect)).toMatchObject({ failed: 3 })
+    expect(effect).toHaveBeenCalledTimes(1)
   })
 
   it.each([

@@ -270,7 +270,7 @@ describe('in a FIFO queue', () => {
     function runOutOfTime(receipt: object) {
       let left = 10_000
       const handler = consumerOf(() => {
-        left -= 6_000
+        left -= 9_500
       })
       return handler(receivedBatch(three(), { queueName, ...receipt }), {
         getRemainingTimeInMillis: () => left,

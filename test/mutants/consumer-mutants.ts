@@ -131,7 +131,7 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   {
     without: 'leaving an event that cannot finish to the next invocation',
     file: 'lib/consumer/invocation.ts',
-    text: 'this.#timeForHandlers() > this.#slowest',
+    text: 'this.#timeForHandlers() > this.#expected',
     instead: 'this.#timeForHandlers() > 0',
     killedBy: 'test/consumer/invocation.unit.test.ts',
   },
