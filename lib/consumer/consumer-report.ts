@@ -1,4 +1,5 @@
 import { isOutboxError, type OutboxError } from '../errors.js'
+import { TransformError } from '../event/transform-error.js'
 import { CONSUMER_METRIC } from '../telemetry/names.js'
 import type { LogFields, TelemetrySink } from '../telemetry/sink.js'
 import type { ConsumedEvent } from './consumer-options.js'
@@ -16,6 +17,11 @@ export interface About {
 }
 
 export type OnError = (error: unknown, event: ConsumedEvent | undefined) => unknown
+
+export const GUESSED_TRANSFORM: string =
+  "The consumer had to guess whether the writer has already run a transform of its schema. Set `transforms` in the event's " +
+  "definition: 'writer' if it has, so that the handler gets the published values, or 'consumer' if the transform is the consumer's own. " +
+  "With 'writer', rename or wrap fields in the handler, not in the schema"
 
 /** Reports what happened to each message, in metrics and logs. It logs IDs, names and codes, but never event data. */
 export class ConsumerReport {
@@ -57,11 +63,7 @@ export class ConsumerReport {
   guessedTransform({ eventType }: Metadata): void {
     if (this.#warnedTypes.has(eventType)) return
     this.#warnedTypes.add(eventType)
-    this.#telemetry.warn(
-      "The consumer had to guess whether the writer has already run a transform of its schema. Set `transforms` in the event's " +
-        "definition: 'writer' if it has, so that the handler gets the published values, or 'consumer' if the transform is the consumer's own",
-      { eventType },
-    )
+    this.#telemetry.warn(GUESSED_TRANSFORM, { eventType })
   }
 
   ignored(): void {
@@ -151,7 +153,9 @@ export class ConsumerReport {
 
   /** Reports a message that was rejected before any handler ran. Resolves when `onError` has ended. */
   refused(error: unknown, of: About): Promise<void> {
-    return this.#failed(isSafeToLog(error) ? error.message : this.#messageLeftOut(), error, of)
+    if (isSafeToLog(error)) return this.#failed(error.message, error, of)
+    const advice = error instanceof TransformError ? `It does not fit the schema. ${error.advice}. ` : ''
+    return this.#failed(advice + this.#messageLeftOut(), error, of)
   }
 
   /** Like `refused`, but only logs the error's name and stack, because its message could contain event data. */

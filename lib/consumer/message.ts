@@ -1,6 +1,7 @@
 import { OutboxError } from '../errors.js'
 import { FLAT_FIELD, metadataIn, standardDetail } from '../event/detail.js'
 import type { FieldHashes } from '../event/second-run.js'
+import { aggregateIdAt } from '../event/unreadable-event.js'
 import { REPLAY_MARK } from '../store/layout.js'
 import { parseJson } from '../util/json.js'
 import type { ConsumedDefinition } from './consumer-options.js'
@@ -157,20 +158,18 @@ function readWithoutMetadata(envelope: Members, definition: ConsumedDefinition):
   const occurredAt = new Date(typeof time === 'string' ? time : Number.NaN)
   if (Number.isNaN(occurredAt.getTime())) throw invalid('time', 'an ISO 8601 time')
   const { [FLAT_FIELD]: _, ...data } = detail
-  const aggregateId = aggregateIdPath
-    .split('.')
-    .reduce<unknown>((value, name) => (isMembers(value) ? value[name] : undefined), data)
-  if (!isText(aggregateId) && !Number.isSafeInteger(aggregateId))
+  const aggregateId = aggregateIdAt(data, aggregateIdPath)
+  if (aggregateId === undefined)
     throw invalid(
       `detail.${aggregateIdPath}`,
-      "a non-empty string or a whole number, because it is the definition's `aggregateIdPath`",
+      "a non-empty string or a whole number, because it is the definition's `aggregateIdPath`: if the ID is in another field, correct that option, then redrive",
     )
   return {
     metadata: minimalMetadata({
       eventId: String(id),
       eventType,
       aggregateType,
-      aggregateId: String(aggregateId),
+      aggregateId,
       occurredAt: occurredAt.toISOString(),
     }),
     data,

@@ -7,6 +7,7 @@ import { assertDefinition, assertEventInput, assertFitsShape } from './check-inp
 import { escapeNoncharacters } from './detail.js'
 import { recordSecondRun } from './second-run.js'
 import { wellFormedTraceparent } from './trace.js'
+import { warnOfMissingAggregateId, warnOfOneWaySchema } from './unreadable-event.js'
 import { markValidated } from './validated-event.js'
 
 /**
@@ -62,7 +63,10 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
       const bytes = checkJsonValue(data, type, TRANSACTION_MAX_BYTES)
       if (bytes > TRANSACTION_MAX_BYTES) return oversizedEvent(fields, denyFields, bytes)
       const dataText = serialise(fields, denyFields)
-      const { eventId, hashes } = recordSecondRun(schema, dataText, fields)
+      const { eventId, hashes, isRejected } = recordSecondRun(schema, dataText, fields)
+      if (isRejected) warnOfOneWaySchema(type)
+      if (shape === 'bare' && aggregateIdPath !== undefined)
+        warnOfMissingAggregateId(type, data, aggregateIdPath)
       return markValidated({ eventId, ...fields, dataText }, { hashes, shape })
     },
   }

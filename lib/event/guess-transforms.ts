@@ -2,7 +2,7 @@
  * Reads data when the event does not say which of the consumer's transforms have already run: the writer is older than
  * format 3, `upcast` has changed the data, or the writer's transform differs from the consumer's.
  */
-import { OutboxError } from '../errors.js'
+import type { OutboxError } from '../errors.js'
 import { isPlainObject } from '../util/json.js'
 import {
   type Change,
@@ -14,6 +14,7 @@ import {
   memberOf,
   withValues,
 } from './changes.js'
+import { TransformError } from './transform-error.js'
 
 /** Data that the consumer's schema has accepted. */
 export interface Reading {
@@ -89,11 +90,10 @@ function undoTransform(
 }
 
 function halfTransformed(eventType: string, path: string): OutboxError {
-  return new OutboxError(
-    'INVALID_EVENT',
-    `The schema of event \`${eventType}\` has to convert \`${path}\`, but it also has a transform that the writer may ` +
-      "have run already. If all of its transforms are the consumer's own, set `transforms: 'consumer'` in its " +
-      "definition. Otherwise take the writer's transform out of the consumer's schema",
+  return new TransformError(
+    `The schema of event \`${eventType}\` has to convert \`${path}\`, but it also has a transform that the writer may have run already.`,
+    "If all of its transforms are the consumer's own, set `transforms: 'consumer'` in its definition. Otherwise take " +
+      "the writer's transform out of the consumer's schema",
     { path, eventType },
   )
 }

@@ -4,13 +4,15 @@
  * those have to be taken back. The reasons are in docs/decisions/0018-published-data.md.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { isOutboxError, OutboxError } from '../errors.js'
+import { isOutboxError, type OutboxError } from '../errors.js'
 import { groupBy } from '../util/collections.js'
 import { type Change, changesBetween, changesOf, copyOf, isJson, valueAt, withValues } from './changes.js'
 import { validateData } from './check-data.js'
 import type { EventDefinition } from './define-event.js'
 import { type Reading, withoutRepeatedTransforms } from './guess-transforms.js'
 import { type FieldHashes, hashOf, type SecondRun } from './second-run.js'
+import { TransformError } from './transform-error.js'
+import { changesAgain, movesWritersField } from './unproven-transforms.js'
 
 export interface PublishedEvent {
   readonly eventId: string
@@ -24,7 +26,7 @@ export interface PublishedEvent {
 
 export interface ReadData {
   readonly data: unknown
-  /** The schema has a transform such as euros to cents, and nothing says whether the writer has already run it. */
+  /** The schema has a transform such as euros to cents, and nothing proves whether the data has been through it. */
   readonly guessedTransform: boolean
 }
 
@@ -48,8 +50,14 @@ export function readPublishedData(definition: Definition, event: PublishedEvent)
   const shared = isRecorded ? sharedChanges(eventId, changes, hashes) : undefined
   if (shared !== undefined && areIndependent(reading, changes, shared)) {
     const once = shared.length === 0 ? reading.once : withValues(reading.once, shared, 'before')
-    const mayRepeat = transforms === 'writer' && shared.length < changes.length
-    return known(mayRepeat ? withoutRepeatedTransforms({ ...reading, once }) : once)
+    if (transforms === 'writer')
+      return known(shared.length < changes.length ? withoutRepeatedTransforms({ ...reading, once }) : once)
+    // The writer did not run the other transforms. But it may have been given values that need none, such as cents.
+    const own = without(changes, shared)
+    return {
+      data: once,
+      guessedTransform: changesAgain(reading, own) || movesWritersField(reading, own, hashes),
+    }
   }
   if (transforms === 'writer') return known(withoutRepeatedTransforms(reading))
 
@@ -59,8 +67,18 @@ export function readPublishedData(definition: Definition, event: PublishedEvent)
   const isOwn = looksOwn && !sharesAnyChange(eventId, changes, hashes)
   const data = isOwn ? reading.once : withoutRepeatedTransforms(reading)
   const differsFromWriter = isRecorded && shared === undefined
-  const repeats = isOwn ? hasRepeatedTransform(reading) : data !== reading.once
-  return { data, guessedTransform: differsFromWriter || repeats }
+  const isSkipped = data !== reading.once
+  const guessedTransform =
+    differsFromWriter ||
+    isSkipped ||
+    changesAgain(reading, changes) ||
+    movesWritersField(reading, changes, hashes)
+  return { data, guessedTransform }
+}
+
+function without(changes: readonly Change[], others: readonly Change[]): Change[] {
+  const isOther = new Set(others)
+  return changes.filter((change) => !isOther.has(change))
 }
 
 function known(data: unknown): ReadData {
@@ -80,10 +98,10 @@ function validate({ type, schema }: Definition, { data, secondRun }: PublishedEv
 function oneWaySchema(eventType: string, cause: unknown): OutboxError {
   // A transform's own error may quote the data, and the one about a promise would point to the wrong fix.
   const rejection = isOutboxError(cause) && cause.details.path !== 'schema' ? cause : undefined
-  return new OutboxError(
-    'INVALID_EVENT',
-    `${rejection?.message ?? `The schema of event \`${eventType}\` failed on the published data`}. The writer's ` +
-      "schema does not accept its own result, so a consumer cannot share it. Give the consumer a schema for the published data, without the writer's transforms, then redrive",
+  return new TransformError(
+    `${rejection?.message ?? `The schema of event \`${eventType}\` failed on the published data`}.`,
+    "The writer's schema does not accept its own result, so a consumer cannot share it. Give the consumer a schema " +
+      "for the published data, without the writer's transforms, then redrive",
     rejection?.details ?? { path: 'data', eventType },
   )
 }
@@ -119,21 +137,12 @@ function sharesAnyChange(eventId: string, changes: readonly Change[], hashes: Fi
  * a price that was converted twice does not.
  */
 function areIndependent(reading: Reading, changes: readonly Change[], shared: readonly Change[]): boolean {
-  const isShared = new Set(shared)
-  const own = changes.filter((change) => !isShared.has(change) && change.after !== undefined)
+  const own = without(changes, shared).filter(({ after }) => after !== undefined)
   if (shared.length === 0 || own.length === 0) return true
   try {
     const other = reading.run(withValues(reading.published, shared, 'after'))
     return own.every(({ keys, after }) => isDeepStrictEqual(valueAt(other, keys), after))
   } catch {
     return false
-  }
-}
-
-function hasRepeatedTransform(reading: Reading): boolean {
-  try {
-    return withoutRepeatedTransforms(reading) !== reading.once
-  } catch {
-    return true
   }
 }

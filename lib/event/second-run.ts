@@ -20,15 +20,23 @@ interface Aggregate {
   readonly aggregateId: string
 }
 
-/** Runs the schema on the published data. Returns the new event's ID, and the hashes if the run changed anything. */
+interface SecondRunRecord {
+  /** The new event's ID. */
+  readonly eventId: string
+  /** Present if the run changed anything. */
+  readonly hashes?: FieldHashes
+  readonly isRejected?: true
+}
+
+/** Runs the schema on the published data. */
 export function recordSecondRun(
   schema: StandardSchemaV1,
   dataText: string,
   aggregate: Aggregate,
-): { readonly eventId: string; readonly hashes?: FieldHashes } {
+): SecondRunRecord {
   const eventId = uuidv7()
   const changes = secondRunChanges(schema, dataText)
-  if (changes === undefined) return { eventId: markedId(eventId, aggregate, 'rejected') }
+  if (changes === undefined) return { eventId: markedId(eventId, aggregate, 'rejected'), isRejected: true }
   if (changes.length === 0) return { eventId: markedId(eventId, aggregate, 'unchanged') }
   const hashes = changedFields(changes).map((field) => [field, hashOf(eventId, changesOf(field, changes))])
   return { eventId, hashes: Object.fromEntries(hashes) }

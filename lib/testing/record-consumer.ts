@@ -1,13 +1,15 @@
 import { assertConsumerOptions } from '../consumer/check-options.js'
 import { Consumer, type ConsumerParts } from '../consumer/consumer.js'
 import type { ConsumerOptions } from '../consumer/consumer-options.js'
-import { ConsumerReport } from '../consumer/consumer-report.js'
+import { ConsumerReport, GUESSED_TRANSFORM } from '../consumer/consumer-report.js'
 import { type ConsumerHandler, consumerParts } from '../consumer/create-consumer.js'
+import type { Metadata } from '../consumer/message.js'
 import { DEFAULT_KEYS } from '../environment.js'
 import { OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { Outbox } from '../outbox/outbox.js'
 import { silentTelemetry } from '../telemetry/sink.js'
+import { warnOnce } from '../util/warn-once.js'
 import { type EventBridgeEvent, eventBridgeEvent } from './eventbridge-event.js'
 import {
   type HeldEvent,
@@ -92,7 +94,7 @@ export function recordConsumer(
   const reportingTo =
     (errors: unknown[]): ConsumerHandler =>
     (event, context) => {
-      const report = new ConsumerReport(silentTelemetry, (error, failed) => {
+      const report = new RecorderReport(silentTelemetry, (error, failed) => {
         errors.push(error)
         return given.onError?.(error, failed)
       })
@@ -116,6 +118,14 @@ export function recordConsumer(
     retries: queue.retries,
     deadLetters: queue.deadLetters,
     failNext: (error) => void table.failures.push(error),
+  }
+}
+
+/** The recorder logs nothing. But a wrong guess gives the handler wrong values, so a test must show it. */
+class RecorderReport extends ConsumerReport {
+  override guessedTransform({ eventType }: Metadata): void {
+    // @ts-expect-error the code is not in `WarningCode` yet
+    warnOnce('OUTBOX_GUESSED_TRANSFORM', `Event \`${eventType}\`: ${GUESSED_TRANSFORM}`)
   }
 }
 

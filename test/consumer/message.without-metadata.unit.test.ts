@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
-import { type ConsumedEvent, defineEvent, on } from '../../lib/index.js'
-import { eventBridgeEvent, recordConsumer } from '../../lib/testing/index.js'
+import { type ConsumedEvent, createConsumer, defineEvent, on } from '../../lib/index.js'
+import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 
 const schema = z.looseObject({ data: z.object({ id: z.union([z.string(), z.number()]).optional() }) })
 const data = { metadata: { eventId: 'theirs', eventType: 'Placed' }, data: { id: 'o-1' } }
@@ -71,6 +72,31 @@ describe('an event without metadata', () => {
     await expect(setUp(placed({ shape: 'flat' })).deliver(directEvent(data))).rejects.toThrow(
       'set `aggregateIdPath`',
     )
+  })
+})
+
+describe('a mistyped `aggregateIdPath`', () => {
+  const output = capturedOutput()
+  const warnings = emittedWarnings()
+  const create = (options: object) => placed(options).create({ aggregateId: 'o-1', data })
+  const mistyped = { shape: 'bare', aggregateIdPath: 'data.di' }
+
+  it('makes `create` warn once, if consumers need it to read the event', () => {
+    create({ shape: 'bare', aggregateIdPath: 'data.id' })
+    create({ shape: 'bare' })
+    create({ ...mistyped, shape: 'flat' })
+    expect(warnings()).toEqual([])
+    create(mistyped)
+    create(mistyped)
+    expect(warnings()).toEqual([
+      expect.stringMatching(/^OUTBOX_MISSING_AGGREGATE_ID: .*`Placed`.*`data\.di`/),
+    ])
+  })
+
+  it("has its fix in the consumer's log", async () => {
+    const handler = createConsumer({ events: [on(placed(mistyped), () => undefined)] })
+    await handler(sqsEvent([eventBridgeEvent(create(mistyped))]))
+    expect(output()).toMatch(/`detail\.data\.di`.*correct that option/)
   })
 })
 

@@ -3,11 +3,12 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { createConsumer, defineEvent, type EventDefinition, on } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/output.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
 import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from '../support/transforms.js'
 
 const output = capturedOutput()
+const nodeWarnings = emittedWarnings()
 const warnings = () => output().match(/"WARN"/g)?.length ?? 0
 
 type Options = Partial<Pick<EventDefinition, 'version' | 'upcast' | 'transforms'>>
@@ -45,21 +46,25 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       ['rounding', ['number', (cents: number) => Math.round(cents / 100)], 4900, 49],
     ]
 
-    it.each(own)('runs: %s', async (_, field, published, x) => {
-      const consumer = define(object({ x: field }))
-      expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
-      expect(warnings()).toBe(0)
-    })
+    it.each(own)(
+      'runs, with a warning if it would change its own result: %s',
+      async (name, field, published, x) => {
+        const consumer = define(object({ x: field }))
+        expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
+        expect(warnings()).toBe(name === 'rounding to zero' ? 0 : 1)
+      },
+    )
 
     it.each(own)("runs after `upcast` with `transforms: 'consumer'`: %s", async (_, field, published, x) => {
       const consumer = define(object({ x: field }), { ...nextVersion, transforms: 'consumer' })
       expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
+      expect(warnings()).toBe(0)
     })
 
-    it('runs when the writer transforms another field', async () => {
+    it('runs with a warning when the writer transforms another field', async () => {
       const consumer = define(object({ total: 'number', at: ['string', (at: string) => `on ${at}`] }))
       expect(await handlerGets(inCents, five, consumer)).toEqual({ total: 500, at: `on ${NOON}` })
-      expect(warnings()).toBe(0)
+      expect(warnings()).toBe(1)
     })
 
     it("is skipped with one warning if it changes the same field as the writer's", async () => {
@@ -226,6 +231,7 @@ describe("a consumer that builds on the writer's schema", () => {
     const priced = (price: number) =>
       Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`sku${i}`, price]))
     expect(await handlerGets(prices, priced(1), define(prices))).toEqual(priced(100))
+    expect(warnings()).toBe(0)
     const writer = z.object({ prices, fee: z.number(), at: z.string() })
     const consumer = define(writer.extend({ fee: z.number().transform(toEuros), at: z.coerce.date() }))
     expect(await handlerGets(writer, { prices: priced(1), fee: 1999, at: NOON }, consumer)).toEqual({
@@ -233,8 +239,99 @@ describe("a consumer that builds on the writer's schema", () => {
       fee: 19.99,
       at: new Date(NOON),
     })
-    expect(warnings()).toBe(0)
+    expect(warnings()).toBe(1)
   })
+})
+
+describe('the warning about a guess', () => {
+  const plain = z.object({ id: z.string(), total: z.int() })
+  const shared = plain.extend({ total: z.number().transform(toCents) })
+  const limited = plain.extend({ total: z.number().max(10_000).transform(toCents) })
+  const wrapped = shared.transform((order) => ({ order }))
+  const prefixed = plain.extend({
+    id: z.string().transform((id) => `#${id}`),
+    total: z.int().transform(String),
+  })
+  const order = { id: 'a', total: 500 }
+
+  it.each<[string, StandardSchemaV1, EventDefinition, unknown]>([
+    ['a second writer publishes cents', plain, define(shared), { id: 'a', total: 50_000 }],
+    ['the result is beyond the limit of its schema', plain, define(limited), { id: 'a', total: 50_000 }],
+    ['another field is converted', plain, define(prefixed), { id: '#a', total: '500' }],
+    [
+      'another field is converted after `upcast`',
+      plain,
+      define(prefixed, nextVersion),
+      { id: '#a', total: '500' },
+    ],
+    ["the writer's field is wrapped", shared, define(wrapped), { order: { id: 'a', total: 5_000_000 } }],
+    [
+      "the writer's field is wrapped after `upcast`",
+      shared,
+      define(wrapped, nextVersion),
+      { order: { id: 'a', total: 5_000_000 } },
+    ],
+  ])('is logged, and changes no value, if %s', async (_, writer, consumer, got) => {
+    expect(await handlerGets(writer, order, consumer)).toEqual(got)
+    expect(warnings()).toBe(1)
+  })
+
+  it.each<[string, StandardSchemaV1]>([
+    ['adds a default', shared.extend({ note: z.string().default('') })],
+    ["replaces the writer's field with a default", z.object({ note: z.string().default('') })],
+    ['changes a value only once', shared.extend({ id: z.string().toUpperCase() })],
+    ['converts a value to another type', shared.extend({ id: z.string().transform((id) => id.length) })],
+  ])('is not logged for a consumer that %s', async (_, schema) => {
+    await handlerGets(shared, order, define(schema))
+    expect(warnings()).toBe(0)
+    expect(nodeWarnings()).toEqual([])
+  })
+
+  it("is shown once by `recordConsumer`, with the event's type", async () => {
+    const event = () => define(plain).create({ aggregateId: '1', data: order })
+    await recordConsumer({ events: [on(define(shared), () => undefined)] }).deliver(event(), event())
+    expect(nodeWarnings()).toEqual([
+      expect.stringMatching(/^OUTBOX_GUESSED_TRANSFORM: .*`Paid`.*Set `transforms`/),
+    ])
+  })
+})
+
+describe('a schema that rejects its own result', () => {
+  const limited = define(z.record(z.string(), z.number().max(10_000).transform(toCents)))
+  const create = (amount: number) => limited.create({ aggregateId: '1', data: { secret: amount } })
+
+  it('makes `create` warn once, without any data', () => {
+    create(99)
+    expect(nodeWarnings()).toEqual([])
+    expect([create(101), create(2_500)].map(({ data }) => data)).toEqual([
+      { secret: 10_100 },
+      { secret: 250_000 },
+    ])
+    expect(nodeWarnings()).toEqual([
+      expect.stringMatching(/^OUTBOX_ONE_WAY_SCHEMA: .*`Paid`.*a schema for the published data/),
+    ])
+    expect(nodeWarnings().join()).not.toMatch(/secret|101/)
+  })
+
+  it("has its fix in the consumer's log, without any data", async () => {
+    await createConsumer({ events: [on(limited, () => undefined)] })(
+      sqsEvent([eventBridgeEvent(create(101))]),
+    )
+    expect(output()).toContain('Give the consumer a schema for the published data')
+    expect(output()).not.toContain('secret')
+  })
+})
+
+it("the consumer's log has the fix, and no data, if an event would be half transformed", async () => {
+  const prices = z.record(z.string(), z.object({ net: z.number().transform(toCents) }))
+  const taxed = z.record(
+    z.string(),
+    prices.valueType.transform(({ net }) => ({ net, tax: net / 5 })),
+  )
+  const event = define(prices).create({ aggregateId: '1', data: { secret: { net: 5 } } })
+  await createConsumer({ events: [on(define(taxed), () => undefined)] })(sqsEvent([eventBridgeEvent(event)]))
+  expect(output()).toContain("set `transforms: 'consumer'`")
+  expect(output()).not.toContain('secret')
 })
 
 describe('the option `transforms`', () => {

@@ -1,0 +1,39 @@
+/** Finds the transforms that may have run twice. The answers only decide on a warning, and never change a value. */
+import { isDeepStrictEqual } from 'node:util'
+import { type Change, changesOf, isJson, isSame, kindOf, valueAt, withValues } from './changes.js'
+import type { Reading } from './guess-transforms.js'
+import type { FieldHashes } from './second-run.js'
+
+/** Whether one of these changes comes from a transform that changes its own result again, such as euros to cents. */
+export function changesAgain({ published, run }: Reading, changes: readonly Change[]): boolean {
+  // A default or a conversion to another type cannot repeat, and the schema might reject its result.
+  const candidates = changes.filter(({ before, after }) => kindOf(before) === kindOf(after) && isJson(after))
+  if (candidates.length === 0) return false
+  try {
+    const twice = run(withValues(published, candidates, 'after'))
+    return candidates.some(({ keys, after }) => !isSame(valueAt(twice, keys), after))
+  } catch {
+    // A number may only have left its range. Other values that the schema rejects have changed their form.
+    return candidates.some(({ before }) => typeof before === 'number')
+  }
+}
+
+/**
+ * Whether the schema renames or wraps a field that the writer transforms. Its hash then cannot show whether the
+ * consumer has transformed it again.
+ */
+export function movesWritersField(
+  { published, once, run }: Reading,
+  changes: readonly Change[],
+  hashes: FieldHashes,
+): boolean {
+  const removals = changes.filter(({ after }) => after === undefined)
+  const gone = Object.keys(hashes).flatMap((field) => changesOf(field, removals))
+  if (gone.length === 0) return false
+  // A schema that only drops the field gives the same result without it.
+  try {
+    return !isDeepStrictEqual(run(withValues(published, gone, 'after')), once)
+  } catch {
+    return true
+  }
+}
