@@ -24,6 +24,8 @@ export interface EventBridgeDestinationOptions {
 
 /** How long a check of the bus stays valid. PutEvents to a missing bus reports success and drops the events. */
 const BUS_CHECK_VALID_FOR = 60_000
+/** The least time from the start of a failed check to the start of the next. */
+const BUS_CHECK_RETRY_AFTER = 1_000
 
 /** A classic EventBridge bus. https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutEvents.html */
 export class EventBridgeDestination implements EventDestination {
@@ -31,6 +33,7 @@ export class EventBridgeDestination implements EventDestination {
   readonly maxBytes: number = PUT_EVENTS_MAX_BYTES
   readonly #options: EventBridgeDestinationOptions
   #busCheckedAt = Number.NEGATIVE_INFINITY
+  #busCheckFailedAt = Number.NEGATIVE_INFINITY
   #busCheck: Promise<SendError | undefined> | undefined
 
   constructor(options: EventBridgeDestinationOptions) {
@@ -115,6 +118,9 @@ export class EventBridgeDestination implements EventDestination {
 
   async #describeBus(abortSignal: AbortSignal): Promise<SendError | undefined> {
     const { client, eventBusArn, clock } = this.#options
+    // Calls wait for a new answer. Reusing the failure could make an outage that has ended look like an event's fault.
+    const wait = BUS_CHECK_RETRY_AFTER - Math.max(0, clock.now() - this.#busCheckFailedAt)
+    if (wait > 0) await clock.sleep(wait)
     // The check's age is measured from the request, not from the response.
     const askedAt = clock.now()
     try {
@@ -122,6 +128,7 @@ export class EventBridgeDestination implements EventDestination {
       this.#busCheckedAt = askedAt
       return undefined
     } catch (error) {
+      this.#busCheckFailedAt = askedAt
       return sendError(error)
     }
   }

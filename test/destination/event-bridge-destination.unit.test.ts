@@ -252,6 +252,32 @@ describe('EventBridgeDestination, when it checks that the bus exists', () => {
     expect(await setup.destination.send([EVENT])).toMatchObject({ kind: 'answered' })
   })
 
+  it('waits until a failed check is a second old before it asks again', async () => {
+    const { destination, client, clock } = setUpAcceptingBus()
+    const start = clock.now()
+    const askedAt: number[] = []
+    client.on(DescribeEventBusCommand).callsFake(() => {
+      askedAt.push(clock.now() - start)
+      clock.advance(300)
+      throw awsError('InternalException', 500)
+    })
+    await destination.send([EVENT])
+    await Promise.all([destination.send([EVENT]), destination.send([EVENT]), destination.healthCheck()])
+    await destination.healthCheck()
+    clock.advance(2_000)
+    await destination.send([EVENT])
+    expect(askedAt).toEqual([0, 1_000, 2_000, 4_300])
+  })
+
+  it('waits no more than that second if the clock was set back', async () => {
+    const { destination, client, clock } = setUpAcceptingBus()
+    client.on(DescribeEventBusCommand).rejects(awsError('InternalException', 500))
+    await destination.send([EVENT])
+    clock.advance(-60 * MINUTE)
+    await destination.send([EVENT])
+    expect(clock.sleeps).toEqual([1_000])
+  })
+
   it('uses one time limit for the check and the call', async () => {
     const setup = setUpAcceptingBus()
     await setup.destination.send([EVENT])
