@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { join, parse } from 'node:path'
-import { build, type Metafile } from 'esbuild'
+import { build, type Metafile, type Plugin } from 'esbuild'
 
 export interface HandlerBundle {
   readonly code: Uint8Array
@@ -15,6 +15,22 @@ export function handlerEntryPoints(root: string): ReadonlyMap<string, string> {
     ...files.map((file) => [parse(file).name, `lambdas/${file}`] as const),
     ['probe', 'cli/accept/probe/handler.ts'],
   ])
+}
+
+/**
+ * Turns the SDK's `import 'node:http'` into a `require`. An import reads every export, and on Node 24 the `WebSocket`
+ * export loads all of `fetch`'s code, which no function uses.
+ */
+const requireHttp: Plugin = {
+  name: 'require-http',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^(node:)?http$/ }, ({ kind }) =>
+      kind === 'require-call' ? undefined : { path: 'http', namespace: 'required' },
+    )
+    bundler.onLoad({ filter: /^/, namespace: 'required' }, () => ({
+      contents: "module.exports = require('node:http')",
+    }))
+  },
 }
 
 /** Bundles one entry point for Lambda. The same sources produce the same bytes on any machine. */
@@ -33,6 +49,7 @@ export async function handlerBundle(root: string, entryPoint: string): Promise<H
     // The SDK is bundled, because the version in Lambda's runtime changes without notice.
     packages: 'bundle',
     mainFields: ['module', 'main'],
+    plugins: [requireHttp],
     // `keepNames` is off because it costs CPU for every closure. So each error class has to set its own `name`.
     minify: true,
     // The bundle does not link to the map, because decoding it would slow every cold start that logs a stack trace.

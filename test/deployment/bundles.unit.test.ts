@@ -41,6 +41,12 @@ describe.each([...handlerEntryPoints(ROOT)])('the bundle of the %s function', (n
     expect(external.filter((path) => !builtinModules.includes(path))).toEqual([])
   })
 
+  it("does not `import` node:http, which would load `fetch`'s code on Node 24", () => {
+    const imports = Object.values(bundle.metafile.outputs).flatMap((output) => output.imports)
+    const kinds = imports.filter(({ path }) => /^(node:)?http$/.test(path)).map(({ kind }) => kind)
+    expect(new Set(kinds)).toEqual(new Set(['require-call']))
+  })
+
   // Lambda reads the whole bundle at each cold start. A jump in size usually means an unwanted dependency.
   it('stays below its size limit', () => {
     // The sweeper includes the S3 client, which it needs for the archive.
