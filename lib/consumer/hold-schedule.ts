@@ -23,28 +23,39 @@ export interface Waiting {
 }
 
 /** Returns the seconds until the message is checked again, or undefined to give up. */
-export function holdWait(
-  { deadlineSeconds, retrySeconds }: HoldSchedule,
+export function holdWait(schedule: HoldSchedule, waiting: Waiting): number | undefined {
+  if (mustGiveUp(schedule, waiting)) return undefined
+  const slowed = waiting.hasRetry ? waiting.receipt.secondsSinceFirstReceive / HOLD_SLOWDOWN : 0
+  const wanted = Math.max(slowed, stretchedWait(waiting))
+  return Math.max(schedule.retrySeconds, Math.ceil(Math.min(wanted, MAX_WAIT_SECONDS)))
+}
+
+function mustGiveUp(
+  { deadlineSeconds }: HoldSchedule,
   { receipt, secondsSinceMove, limits, hasRetry }: Waiting,
-): number | undefined {
+): boolean {
   const age = receipt.secondsSinceFirstReceive
-  if (Math.min(age, secondsSinceMove) >= deadlineSeconds) return undefined
+  if (Math.min(age, secondsSinceMove) >= deadlineSeconds) return true
   // Without `retry`, a message always gets its whole deadline.
   const mayEnd = hasRetry || age >= deadlineSeconds
-  if (mayEnd && limits !== undefined && isLastReceive(limits, receipt)) return undefined
-  const slowed = hasRetry ? age / HOLD_SLOWDOWN : 0
-  const stretched = limits !== undefined && secondsSinceMove < age ? stretchedWait(limits, receipt) : 0
-  return Math.max(retrySeconds, Math.ceil(Math.min(Math.max(slowed, stretched), MAX_WAIT_SECONDS)))
+  return mayEnd && limits !== undefined && isLastReceive(limits, receipt)
 }
 
 /**
- * `maxReceiveCount` only covers one deadline, but each move of the aggregate starts a new one. So the waits grow by the
- * factor that makes the remaining receives last for the queue's retention.
+ * `maxReceiveCount` only covers one deadline, but each move of the aggregate starts a new one. After a move, each wait
+ * therefore multiplies the message's age by the same factor, chosen so that the receives last for the queue's retention.
+ *
+ * For example, a message is 1 hour old, can stay until it is 8, and has 3 receives left. The factor is 2, so it is
+ * checked at 2, 4 and 8 hours.
  */
-function stretchedWait(limits: QueueLimits, receipt: Receipt): number {
+function stretchedWait({ receipt, secondsSinceMove, limits }: Waiting): number {
+  const hasMoved = secondsSinceMove < receipt.secondsSinceFirstReceive
+  if (!hasMoved || limits === undefined) return 0
   const age = Math.max(1, receipt.secondsSinceFirstReceive)
-  const end = age + Math.max(0, secondsLeftToWait(limits, receipt))
-  return age * ((end / age) ** (1 / Math.max(1, limits.maxReceiveCount - receipt.attempt)) - 1)
+  const finalAge = age + Math.max(0, secondsLeftToWait(limits, receipt))
+  const receivesLeft = Math.max(1, limits.maxReceiveCount - receipt.attempt)
+  const factor = (finalAge / age) ** (1 / receivesLeft)
+  return age * (factor - 1)
 }
 
 /** Without a redrive policy, a queue allows any number of receives. */

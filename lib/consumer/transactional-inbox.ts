@@ -2,7 +2,7 @@ import { isOutboxError, OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { type CommitOptions, commit } from '../outbox/commit.js'
 import { fillTransaction } from '../outbox/running-transactions.js'
-import { Transaction } from '../outbox/transaction.js'
+import { type PutAction, Transaction } from '../outbox/transaction.js'
 import { backoff } from '../util/backoff.js'
 import type { Clock } from '../util/clock.js'
 import type { InboxStore } from './inbox-store.js'
@@ -94,14 +94,10 @@ export class TransactionalInbox {
     const now = holdFrom === undefined || highest === undefined ? undefined : clock.now()
     // The inbox's own actions come first. DynamoDB reports failed conditions by position, so a duplicate is easy to tell
     // from the handler's own conditions.
-    const actions = [
-      ...(effect === undefined
-        ? []
-        : [{ put: store.recordHandled(metadata, clock.now()), ifFailed: 'duplicate' as const }]),
-      ...(moves
-        ? [{ put: store.moveTo(position, metadata, highest, now), ifFailed: 'overtaken' as const }]
-        : []),
-    ]
+    const actions: { readonly put: PutAction; readonly ifFailed: 'duplicate' | 'overtaken' }[] = []
+    if (effect !== undefined)
+      actions.push({ put: store.recordHandled(metadata, clock.now()), ifFailed: 'duplicate' })
+    if (moves) actions.push({ put: store.moveTo(position, metadata, highest, now), ifFailed: 'overtaken' })
     if (actions.length === 0) return { kind: 'handled', order }
     // A failed condition is identified by its index, but a transaction that the effect runs itself has the same
     // indexes. This flag shows that the error comes from our commit.
