@@ -1,9 +1,9 @@
 import { type AggregateName, aggregateArgument } from '../commands/arguments.js'
-import type { AwsClients } from '../commands/aws/clients.js'
-import type { OutboxResources } from '../commands/aws/find-outbox.js'
-import { resolveAggregate } from '../commands/aws/with-outbox.js'
 import { DEFAULT_LIMIT, type History } from '../commands/history/history.js'
 import { readHistory } from '../commands/history/read-history.js'
+import type { AwsClients } from '../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../commands/shared/aws/find-outbox.js'
+import { resolveAggregate } from '../commands/shared/aws/with-outbox.js'
 import { ActionRefused } from './console-state.js'
 
 /**

@@ -25,14 +25,14 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     without: 'a successful send before a dead letter is deleted',
-    file: 'cli/commands/consumers/remove-letters.ts',
+    file: 'cli/commands/shared/consumers/remove-letters.ts',
     text: 'await this.#options.first(letter, text)',
     instead: 'await this.#options.first(letter, text).catch(() => undefined)',
     killedBy: 'cli/test/commands/redrive/redrive-letters.unit.test.ts',
   },
   {
     without: "a redriven letter's wait for the one before it in its group",
-    file: 'cli/commands/consumers/remove-letters.ts',
+    file: 'cli/commands/shared/consumers/remove-letters.ts',
     text: 'if (this.isStopped || !isItsTurn) return',
     instead: 'if (this.isStopped) return',
     killedBy: 'cli/test/commands/redrive/redrive-letters.unit.test.ts',

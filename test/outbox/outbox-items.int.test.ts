@@ -3,7 +3,7 @@ import { ScanCommand as PlainScanCommand, UpdateTableCommand } from '@aws-sdk/cl
 import { PutCommand, QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { unmarshall } from '@aws-sdk/util-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
-import { putDropRecord } from '../../cli/commands/drop/drop-records.js'
+import { putDropRecord } from '../../cli/commands/shared/events/drop-records.js'
 import { ReplayRecords } from '../../cli/replay/replay-records.js'
 import { EffectRecords } from '../../lib/consumer/effect-records.js'
 import { HeldCopies } from '../../lib/consumer/held-copies.js'

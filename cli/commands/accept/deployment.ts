@@ -22,8 +22,8 @@ import {
 import pMap from 'p-map'
 import { errorName } from '../../../lib/errors.js'
 import { type SynthesisedSuite, stackNames } from '../../accept/app.js'
-import { withCallNames } from '../aws/clients.js'
 import { CliError } from '../errors.js'
+import { withCallNames } from '../shared/aws/clients.js'
 import { shellWord } from '../text.js'
 import { describeError, type Target } from './target.js'
 

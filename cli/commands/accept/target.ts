@@ -5,9 +5,9 @@ import { systemClock } from '../../../lib/util/clock.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { ClientSettings } from '../../accept/check.js'
 import { MAX_ATTEMPTS } from '../../accept/checks/context.js'
-import { assertEndpointVariable, withCallNames } from '../aws/clients.js'
-import { type ConnectionSettings, connectionSettings } from '../aws/connection.js'
 import { CliError, errorLine } from '../errors.js'
+import { assertEndpointVariable, withCallNames } from '../shared/aws/clients.js'
+import { type ConnectionSettings, connectionSettings } from '../shared/aws/connection.js'
 import type { AcceptOptions } from './command.js'
 
 /** Where a run takes place: an AWS account or a local cloud. */

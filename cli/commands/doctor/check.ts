@@ -1,4 +1,4 @@
-import type { OutboxResources } from '../aws/find-outbox.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DoctorContext } from './context.js'
 
 export interface Check {

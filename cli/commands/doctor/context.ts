@@ -13,11 +13,11 @@ import { ATTRIBUTE, OWNER, OWNER_INDEX } from '../../../lib/store/layout.js'
 import { type IndexCursor, type IndexEntry, OwnerIndex } from '../../../lib/store/owner-index.js'
 import { keyOf, SHARD_NAMES, shardKey } from '../../../lib/store/row.js'
 import { type Clock, systemClock } from '../../../lib/util/clock.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { Subscriber } from '../aws/custom-bus.js'
-import { type OutboxResources, physicalIds, requireResource } from '../aws/find-outbox.js'
-import { outboxBuses } from '../aws/outbox-buses.js'
 import { CliError, isDenied } from '../errors.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { Subscriber } from '../shared/aws/custom-bus.js'
+import { type OutboxResources, physicalIds, requireResource } from '../shared/aws/find-outbox.js'
+import { outboxBuses } from '../shared/aws/outbox-buses.js'
 
 /** The checks' input. Data that several checks need is read only once. */
 export interface DoctorContext {

@@ -47,14 +47,14 @@ async function runDrop(
   terminal: Terminal,
 ): Promise<ExitCode> {
   if (options.consumer !== undefined) {
-    const { withLetters } = await import('../consumers/with-letters.js')
+    const { withLetters } = await import('../shared/consumers/with-letters.js')
     const { dropLetters } = await import('./drop-letters.js')
     return withLetters(options.consumer, options, terminal, (source, outbox) =>
       dropLetters(source, outbox, eventIds, options, terminal),
     )
   }
-  const { withOutbox } = await import('../aws/with-outbox.js')
-  const { printDropHistory } = await import('./drop-records.js')
+  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { printDropHistory } = await import('../shared/events/drop-records.js')
   const { dropRows } = await import('./drop-rows.js')
   return withOutbox(options, terminal, (clients, outbox, resolved) =>
     options.history === true

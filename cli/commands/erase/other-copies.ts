@@ -2,9 +2,9 @@
 
 import { ListArchivesCommand } from '@aws-sdk/client-eventbridge'
 import { paginate } from '../../../lib/aws/paginate.js'
-import { outboxBuses } from '../aws/outbox-buses.js'
-import { queueAttributes } from '../aws/queues.js'
-import type { Consumer } from '../consumers/consumer.js'
+import { outboxBuses } from '../shared/aws/outbox-buses.js'
+import { queueAttributes } from '../shared/aws/queues.js'
+import type { Consumer } from '../shared/consumers/consumer.js'
 import { plural } from '../text.js'
 import { type Erasure, whyFailed } from './place.js'
 

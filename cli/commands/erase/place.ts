@@ -1,8 +1,8 @@
 import type { Clock } from '../../../lib/util/clock.js'
 import type { AggregateName } from '../arguments.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { whyUnseen } from '../consumers/consumer.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { whyUnseen } from '../shared/consumers/consumer.js'
 import type { Terminal } from '../terminal.js'
 import type { EraseOptions } from './command.js'
 

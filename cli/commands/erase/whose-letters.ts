@@ -1,7 +1,7 @@
 import { groupBy } from '../../../lib/util/collections.js'
 import { isPlainObject } from '../../../lib/util/json.js'
 import type { AggregateName } from '../arguments.js'
-import { type Letter, letterId } from '../consumers/letter.js'
+import { type Letter, letterId } from '../shared/consumers/letter.js'
 
 interface Wanted {
   readonly aggregate: AggregateName

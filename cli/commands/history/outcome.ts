@@ -1,12 +1,12 @@
 import { missingBefore } from '../../../lib/consumer/order.js'
 import { metadataIn } from '../../../lib/event/detail.js'
-import type { ShownLetter } from '../consumers/letter.js'
-import type { DropRecord } from '../drop/drop-records.js'
+import type { ConsumerEvidence, InboxRecord, Progress } from '../shared/consumers/evidence.js'
+import type { ShownLetter } from '../shared/consumers/letter.js'
+import type { DropRecord } from '../shared/events/drop-records.js'
+import type { FoundEvent } from '../shared/events/find-events.js'
+import { matchPatterns } from '../shared/events/pattern-match.js'
 import { ageText, plural } from '../text.js'
-import type { ConsumerEvidence, InboxRecord, Progress } from './evidence.js'
-import type { FoundEvent } from './find-events.js'
 import type { ConsumerOutcome, EventStatus } from './history.js'
-import { matchPatterns } from './pattern-match.js'
 
 export interface Facts {
   readonly event: FoundEvent

@@ -3,13 +3,9 @@ import { metadataIn } from '../../../lib/event/detail.js'
 import { eventTime } from '../../../lib/event/event-time.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { hasArchive } from '../archive/archive.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { whyUnseen } from '../consumers/consumer.js'
-import { CONCURRENT_CONSUMERS, findConsumers } from '../consumers/find-consumers.js'
-import { type DropRecord, type Records, readRecords, type SkipRecord } from '../drop/drop-records.js'
-import { isoTime } from '../text.js'
-import type { HistoryOptions } from './command.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { whyUnseen } from '../shared/consumers/consumer.js'
 import {
   type ConsumerEvidence,
   type InboxRecord,
@@ -18,11 +14,15 @@ import {
   readInbox,
   readProgress,
   unreadConsumer,
-} from './evidence.js'
-import { eventsInArchive, eventsInTable, type FoundEvent, isInRange } from './find-events.js'
+} from '../shared/consumers/evidence.js'
+import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/consumers/find-consumers.js'
+import { type DropRecord, type Records, readRecords, type SkipRecord } from '../shared/events/drop-records.js'
+import { eventsInArchive, eventsInTable, type FoundEvent, isInRange } from '../shared/events/find-events.js'
+import { inHistoryOrder, positionIn, positionText, restartsIn, versionText } from '../shared/events/places.js'
+import { isoTime } from '../text.js'
+import type { HistoryOptions } from './command.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
 import { dropText, outcomeOf } from './outcome.js'
-import { inHistoryOrder, positionIn, positionText, restartsIn, versionText } from './places.js'
 
 /**
  * Finds an aggregate's events, and what each consumer did with them. The command and the console both use this.

@@ -1,4 +1,4 @@
-import { filterHints } from '../rows/no-match.js'
+import { filterHints } from '../shared/selection/no-match.js'
 import type { Terminal } from '../terminal.js'
 import { jsonText, printable, textTable } from '../text.js'
 import type { HistoryOptions } from './command.js'

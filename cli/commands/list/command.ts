@@ -45,7 +45,7 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     if (options.consumer !== undefined) {
-      const { withLetters } = await import('../consumers/with-letters.js')
+      const { withLetters } = await import('../shared/consumers/with-letters.js')
       const { listLetters } = await import('./list-letters.js')
       return ended(
         await withLetters(options.consumer, options, terminal, (source) =>
@@ -53,7 +53,7 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
         ),
       )
     }
-    const { withOutbox } = await import('../aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/aws/with-outbox.js')
     const { runList } = await import('./list.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox, resolved) =>

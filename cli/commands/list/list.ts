@@ -6,13 +6,19 @@ import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { keyOf, rowKey } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import type { AggregateName } from '../arguments.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { consumerHints } from '../consumers/consumer-hint.js'
 import { CliError } from '../errors.js'
-import { filterHints, isFiltered, MAX_OTHERS, noMatchLine, unmatchedHints } from '../rows/no-match.js'
-import { rowLines, type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
-import { isOfAggregate, isOneOf, selectRows } from '../rows/select-rows.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { consumerHints } from '../shared/consumers/consumer-hint.js'
+import { rowLines, type SelectedRow, selectedRow, shownRow } from '../shared/rows/row-summary.js'
+import { isOfAggregate, isOneOf, selectRows } from '../shared/rows/select-rows.js'
+import {
+  filterHints,
+  isFiltered,
+  MAX_OTHERS,
+  noMatchLine,
+  unmatchedHints,
+} from '../shared/selection/no-match.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { jsonText } from '../text.js'
 import type { ListOptions, ListStatus } from './command.js'

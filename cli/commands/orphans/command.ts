@@ -30,7 +30,7 @@ export function orphansCommand(terminal: Terminal, ended: (code: ExitCode) => vo
           exitCode: EXIT_CODE.usage,
         })
       // Imported lazily, because loading the SDK's clients would slow down every other command.
-      const { withOutbox } = await import('../aws/with-outbox.js')
+      const { withOutbox } = await import('../shared/aws/with-outbox.js')
       const { ORPHAN_ACTIONS } = await import('./orphans.js')
       ended(
         await withOutbox(options, terminal, (clients, outbox) =>

@@ -2,11 +2,11 @@ import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { keyText, type RowIdentity, type RowKey, rowIdentity } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { isPlainObject } from '../../../lib/util/json.js'
-import { browseQueue, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
-import type { AwsClients } from '../aws/clients.js'
-import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
-import { deathInMessage } from '../aws/notices.js'
-import { readRows } from '../rows/read-rows.js'
+import { browseQueue, MAX_BROWSED_MESSAGES } from '../shared/aws/browse-queue.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
+import { deathInMessage } from '../shared/aws/notices.js'
+import { readRows } from '../shared/rows/read-rows.js'
 
 /** An event that has a notice in the dead-letter queue but no row in the table. */
 export interface Orphan {

@@ -23,7 +23,7 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     .option('--yes', 'do not ask for confirmation')
   return withOperateOptions(command).action(async (name: string, options: RecoverOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/aws/with-outbox.js')
     const { runRecover } = await import('./recover.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox) =>

@@ -14,9 +14,9 @@ import type { ReplayedEvent } from '../../replay/source.js'
 import type { UndeliveredEvent } from '../../replay/undelivered.js'
 import { explainArchiveError } from '../archive/archive.js'
 import type { AggregateName } from '../arguments.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { findEntries, readRows } from '../rows/read-rows.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { findEntries, readRows } from '../shared/rows/read-rows.js'
 
 interface EventFinderOptions {
   readonly clients: AwsClients

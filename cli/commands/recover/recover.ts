@@ -3,14 +3,19 @@ import { systemClock } from '../../../lib/util/clock.js'
 import { queueTarget } from '../../replay/targets.js'
 import { Recovery } from '../../replay/undelivered.js'
 import { archiveClient } from '../archive/archive.js'
-import { deleteMessages, receiveMessages, releaseMessages } from '../aws/browse-queue.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { outboxBuses } from '../aws/outbox-buses.js'
-import { queueDepth, queueUrl } from '../aws/queues.js'
 import { CliError } from '../errors.js'
 import { interruptible } from '../interrupt.js'
-import { type ConsumerQueue, consumerStack, findConsumer, queueName } from '../replay/find-consumer.js'
+import { deleteMessages, receiveMessages, releaseMessages } from '../shared/aws/browse-queue.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { outboxBuses } from '../shared/aws/outbox-buses.js'
+import { queueDepth, queueUrl } from '../shared/aws/queues.js'
+import {
+  type ConsumerQueue,
+  consumerStack,
+  findConsumer,
+  queueName,
+} from '../shared/consumers/consumer-queue.js'
 import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
 import { jsonText, plural, printable } from '../text.js'
 import type { RecoverOptions } from './command.js'

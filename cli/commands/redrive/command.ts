@@ -59,7 +59,7 @@ export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     if (options.consumer !== undefined) {
-      const { withLetters } = await import('../consumers/with-letters.js')
+      const { withLetters } = await import('../shared/consumers/with-letters.js')
       const { redriveLetters } = await import('./redrive-letters.js')
       return ended(
         await withLetters(options.consumer, options, terminal, (source, outbox) =>
@@ -67,7 +67,7 @@ export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => vo
         ),
       )
     }
-    const { withOutbox } = await import('../aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/aws/with-outbox.js')
     const { runRedrive } = await import('./redrive.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox, resolved) =>

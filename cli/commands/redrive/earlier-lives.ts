@@ -1,11 +1,11 @@
 import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { whyUnseen } from '../consumers/consumer.js'
-import type { DeadLetters } from '../consumers/dead-letters.js'
-import { aggregateOf, asEvent, type Letter, letterId } from '../consumers/letter.js'
-import type { Skipped } from '../consumers/report.js'
-import { eventsInTable } from '../history/find-events.js'
-import { restartsIn, type Timed } from '../history/places.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { whyUnseen } from '../shared/consumers/consumer.js'
+import type { DeadLetters } from '../shared/consumers/dead-letters.js'
+import { aggregateOf, asEvent, type Letter, letterId } from '../shared/consumers/letter.js'
+import type { Skipped } from '../shared/consumers/report.js'
+import { eventsInTable } from '../shared/events/find-events.js'
+import { restartsIn, type Timed } from '../shared/events/places.js'
 import type { RedriveOptions } from './command.js'
 
 /** The newest rows that are read for each aggregate. */

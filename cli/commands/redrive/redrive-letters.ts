@@ -1,19 +1,19 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
-import type { OutboxResources } from '../aws/find-outbox.js'
+import { CliError } from '../errors.js'
+import { interruptible } from '../interrupt.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import {
   behindNewer,
   matching,
   mayBeForgotten,
   overtaking,
   unseenMatches,
-} from '../consumers/choose-letters.js'
-import type { DeadLetters, Survey } from '../consumers/dead-letters.js'
-import { type Letter, letterId } from '../consumers/letter.js'
-import { Removal } from '../consumers/remove-letters.js'
-import { andUnseen, type Plan, printPlan, report, type Skipped } from '../consumers/report.js'
-import { removeInRounds } from '../consumers/rounds.js'
-import { CliError } from '../errors.js'
-import { interruptible } from '../interrupt.js'
+} from '../shared/consumers/choose-letters.js'
+import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
+import { type Letter, letterId } from '../shared/consumers/letter.js'
+import { Removal } from '../shared/consumers/remove-letters.js'
+import { andUnseen, type Plan, printPlan, report, type Skipped } from '../shared/consumers/report.js'
+import { removeInRounds } from '../shared/consumers/rounds.js'
 import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
 import { ageText, plural } from '../text.js'
 import type { RedriveOptions } from './command.js'

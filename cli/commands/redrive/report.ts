@@ -1,6 +1,6 @@
 import { DEFAULT_INBOX_TTL_SECONDS } from '../../../lib/environment.js'
-import type { Browsed } from '../aws/browse-queue.js'
-import type { SelectedRow } from '../rows/row-summary.js'
+import type { Browsed } from '../shared/aws/browse-queue.js'
+import type { SelectedRow } from '../shared/rows/row-summary.js'
 import { plural, printable } from '../text.js'
 import type { RedriveOutcome } from './redrive.js'
 

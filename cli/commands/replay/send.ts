@@ -21,10 +21,10 @@ import type { ReplayRecords } from '../../replay/replay-records.js'
 import { ReplayRun } from '../../replay/replay-run.js'
 import type { ReplaySource } from '../../replay/source.js'
 import { busTarget, customBusTarget, queueTarget, type ReplayTarget } from '../../replay/targets.js'
-import type { AwsClients } from '../aws/clients.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
 import { progress, type Terminal } from '../terminal.js'
 import { printable } from '../text.js'
-import type { ConsumerQueue } from './find-consumer.js'
 import { malformedLine, resultLine } from './report.js'
 
 /** A run whose record has already been saved. */

@@ -37,7 +37,7 @@ export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void)
       if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
       // Imported lazily, because loading the SDK's clients would slow down every other command.
       if (options.consumer !== undefined) {
-        const { withLetters } = await import('../consumers/with-letters.js')
+        const { withLetters } = await import('../shared/consumers/with-letters.js')
         const { showLetter } = await import('./show-letter.js')
         return ended(
           await withLetters(options.consumer, options, terminal, (source) =>
@@ -45,7 +45,7 @@ export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void)
           ),
         )
       }
-      const { withOutbox } = await import('../aws/with-outbox.js')
+      const { withOutbox } = await import('../shared/aws/with-outbox.js')
       const { runShow } = await import('./show.js')
       ended(
         await withOutbox(options, terminal, (clients, outbox, resolved) =>

@@ -3,7 +3,7 @@
 import { missingBefore, type Place, type Position, placesAfter } from '../../../lib/consumer/order.js'
 import { TRANSACTION_MAX_ACTIONS } from '../../../lib/limits.js'
 import { CliError } from '../errors.js'
-import { comparePlaces, compareTimes, livesOf, versionText } from '../history/places.js'
+import { comparePlaces, compareTimes, livesOf, versionText } from '../shared/events/places.js'
 import type { KnownEvent } from './known-events.js'
 
 export interface Situation {

@@ -21,7 +21,7 @@ export function takeoverCommand(terminal: Terminal, ended: (code: ExitCode) => v
     .option('--yes', 'do not ask for confirmation')
   return withOperateOptions(command).action(async (options: TakeoverOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/aws/with-outbox.js')
     const { runTakeover } = await import('./takeover.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox) =>

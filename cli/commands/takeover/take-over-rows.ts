@@ -20,10 +20,10 @@ import { type TableLayout, transitionUpdate } from '../../../lib/store/transitio
 import { TAKE_OVER } from '../../../lib/store/transitions.js'
 import type { Clock } from '../../../lib/util/clock.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
 import { isDenied } from '../errors.js'
-import { eventIdOf } from '../rows/select-rows.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { eventIdOf } from '../shared/rows/select-rows.js'
 
 interface TakeOverRowsOptions {
   readonly from: string

@@ -1,5 +1,5 @@
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import type { OutboxResources } from '../../commands/aws/find-outbox.js'
+import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 
 /** Takes EventBridge down until it is restored. */
 export class Outage {

@@ -1,7 +1,7 @@
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { isPlainObject } from '../../../lib/util/json.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import type { AwsClients } from '../../commands/aws/clients.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import { ageText, plural } from '../../commands/text.js'
 import { ActionRefused } from '../console-state.js'
 import type { EventReader } from '../event-reader.js'

@@ -1,6 +1,6 @@
 import { resourceName } from '../../../local/cloud/assembly/deployed-stack.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import type { OutboxResources } from '../../commands/aws/find-outbox.js'
+import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import { ActionRefused, type LaneState } from '../console-state.js'
 import { type AddressedRequest, isHttpRequest } from './sample-requests.js'
 

@@ -5,9 +5,9 @@ import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { keyAttributes, newFence, type RowKey, rowKey, shardKey, shardOf } from '../../../lib/store/row.js'
 import { isPlainObject, parseJson } from '../../../lib/util/json.js'
 import { dropOldest } from '../../../local/cloud/recording/bounded-log.js'
-import type { AwsClients } from '../../commands/aws/clients.js'
-import type { OutboxResources } from '../../commands/aws/find-outbox.js'
-import { readItem } from '../../commands/rows/read-rows.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
+import { readItem } from '../../commands/shared/rows/read-rows.js'
 
 /** The key of a poisoned event's row, and its correct content. */
 interface PoisonedEvent {

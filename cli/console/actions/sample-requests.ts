@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { DescribeStackResourceCommand } from '@aws-sdk/client-cloudformation'
 import { isPlainObject } from '../../../lib/util/json.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
-import type { AwsClients } from '../../commands/aws/clients.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import { ActionRefused } from '../console-state.js'
 
 /**

@@ -9,7 +9,7 @@ import { resourceName } from '../../../local/cloud/assembly/deployed-stack.js'
 import { compilePatternText } from '../../../local/cloud/events/pattern/event-pattern.js'
 import { compileFilters, viewOf } from '../../../local/cloud/events-v2/filters.js'
 import type { BusEvent, LocalCloud, MetricDatum } from '../../../local/cloud/index.js'
-import type { AwsClients } from '../../commands/aws/clients.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
 
 /** A rule or subscriber of the outbox's bus, with one target and the function that receives its events. */
 export interface Lane {

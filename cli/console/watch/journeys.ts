@@ -1,7 +1,7 @@
 import { OWNER, ownerOf } from '../../../lib/store/layout.js'
 import { fenceTime } from '../../../lib/store/row.js'
 import { dropOldest } from '../../../local/cloud/recording/bounded-log.js'
-import type { SelectedRow } from '../../commands/rows/row-summary.js'
+import type { SelectedRow } from '../../commands/shared/rows/row-summary.js'
 import type { EventLine, EventStatus, JourneyStep } from '../console-state.js'
 
 /** Only this many of the newest events are remembered. */

@@ -2,9 +2,9 @@ import { GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { OWNER, ownerOf } from '../../../lib/store/layout.js'
 import { dueBy } from '../../../lib/store/row.js'
 import type { InvocationChange } from '../../../local/cloud/index.js'
-import type { AwsClients } from '../../commands/aws/clients.js'
-import type { OutboxResources } from '../../commands/aws/find-outbox.js'
-import type { SelectedRow } from '../../commands/rows/row-summary.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
+import type { SelectedRow } from '../../commands/shared/rows/row-summary.js'
 import type { Journeys } from './journeys.js'
 
 interface Batch {

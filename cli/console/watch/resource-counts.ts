@@ -1,7 +1,7 @@
 import { resourceName } from '../../../local/cloud/assembly/deployed-stack.js'
 import type { InvocationChange, LocalCloud } from '../../../local/cloud/index.js'
-import type { AwsClients } from '../../commands/aws/clients.js'
-import { queueDepth } from '../../commands/aws/queues.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
+import { queueDepth } from '../../commands/shared/aws/queues.js'
 import type { QueueLine } from '../console-state.js'
 
 interface FunctionCount {

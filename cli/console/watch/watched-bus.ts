@@ -8,7 +8,7 @@ import type {
   MetricDatum,
   RecordedCall,
 } from '../../../local/cloud/index.js'
-import type { AwsClients } from '../../commands/aws/clients.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { LaneState } from '../console-state.js'
 import { busNameOf, findLanes, type PathOf } from './find-lanes.js'
 import type { Journeys } from './journeys.js'

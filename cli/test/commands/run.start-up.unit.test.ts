@@ -35,7 +35,10 @@ it('loads only the argument parser for --version and --help', () => {
 })
 
 it('loads neither S3, the compilers nor the local cloud for status', () => {
-  const { files, packages } = loadedWith('cli/commands/aws/with-outbox.ts', 'cli/commands/status/status.ts')
+  const { files, packages } = loadedWith(
+    'cli/commands/shared/aws/with-outbox.ts',
+    'cli/commands/status/status.ts',
+  )
   expect(packages.filter((name) => /s3|jiti|json-schema|powertools|cdk/.test(name))).toEqual([])
   expect(files.filter((file) => /^(local|lib\/(sweeper|replay|contracts))\//.test(file))).toEqual([])
 })

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { safeId } from '../../../lib/destination/custom-bus-ids.js'
 import { REPLAY_MARK } from '../../../lib/store/layout.js'
 import { archived } from '../../../test/support/archive/objects.js'
-import { CustomBusApi } from '../../commands/aws/custom-bus.js'
+import { CustomBusApi } from '../../commands/shared/aws/custom-bus.js'
 import { customBusTarget, queueTarget, readDeduplicationId } from '../../replay/targets.js'
 
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`

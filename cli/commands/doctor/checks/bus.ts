@@ -2,8 +2,8 @@ import type { StackResourceSummary } from '@aws-sdk/client-cloudformation'
 import { DescribeEventBusCommand } from '@aws-sdk/client-eventbridge'
 import { isCustomBusArn } from '../../../../lib/destination/custom-bus-ids.js'
 import { isNotFound } from '../../../../lib/errors.js'
-import { requireResource, stackResources } from '../../aws/find-outbox.js'
-import { outboxBuses } from '../../aws/outbox-buses.js'
+import { requireResource, stackResources } from '../../shared/aws/find-outbox.js'
+import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
 
 /** https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_DescribeEventBus.html */

@@ -1,6 +1,6 @@
 import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { functionVariable } from '../../aws/find-outbox.js'
+import { functionVariable } from '../../shared/aws/find-outbox.js'
 import { ageText } from '../../text.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
 import type { OutboxFunctions } from '../context.js'

@@ -1,5 +1,5 @@
-import { requireResource } from '../../aws/find-outbox.js'
-import { queueAttributes, redriveQueueUrl, relayFailureQueueUrl } from '../../aws/queues.js'
+import { requireResource } from '../../shared/aws/find-outbox.js'
+import { queueAttributes, redriveQueueUrl, relayFailureQueueUrl } from '../../shared/aws/queues.js'
 import { plural } from '../../text.js'
 import { type Check, ok, problem, undoManualChange } from '../check.js'
 

@@ -1,9 +1,9 @@
 // Checks that events get from a custom bus to its consumers. These checks report nothing if there is no custom bus.
 
-import type { Subscriber } from '../../aws/custom-bus.js'
-import { outboxBuses } from '../../aws/outbox-buses.js'
-import { queueDepth, queueUrl } from '../../aws/queues.js'
 import { isDenied } from '../../errors.js'
+import type { Subscriber } from '../../shared/aws/custom-bus.js'
+import { outboxBuses } from '../../shared/aws/outbox-buses.js'
+import { queueDepth, queueUrl } from '../../shared/aws/queues.js'
 import { plural } from '../../text.js'
 import { type Answer, type Check, ok, problem, undoManualChange, unknown } from '../check.js'
 import type { DoctorContext } from '../context.js'

@@ -12,7 +12,7 @@ import {
   type TableShape,
   ttlCaution,
 } from '../../../../lib/table-advice.js'
-import { tableKeyNames } from '../../aws/table-keys.js'
+import { tableKeyNames } from '../../shared/aws/table-keys.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 
 export const tableExists: Check = {

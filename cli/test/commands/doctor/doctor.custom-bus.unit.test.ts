@@ -3,9 +3,9 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ENVIRONMENT, MIGRATION_BUS_VARIABLE } from '../../../../lib/environment.js'
 import { awsError, BUS } from '../../../../test/support/delivery/event-bridge.js'
-import { awsClients } from '../../../commands/aws/clients.js'
 import { doctorContextOf } from '../../../commands/doctor/context.js'
 import { CHECKS, examine } from '../../../commands/doctor/doctor.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
 
 const CUSTOM = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 const LISTENING = {

@@ -8,10 +8,10 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { onTestFinished } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
-import { awsClients } from '../../../commands/aws/clients.js'
 import type { Finding } from '../../../commands/doctor/check.js'
 import type { DoctorContext } from '../../../commands/doctor/context.js'
 import { CHECKS, examine } from '../../../commands/doctor/doctor.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
 
 export const MINUTE = 60_000
 export const HOUR = 60 * MINUTE

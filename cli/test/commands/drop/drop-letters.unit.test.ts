@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { START } from '../../../../test/support/fake-clock.js'
-import { dead, group, setUpDeadLetters } from '../consumers/set-up.js'
+import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'
 
 describe("dropping a consumer's dead letters", () => {
   it('works through a FIFO group past the first ten, and says so before it asks', async () => {

@@ -5,8 +5,8 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { OutboxStore } from '../../../../lib/store/outbox-store.js'
 import { keyText } from '../../../../lib/store/row.js'
-import { awsClients } from '../../../commands/aws/clients.js'
 import { dropRows } from '../../../commands/drop/drop-rows.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
 
 const OUTBOX = {
   name: 'outbox',

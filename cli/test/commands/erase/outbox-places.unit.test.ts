@@ -3,8 +3,8 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
-import { awsClients } from '../../../commands/aws/clients.js'
 import { tablePlace } from '../../../commands/erase/outbox-places.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
 
 const row = (sk: string, obStatus: string, owner: string) => ({
   pk: 'OUTBOX#Order#1',

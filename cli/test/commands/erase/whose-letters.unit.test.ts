@@ -3,8 +3,8 @@ import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { keptLetter } from '../../../../lib/dead-letter/kept-letter.js'
-import { letterOf } from '../../../commands/consumers/letter.js'
 import { whoseLetters } from '../../../commands/erase/whose-letters.js'
+import { letterOf } from '../../../commands/shared/consumers/letter.js'
 
 const visited = defineEvent('Visited', { aggregateType: 'Patient', version: 1, schema: z.object({}) })
 const visit = (aggregateId: string, source: string) =>

@@ -2,9 +2,9 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { awsClients } from '../../../commands/aws/clients.js'
-import type { OutboxResources } from '../../../commands/aws/find-outbox.js'
 import { listPublished } from '../../../commands/list/list.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
 
 const OUTBOX: OutboxResources = {
   name: 'outbox',

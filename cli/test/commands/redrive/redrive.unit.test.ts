@@ -7,11 +7,11 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { OutboxStore } from '../../../../lib/store/outbox-store.js'
 import { found } from '../../../../test/support/delivery/rows.js'
 import { FakeClock } from '../../../../test/support/fake-clock.js'
-import { awsClients } from '../../../commands/aws/clients.js'
 import type { RedriveOptions } from '../../../commands/redrive/command.js'
 import { type RedriveOutcome, redriveRows, runRedrive } from '../../../commands/redrive/redrive.js'
 import { oldEventsLine } from '../../../commands/redrive/report.js'
-import type { SelectedRow } from '../../../commands/rows/row-summary.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
+import type { SelectedRow } from '../../../commands/shared/rows/row-summary.js'
 
 function rows(count: number): SelectedRow[] {
   return Array.from({ length: count }, (_, place) => ({

@@ -3,9 +3,9 @@ import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { storedArchive } from '../../../../test/support/archive/stored-archive.js'
 import { BUS } from '../../../../test/support/delivery/event-bridge.js'
 import { archiveBucket } from '../../../commands/archive/archive.js'
-import { awsClients } from '../../../commands/aws/clients.js'
 import type { ReplayOptions } from '../../../commands/replay/options.js'
 import { onCurrentBus, originOfRange, planOf, resumedPlan } from '../../../commands/replay/plan.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { ReplayPlan } from '../../../replay/replay-plan.js'
 
 const NOW = Date.parse('2026-11-30T12:00:00.000Z')

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { SelectedRow } from '../../../commands/rows/row-summary.js'
+import type { SelectedRow } from '../../../commands/shared/rows/row-summary.js'
 import { nextActor } from '../../../commands/show/show.js'
 
 const DUE = '2026-03-01T12:00:00.000Z#0badcafe'

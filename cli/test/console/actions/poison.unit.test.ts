@@ -2,8 +2,8 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, GetCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../commands/aws/clients.js'
-import type { OutboxResources } from '../../../commands/aws/find-outbox.js'
+import type { AwsClients } from '../../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
 import { Poison } from '../../../console/actions/poison.js'
 
 const outbox = { tableName: 't', keys: { partitionKey: 'pk', sortKey: 'sk' }, ttlAttribute: 'ttl' }

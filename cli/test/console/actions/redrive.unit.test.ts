@@ -3,7 +3,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
 import { found } from '../../../../test/support/delivery/rows.js'
-import type { OutboxResources } from '../../../commands/aws/find-outbox.js'
+import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
 import { stillBroken } from '../../../console/actions/redrive.js'
 
 const outbox = { tableName: 't', keys: { partitionKey: 'pk', sortKey: 'sk' } } as unknown as OutboxResources

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../commands/aws/clients.js'
+import type { AwsClients } from '../../../commands/shared/aws/clients.js'
 import { findLanes } from '../../../console/watch/find-lanes.js'
 
 const BUS = `arn:aws:events:us-east-1:000000000000:event-busv2/Bus/${'a'.repeat(25)}`

@@ -2,7 +2,7 @@ import { GetEventSourceMappingCommand, LambdaClient } from '@aws-sdk/client-lamb
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
-import type { SelectedRow } from '../../../commands/rows/row-summary.js'
+import type { SelectedRow } from '../../../commands/shared/rows/row-summary.js'
 import { leftToSweeper } from '../../../console/actions/console-actions.js'
 import { relayRecordAge, tooOld } from '../../../console/watch/relay-batches.js'
 import type { WatchedOutbox } from '../../../console/watch/watched-outbox.js'

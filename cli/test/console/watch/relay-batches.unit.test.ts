@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { SelectedRow } from '../../../commands/rows/row-summary.js'
+import type { SelectedRow } from '../../../commands/shared/rows/row-summary.js'
 import { Journeys } from '../../../console/watch/journeys.js'
 import { RelayBatches } from '../../../console/watch/relay-batches.js'
 

@@ -1,7 +1,7 @@
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { AwsClients } from '../../../commands/aws/clients.js'
+import type { AwsClients } from '../../../commands/shared/aws/clients.js'
 import { QueueDepths } from '../../../console/watch/resource-counts.js'
 
 it('reads the depth of a queue again after a failed read, even without new activity', async () => {

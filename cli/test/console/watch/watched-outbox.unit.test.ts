@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { RecordedCall } from '../../../../local/cloud/index.js'
-import type { OutboxResources } from '../../../commands/aws/find-outbox.js'
+import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
 import { Journeys } from '../../../console/watch/journeys.js'
 import { FunctionCounts } from '../../../console/watch/resource-counts.js'
 import type { WatchedBus } from '../../../console/watch/watched-bus.js'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { SelectedRow } from '../../../commands/rows/row-summary.js'
+import type { SelectedRow } from '../../../commands/shared/rows/row-summary.js'
 import { eventLine } from '../../../console/watch/journeys.js'
 import { OpenRows } from '../../../console/watch/watched-rows.js'
 

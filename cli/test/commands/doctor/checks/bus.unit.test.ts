@@ -1,9 +1,9 @@
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
-import { awsClients } from '../../../../commands/aws/clients.js'
 import type { Answer } from '../../../../commands/doctor/check.js'
 import { busPolicy } from '../../../../commands/doctor/checks/bus.js'
 import { doctorContextOf } from '../../../../commands/doctor/context.js'
+import { awsClients } from '../../../../commands/shared/aws/clients.js'
 
 const OUTBOX = {
   name: 'shop',

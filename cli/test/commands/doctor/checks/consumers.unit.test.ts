@@ -2,8 +2,8 @@ import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { FakeClock } from '../../../../../test/support/fake-clock.js'
-import { awsClients } from '../../../../commands/aws/clients.js'
 import { backlogOf, findingsOf } from '../../../../commands/doctor/checks/consumers.js'
+import { awsClients } from '../../../../commands/shared/aws/clients.js'
 
 const mail = {
   name: 'Mail',

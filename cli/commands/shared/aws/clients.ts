@@ -1,0 +1,155 @@
+import { CloudFormationClient } from '@aws-sdk/client-cloudformation'
+import { CloudWatchClient } from '@aws-sdk/client-cloudwatch'
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
+import { LambdaClient } from '@aws-sdk/client-lambda'
+import { SQSClient } from '@aws-sdk/client-sqs'
+import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { clientRegion, storeDocumentClient } from '../../../../lib/aws/clients.js'
+import { isAwsRegion, isHttpUrl, tidy } from '../../arguments.js'
+import { CliError, FAILED_CALLS } from '../../errors.js'
+import { localFolder, noCloud, readRunningCloud } from '../../local/running-cloud.js'
+import type { OperateOptions } from '../../options.js'
+import { shellWord } from '../../text.js'
+import { type ConnectionSettings, connectionSettings, type TimeLimits } from './connection.js'
+import type { CustomBusApi } from './custom-bus.js'
+import { withQueueLookup } from './queue-lookup.js'
+
+/** The SDK makes three attempts. */
+const TIME_LIMITS: TimeLimits = { connectionTimeout: 5_000, requestTimeout: 10_000, socketTimeout: 10_000 }
+
+/**
+ * Settings for a local cloud, which is the only case in which we pass credentials. They override the user's profile,
+ * because the defaults mode `auto` would call the instance metadata service, and the SDK refuses FIPS or dual stack
+ * with a custom endpoint.
+ */
+const LOCAL_SETTINGS = {
+  defaultsMode: 'standard',
+  useFipsEndpoint: false,
+  useDualstackEndpoint: false,
+} as const
+
+/** Settings for clients of other services. Missing values come from the environment. */
+interface ClientSettings {
+  readonly requestHandler: Partial<ConnectionSettings['requestHandler']>
+  readonly region?: string
+  readonly endpoint?: string
+  readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
+}
+
+export interface AwsClients {
+  readonly settings: ClientSettings
+  readonly cloudFormation: CloudFormationClient
+  readonly cloudWatch: CloudWatchClient
+  readonly dynamodb: DynamoDBClient
+  readonly documents: DynamoDBDocumentClient
+  readonly events: EventBridgeClient
+  /** Loads the client of the custom event bus. Each call creates a new one, which `close` destroys. */
+  readonly customBus: (overrides?: { readonly maxAttempts: number }) => Promise<CustomBusApi>
+  readonly lambda: LambdaClient
+  readonly sqs: SQSClient
+  /** The Region that requests go to. Rows contain it too. */
+  readonly region: () => Promise<string>
+  /** The caller's ARN, to record who acted. https://docs.aws.amazon.com/STS/latest/APIReference/API_GetCallerIdentity.html */
+  readonly caller: () => Promise<string>
+  readonly close: () => void
+}
+
+export function awsClients(
+  { region, endpointUrl, credentials }: AwsPlace,
+  limits: TimeLimits = TIME_LIMITS,
+): AwsClients {
+  const settings: ClientSettings = {
+    ...(region === undefined ? {} : { region }),
+    ...(endpointUrl === undefined ? {} : { endpoint: endpointUrl }),
+    ...(credentials === undefined ? {} : { credentials, ...LOCAL_SETTINGS }),
+    ...connectionSettings(limits),
+  }
+  const dynamodb = withCallNames(new DynamoDBClient(settings))
+  const cloudFormation = withCallNames(new CloudFormationClient(settings))
+  const cloudWatch = withCallNames(new CloudWatchClient(settings))
+  const events = withCallNames(new EventBridgeClient(settings))
+  const lambda = withCallNames(new LambdaClient(settings))
+  const usedRegion = async (): Promise<string> => checkedRegion(await clientRegion(dynamodb.config))
+  const sqs = withQueueLookup(withCallNames(new SQSClient(settings)), usedRegion)
+  const sts = withCallNames(new STSClient(settings))
+  const open: { destroy: () => void }[] = [cloudFormation, cloudWatch, dynamodb, events, lambda, sqs, sts]
+  return {
+    settings,
+    cloudFormation,
+    cloudWatch,
+    dynamodb,
+    documents: storeDocumentClient(dynamodb),
+    events,
+    customBus: async (overrides) => {
+      const { CustomBusApi } = await import('./custom-bus.js')
+      const api = new CustomBusApi({ ...settings, ...overrides })
+      open.push(withCallNames(api.client))
+      return api
+    },
+    lambda,
+    sqs,
+    region: usedRegion,
+    caller: async () => (await sts.send(new GetCallerIdentityCommand({}))).Arn ?? 'unknown',
+    close: () => {
+      for (const client of open) client.destroy()
+    },
+  }
+}
+
+/** Rows name their Region in lower case, so with any other spelling the outbox would look empty. */
+function checkedRegion(region: string): string {
+  const clean = tidy(region).toLowerCase()
+  if (region === clean || !isAwsRegion(clean)) return region
+  throw new CliError(
+    `The Region is set to ${shellWord(region)}: write it as ${clean} in AWS_REGION or your profile`,
+  )
+}
+
+/** The SDK would read `localhost:4566` as a URL without a host. @throws CliError */
+export function assertEndpointVariable(): void {
+  if (process.env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] === 'true') return
+  const url = process.env['AWS_ENDPOINT_URL']
+  if (url && !isHttpUrl(url))
+    throw new CliError(`Expected AWS_ENDPOINT_URL to start with http:// or https://, got ${shellWord(url)}`)
+}
+
+/** Records in `FAILED_CALLS` which call each of the client's errors came from. */
+export function withCallNames<Client extends { readonly middlewareStack: object }>(client: Client): Client {
+  // The clients' middleware stacks differ only in their input and output types, which do not matter here.
+  const stack = client.middlewareStack as STSClient['middlewareStack']
+  stack.add(
+    (next, { clientName = '', commandName = '' }) =>
+      (args) =>
+        next(args).catch((error: unknown) => {
+          const { protocol, hostname, port } = args.request as Pick<URL, 'protocol' | 'hostname' | 'port'>
+          if (error instanceof Error)
+            FAILED_CALLS.set(error, {
+              name: `${clientName.replace(/Client$/, '')} ${commandName.replace(/Command$/, '')}`,
+              endpoint: `${protocol}//${hostname}${port ? `:${port}` : ''}`,
+            })
+          throw error
+        }),
+    { step: 'build' },
+  )
+  return client
+}
+
+/** How to reach AWS. Values that the options leave out come from the environment, as in any AWS tool. */
+interface AwsPlace {
+  readonly region?: string
+  /** The address of a local cloud, which replaces all AWS endpoints. */
+  readonly endpointUrl?: string
+  readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
+}
+
+/** @throws CliError when no local cloud is running for the `--local` folder, or the endpoint is malformed */
+export async function awsPlace({ local, region, endpointUrl }: OperateOptions): Promise<AwsPlace> {
+  if (local === undefined && !endpointUrl) assertEndpointVariable()
+  if (local === undefined) return { region, endpointUrl: endpointUrl || undefined }
+  const folder = localFolder(local)
+  const running = await readRunningCloud(folder)
+  if (running === undefined) throw new CliError(noCloud(folder))
+  return { region: running.region, endpointUrl: running.endpoint, credentials: running.credentials }
+}

@@ -1,0 +1,303 @@
+import {
+  DescribeStacksCommand,
+  ListStackResourcesCommand,
+  type Stack,
+  type StackResourceSummary,
+} from '@aws-sdk/client-cloudformation'
+import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { paginate } from '../../../../lib/aws/paginate.js'
+import {
+  DEFAULT_KEYS,
+  DEFAULT_TTL_ATTRIBUTE,
+  ENVIRONMENT,
+  type KeyNames,
+  parseRelayEnvironment,
+} from '../../../../lib/environment.js'
+import { isNotFound } from '../../../../lib/errors.js'
+import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { tidy } from '../../arguments.js'
+import { CliError, isDenied } from '../../errors.js'
+import { localFolder } from '../../local/running-cloud.js'
+import type { ConsumerOptions, OperateOptions } from '../../options.js'
+import type { AwsClients } from './clients.js'
+
+/**
+ * The physical names of an outbox's resources. Unknown ones are absent, and `requireResource` tells the user which flag
+ * supplies them.
+ */
+export interface OutboxResources {
+  /** The name in metrics and logs. Without a stack, `--outbox` or `OUTBOX_NAME`, it is the table's name. */
+  readonly name: string
+  readonly tableName: string
+  readonly keys: KeyNames
+  readonly ttlAttribute: string
+  /** The bus's ARN, or its name if it came from a flag. */
+  readonly eventBusArn?: string
+  /** UUID of the relay's event source mapping. */
+  readonly relayMappingId?: string
+  /** As for the other two queues, a flag may give an ARN or a name instead. `AwsClients.sqs` accepts those too. */
+  readonly deadLetterQueueUrl?: string
+  /** Set only by flags. Without the flags, `redriveQueueUrl()` and `relayFailureQueueUrl()` find these queues. */
+  readonly redriveQueueUrl?: string
+  readonly relayFailureQueueUrl?: string
+  /** Function names, known only from the stack. */
+  readonly relayFunctionName?: string
+  readonly sweeperFunctionName?: string
+  readonly redriveFunctionName?: string
+  readonly stack?: string
+  /** The sweeper's environment variables. Without a stack, these are the variables of this process. */
+  readonly environment: Readonly<Record<string, string | undefined>>
+}
+
+/**
+ * Finds the outbox through its stack, through the local cloud (if that has one outbox), or through this process's
+ * environment. A flag that names a resource overrides all three.
+ *
+ * @throws CliError when there is no outbox, or there are several and none is chosen
+ * @throws the SDK's error
+ */
+export async function findOutbox(clients: AwsClients, options: ConsumerOptions): Promise<OutboxResources> {
+  const { stack, consumerStack, local } = options
+  if (local !== undefined) {
+    await assertLocalStack(clients, '--stack', stack)
+    await assertLocalStack(clients, '--consumer-stack', consumerStack)
+  }
+  const found =
+    stack !== undefined
+      ? chooseOutbox(await outboxesOfStack(clients, stack), stack, options.outbox)
+      : local !== undefined
+        ? await onlyOutbox(clients, options, local)
+        : outboxOfEnvironment(process.env, options)
+  return overridden(found, options)
+}
+
+/** @throws CliError that lists the local cloud's stacks, if the flag names none of them */
+async function assertLocalStack(clients: AwsClients, flag: string, name: string | undefined): Promise<void> {
+  if (name === undefined) return
+  const stacks = await allStacks(clients)
+  if (stacks.some(({ StackName, StackId }) => name === StackName || name === StackId)) return
+  const names = stacks.map(({ StackName }) => StackName).join(', ')
+  throw new CliError(`The local cloud has no stack ${name}: choose one of ${names} with ${flag}`)
+}
+
+async function allStacks({ cloudFormation }: AwsClients): Promise<Stack[]> {
+  const stacks: Stack[] = []
+  const pages = paginate('NextToken', (NextToken?: string) =>
+    cloudFormation.send(new DescribeStacksCommand({ NextToken })),
+  )
+  for await (const page of pages) stacks.push(...(page.Stacks ?? []))
+  return stacks
+}
+
+async function onlyOutbox(
+  clients: AwsClients,
+  options: OperateOptions,
+  local: string | true,
+): Promise<OutboxResources> {
+  const byStack = new Map<string, OutboxResources[]>()
+  for (const { StackName } of await allStacks(clients)) {
+    if (StackName === undefined) continue
+    const outboxes = await outboxesOfStack(clients, StackName)
+    if (outboxes.length > 0) byStack.set(StackName, outboxes)
+  }
+  const stacks = [...byStack.keys()]
+  const [stack] = stacks
+  if (stack === undefined)
+    throw new CliError(`None of the stacks that \`${localFolder(local)}\` runs has an outbox`)
+  if (stacks.length > 1)
+    throw new CliError(`Several stacks have an outbox: choose one of ${stacks.join(', ')} with --stack`)
+  return chooseOutbox(byStack.get(stack) ?? [], stack, options.outbox)
+}
+
+/** Applies the flags that override the outbox's resources. */
+function overridden(outbox: OutboxResources, options: OperateOptions): OutboxResources {
+  const partitionKey = options.partitionKey ?? outbox.keys.partitionKey
+  const sortKey = options.sortKey ?? outbox.keys.sortKey
+  return {
+    ...outbox,
+    tableName: options.table ?? outbox.tableName,
+    keys: sortKey ? { partitionKey, sortKey } : { partitionKey },
+    ttlAttribute: options.ttlAttribute ?? outbox.ttlAttribute,
+    eventBusArn: options.bus ?? outbox.eventBusArn,
+    relayMappingId: options.relayMapping ?? outbox.relayMappingId,
+    deadLetterQueueUrl: options.deadLetterQueue ?? outbox.deadLetterQueueUrl,
+    redriveQueueUrl: options.redriveQueue ?? outbox.redriveQueueUrl,
+    relayFailureQueueUrl: options.relayFailureQueue ?? outbox.relayFailureQueueUrl,
+  }
+}
+
+/**
+ * Picks one of a stack's outboxes.
+ *
+ * @param chosen the outbox's name, or a unique part of it such as its construct ID. Needed if the stack has several.
+ * @throws CliError when no outbox matches, or several do
+ */
+function chooseOutbox(
+  outboxes: readonly OutboxResources[],
+  stack: string,
+  chosen: string | undefined,
+): OutboxResources {
+  const names = outboxes.map(({ name }) => name).join(', ')
+  if (outboxes.length === 0)
+    throw new CliError(
+      `Stack ${stack} has no outbox: none of its functions is a sweeper. Name the stack with the TransactionalOutbox`,
+    )
+  const fitting = chosen === undefined ? outboxes : outboxes.filter(({ name }) => name.includes(chosen))
+  const [outbox] = fitting.filter(({ name }) => name === chosen).concat(fitting)
+  if (outbox === undefined)
+    throw new CliError(`Stack ${stack} has no outbox with ${chosen} in its name: it has ${names}`)
+  if (fitting.length > 1 && outbox.name !== chosen)
+    throw new CliError(`Stack ${stack} has several outboxes: choose one of ${names} with --outbox`)
+  return outbox
+}
+
+/** Finds a stack's outboxes through the environment variables of its functions. @throws the SDK's error */
+export async function outboxesOfStack(clients: AwsClients, stack: string): Promise<OutboxResources[]> {
+  const functions = await stackFunctions(clients, stack)
+  return functions.filter(isSweeper).map((sweeper) => resourcesOf(sweeper, functions, stack))
+}
+
+/** Only the sweeper has the relay's mapping in its environment. */
+function isSweeper(fn: FunctionConfiguration): boolean {
+  return functionVariable(fn, ENVIRONMENT.relayMappingId) !== undefined
+}
+
+function resourcesOf(
+  sweeper: FunctionConfiguration,
+  functions: readonly FunctionConfiguration[],
+  stack: string,
+): OutboxResources {
+  const environment = sweeper.Environment?.Variables ?? {}
+  const { name, tableName, keys, ttlAttribute, eventBusArn, deadLetterQueueUrl } =
+    parseRelayEnvironment(environment)
+  const others = functions.filter((fn) => functionVariable(fn, ENVIRONMENT.name) === name && !isSweeper(fn))
+  const delivers = (fn: FunctionConfiguration): boolean =>
+    functionVariable(fn, ENVIRONMENT.eventBusArn) !== undefined
+  return {
+    name,
+    tableName,
+    keys,
+    ttlAttribute,
+    eventBusArn,
+    deadLetterQueueUrl,
+    relayMappingId: environment[ENVIRONMENT.relayMappingId],
+    sweeperFunctionName: sweeper.FunctionName,
+    relayFunctionName: others.find(delivers)?.FunctionName,
+    redriveFunctionName: others.find((fn) => !delivers(fn))?.FunctionName,
+    stack,
+    environment,
+  }
+}
+
+const CONCURRENT_CALLS = 5
+
+/**
+ * https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_ListStackResources.html
+ *
+ * @throws the SDK's error
+ */
+export async function stackResources(
+  { cloudFormation }: AwsClients,
+  stack: string,
+): Promise<StackResourceSummary[]> {
+  const resources: StackResourceSummary[] = []
+  const pages = paginate('NextToken', (NextToken?: string) =>
+    cloudFormation.send(new ListStackResourcesCommand({ StackName: stack, NextToken })),
+  )
+  for await (const page of pages) resources.push(...(page.StackResourceSummaries ?? []))
+  return resources
+}
+
+/** The physical IDs of a stack's resources of one type. @throws the SDK's error */
+export async function physicalIds(clients: AwsClients, stack: string, type: string): Promise<string[]> {
+  return (await stackResources(clients, stack))
+    .filter(({ ResourceType }) => ResourceType === type)
+    .flatMap(({ PhysicalResourceId }) => PhysicalResourceId ?? [])
+}
+
+/** The functions of a stack, with their environment. @throws the SDK's error */
+export async function stackFunctions(clients: AwsClients, stack: string): Promise<FunctionConfiguration[]> {
+  const { lambda } = clients
+  const ids = await physicalIds(clients, stack, 'AWS::Lambda::Function')
+  const found = await mapConcurrently(ids, (name) => configuration(lambda, name), {
+    concurrency: CONCURRENT_CALLS,
+  })
+  const functions = found.flatMap((fn) => (fn === undefined || fn instanceof Error ? [] : [fn]))
+  const denied = found.find((fn) => fn instanceof Error)
+  if (functions.length === 0 && denied !== undefined) throw denied
+  return functions
+}
+
+/**
+ * Returns undefined if the function was deleted. A denial is returned as an error, because an operator does not need
+ * access to the stack's other functions.
+ */
+async function configuration(
+  lambda: AwsClients['lambda'],
+  FunctionName: string,
+): Promise<FunctionConfiguration | Error | undefined> {
+  try {
+    return await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
+  } catch (error) {
+    if (isNotFound(error)) return undefined
+    if (error instanceof Error && isDenied(error)) return error
+    throw error
+  }
+}
+
+/**
+ * Reads the outbox from flags and from the environment variables that the sweeper also uses.
+ *
+ * @throws CliError when they do not name a table
+ */
+function outboxOfEnvironment(
+  environment: Readonly<Record<string, string | undefined>>,
+  { table, outbox = '' }: OperateOptions,
+): OutboxResources {
+  const fromEnvironment = (name: string): string | undefined => environment[name] || undefined
+  const resource = (name: string): string | undefined => tidy(environment[name] ?? '') || undefined
+  const tableName = table ?? resource(ENVIRONMENT.tableName)
+  if (tableName === undefined)
+    throw new CliError(
+      `No outbox was specified. Use --stack <name>, --table <name> or --local, or set OUTBOX_STACK or ${ENVIRONMENT.tableName}`,
+    )
+  const knownName = resource(ENVIRONMENT.name)
+  const partitionKey = fromEnvironment(ENVIRONMENT.partitionKey) ?? DEFAULT_KEYS.partitionKey
+  const sortKey = environment[ENVIRONMENT.sortKey] ?? DEFAULT_KEYS.sortKey
+  return {
+    // As with a stack, a part of a known name is enough.
+    name: knownName?.includes(outbox) ? knownName : outbox || tableName,
+    tableName,
+    keys: sortKey ? { partitionKey, sortKey } : { partitionKey },
+    ttlAttribute: fromEnvironment(ENVIRONMENT.ttlAttribute) ?? DEFAULT_TTL_ATTRIBUTE,
+    eventBusArn: resource(ENVIRONMENT.eventBusArn),
+    relayMappingId: resource(ENVIRONMENT.relayMappingId),
+    deadLetterQueueUrl: resource(ENVIRONMENT.deadLetterQueueUrl),
+    environment,
+  }
+}
+
+/** One of a function's environment variables. */
+export function functionVariable(
+  fn: FunctionConfiguration,
+  name: (typeof ENVIRONMENT)[keyof typeof ENVIRONMENT],
+): string | undefined {
+  return fn.Environment?.Variables?.[name]
+}
+
+/** For each resource that may be unknown, its name in messages and the flag that supplies it. */
+const FLAGS = {
+  eventBusArn: ['the event bus', '--bus <name>'],
+  relayMappingId: ["the relay's event source mapping", '--relay-mapping <uuid>'],
+  deadLetterQueueUrl: ['the dead-letter queue', '--dead-letter-queue <url>'],
+  redriveQueueUrl: ['the redrive queue', '--redrive-queue <url>'],
+  relayFailureQueueUrl: ['the relay-failure queue', '--relay-failure-queue <url>'],
+} as const
+
+/** Returns a resource that the command needs. @throws CliError naming the flag that supplies it, if it is unknown */
+export function requireResource(outbox: OutboxResources, part: keyof typeof FLAGS): string {
+  const value = outbox[part]
+  if (value !== undefined) return value
+  const [name, flag] = FLAGS[part]
+  throw new CliError(`Cannot find ${name}. Use ${flag} or --stack`)
+}

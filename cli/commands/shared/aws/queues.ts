@@ -1,0 +1,106 @@
+import { GetEventSourceMappingCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
+import { GetQueueAttributesCommand, GetQueueUrlCommand } from '@aws-sdk/client-sqs'
+import { errorName, isNotFound } from '../../../../lib/errors.js'
+import type { AwsClients } from './clients.js'
+import type { OutboxResources } from './find-outbox.js'
+
+/**
+ * Counts waiting and in-flight messages. Null if the queue is unknown or gone.
+ *
+ * @throws the SDK's error
+ */
+export async function queueDepth(
+  { sqs }: AwsClients,
+  url: Promise<string | undefined>,
+): Promise<number | null> {
+  try {
+    const QueueUrl = await url
+    if (QueueUrl === undefined) return null
+    const { Attributes = {} } = await sqs.send(
+      new GetQueueAttributesCommand({
+        QueueUrl,
+        AttributeNames: ['ApproximateNumberOfMessages', 'ApproximateNumberOfMessagesNotVisible'],
+      }),
+    )
+    return Object.values(Attributes).reduce((sum, count) => sum + Number(count), 0)
+  } catch (error) {
+    if (isNoQueue(error)) return null
+    throw error
+  }
+}
+
+/** SQS has two error names for a missing queue. */
+function isNoQueue(error: unknown): boolean {
+  return /NonExistentQueue|QueueDoesNotExist/.test(errorName(error))
+}
+
+/** @throws the SDK's error */
+export async function queueUrl({ sqs }: AwsClients, arn: string): Promise<string> {
+  const [, , , , QueueOwnerAWSAccountId, QueueName] = arn.split(':')
+  const { QueueUrl = '' } = await sqs.send(new GetQueueUrlCommand({ QueueName, QueueOwnerAWSAccountId }))
+  return QueueUrl
+}
+
+/**
+ * Finds the redrive queue through its mapping, because no function has it in its environment. Undefined if it is
+ * unknown.
+ *
+ * @throws the SDK's error
+ */
+export async function redriveQueueUrl(
+  clients: AwsClients,
+  { redriveQueueUrl: requested, redriveFunctionName: FunctionName }: OutboxResources,
+): Promise<string | undefined> {
+  if (requested !== undefined || FunctionName === undefined) return requested
+  const { EventSourceMappings = [] } = await clients.lambda.send(
+    new ListEventSourceMappingsCommand({ FunctionName }),
+  )
+  const arn = EventSourceMappings[0]?.EventSourceArn
+  return arn === undefined ? undefined : queueUrl(clients, arn)
+}
+
+/**
+ * The stream mapping's on-failure queue. Undefined if it is unknown.
+ *
+ * @throws the SDK's error
+ */
+export async function relayFailureQueueUrl(
+  clients: AwsClients,
+  { relayFailureQueueUrl: requested, relayMappingId: UUID }: OutboxResources,
+): Promise<string | undefined> {
+  if (requested !== undefined || UUID === undefined) return requested
+  const arn = await destination(clients, UUID)
+  return arn === undefined ? undefined : queueUrl(clients, arn)
+}
+
+async function destination({ lambda }: AwsClients, UUID: string): Promise<string | undefined> {
+  try {
+    const { DestinationConfig } = await lambda.send(new GetEventSourceMappingCommand({ UUID }))
+    return DestinationConfig?.OnFailure?.Destination
+  } catch (error) {
+    // The mapping was deleted, so its queue cannot be found. The mapping's state reports the deletion.
+    if (isNotFound(error)) return undefined
+    throw error
+  }
+}
+
+/**
+ * A queue's attributes. Undefined if this call or the URL lookup finds no such queue.
+ * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_GetQueueAttributes.html
+ *
+ * @throws the SDK's error
+ */
+export async function queueAttributes(
+  { sqs }: AwsClients,
+  url: Promise<string>,
+): Promise<Readonly<Record<string, string>> | undefined> {
+  try {
+    const { Attributes = {} } = await sqs.send(
+      new GetQueueAttributesCommand({ QueueUrl: await url, AttributeNames: ['All'] }),
+    )
+    return Attributes
+  } catch (error) {
+    if (isNoQueue(error)) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,132 @@
+import { QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { isNotFound } from '../../../../lib/errors.js'
+import { OWNERS } from '../../../../lib/store/layout.js'
+import { OutboxStore } from '../../../../lib/store/outbox-store.js'
+import { OwnerIndex } from '../../../../lib/store/owner-index.js'
+import { rowKey } from '../../../../lib/store/row.js'
+import type { AggregateName } from '../../arguments.js'
+import { errorLine, isDenied } from '../../errors.js'
+import type { OperateOptions } from '../../options.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../../terminal.js'
+import { printable } from '../../text.js'
+import { selectRows } from '../rows/select-rows.js'
+import { type AwsClients, awsClients, awsPlace } from './clients.js'
+import { findOutbox, type OutboxResources } from './find-outbox.js'
+import { assertTableKeys } from './table-keys.js'
+
+/**
+ * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1.
+ *
+ * @param work receives the options with `--aggregate` resolved
+ * @param usesKeys false if the work's result does not depend on the key names, or if it checks them itself
+ */
+export async function withOutbox<Options extends OperateOptions & { readonly aggregate?: AggregateName }>(
+  options: Options,
+  terminal: Terminal,
+  work: (clients: AwsClients, outbox: OutboxResources, resolved: Options) => Promise<ExitCode>,
+  { usesKeys = true }: { readonly usesKeys?: boolean } = {},
+): Promise<ExitCode> {
+  let clients: AwsClients | undefined
+  try {
+    clients = awsClients(await awsPlace(options))
+    // Checks the Region's spelling first, because CloudFormation would blame the credentials.
+    if (options.stack !== undefined) await clients.region()
+    const outbox = await findOutbox(clients, options)
+    if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
+    if (options.aggregate === undefined) return await work(clients, outbox, options)
+    const aggregate = await resolveAggregate(clients, outbox, options.aggregate, terminal)
+    return await work(clients, outbox, { ...options, aggregate })
+  } catch (error) {
+    terminal.error(printable(errorLine(error, options)))
+    return EXIT_CODE.failed
+  } finally {
+    clients?.close()
+  }
+}
+
+/** The outbox's own functions work with the stack's table and key names, so those need no check. */
+function areKeysOfStack(
+  { stack }: OutboxResources,
+  { table, partitionKey, sortKey }: OperateOptions,
+): boolean {
+  return stack !== undefined && (table ?? partitionKey ?? sortKey) === undefined
+}
+
+/** Index entries to read for each candidate, in a table without a sort key. */
+const MAX_LOOKED_AT = 10_000
+
+/**
+ * Both a type and an ID may contain slashes, so `shop/Order/42` can be split in two places. This returns the first
+ * split that has rows. If none has, it splits at the first slash and prints how to choose another split.
+ *
+ * @throws CliError, the SDK's error
+ */
+export async function resolveAggregate(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  given: AggregateName,
+  terminal: Pick<Terminal, 'error'>,
+): Promise<AggregateName> {
+  const { aggregateType, aggregateId } = given
+  const candidates = splits(`${aggregateType}/${aggregateId}`)
+  // If the type contains a slash, the user wrote it as %2F, so the split is not ambiguous.
+  if (aggregateType.includes('/') || candidates.length < 2) return given
+  try {
+    for (const candidate of candidates) if (await hasRows(clients, outbox, candidate)) return candidate
+  } catch (error) {
+    // Ignore a missing table or a denial, because reading the archive works without the table.
+    if (!isDenied(error) && !isNotFound(error)) throw error
+  }
+  terminal.error(
+    printable(
+      `Using the type ${aggregateType} and the ID ${aggregateId}. If the type contains a slash, write it as %2F.`,
+    ),
+  )
+  return given
+}
+
+function splits(text: string): AggregateName[] {
+  return [...text.matchAll(/\//g)]
+    .map(({ index }) => ({ aggregateType: text.slice(0, index), aggregateId: text.slice(index + 1) }))
+    .filter(({ aggregateType, aggregateId }) => !aggregateType.includes('#') && aggregateId !== '')
+}
+
+async function hasRows(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  aggregate: AggregateName,
+): Promise<boolean> {
+  if (outbox.keys.sortKey === undefined) return isInIndex(clients, outbox, aggregate)
+  const { Count = 0 } = await clients.documents.send(
+    new QueryCommand({
+      TableName: outbox.tableName,
+      KeyConditionExpression: '#partition = :partition',
+      ExpressionAttributeNames: { '#partition': outbox.keys.partitionKey },
+      ExpressionAttributeValues: {
+        ':partition': rowKey({ ...aggregate, eventId: '' }, outbox.keys).partition,
+      },
+      Select: 'COUNT',
+      Limit: 1,
+    }),
+  )
+  return Count > 0
+}
+
+/** Without a sort key, only the index keeps an aggregate's rows together. */
+async function isInIndex(
+  { documents, region }: AwsClients,
+  outbox: OutboxResources,
+  aggregate: AggregateName,
+): Promise<boolean> {
+  const rows = selectRows(
+    { owners: OWNERS, aggregate },
+    {
+      index: new OwnerIndex(documents, outbox),
+      store: new OutboxStore(documents, outbox),
+      region: await region(),
+      maxLookedAt: MAX_LOOKED_AT,
+      onCut: () => undefined,
+    },
+  )
+  return (await rows.next()).done !== true
+}

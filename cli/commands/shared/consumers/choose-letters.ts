@@ -1,0 +1,116 @@
+import { groupBy, sortWithinGroups } from '../../../../lib/util/collections.js'
+import type { AggregateName } from '../../arguments.js'
+import { livesOf } from '../events/places.js'
+import { isOneOf } from '../rows/select-rows.js'
+import { meantIds } from '../selection/event-ids.js'
+import type { Consumer } from './consumer.js'
+import { aggregateOf, asEvent, type Letter } from './letter.js'
+
+export interface LetterFilters {
+  readonly type?: readonly string[]
+  readonly aggregate?: AggregateName
+  /** Reasons. */
+  readonly error?: readonly string[]
+}
+
+/** The letters that pass the filters. If there are IDs, they must also have one of those as event or message ID. */
+export function matching(
+  letters: readonly Letter[],
+  typedIds: readonly string[],
+  { type, aggregate, error }: LetterFilters,
+): Letter[] {
+  const ids = new Set(idsAmong(letters, typedIds))
+  return letters.filter(
+    ({ shown }) =>
+      (typedIds.length === 0 ||
+        ids.has(shown.messageId) ||
+        (shown.eventId !== null && ids.has(shown.eventId))) &&
+      isOneOf(shown.type ?? undefined, type) &&
+      isOneOf(shown.reason ?? undefined, error) &&
+      // Compared as one text, because both the type and the ID may contain slashes.
+      (aggregate === undefined ||
+        `${shown.aggregateType}/${shown.aggregateId}` ===
+          `${aggregate.aggregateType}/${aggregate.aggregateId}`),
+  )
+}
+
+/** The IDs that none of the letters has. */
+export function missingIds(letters: readonly Letter[], typedIds: readonly string[]): string[] {
+  const known = knownIds(letters)
+  return idsAmong(letters, typedIds).filter((id) => !known.has(id))
+}
+
+/** About how many unseen messages may match. None matter if every ID was found. */
+export function unseenMatches(
+  { letters, unseen }: { readonly letters: readonly Letter[]; readonly unseen: number },
+  typedIds: readonly string[],
+): number {
+  return typedIds.length > 0 && missingIds(letters, typedIds).length === 0 ? 0 : unseen
+}
+
+function idsAmong(letters: readonly Letter[], typedIds: readonly string[]): string[] {
+  const known = knownIds(letters)
+  return meantIds(typedIds, (id) => known.has(id))
+}
+
+function knownIds(letters: readonly Letter[]): Set<string | null> {
+  return new Set(letters.flatMap(({ shown }) => [shown.eventId, shown.messageId]))
+}
+
+/** Whether the inbox may have forgotten the event. A record is written after the event occurred, so this errs early. */
+export function mayBeForgotten({ shown, sentAt }: Letter, { inbox }: Consumer, now: number): boolean {
+  const occurredAt = Date.parse(shown.occurredAt ?? '') || Date.parse(sentAt)
+  return inbox !== undefined && now - occurredAt > inbox.ttlSeconds * 1_000
+}
+
+/**
+ * Finds the chosen letters that would overtake an earlier letter of their FIFO group, because that one stays dead.
+ *
+ * @returns the earlier letter for each of them
+ */
+export function overtaking(all: readonly Letter[], chosen: readonly Letter[]): Map<Letter, Letter> {
+  const isChosen = new Set(chosen)
+  const firstLeft = new Map<string | undefined, Letter>()
+  const found = new Map<Letter, Letter>()
+  for (const letter of all) {
+    const earlier = firstLeft.get(letter.groupId)
+    if (earlier === undefined && !isChosen.has(letter)) firstLeft.set(letter.groupId, letter)
+    if (earlier !== undefined && isChosen.has(letter)) found.set(letter, earlier)
+  }
+  return found
+}
+
+/** Sorts each aggregate's letters by version, as `history` does. Letters without a version keep their places. */
+export function inVersionOrder(letters: readonly Letter[]): Letter[] {
+  const groupOf = (letter: Letter): string | undefined => letter.position && laneOf(letter)
+  const sorted = [...groupBy(letters, groupOf).values()].flatMap((group) =>
+    livesOf(group.map(asEvent)).flat(),
+  )
+  const ranks = new Map(sorted.map(({ letter }, rank) => [letter, rank]))
+  return sortWithinGroups(letters, groupOf, (a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0))
+}
+
+/**
+ * Finds the letters that follow a newer event of their aggregate: one with a later version, or else a later time.
+ *
+ * @returns that event's letter for each of them
+ */
+export function behindNewer(letters: readonly Letter[]): Map<Letter, Letter> {
+  const ranks = new Map(inVersionOrder(letters).map((letter, rank) => [letter, rank]))
+  const isOlder = (a: Letter, b: Letter): boolean =>
+    a.position && b.position
+      ? a.shown.eventId !== b.shown.eventId && (ranks.get(a) ?? 0) < (ranks.get(b) ?? 0)
+      : Date.parse(a.shown.occurredAt ?? '') < Date.parse(b.shown.occurredAt ?? '')
+  const newest = new Map<string, Letter>()
+  const found = new Map<Letter, Letter>()
+  for (const letter of letters) {
+    const newer = newest.get(laneOf(letter))
+    if (newer !== undefined && isOlder(letter, newer)) found.set(letter, newer)
+    else newest.set(laneOf(letter), letter)
+  }
+  return found
+}
+
+function laneOf(letter: Letter): string {
+  return JSON.stringify([letter.groupId, aggregateOf(letter)])
+}

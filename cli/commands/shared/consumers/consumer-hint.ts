@@ -1,0 +1,29 @@
+import { printable, shellWord } from '../../text.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { findConsumers } from './find-consumers.js'
+
+/**
+ * For a command that found nothing in the outbox: the event may be a consumer's dead letter. Returns no line if there
+ * are no consumers, or if they cannot be listed.
+ */
+export async function consumerHints(clients: AwsClients, outbox: OutboxResources): Promise<string[]> {
+  const { routes, unread } = await findConsumers(clients, outbox).catch(() => ({ routes: [], unread: [] }))
+  if (routes.length + unread.length === 0) return []
+  const [only] = routes.length === 1 && unread.length === 0 ? routes : []
+  const flag = `--consumer ${only === undefined ? '<name>' : shellWord(only.name)}`
+  return [
+    printable(
+      `A consumer's dead letters are not in the outbox. List them with \`outbox list ${flag} --status dead\`, ` +
+        `and pass ${flag} to \`show\`, \`redrive\` or \`drop\`.${only === undefined ? ' `outbox status` names the consumers.' : ''}`,
+    ),
+  ]
+}
+
+/** What to do before a letter with the reason `GapNotFilled` is redriven. */
+export function gapAdvice(consumer: string): string {
+  return (
+    'A GapNotFilled letter dies again while an earlier event is missing. Redrive that event, or if it will never come, ' +
+    `first run \`outbox skip <Type/id> --consumer ${shellWord(consumer)} --to <version>\`.`
+  )
+}

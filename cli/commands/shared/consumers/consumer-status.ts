@@ -1,0 +1,122 @@
+import { mapConcurrently } from '../../../../lib/util/collections.js'
+import type { OperateOptions } from '../../options.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { queueDepth, queueUrl } from '../aws/queues.js'
+import { describeConsumer, whyUnseen } from './consumer.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, findConsumers } from './find-consumers.js'
+
+/** A consumer's message counts, which include messages in flight. Null means unknown. */
+export interface ConsumerStatus {
+  /** The subscriber's name, if the consumer's name cannot be read. */
+  readonly name: string
+  /** The name of its queue, which tells apart two consumers with the same name. */
+  readonly queue: string | null
+  readonly mapping: string | null
+  readonly functionName: string | null
+  readonly hasHold: boolean | null
+  readonly waiting: number | null
+  /** In the dead-letter queue and the bucket together. */
+  readonly dead: number | null
+  /** Whether the bucket has more dead letters than were counted. */
+  readonly isDeadLowerBound: boolean
+  readonly undelivered: number | null
+  /** Why some figures are unknown. */
+  readonly error: string | null
+}
+
+export interface ConsumerStatuses {
+  /** Null if the consumers could not be listed. */
+  readonly consumers: readonly ConsumerStatus[] | null
+  readonly consumersError: string | null
+}
+
+const UNKNOWN = {
+  queue: null,
+  mapping: null,
+  functionName: null,
+  hasHold: null,
+  waiting: null,
+  dead: null,
+  isDeadLowerBound: false,
+  undelivered: null,
+} as const
+
+const MAX_COUNTED_OBJECTS = 10_000
+
+/** Counts without receiving any message. It never throws, because the rest of a report is useful without consumers. */
+export async function consumerStatuses(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  options: OperateOptions,
+): Promise<ConsumerStatuses> {
+  try {
+    const { routes, unread } = await findConsumers(clients, outbox)
+    const read = await mapConcurrently(routes, (route) => statusOf(clients, route, options), {
+      concurrency: CONCURRENT_CONSUMERS,
+    })
+    const unknown = unread.map(({ name, error }) => ({ name, ...UNKNOWN, error: whyUnseen(error, options) }))
+    return { consumers: [...read, ...unknown], consumersError: null }
+  } catch (error) {
+    return { consumers: null, consumersError: whyUnseen(error, options, 'outbox.grantOperate') }
+  }
+}
+
+async function statusOf(
+  clients: AwsClients,
+  route: ConsumerRoute,
+  options: OperateOptions,
+): Promise<ConsumerStatus> {
+  let error: string | null = null
+  const orNull = <T>(reading: Promise<T>): Promise<T | null> =>
+    reading.catch((cause: unknown) => {
+      error ??= whyUnseen(cause, options)
+      return null
+    })
+  const depth = async (url: Promise<string>): Promise<number | null> => {
+    const count = await orNull(queueDepth(clients, url))
+    if (count === null) error ??= 'one of its queues was deleted'
+    return count
+  }
+  const consumer = await orNull(describeConsumer(clients, route))
+  const waiting = await depth(queueUrl(clients, route.queueArn))
+  const undelivered = await Promise.all(route.undeliveredArns.map((arn) => depth(queueUrl(clients, arn))))
+  const queued = consumer && (await depth(Promise.resolve(consumer.deadLetterQueueUrl)))
+  const kept = consumer?.bucket === undefined ? 0 : await orNull(countKept(clients, consumer.bucket))
+  return {
+    name: route.name,
+    queue: route.queueArn.split(':').at(-1) ?? null,
+    mapping: consumer?.mappingState ?? null,
+    functionName: consumer?.functionName ?? null,
+    hasHold: consumer?.hasHold ?? null,
+    waiting,
+    dead: queued === null ? null : queued + (kept ?? 0),
+    isDeadLowerBound: kept === null || kept >= MAX_COUNTED_OBJECTS,
+    undelivered: undelivered.reduce((sum, count) => (sum === null || count === null ? null : sum + count), 0),
+    error,
+  }
+}
+
+async function countKept(clients: AwsClients, bucket: string): Promise<number> {
+  // Imported lazily, so that `status` loads the S3 client only for a consumer with `retry`.
+  const { LetterBucket } = await import('./letter-bucket.js')
+  const letters = new LetterBucket(clients, bucket)
+  try {
+    return (await letters.keys(MAX_COUNTED_OBJECTS)).length
+  } finally {
+    letters.close()
+  }
+}
+
+/** For example `2 waiting, 1 dead, 0 undelivered`. */
+export function consumerText(status: ConsumerStatus): string {
+  const { waiting, dead, isDeadLowerBound, undelivered, mapping, error } = status
+  const known = [
+    ...(waiting === null ? [] : [`${waiting} waiting`]),
+    ...(dead === null ? [] : [`${dead}${isDeadLowerBound ? ' or more' : ''} dead`]),
+    ...(undelivered === null ? [] : [`${undelivered} undelivered`]),
+    ...(mapping === null || mapping === 'Enabled' ? [] : [`mapping ${mapping}`]),
+  ].join(', ')
+  if (error === null) return known
+  return known === '' ? `unknown: ${error}` : `${known}; the rest is unknown: ${error}`
+}

@@ -1,0 +1,89 @@
+import { GetFunctionConfigurationCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
+import type { InboxTable } from '../../../../lib/consumer/inbox-store.js'
+import { inboxTable } from '../../../../lib/consumer/read-environment.js'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
+import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
+import type { OperateOptions } from '../../options.js'
+import type { AwsClients } from '../aws/clients.js'
+import { functionVariable } from '../aws/find-outbox.js'
+import { queueAttributes, queueUrl } from '../aws/queues.js'
+import type { ConsumerRoute } from './find-consumers.js'
+
+/** A deployed consumer. */
+export interface Consumer {
+  readonly name: string
+  readonly queueUrl: string
+  readonly deadLetterQueueUrl: string
+  readonly isFifo: boolean
+  /** The state of its event source mapping, as Lambda reports it. */
+  readonly mappingState: string
+  readonly functionName?: string
+  /** Where its older dead letters are. Only a consumer with `retry` has a bucket. */
+  readonly bucket?: string
+  /** The inbox that its construct gave it, if any. */
+  readonly inbox?: InboxTable
+  readonly hasHold?: boolean
+}
+
+/** Follows a consumer's queue to its dead-letter queue and its function. @throws CliError, the SDK's error */
+export async function describeConsumer(
+  clients: AwsClients,
+  { name, queueArn }: Pick<ConsumerRoute, 'name' | 'queueArn'>,
+): Promise<Consumer> {
+  const url = queueUrl(clients, queueArn)
+  const attributes = await queueAttributes(clients, url)
+  if (attributes === undefined) throw new CliError(`The queue of ${name} was deleted: ${queueArn}`)
+  const policy = parseJson(attributes['RedrivePolicy'])
+  const deadLetterArn = isPlainObject(policy) ? policy['deadLetterTargetArn'] : undefined
+  if (typeof deadLetterArn !== 'string')
+    throw new CliError(
+      `The queue of ${name} has no dead-letter queue: restore the redrive policy of ${queueArn}`,
+    )
+  return {
+    name,
+    queueUrl: await url,
+    deadLetterQueueUrl: await queueUrl(clients, deadLetterArn),
+    isFifo: queueArn.endsWith('.fifo'),
+    ...(await describeHandler(clients, name, queueArn)),
+  }
+}
+
+async function describeHandler(
+  { lambda }: AwsClients,
+  name: string,
+  EventSourceArn: string,
+): Promise<Pick<Consumer, 'mappingState' | 'functionName' | 'bucket' | 'inbox' | 'hasHold'>> {
+  const { EventSourceMappings = [] } = await lambda.send(
+    new ListEventSourceMappingsCommand({ EventSourceArn }),
+  )
+  for (const { FunctionArn: FunctionName, State = 'unknown' } of EventSourceMappings) {
+    const fn = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
+    // Lambda leaves out the variables if it cannot decrypt them for the caller.
+    if (fn.Environment?.Error !== undefined)
+      throw new CliError(`Cannot read the environment of ${name}'s function: allow kms:Decrypt on its key`)
+    if (functionVariable(fn, ENVIRONMENT.consumerName) !== name) continue
+    const hasInbox = functionVariable(fn, ENVIRONMENT.inboxTtlSeconds) !== undefined
+    return {
+      mappingState: State,
+      functionName: fn.FunctionName,
+      hasHold: functionVariable(fn, ENVIRONMENT.holdDeadlineSeconds) !== undefined,
+      bucket: functionVariable(fn, ENVIRONMENT.consumerDeadLetterBucket),
+      inbox: hasInbox ? inboxTable({ effects: 'transaction' }, fn.Environment?.Variables ?? {}) : undefined,
+    }
+  }
+  throw new CliError(
+    `No function of ${name} reads its queue: restore the event source mapping of ${EventSourceArn}`,
+  )
+}
+
+/** Says why something about a consumer could not be read. For a denial, it names the action and the grant. */
+export function whyUnseen(
+  error: unknown,
+  options: OperateOptions,
+  grant: string = 'consumer.grantOperate',
+): string {
+  if (!isDenied(error)) return errorLine(error, options)
+  const action = deniedAction(error)
+  return `you lack permission${action === undefined ? '' : ` for ${action}`}: deploy \`${grant}(role)\``
+}

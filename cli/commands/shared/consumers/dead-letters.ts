@@ -1,0 +1,141 @@
+import { keptLetter } from '../../../../lib/dead-letter/kept-letter.js'
+import type { Clock } from '../../../../lib/util/clock.js'
+import { mapConcurrently, sortWithinGroups } from '../../../../lib/util/collections.js'
+import type { OperateOptions } from '../../options.js'
+import { plural } from '../../text.js'
+import { browseQueue, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
+import type { AwsClients } from '../aws/clients.js'
+import { queueDepth } from '../aws/queues.js'
+import { inVersionOrder } from './choose-letters.js'
+import { type Consumer, whyUnseen } from './consumer.js'
+import { type Letter, letterOf } from './letter.js'
+import { LetterBucket } from './letter-bucket.js'
+
+/** The dead letters that one look found. */
+export interface Survey {
+  /** Oldest first. Those of a FIFO group are in the group's order. */
+  readonly letters: readonly Letter[]
+  /** About how many messages of the queue were not seen. */
+  readonly unseen: number
+  /** Why the bucket was not read completely. */
+  readonly bucketGap?: string
+  /** All reasons why there may be more dead letters. */
+  readonly gaps: readonly string[]
+}
+
+const CONCURRENT_OBJECTS = 16
+
+/** Reads a consumer's dead letters from its dead-letter queue and its bucket, and leaves them there. */
+export class DeadLetters {
+  readonly clients: AwsClients
+  readonly consumer: Consumer
+  readonly clock: Clock
+  readonly bucket?: LetterBucket
+  readonly #options: OperateOptions
+  /** An object never changes, so it is read only once. */
+  readonly #objects: Map<string, Letter> = new Map()
+
+  constructor(clients: AwsClients, consumer: Consumer, options: OperateOptions, clock: Clock) {
+    this.clients = clients
+    this.consumer = consumer
+    this.clock = clock
+    this.bucket = consumer.bucket === undefined ? undefined : new LetterBucket(clients, consumer.bucket)
+    this.#options = options
+  }
+
+  /** It never throws. What it could not read is in `gaps`. */
+  async survey(): Promise<Survey> {
+    // The queue comes first, so a letter that moves to the bucket meanwhile is seen at least once.
+    const { queued, unseen, gap } = await this.#readQueue()
+    const { kept, bucketGap } = await this.#readBucket()
+    const both = kept.map((letter) => ({ ...letter, isQueued: queued.delete(letter.shown.messageId) }))
+    const letters = this.#sorted(both, [...queued.values()])
+    return { letters, unseen, bucketGap, gaps: [gap, bucketGap].filter((one) => one !== undefined) }
+  }
+
+  /** Undefined if the letter has moved or is hidden since the survey. @throws the SDK's error */
+  async body({ key, shown }: Letter): Promise<string | undefined> {
+    if (key !== undefined) return (await this.bucket?.read(key))?.body
+    let body: string | undefined
+    await browseQueue(this.clients, {
+      url: this.consumer.deadLetterQueueUrl,
+      maxMessages: MAX_BROWSED_MESSAGES,
+      clock: this.clock,
+      visit: (message) => {
+        if (message.MessageId === shown.messageId) body = message.Body
+        return 'putBack'
+      },
+      isDone: () => body !== undefined,
+    })
+    return body
+  }
+
+  close(): void {
+    this.bucket?.close()
+  }
+
+  async #readQueue(): Promise<{ queued: Map<string, Letter>; unseen: number; gap?: string }> {
+    const { deadLetterQueueUrl: url, isFifo } = this.consumer
+    const queued = new Map<string, Letter>()
+    try {
+      const { isComplete } = await browseQueue(this.clients, {
+        url,
+        maxMessages: MAX_BROWSED_MESSAGES,
+        clock: this.clock,
+        visit: (message) => {
+          const letter = letterOf(keptLetter(message))
+          queued.set(letter.shown.messageId, letter)
+          return 'putBack'
+        },
+        isDone: () => false,
+      })
+      // An empty response does not mean that the queue has nothing more, so compare with its count. That count can
+      // lag by a minute.
+      const depth = (await queueDepth(this.clients, Promise.resolve(url))) ?? 0
+      const unseen = Math.max(isComplete ? 0 : 1, depth - queued.size)
+      if (unseen === 0) return { queued, unseen }
+      const why = !isComplete
+        ? 'there are too many to read at once'
+        : `${isFifo ? 'SQS shows only the first ten of a FIFO group, or ' : ''}someone else is reading them`
+      return { queued, unseen, gap: `did not see about ${plural(unseen, 'message')} of the queue: ${why}` }
+    } catch (error) {
+      return { queued, unseen: 0, gap: `cannot read the queue: ${whyUnseen(error, this.#options)}` }
+    }
+  }
+
+  async #readBucket(): Promise<{ kept: Letter[]; bucketGap?: string }> {
+    const { bucket } = this
+    if (bucket === undefined) return { kept: [] }
+    let bucketGap: string | undefined
+    const noteGap = (error: unknown): undefined => {
+      bucketGap ??= `cannot read all of the bucket: ${whyUnseen(error, this.#options)}`
+    }
+    const keys = (await bucket.keys().catch(noteGap)) ?? []
+    await mapConcurrently(
+      keys.filter((key) => !this.#objects.has(key)),
+      async (key) => {
+        const kept = await bucket.read(key).catch(noteGap)
+        if (kept !== undefined) this.#objects.set(key, letterOf(kept, key))
+      },
+      { concurrency: CONCURRENT_OBJECTS },
+    )
+    return { kept: keys.flatMap((key) => this.#objects.get(key) ?? []), bucketGap }
+  }
+
+  /** Times don't give a FIFO group's order, because a message that SQS moved keeps the time of its first send. */
+  #sorted(kept: readonly Letter[], queued: readonly Letter[]): Letter[] {
+    const byTime = [...kept, ...queued].sort((a, b) => a.sentAt.localeCompare(b.sentAt))
+    if (!this.consumer.isFifo) return byTime
+    const sequence = ({ sequenceNumber = '' }: Letter): string => sequenceNumber.padStart(40, '0')
+    const inOrder = [...kept].sort((a, b) => sequence(a).localeCompare(sequence(b))).concat(queued)
+    const places = new Map(inOrder.map((letter, place) => [letter, place]))
+    const place = (letter: Letter): number => places.get(letter) ?? 0
+    const byDeath = sortWithinGroups(
+      byTime,
+      ({ groupId }) => groupId,
+      (a, b) => place(a) - place(b),
+    )
+    // A letter that died again is behind later ones.
+    return inVersionOrder(byDeath)
+  }
+}

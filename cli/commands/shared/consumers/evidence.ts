@@ -1,0 +1,145 @@
+// Reads what a consumer can prove about events. It never receives from the consumer's own queue, because that would
+// use up tries.
+
+import { GetCommand } from '@aws-sdk/lib-dynamodb'
+import { EffectRecords } from '../../../../lib/consumer/effect-records.js'
+import {
+  INBOX_ATTRIBUTE,
+  InboxStore,
+  type InboxTable,
+  inboxKey,
+} from '../../../../lib/consumer/inbox-store.js'
+import type { Position } from '../../../../lib/consumer/order.js'
+import { systemClock } from '../../../../lib/util/clock.js'
+import { mapConcurrently } from '../../../../lib/util/collections.js'
+import type { HistoryOptions } from '../../history/command.js'
+import type { OperateOptions } from '../../options.js'
+import type { AwsClients } from '../aws/clients.js'
+import { queueDepth, queueUrl } from '../aws/queues.js'
+import type { FoundEvent } from '../events/find-events.js'
+import { describeConsumer, whyUnseen } from './consumer.js'
+import { DeadLetters } from './dead-letters.js'
+import type { ConsumerRoute } from './find-consumers.js'
+import { findHeld } from './held-events.js'
+import type { ShownLetter } from './letter.js'
+
+export interface ConsumerEvidence {
+  readonly name: string
+  /** Those of its rule and its subscriber. One that could not be read is undefined. */
+  readonly patterns: readonly unknown[]
+  /** Why nothing else is known about it. */
+  readonly error?: string
+  readonly inbox?: InboxTable
+  readonly hasHold?: boolean
+  /** Its dead letters of this aggregate. */
+  readonly letters: readonly ShownLetter[]
+  /** Why there may be more of those. */
+  readonly letterGaps: readonly string[]
+  /** About how many messages are in its queue, and in its undelivered queues. */
+  readonly queued: number
+  readonly undelivered: number
+}
+
+export type InboxRecord =
+  /** An inbox for outside effects does not store the time. */
+  | { readonly kind: 'handled'; readonly at?: string }
+  /** The handler has started an outside effect. `until` is when that invocation times out, in milliseconds. */
+  | { readonly kind: 'started'; readonly until: number }
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'unread'; readonly error: string }
+
+export function unreadConsumer(name: string, error: string, patterns: readonly unknown[]): ConsumerEvidence {
+  return { name, patterns, error, letters: [], letterGaps: [], queued: 0, undelivered: 0 }
+}
+
+/** It never throws. */
+export async function readEvidence(
+  clients: AwsClients,
+  route: ConsumerRoute,
+  options: HistoryOptions,
+): Promise<ConsumerEvidence> {
+  const { name, patterns, queueArn, undeliveredArns } = route
+  const { aggregateType, aggregateId } = options.aggregate
+  const depth = async (arn: string): Promise<number> =>
+    (await queueDepth(clients, queueUrl(clients, arn))) ?? 0
+  let source: DeadLetters | undefined
+  try {
+    source = new DeadLetters(clients, await describeConsumer(clients, route), options, systemClock)
+    const queued = await depth(queueArn)
+    const undelivered = await Promise.all(undeliveredArns.map(depth))
+    const { letters, gaps } = await source.survey()
+    return {
+      name,
+      patterns,
+      inbox: source.consumer.inbox,
+      hasHold: source.consumer.hasHold,
+      letters: letters
+        .map(({ shown }) => shown)
+        .filter((letter) => letter.aggregateType === aggregateType && letter.aggregateId === aggregateId),
+      letterGaps: gaps,
+      queued,
+      undelivered: undelivered.reduce((sum, count) => sum + count, 0),
+    }
+  } catch (error) {
+    return unreadConsumer(name, whyUnseen(error, options), patterns)
+  } finally {
+    source?.close()
+  }
+}
+
+/** Where the aggregate stands for a consumer. */
+export interface Progress {
+  readonly position?: Position
+  /** The events that have a held copy. They may have been handled since. */
+  readonly heldIds: readonly string[]
+}
+
+/** The position is read even without events, because it outlives them. @throws the SDK's error */
+export async function readProgress(
+  clients: AwsClients,
+  { name, inbox, hasHold }: ConsumerEvidence,
+  events: readonly FoundEvent[],
+  { aggregate }: HistoryOptions,
+  now: number,
+): Promise<Progress> {
+  const places = events.flatMap(({ position }) => position ?? [])
+  if (inbox === undefined) return { heldIds: [] }
+  const held = hasHold
+    ? await findHeld(clients, { consumer: name, table: inbox }, aggregate, places, now)
+    : []
+  const position = await new InboxStore(clients.documents, name, inbox).position(aggregate)
+  return { position, heldIds: held.map(({ eventId }) => eventId) }
+}
+
+const CONCURRENT_READS = 10
+
+/** One record for each ID, in the same order. It never throws. */
+export function readInbox(
+  { documents, dynamodb }: AwsClients,
+  { name, inbox }: Pick<ConsumerEvidence, 'name' | 'inbox'>,
+  eventIds: readonly string[],
+  options: OperateOptions,
+): Promise<InboxRecord[]> {
+  // Only the handler's code may know its `effects`, so look for both kinds of record.
+  const read = async (eventId: string): Promise<InboxRecord> => {
+    if (inbox === undefined) return { kind: 'absent' }
+    const Key = inboxKey(name, eventId, inbox.keys)
+    const { Item } = await documents.send(
+      new GetCommand({ TableName: inbox.tableName, Key, ConsistentRead: true }),
+    )
+    if (Item !== undefined) return { kind: 'handled', at: Item[INBOX_ATTRIBUTE.handledAt] }
+    const effect = await new EffectRecords(dynamodb, name, inbox).read(eventId)
+    if (effect === undefined) return { kind: 'absent' }
+    return effect.status === 'COMPLETED'
+      ? { kind: 'handled' }
+      : { kind: 'started', until: effect.inProgressExpiryTimestamp ?? 0 }
+  }
+  return mapConcurrently(
+    eventIds,
+    (eventId) =>
+      read(eventId).catch(
+        (error: unknown): InboxRecord => ({ kind: 'unread', error: whyUnseen(error, options) }),
+      ),
+    { concurrency: CONCURRENT_READS },
+  )
+}

@@ -1,0 +1,146 @@
+// Finds consumers through the bus, which knows them all, whatever their stack. Every release has given a consumer's
+// rule or subscriber the same description.
+
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { isNotFound } from '../../../../lib/errors.js'
+import { groupBy, mapConcurrently } from '../../../../lib/util/collections.js'
+import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
+import type { AwsClients } from '../aws/clients.js'
+import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
+import { rulesOf, targetsOf } from '../aws/rules.js'
+
+/** A consumer, as its rule and its subscriber describe it. During a migration, it has both. */
+export interface ConsumerRoute {
+  readonly name: string
+  readonly queueArn: string
+  readonly undeliveredArns: readonly string[]
+  /** The parsed event pattern of each route. A subscriber's filters have the shape of a rule's pattern here. */
+  readonly patterns: readonly unknown[]
+}
+
+/** A rule or subscriber that could not be read. */
+interface UnreadRoute {
+  /** The consumer's name if it is known, or else the subscriber's. */
+  readonly name: string
+  readonly error: unknown
+}
+
+interface FoundConsumers {
+  readonly routes: readonly ConsumerRoute[]
+  readonly unread: readonly UnreadRoute[]
+}
+
+type Found = ConsumerRoute | UnreadRoute
+
+const DESCRIPTION = /^Events for the consumer (\S+)$/
+export const CONCURRENT_CONSUMERS = 5
+
+/**
+ * The consumers of the outbox's source in this account, sorted by name. If the source is not known, these are all
+ * consumers on the bus.
+ *
+ * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
+ */
+export async function findConsumers(clients: AwsClients, outbox: OutboxResources): Promise<FoundConsumers> {
+  requireResource(outbox, 'eventBusArn')
+  const { classic, custom } = outboxBuses(outbox)
+  const source = outbox.environment[ENVIRONMENT.source]
+  const found = [
+    ...(classic === undefined ? [] : await byRules(clients, classic, source)),
+    ...(custom === undefined ? [] : await bySubscribers(clients, custom, source)),
+  ].sort((a, b) => a.name.localeCompare(b.name))
+  const byQueue = groupBy(
+    found.filter((one) => 'queueArn' in one),
+    ({ queueArn }) => queueArn,
+  )
+  return {
+    routes: [...byQueue].map(([queueArn, routes]) => ({
+      name: routes[0]?.name ?? '',
+      queueArn,
+      undeliveredArns: [...new Set(routes.flatMap(({ undeliveredArns }) => undeliveredArns))],
+      patterns: routes.flatMap(({ patterns }) => patterns),
+    })),
+    unread: found.filter((one) => 'error' in one),
+  }
+}
+
+async function byRules(clients: AwsClients, bus: string, source: string | undefined): Promise<Found[]> {
+  const rules = await rulesOf(clients, bus).catch((error: unknown) => {
+    // A deleted bus has no rules. `doctor` reports the bus itself.
+    if (isNotFound(error)) return []
+    throw error
+  })
+  const found = await mapConcurrently(
+    rules,
+    async (rule): Promise<Found[]> => {
+      const name = DESCRIPTION.exec(rule.Description ?? '')?.[1]
+      if (name === undefined || !mayMatch(rule.EventPattern, 'source', source)) return []
+      try {
+        const targets = await targetsOf(clients, bus, rule)
+        // The construct's target comes first. A user may have added others.
+        const target = targets.find(({ Id }) => Id === 'Target0')
+        if (target?.Arn === undefined) return []
+        return [route(name, target.Arn, target.DeadLetterConfig?.Arn, parseJson(rule.EventPattern))]
+      } catch (error) {
+        return [{ name, error }]
+      }
+    },
+    { concurrency: CONCURRENT_CONSUMERS },
+  )
+  return found.flat()
+}
+
+async function bySubscribers(clients: AwsClients, bus: string, source: string | undefined): Promise<Found[]> {
+  const api = await clients.customBus()
+  const found = await mapConcurrently(
+    (await api.subscribers()).filter(
+      ({ eventBusArn, targetArn }) => eventBusArn === bus && targetArn.split(':')[2] === 'sqs',
+    ),
+    async (subscriber): Promise<Found[]> => {
+      try {
+        const { description, systemFilter, dataFilter, undeliveredArn } = await api.details(subscriber)
+        const name = DESCRIPTION.exec(description ?? '')?.[1]
+        if (name === undefined || !mayMatch(systemFilter, 'aws:Source', source)) return []
+        return [route(name, subscriber.targetArn, undeliveredArn, asRulePattern(systemFilter, dataFilter))]
+      } catch (error) {
+        return [{ name: subscriber.name, error }]
+      }
+    },
+    { concurrency: CONCURRENT_CONSUMERS },
+  )
+  return found.flat()
+}
+
+function route(
+  name: string,
+  queueArn: string,
+  undeliveredArn: string | undefined,
+  pattern: unknown,
+): ConsumerRoute {
+  return {
+    name,
+    queueArn,
+    undeliveredArns: undeliveredArn === undefined ? [] : [undeliveredArn],
+    patterns: [pattern],
+  }
+}
+
+function asRulePattern(systemFilter: string = '{}', dataFilter: string = '{}'): unknown {
+  const [system, data] = [parseJson(systemFilter), parseJson(dataFilter)]
+  if (!isPlainObject(system) || !isPlainObject(data)) return undefined
+  const { 'aws:Source': source, 'aws:DetailType': type } = system
+  return {
+    ...data,
+    ...(source === undefined ? {} : { source }),
+    ...(type === undefined ? {} : { 'detail-type': type }),
+  }
+}
+
+/** False only if the pattern lists other sources, as for another outbox's consumer on a shared bus. */
+function mayMatch(patternText: string | undefined, field: string, source: string | undefined): boolean {
+  const pattern = parseJson(patternText)
+  const sources = isPlainObject(pattern) ? pattern[field] : undefined
+  if (source === undefined || !Array.isArray(sources)) return true
+  return sources.some((one) => typeof one !== 'string' || one === source)
+}

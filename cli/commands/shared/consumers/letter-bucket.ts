@@ -1,0 +1,57 @@
+import { DeleteObjectCommand, ListObjectsV2Command, type S3Client } from '@aws-sdk/client-s3'
+import { readObject } from '../../../../lib/archive/read-archive.js'
+import { s3Client } from '../../../../lib/archive/s3-archive.js'
+import { paginate } from '../../../../lib/aws/paginate.js'
+import { type KeptLetter, parseKeptKey, parseKeptText } from '../../../../lib/dead-letter/kept-letter.js'
+import { errorName } from '../../../../lib/errors.js'
+import { KEPT_PREFIX } from '../../../../lib/store/layout.js'
+import { CliError } from '../../errors.js'
+import { type AwsClients, withCallNames } from '../aws/clients.js'
+
+/** The bucket with a consumer's older dead letters. Every method may throw the SDK's error. */
+export class LetterBucket {
+  readonly #client: S3Client
+  readonly #name: string
+
+  constructor({ settings }: AwsClients, name: string) {
+    this.#client = withCallNames(s3Client(settings))
+    this.#name = name
+  }
+
+  /** Oldest first. It stops after the page that reaches `enough`. */
+  async keys(enough: number = Number.POSITIVE_INFINITY): Promise<string[]> {
+    const keys: string[] = []
+    const pages = paginate(
+      'NextContinuationToken',
+      (ContinuationToken?: string) =>
+        this.#client.send(
+          new ListObjectsV2Command({ Bucket: this.#name, Prefix: KEPT_PREFIX, ContinuationToken }),
+        ),
+      { shouldStop: () => keys.length >= enough },
+    )
+    for await (const { Contents = [] } of pages)
+      keys.push(...Contents.flatMap(({ Key = '' }) => (parseKeptKey(Key) === undefined ? [] : Key)))
+    return keys
+  }
+
+  /** Undefined if the object is gone. @throws CliError when it is not a dead letter */
+  async read(key: string): Promise<KeptLetter | undefined> {
+    const bytes = await readObject(this.#client, this.#name, key).catch((error: unknown) => {
+      if (errorName(error) !== 'NoSuchKey') throw error
+    })
+    if (bytes === undefined) return undefined
+    const letter = parseKeptText(Buffer.from(bytes).toString())
+    if (letter !== undefined) return letter
+    throw new CliError(
+      `s3://${this.#name}/${key} is not a dead letter that this release can read: upgrade, or move it out of ${KEPT_PREFIX}`,
+    )
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.#client.send(new DeleteObjectCommand({ Bucket: this.#name, Key: key }))
+  }
+
+  close(): void {
+    this.#client.destroy()
+  }
+}

@@ -1,0 +1,135 @@
+import { createHash } from 'node:crypto'
+import type { DeadLetterAttributes } from '../../../../lib/consumer/dead-letter.js'
+import type { Position } from '../../../../lib/consumer/order.js'
+import type { KeptLetter } from '../../../../lib/dead-letter/kept-letter.js'
+import { metadataIn, standardDetail } from '../../../../lib/event/detail.js'
+import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
+import type { AggregateName } from '../../arguments.js'
+import { ageText, textTable } from '../../text.js'
+import { positionIn, type Timed, versionText } from '../events/places.js'
+
+/** A consumer's dead letter in the `--json` output. It has no payload. Unknown values are null. */
+export interface ShownLetter {
+  readonly messageId: string
+  readonly eventId: string | null
+  readonly type: string | null
+  readonly aggregateType: string | null
+  readonly aggregateId: string | null
+  /** Null for an event without a version. So is `eventIndex`. */
+  readonly aggregateVersion: number | null
+  readonly eventIndex: number | null
+  readonly occurredAt: string | null
+  readonly diedAt: string | null
+  readonly attempts: number | null
+  readonly reason: string | null
+  /** For the reason `GapNotFilled`: the events that did not arrive. */
+  readonly missing: string | null
+}
+
+/** What the commands remember about a dead letter. The body is left out, because there can be many. */
+export interface Letter {
+  readonly shown: ShownLetter
+  readonly position?: Position
+  /** The aggregate in the outbox's own metadata. In `shown`, it may be the consumer's guess. */
+  readonly writtenFor?: AggregateName
+  /** Only an envelope has it. */
+  readonly source?: string
+  readonly sentAt: string
+  readonly bodyHash: string
+  readonly groupId?: string
+  readonly sequenceNumber?: string
+  /** After an interrupted move, it is in the queue and also has a key in the bucket. */
+  readonly isQueued: boolean
+  readonly key?: string
+}
+
+/** @param key the object's key, for a letter from the bucket */
+export function letterOf(kept: KeptLetter, key?: string): Letter {
+  const { messageId, sentAt, body, groupId, sequenceNumber, attributes, sourceQueueArn } = kept
+  // If SQS moved the message, any attributes describe an earlier death.
+  const attribute = (name: keyof DeadLetterAttributes): string | null =>
+    (sourceQueueArn === undefined ? attributes[name]?.StringValue : undefined) ?? null
+  const outer = parseJson(body)
+  const envelope = isPlainObject(outer) && 'detail-type' in outer ? outer : undefined
+  const detail = standardDetail(envelope === undefined ? outer : envelope['detail'])
+  const metadata = metadataIn(detail)
+  const position = positionIn(metadata)
+  // Invalid metadata may be why the message died, so that counts too. But it could be the sender's own, so it comes last.
+  const lenient = isPlainObject(detail) && isPlainObject(detail['metadata']) ? detail['metadata'] : {}
+  const field = (name: string): string | null =>
+    [metadata[name], attributes[name]?.StringValue, lenient[name]].find(
+      (value) => typeof value === 'string',
+    ) ?? null
+  return {
+    shown: {
+      messageId,
+      eventId: field('eventId'),
+      type: field('eventType'),
+      aggregateType: field('aggregateType'),
+      aggregateId: field('aggregateId'),
+      aggregateVersion: position?.version ?? null,
+      eventIndex: position?.index ?? null,
+      occurredAt: field('occurredAt'),
+      diedAt: attribute('diedAt'),
+      attempts: Number(attribute('attempts')) || null,
+      reason: attribute('reason'),
+      missing: attribute('missing'),
+    },
+    position,
+    writtenFor: aggregateIn(metadata, envelope?.['detail-type']),
+    source: typeof envelope?.['source'] === 'string' ? envelope['source'] : undefined,
+    sentAt,
+    bodyHash: createHash('sha256').update(body).digest('base64'),
+    groupId,
+    sequenceNumber,
+    isQueued: key === undefined,
+    key,
+  }
+}
+
+/** Metadata with another type than the envelope's was copied from another event. */
+function aggregateIn(
+  { eventType, aggregateType, aggregateId }: Readonly<Record<string, unknown>>,
+  type: unknown = eventType,
+): AggregateName | undefined {
+  return type === eventType && typeof aggregateType === 'string' && typeof aggregateId === 'string'
+    ? { aggregateType, aggregateId }
+    : undefined
+}
+
+/** The ID by which a user names the letter. A message that is not an event has only its message ID. */
+export function letterId({ eventId, messageId }: ShownLetter): string {
+  return eventId ?? messageId
+}
+
+/** The letter's aggregate as `Type/id`. Undefined if the message is not an event. */
+export function aggregateOf({ shown: { aggregateType, aggregateId } }: Letter): string | undefined {
+  return aggregateType === null ? undefined : `${aggregateType}/${aggregateId}`
+}
+
+/** The letter as an event in its aggregate's history. */
+export function asEvent(letter: Letter): Timed & { readonly letter: Letter } {
+  const { shown, position } = letter
+  return { letter, eventId: letterId(shown), occurredAt: shown.occurredAt, position }
+}
+
+/** Formats letters as a text table. */
+export function letterLines(letters: readonly Letter[], now: number): string[] {
+  const age = (time: string | null): string => {
+    const at = Date.parse(time ?? '')
+    return Number.isNaN(at) ? '-' : ageText(Math.max(0, Math.round((now - at) / 1_000)))
+  }
+  return textTable(
+    ['EVENT', 'TYPE', 'AGGREGATE', 'VERSION', 'AGE', 'DEAD FOR', 'ATTEMPTS', 'REASON'],
+    letters.map(({ shown, position }) => [
+      letterId(shown),
+      shown.type ?? '-',
+      shown.aggregateType === null ? '-' : `${shown.aggregateType}/${shown.aggregateId}`,
+      position === undefined ? '-' : versionText(position),
+      age(shown.occurredAt),
+      age(shown.diedAt),
+      String(shown.attempts ?? '-'),
+      `${shown.reason ?? '-'}${shown.missing === null ? '' : ` (missing ${shown.missing})`}`,
+    ]),
+  )
+}

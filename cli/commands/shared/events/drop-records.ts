@@ -1,0 +1,122 @@
+import { randomUUID } from 'node:crypto'
+import { type PutCommandInput, QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { paginate } from '../../../../lib/aws/paginate.js'
+import type { Place, Position } from '../../../../lib/consumer/order.js'
+import { DROP_PREFIX } from '../../../../lib/store/layout.js'
+import { keyAttributes } from '../../../../lib/store/row.js'
+import { isPlainObject } from '../../../../lib/util/json.js'
+import { CliError } from '../../errors.js'
+import type { OperateOptions } from '../../options.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../../terminal.js'
+import { jsonText, textTable } from '../../text.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+
+/** Who dropped which dead letter. It has no payload, and never expires. Unknown values are null. */
+export interface DropRecord {
+  readonly droppedAt: string
+  readonly droppedBy: string
+  /** Null for a dead letter of the outbox. So is `messageId`. */
+  readonly consumer: string | null
+  readonly messageId: string | null
+  readonly eventId: string | null
+  readonly eventType: string | null
+  readonly aggregateType: string | null
+  readonly aggregateId: string | null
+  readonly reason: string | null
+}
+
+/** Who moved an aggregate with `outbox skip`. Like a drop's record, it has no payload, and never expires. */
+export interface SkipRecord {
+  readonly skippedAt: string
+  readonly skippedBy: string
+  readonly consumer: string
+  readonly aggregateType: string
+  readonly aggregateId: string
+  /** The aggregate's position before the move. */
+  readonly from: Position | null
+  /** The event that it continues with. */
+  readonly to: Place
+  readonly isBack: boolean
+}
+
+export interface Records {
+  readonly drops: readonly DropRecord[]
+  readonly skips: readonly SkipRecord[]
+}
+
+/** The whole record is in one attribute, so that it cannot end up in one of the user's indexes. */
+const ATTRIBUTE = { drop: 'outboxDrop', skip: 'outboxSkip' } as const
+
+type Table = Pick<OutboxResources, 'name' | 'tableName' | 'keys'>
+type Put = Pick<PutCommandInput, 'TableName' | 'Item'>
+
+export function putDropRecord(outbox: Table, record: DropRecord): Put {
+  return putRecord(outbox, record.droppedAt, { [ATTRIBUTE.drop]: record })
+}
+
+/** `outboxItem` lets a user's scan leave the item out. */
+export function putSkipRecord(outbox: Table, record: SkipRecord): Put {
+  return putRecord(outbox, record.skippedAt, { outboxItem: 'skip', [ATTRIBUTE.skip]: record })
+}
+
+/** Both kinds share a partition, so one grant and one query cover them. The sort key begins with the time. */
+function putRecord({ name, tableName, keys }: Table, time: string, attributes: object): Put {
+  const partition = `${DROP_PREFIX}${name}`
+  const sort = `${time}#${randomUUID()}`
+  const key = keys.sortKey === undefined ? { partition: `${partition}#${sort}` } : { partition, sort }
+  return { TableName: tableName, Item: { ...keyAttributes(key, keys), ...attributes } }
+}
+
+/** All records, newest first. @throws CliError, the SDK's error */
+export async function readRecords(
+  { documents }: Pick<AwsClients, 'documents'>,
+  { name, tableName, keys }: Table,
+): Promise<Records> {
+  if (keys.sortKey === undefined)
+    throw new CliError(
+      `Table ${tableName} has no sort key, so its drops cannot be listed. Scan it for keys that begin with ${DROP_PREFIX}${name}#`,
+    )
+  const pages = paginate('LastEvaluatedKey', (after?: Record<string, unknown>) =>
+    documents.send(
+      new QueryCommand({
+        TableName: tableName,
+        KeyConditionExpression: '#key = :key',
+        ExpressionAttributeNames: { '#key': keys.partitionKey },
+        ExpressionAttributeValues: { ':key': `${DROP_PREFIX}${name}` },
+        ScanIndexForward: false,
+        ConsistentRead: true,
+        ExclusiveStartKey: after,
+      }),
+    ),
+  )
+  const drops: DropRecord[] = []
+  const skips: SkipRecord[] = []
+  const isRecord = (value: unknown): boolean => isPlainObject(value)
+  for await (const { Items = [] } of pages) {
+    drops.push(...Items.map((item) => item[ATTRIBUTE.drop]).filter(isRecord))
+    skips.push(...Items.map((item) => item[ATTRIBUTE.skip]).filter(isRecord))
+  }
+  return { drops, skips }
+}
+
+/** Prints all drops, newest first. @throws CliError, the SDK's error */
+export async function printDropHistory(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  { json }: OperateOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const { drops } = await readRecords(clients, outbox)
+  const rows = drops.map((drop) => {
+    const text = (field: keyof DropRecord): string => String(drop[field] ?? '-')
+    const id = text(drop.eventId === null ? 'messageId' : 'eventId')
+    return [text('droppedAt'), id, text('eventType'), text('consumer'), text('reason'), text('droppedBy')]
+  })
+  if (json === true) terminal.out(jsonText({ outbox: outbox.name, drops }))
+  else if (drops.length === 0) terminal.out('Nothing has been dropped')
+  else
+    for (const line of textTable(['DROPPED', 'EVENT', 'TYPE', 'CONSUMER', 'REASON', 'BY'], rows))
+      terminal.out(line)
+  return EXIT_CODE.done
+}

@@ -1,0 +1,92 @@
+import { CloudFormationClient, ListStackResourcesCommand } from '@aws-sdk/client-cloudformation'
+import {
+  GetEventSourceMappingCommand,
+  GetFunctionConfigurationCommand,
+  LambdaClient,
+} from '@aws-sdk/client-lambda'
+import { GetQueueAttributesCommand, GetQueueUrlCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { mockClient } from 'aws-sdk-client-mock'
+import { describe, expect, it } from 'vitest'
+import { awsClients } from '../../../../commands/shared/aws/clients.js'
+import { type ConsumerQueue, findConsumer } from '../../../../commands/shared/consumers/consumer-queue.js'
+
+const FUNCTION = 'arn:aws:lambda:eu-west-1:111122223333:function:f'
+const SHIPPING = { name: 'Shipping', stack: 'Shop' }
+const urlOf = (queue: string): string => `https://sqs.eu-west-1.amazonaws.com/111122223333/${queue}`
+
+/** Calls `findConsumer` on a stack whose consumer Shipping reads these queues and has these variables. */
+async function findIn(
+  queues: readonly string[],
+  wanted: Parameters<typeof findConsumer>[1] = SHIPPING,
+  variables: Readonly<Record<string, string>> = {},
+): Promise<ConsumerQueue> {
+  const cloudFormation = new CloudFormationClient({ region: 'eu-west-1' })
+  const lambda = new LambdaClient({ region: 'eu-west-1' })
+  const sqs = new SQSClient({ region: 'eu-west-1' })
+  const summary = (ResourceType: string, PhysicalResourceId: string) => ({
+    ResourceType,
+    PhysicalResourceId,
+    LogicalResourceId: PhysicalResourceId,
+    LastUpdatedTimestamp: new Date(0),
+    ResourceStatus: 'CREATE_COMPLETE' as const,
+  })
+  mockClient(cloudFormation)
+    .on(ListStackResourcesCommand)
+    .resolves({
+      StackResourceSummaries: [
+        summary('AWS::Lambda::Function', 'f'),
+        ...queues.map((queue) => summary('AWS::Lambda::EventSourceMapping', queue)),
+      ],
+    })
+  mockClient(lambda)
+    .on(GetFunctionConfigurationCommand)
+    .resolves({
+      FunctionArn: FUNCTION,
+      Environment: { Variables: { OUTBOX_CONSUMER_NAME: 'Shipping', ...variables } },
+    })
+    .on(GetEventSourceMappingCommand)
+    .callsFake(({ UUID }) => ({
+      FunctionArn: FUNCTION,
+      EventSourceArn: `arn:aws:sqs:eu-west-1:111122223333:${UUID}`,
+    }))
+  mockClient(sqs)
+    .on(GetQueueUrlCommand)
+    .callsFake(({ QueueName }) => ({ QueueUrl: urlOf(QueueName) }))
+    .on(GetQueueAttributesCommand)
+    .resolves({})
+  return findConsumer({ ...awsClients({}), cloudFormation, lambda, sqs }, wanted)
+}
+
+describe('findConsumer', () => {
+  it('returns the only queue that the function reads', async () => {
+    expect(await findIn(['ShippingQueue'])).toMatchObject({ queueUrl: urlOf('ShippingQueue') })
+  })
+
+  it('picks the queue in OUTBOX_CONSUMER_QUEUE_URL among several', async () => {
+    const variables = { OUTBOX_CONSUMER_QUEUE_URL: urlOf('ShippingQueue') }
+    expect(await findIn(['Commands', 'ShippingQueue'], SHIPPING, variables)).toMatchObject({
+      queueUrl: urlOf('ShippingQueue'),
+    })
+  })
+
+  it('does not guess between several queues', async () => {
+    await expect(findIn(['Commands', 'ShippingQueue'])).rejects.toThrow(
+      'Consumer Shipping of stack Shop reads several queues: choose the one that its rule fills with --to-queue <url>. They are Commands, ShippingQueue',
+    )
+  })
+
+  it('accepts --to-queue only for a queue that the function reads', async () => {
+    const queues = ['Commands', 'ShippingQueue']
+    const withQueue = (queue: string) => ({ ...SHIPPING, queueUrl: urlOf(queue) })
+    expect(await findIn(queues, withQueue('ShippingQueue'))).toMatchObject({
+      queueUrl: urlOf('ShippingQueue'),
+    })
+    await expect(findIn(queues, withQueue('Billing'))).rejects.toThrow(
+      `Expected --to-queue to be a queue that consumer Shipping of stack Shop reads, got ${urlOf('Billing')}. It reads Commands, ShippingQueue`,
+    )
+  })
+
+  it('fails if the function reads no queue', async () => {
+    await expect(findIn([])).rejects.toThrow('Consumer Shipping of stack Shop reads no queue')
+  })
+})

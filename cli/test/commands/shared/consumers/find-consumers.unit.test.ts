@@ -1,0 +1,79 @@
+import { readFile } from 'node:fs/promises'
+import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge'
+import { mockClient } from 'aws-sdk-client-mock'
+import { expect, it, onTestFinished } from 'vitest'
+import { awsClients } from '../../../../commands/shared/aws/clients.js'
+import { findConsumers } from '../../../../commands/shared/consumers/find-consumers.js'
+import { namedConsumer } from '../../../../commands/shared/consumers/named-consumer.js'
+
+const outboxOf = (environment: Record<string, string>) => ({
+  name: 'outbox',
+  tableName: 'table',
+  keys: { partitionKey: 'pk' },
+  ttlAttribute: 'expiresAt',
+  eventBusArn: 'shared',
+  environment,
+})
+
+function sharedBus() {
+  const clients = awsClients({ region: 'us-east-1' })
+  onTestFinished(clients.close)
+  const rule = (Name: string, Description: string, source: string) => ({
+    Name,
+    Description,
+    EventPattern: JSON.stringify({ source: [source] }),
+  })
+  mockClient(clients.events)
+    .on(ListRulesCommand)
+    .resolves({
+      Rules: [
+        rule('ours', 'Events for the consumer Mail', 'shop'),
+        rule('theirs', 'Events for the consumer Mail', 'bank'),
+        rule('plain', 'Copies events to a log', 'shop'),
+      ],
+    })
+    .on(ListTargetsByRuleCommand)
+    .callsFake(({ Rule }) => ({
+      Targets: [
+        { Id: 'Added', Arn: 'a log group' },
+        { Id: 'Target0', Arn: `queue of ${Rule}`, DeadLetterConfig: { Arn: 'undelivered' } },
+      ],
+    }))
+  return clients
+}
+
+it("finds only the consumers of the outbox's source", async () => {
+  expect(await findConsumers(sharedBus(), outboxOf({ OUTBOX_SOURCE: 'shop' }))).toEqual({
+    routes: [
+      {
+        name: 'Mail',
+        queueArn: 'queue of ours',
+        undeliveredArns: ['undelivered'],
+        patterns: [{ source: ['shop'] }],
+      },
+    ],
+    unread: [],
+  })
+})
+
+it('does not guess between two consumers with one name', async () => {
+  await expect(namedConsumer(sharedBus(), outboxOf({}), 'Mail', {})).rejects.toThrow(
+    'Several consumers are named Mail: choose one with --consumer-stack <name>',
+  )
+})
+
+it.each(['0.1.0', '0.2.0', '0.3.0'])('recognises the rules that %s deployed', async (release) => {
+  const { Resources } = JSON.parse(await readFile(`test/upgrade/releases/${release}/template.json`, 'utf8'))
+  const Rules = Object.keys(Resources)
+    .filter((id) => Resources[id].Type === 'AWS::Events::Rule')
+    .map((Name) => ({ Name, Description: Resources[Name].Properties.Description }))
+  const clients = awsClients({ region: 'us-east-1' })
+  onTestFinished(clients.close)
+  mockClient(clients.events)
+    .on(ListRulesCommand)
+    .resolves({ Rules })
+    .on(ListTargetsByRuleCommand)
+    .callsFake(({ Rule }) => ({ Targets: [{ Id: Resources[Rule].Properties.Targets[0].Id, Arn: Rule }] }))
+  const { routes } = await findConsumers(clients, outboxOf({}))
+  expect(routes.map(({ name }) => name)).toEqual(['Fifo', 'Hold', 'Inbox', 'Standard'])
+})

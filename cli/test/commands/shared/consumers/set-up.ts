@@ -1,0 +1,150 @@
+import { DeleteObjectCommand, GetObjectCommand, ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
+import {
+  ChangeMessageVisibilityBatchCommand,
+  DeleteMessageBatchCommand,
+  GetQueueAttributesCommand,
+  type Message,
+  ReceiveMessageCommand,
+  SendMessageCommand,
+} from '@aws-sdk/client-sqs'
+import { PutCommand } from '@aws-sdk/lib-dynamodb'
+import { mockClient } from 'aws-sdk-client-mock'
+import { onTestFinished } from 'vitest'
+import { keptKey, keptLetter, keptText } from '../../../../../lib/dead-letter/kept-letter.js'
+import { FakeClock, START } from '../../../../../test/support/fake-clock.js'
+import { dropLetters } from '../../../../commands/drop/drop-letters.js'
+import type { RedriveOptions } from '../../../../commands/redrive/command.js'
+import { redriveLetters } from '../../../../commands/redrive/redrive-letters.js'
+import { awsClients } from '../../../../commands/shared/aws/clients.js'
+import type { Consumer } from '../../../../commands/shared/consumers/consumer.js'
+import { DeadLetters } from '../../../../commands/shared/consumers/dead-letters.js'
+
+/** The event `a2` is the second of the group `a`. Later ones have earlier times, so only the sequence gives the order. */
+export function dead(eventId: string, { age = 0, MessageId = `m-${eventId}`, more = {} } = {}): Message {
+  const place = Number(eventId.slice(1))
+  const metadata = { eventId, occurredAt: new Date(START - age).toISOString(), ...more }
+  return {
+    MessageId,
+    ReceiptHandle: MessageId,
+    Body: JSON.stringify({ metadata }),
+    Attributes: {
+      SentTimestamp: String(START - place),
+      MessageGroupId: eventId[0],
+      SequenceNumber: String(place),
+    },
+    MessageAttributes: { reason: { DataType: 'String', StringValue: 'Timeout' } },
+  }
+}
+
+/** Like `dead`, with the ID's number as the aggregate version. */
+export const versioned = (eventId: string, age = 100 - Number(eventId.slice(1))) =>
+  dead(eventId, {
+    age,
+    more: {
+      aggregateType: 'Order',
+      aggregateId: eventId[0],
+      aggregateVersion: Number(eventId.slice(1)),
+      eventIndex: 0,
+      eventCount: 1,
+    },
+  })
+
+const outbox = {
+  name: 'shop',
+  tableName: 'table',
+  keys: { partitionKey: 'pk', sortKey: 'sk' },
+  ttlAttribute: 'ttl',
+  environment: {},
+}
+
+const idOf = (body = '') => JSON.parse(body).metadata.eventId
+
+/** Mocks a consumer whose dead letters are in its queue (`queued`) and its bucket (`kept`). */
+export function setUpDeadLetters(queued: Message[], kept: Message[] = [], settings: Partial<Consumer> = {}) {
+  const consumer: Consumer = {
+    name: 'Mail',
+    queueUrl: 'live',
+    deadLetterQueueUrl: 'dead',
+    isFifo: true,
+    mappingState: 'Enabled',
+    bucket: 'bucket',
+    ...settings,
+  }
+  const clients = { ...awsClients({ region: 'us-east-1' }), caller: async () => 'arn:me' }
+  const clock = new FakeClock()
+  const [sqs, s3] = [mockClient(clients.sqs), mockClient(S3Client)]
+  onTestFinished(() => {
+    s3.restore()
+    clients.close()
+  })
+  const hidden = new Set<Message>()
+  const objects = new Map<string, string>()
+  const keep = (message: Message) => objects.set(keptKey(keptLetter(message)), keptText(keptLetter(message)))
+  kept.forEach(keep)
+  const sent: string[] = []
+  const hooks = { onSend: (_id: string): unknown => undefined, canDelete: true }
+  const byHandle = (handle: string) => queued.find(({ ReceiptHandle }) => ReceiptHandle === handle) as Message
+  sqs.on(ReceiveMessageCommand, { QueueUrl: 'dead' }).callsFake(() => {
+    const busy = [...hidden].map(({ Attributes }) => Attributes?.MessageGroupId)
+    const Messages = queued
+      .filter(
+        (one) => !hidden.has(one) && !(consumer.isFifo && busy.includes(one.Attributes?.MessageGroupId)),
+      )
+      .slice(0, 10)
+    for (const message of Messages) hidden.add(message)
+    return { Messages }
+  })
+  sqs.on(ChangeMessageVisibilityBatchCommand).callsFake(({ Entries }) => {
+    for (const { ReceiptHandle } of Entries) hidden.delete(byHandle(ReceiptHandle))
+    return {}
+  })
+  sqs.on(DeleteMessageBatchCommand).callsFake(({ Entries }) => {
+    if (!hooks.canDelete) return { Failed: Entries }
+    for (const { ReceiptHandle } of Entries) {
+      hidden.delete(byHandle(ReceiptHandle))
+      queued.splice(queued.indexOf(byHandle(ReceiptHandle)), 1)
+    }
+    return { Successful: Entries }
+  })
+  sqs
+    .on(GetQueueAttributesCommand)
+    .callsFake(() => ({ Attributes: { ApproximateNumberOfMessages: queued.length } }))
+  sqs.on(SendMessageCommand, { QueueUrl: 'live' }).callsFake(async ({ MessageBody }) => {
+    await hooks.onSend(idOf(MessageBody))
+    sent.push(idOf(MessageBody))
+    return {}
+  })
+  s3.on(ListObjectsV2Command).callsFake(() => ({
+    Contents: [...objects.keys()].sort().map((Key) => ({ Key })),
+  }))
+  s3.on(GetObjectCommand).callsFake(({ Key }) => ({
+    Body: { transformToByteArray: async () => Buffer.from(objects.get(Key) ?? '') },
+  }))
+  s3.on(DeleteObjectCommand).callsFake(({ Key }) => objects.delete(Key))
+  const source = new DeadLetters(clients, consumer, {}, clock)
+  const redrive = async (
+    ids: string[] = [],
+    options: Partial<RedriveOptions> = {},
+    ask?: () => Promise<string>,
+  ) => {
+    const lines: string[] = []
+    const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
+    const yes = ask === undefined ? true : undefined
+    const code = await redriveLetters(source, outbox, ids, { rate: 1_000, yes, ...options }, terminal)
+    return { code, out: lines.join('\n') }
+  }
+  const table = mockClient(clients.documents).resolves({})
+  const drop = async (ask?: (question: string) => Promise<string>, dryRun?: true) => {
+    const lines: string[] = []
+    const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
+    const code = await dropLetters(source, outbox, [], { all: true, dryRun }, terminal)
+    return { code, out: lines.join('\n'), records: table.commandCalls(PutCommand).length }
+  }
+  const stillDead = () => [
+    ...[...objects.values()].map((text) => idOf(JSON.parse(text).body)),
+    ...queued.map(({ Body }) => idOf(Body)),
+  ]
+  return { source, redrive, drop, sent, stillDead, hooks, hidden, queued, objects, keep, clock, sqs, table }
+}
+
+export const group = (count: number) => Array.from({ length: count }, (_, index) => `a${index + 1}`)
