@@ -2,7 +2,8 @@ import { type Command, InvalidArgumentError } from 'commander'
 import type { Clock } from '../../lib/util/clock.js'
 import { type ReplayFilters, rangeAroundIds } from '../replay/filters.js'
 import { type AggregateName, aggregateArgument } from './arguments.js'
-import { RepeatableOption } from './repeated-flags.js'
+import type { ConsumerOptions } from './options.js'
+import { collectAll, RepeatableOption } from './repeated-flags.js'
 import { EXIT_CODE } from './terminal.js'
 import { timeArgument } from './time-argument.js'
 
@@ -104,4 +105,43 @@ export function filterText(filters: ReplayFilters): string {
     ...(eventId === undefined ? [] : [`with the id ${eventId}`]),
   ]
   return parts.length === 0 ? 'all of them' : parts.join(', ')
+}
+
+/** Selects rows or dead letters. Values are compared exactly, and an absent filter matches all. */
+export interface EventFilters {
+  /** Matches any of these values of EventBridge's `detail-type`. */
+  readonly type?: readonly string[]
+  readonly aggregate?: AggregateName
+  /** Matches any of these error codes, or reasons of a consumer's dead letters. */
+  readonly error?: readonly string[]
+}
+
+export interface DeadSelection extends ConsumerOptions, EventFilters {
+  readonly all?: true
+}
+
+/** Adds the flags that select dead letters. */
+export function withDeadSelection(command: Command): Command {
+  return command
+    .addOption(new RepeatableOption('--type <type>', 'all dead letters with this detail-type', collectAll))
+    .option(
+      '--aggregate <Type/id>',
+      'all dead letters of this aggregate; with IDs, the aggregate to look in',
+      aggregateArgument,
+    )
+    .addOption(new RepeatableOption('--error <code>', 'all dead letters with this error code', collectAll))
+    .option('--all', 'all dead letters')
+}
+
+export function selectionError(
+  eventIds: readonly string[],
+  { type, aggregate, error, all }: DeadSelection,
+): string | undefined {
+  const isFiltered = type !== undefined || error !== undefined
+  if (all === true && (eventIds.length > 0 || isFiltered || aggregate !== undefined))
+    return '--all cannot be combined with event IDs, --type, --aggregate or --error'
+  if (eventIds.length > 0 && isFiltered) return 'event IDs cannot be combined with --type or --error'
+  return all === true || eventIds.length > 0 || isFiltered || aggregate !== undefined
+    ? undefined
+    : 'no events are selected: pass event IDs, or use --type, --aggregate, --error or --all'
 }

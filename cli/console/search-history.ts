@@ -1,5 +1,6 @@
 import { type AggregateName, aggregateArgument } from '../commands/arguments.js'
-import { DEFAULT_LIMIT, type History } from '../commands/history/history.js'
+import { DEFAULT_LIMIT } from '../commands/history/command.js'
+import type { History } from '../commands/history/history.js'
 import { readHistory } from '../commands/history/read-history.js'
 import type { AwsClients } from '../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../commands/shared/aws/find-outbox.js'

@@ -7,15 +7,17 @@ import {
   withFilterOptions,
   withRangeOptions,
 } from '../filter-options.js'
+import { runQuery } from '../frame.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
+import { jsonText } from '../text.js'
 
 export interface ArchiveOptions extends OperateOptions {
   /** The bucket's name. Defaults to the sweeper's bucket. */
   readonly bucket?: string
 }
 
-interface CatOptions extends ArchiveOptions, FilterOptions {
+export interface CatOptions extends ArchiveOptions, FilterOptions {
   readonly skipMalformed?: true
 }
 
@@ -43,8 +45,6 @@ function lsCommand(terminal: Terminal, ended: (code: ExitCode) => void, clock: C
   withRangeOptions(command.optionsGroup('Which objects:'), clock)
   return withOperateOptions(withBucket(command)).action(async (options: LsOptions) => {
     refuseEmptyRange(command, options)
-    // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { listArchive } = await import('./archive.js')
     ended(await listArchive(options, terminal))
   })
 }
@@ -59,7 +59,6 @@ function catCommand(terminal: Terminal, ended: (code: ExitCode) => void, clock: 
   )
   return withOperateOptions(withBucket(command)).action(async (options: CatOptions) => {
     refuseEmptyRange(command, options)
-    const { printArchive } = await import('./archive.js')
     ended(await printArchive(options, terminal))
   })
 }
@@ -69,5 +68,32 @@ function withBucket(command: Command): Command {
     '--bucket <name>',
     "the bucket of an archive that was switched off (default: the sweeper's bucket)",
     bucketArgument,
+  )
+}
+
+/** Imports lazily, because loading the SDK's clients would slow down every other command. */
+export async function listArchive(options: LsOptions, terminal: Terminal): Promise<ExitCode> {
+  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { listObjects } = await import('./archive.js')
+  const { listingReport } = await import('./report.js')
+  return withOutbox(
+    options,
+    terminal,
+    (clients, outbox) => runQuery(listObjects(clients, outbox, options), listingReport, options, terminal),
+    { usesKeys: false },
+  )
+}
+
+/** Prints each event as it is read, so no report follows. */
+export async function printArchive(options: CatOptions, terminal: Terminal): Promise<ExitCode> {
+  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { readEvents } = await import('./archive.js')
+  const print = (event: object): void => terminal.out(jsonText(event))
+  return withOutbox(
+    options,
+    terminal,
+    (clients, outbox, resolved) =>
+      runQuery(readEvents(clients, outbox, resolved, print), () => [], options, terminal),
+    { usesKeys: false },
   )
 }

@@ -1,4 +1,5 @@
 import { Command } from 'commander'
+import { runQuery } from '../frame.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 
@@ -11,12 +12,14 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
   ).action(async (options: OperateOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/aws/with-outbox.js')
-    const { runDoctor } = await import('./doctor.js')
+    const { diagnose } = await import('./doctor.js')
+    const { doctorReport } = await import('./report.js')
     ended(
       await withOutbox(
         options,
         terminal,
-        (clients, outbox) => runDoctor(clients, outbox, options, terminal),
+        (clients, outbox) =>
+          runQuery({ select: () => diagnose(clients, outbox, options) }, doctorReport, options, terminal),
         { usesKeys: false },
       ),
     )

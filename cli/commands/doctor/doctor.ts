@@ -2,8 +2,6 @@ import { deniedAction, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { jsonText, plural, printable } from '../text.js'
 import { type Answer, type Check, type Finding, unknown } from './check.js'
 import { archiveBucket, archiveDelay } from './checks/archive.js'
 import { busPolicy, customBus, customBusPolicy, eventBus } from './checks/bus.js'
@@ -26,18 +24,21 @@ import {
 } from './checks/table.js'
 import { type DoctorContext, doctorContextOf } from './context.js'
 
-/** Runs all checks, and fails if one finds a problem. @throws CliError, the SDK's error */
-export async function runDoctor(
+export interface Diagnosis {
+  readonly outbox: string
+  /** Whether no check found a problem. */
+  readonly ok: boolean
+  readonly findings: readonly Finding[]
+}
+
+/** Runs all checks. @throws CliError, the SDK's error */
+export async function diagnose(
   clients: AwsClients,
   outbox: OutboxResources,
   options: OperateOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
+): Promise<Diagnosis> {
   const findings = await examine(CHECKS, await doctorContextOf(clients, outbox), options)
-  const isHealthy = findings.every(({ result }) => result !== 'problem')
-  if (options.json === true) terminal.out(jsonText({ outbox: outbox.name, ok: isHealthy, findings }))
-  else for (const line of doctorLines(findings)) terminal.out(line)
-  return isHealthy ? EXIT_CODE.done : EXIT_CODE.failed
+  return { outbox: outbox.name, ok: findings.every(({ result }) => result !== 'problem'), findings }
 }
 
 /** Ordered along an event's path through the outbox. */
@@ -93,20 +94,4 @@ function unanswered(error: unknown, options: OperateOptions): Answer {
   if (!isDenied(error)) return unknown(errorLine(error, options))
   const action = deniedAction(error) ?? 'the action behind this check'
   return unknown(`You lack permission for ${action}`, `add ${action} to your role`)
-}
-
-const RESULT_WIDTH = 'problem'.length
-
-/** The text output. */
-function doctorLines(findings: readonly Finding[]): string[] {
-  const width = Math.max(...findings.map(({ check }) => check.length))
-  const count = (wanted: Finding['result']): number =>
-    findings.filter(({ result }) => result === wanted).length
-  return [
-    ...findings.flatMap(({ check, result, what, mend }) => [
-      printable(`${result.padEnd(RESULT_WIDTH)}  ${check.padEnd(width)}  ${what}`),
-      ...(mend === undefined ? [] : [printable(`${' '.repeat(RESULT_WIDTH + width + 4)}→ ${mend}`)]),
-    ]),
-    `${count('ok')} ok, ${plural(count('problem'), 'problem')}, ${count('unknown')} unknown`,
-  ]
 }

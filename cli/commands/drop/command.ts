@@ -1,6 +1,7 @@
 import { Command, Option } from 'commander'
+import { type DeadSelection, selectionError, withDeadSelection } from '../filter-options.js'
+import { runChange, runQuery } from '../frame.js'
 import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
-import { type DeadSelection, selectionError, withDeadSelection } from '../redrive/command.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
 export interface DropOptions extends DeadSelection {
@@ -49,16 +50,28 @@ async function runDrop(
   if (options.consumer !== undefined) {
     const { withLetters } = await import('../shared/consumers/with-letters.js')
     const { dropLetters } = await import('./drop-letters.js')
+    const { lettersPrinter } = await import('../shared/consumers/report.js')
     return withLetters(options.consumer, options, terminal, (source, outbox) =>
-      dropLetters(source, outbox, eventIds, options, terminal),
+      runChange(
+        dropLetters(source, outbox, eventIds, options),
+        lettersPrinter('dropped', options),
+        options,
+        terminal,
+      ),
     )
   }
   const { withOutbox } = await import('../shared/aws/with-outbox.js')
-  const { printDropHistory } = await import('../shared/events/drop-records.js')
+  const { readRecords } = await import('../shared/events/drop-records.js')
   const { dropRows } = await import('./drop-rows.js')
+  const { DROP_PRINTER, dropHistoryReport } = await import('./report.js')
   return withOutbox(options, terminal, (clients, outbox, resolved) =>
     options.history === true
-      ? printDropHistory(clients, outbox, options, terminal)
-      : dropRows(clients, outbox, eventIds, resolved, terminal),
+      ? runQuery(
+          { select: () => readRecords(clients, outbox) },
+          (records) => dropHistoryReport(outbox.name, records),
+          options,
+          terminal,
+        )
+      : runChange(dropRows(clients, outbox, eventIds, resolved), DROP_PRINTER, options, terminal),
   )
 }

@@ -1,31 +1,23 @@
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
-import { interruptible } from '../interrupt.js'
+import type { Operation } from '../operation.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { matching, unseenMatches } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
-import { andUnseen, type Plan, printPlan, report } from '../shared/consumers/report.js'
+import type { ChosenLetters, Plan, RemovedLetters } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
-import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
-import { plural } from '../text.js'
 import type { DropOptions } from './command.js'
 
-/**
- * Discards a consumer's dead letters, each after its record is written. It leaves those that died after it looked.
- *
- * @throws CliError, the SDK's error
- */
-export async function dropLetters(
+/** Discards a consumer's dead letters, each after its record is written. It leaves those that died after it looked. */
+export function dropLetters(
   source: DeadLetters,
   outbox: OutboxResources,
   ids: readonly string[],
   options: DropOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
+): Operation<ChosenLetters, RemovedLetters> {
   const { clients, consumer, clock } = source
-  const reporting = { consumer: consumer.name, verb: 'dropped', ids, options, terminal } as const
   const select = (letters: readonly Letter[]): Letter[] => matching(letters, ids, options)
   const planOf = (seen: Survey, chosen: readonly Letter[]): Plan => ({
     chosen,
@@ -33,19 +25,7 @@ export async function dropLetters(
     gaps: seen.gaps,
     unseen: unseenMatches(seen, ids),
   })
-  const lookedAt = clock.now()
-  const survey = await source.survey()
-  const plan = planOf(survey, select(survey.letters))
-  if (options.dryRun === true || plan.chosen.length === 0) return report(reporting, plan, clock.now())
-
-  printPlan(plan, terminal, clock.now())
-  const question = `Drop ${plural(plan.chosen.length, 'dead letter')} of ${consumer.name} for good${andUnseen(plan)}`
-  if (!(await confirmed(terminal, question, options))) {
-    terminal.error('Nothing was done.')
-    return EXIT_CODE.failed
-  }
-  const droppedBy = await clients.caller()
-  const record = async ({ shown }: Letter): Promise<void> => {
+  const record = async ({ shown }: Letter, droppedBy: string): Promise<void> => {
     const { messageId, eventId, type: eventType, aggregateType, aggregateId, reason } = shown
     const event = { messageId, eventId, eventType, aggregateType, aggregateId, reason }
     const droppedAt = new Date(clock.now()).toISOString()
@@ -53,16 +33,24 @@ export async function dropLetters(
       new PutCommand(putDropRecord(outbox, { droppedAt, droppedBy, consumer: consumer.name, ...event })),
     )
   }
-  const showProgress = progress(terminal, clock)
-  return interruptible(async (isInterrupted) => {
-    const removal = new Removal(source, {
-      first: record,
-      keepsOrder: false,
-      isInterrupted,
-      onRemoved: (count) => showProgress(() => `${count} dropped`),
-    })
-    const isNew = ({ sentAt }: Letter): boolean => Date.parse(sentAt) > lookedAt
-    const rounds = { survey, plan, select, planOf, isNew, whyNew: 'it died during this run' }
-    return report(reporting, await removeInRounds(source, removal, rounds, options), clock.now(), removal)
-  })
+  return {
+    select: async () => {
+      const lookedAt = clock.now()
+      const survey = await source.survey()
+      return { consumer: consumer.name, ids, survey, plan: planOf(survey, select(survey.letters)), lookedAt }
+    },
+    apply: async ({ survey, plan, lookedAt }, { isInterrupted, progress }) => {
+      if (plan.chosen.length === 0) return { plan }
+      const droppedBy = await clients.caller()
+      const removal = new Removal(source, {
+        first: (letter) => record(letter, droppedBy),
+        keepsOrder: false,
+        isInterrupted,
+        onRemoved: (count) => progress(() => `${count} dropped`),
+      })
+      const isNew = ({ sentAt }: Letter): boolean => Date.parse(sentAt) > lookedAt
+      const rounds = { survey, plan, select, planOf, isNew, whyNew: 'it died during this run' }
+      return { plan: await removeInRounds(source, removal, rounds, options), removal }
+    },
+  }
 }

@@ -1,6 +1,7 @@
 import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
 import { type AggregateName, aggregateArgument } from '../arguments.js'
+import { runChange } from '../frame.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { timeArgument } from '../time-argument.js'
@@ -58,11 +59,17 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/aws/with-outbox.js')
     const { erase } = await import('./erase.js')
+    const { ERASE_PRINTER } = await import('./report.js')
     // The aggregate is not left to `withOutbox`. That picks the split that has rows, so a second run could erase
     // another aggregate.
     ended(
       await withOutbox(options, terminal, (clients, outbox) =>
-        erase({ clients, outbox, aggregate, options, terminal, clock: systemClock }),
+        runChange(
+          erase({ clients, outbox, aggregate, options, clock: systemClock }),
+          ERASE_PRINTER,
+          options,
+          terminal,
+        ),
       ),
     )
   })

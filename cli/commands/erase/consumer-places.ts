@@ -73,7 +73,7 @@ function lettersPlace(erasure: Erasure, route: ConsumerRoute, consumer: Consumer
         gaps: [...gaps, ...messages.map(notSearched)],
       }
     },
-    erase: async (isInterrupted) => {
+    erase: async ({ isInterrupted }) => {
       const { events, gaps } = await eraseLetters(erasure, source, choice, isInterrupted)
       return { events, gaps: [...gaps, ...(await stuck()).map(notSearched)] }
     },

@@ -7,14 +7,14 @@ import { errorName } from '../../../lib/errors.js'
 import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { dueBy, keyAttributes, rowKey } from '../../../lib/store/row.js'
 import { groupBy } from '../../../lib/util/collections.js'
-import { archiveBucket, archiveClient, hasArchive } from '../archive/archive.js'
+import type { Feedback } from '../operation.js'
+import { archiveBucket, archiveClient, hasArchive } from '../shared/aws/archive.js'
 import { browseQueue, MAX_BROWSED_MESSAGES } from '../shared/aws/browse-queue.js'
 import { requireResource } from '../shared/aws/find-outbox.js'
 import { deathInMessage } from '../shared/aws/notices.js'
 import { queueDepth } from '../shared/aws/queues.js'
 import { eventsInTable, type FoundEvents } from '../shared/events/find-events.js'
 import { isOfAggregate } from '../shared/rows/select-rows.js'
-import { progress } from '../terminal.js'
 import { plural } from '../text.js'
 import { type Erasure, type Finding, type Outcome, type Place, whyFailed } from './place.js'
 
@@ -46,7 +46,7 @@ export function tablePlace(erasure: Erasure): Place {
       )
       return { events: events.length, undelivered, gaps }
     },
-    erase: async (isInterrupted) => {
+    erase: async ({ isInterrupted }) => {
       let events = 0
       let mayBeCopied = false
       for (const { eventId, status } of shown) {
@@ -135,7 +135,7 @@ export function noticesPlace(erasure: Erasure): Place {
       const { events, gaps } = await browse('putBack', () => false)
       return { events, gaps, undelivered: events === 0 ? [] : [plural(events, 'notice')] }
     },
-    erase: async (isInterrupted) => {
+    erase: async ({ isInterrupted }) => {
       const { events, deleted, gaps } = await browse(
         options.undelivered ? 'delete' : 'putBack',
         isInterrupted,
@@ -149,10 +149,9 @@ export function noticesPlace(erasure: Erasure): Place {
 /** Keeps one cause, such as a missing permission, from flooding the terminal. */
 const MAX_NAMED_OBJECTS = 20
 
-export function archivePlace(erasure: Erasure): Place {
-  const { clients, outbox, aggregate, options, terminal, clock } = erasure
+export function archivePlace(erasure: Erasure, { progress }: Feedback): Place {
+  const { clients, outbox, aggregate, options } = erasure
   const client = archiveClient(clients)
-  const showProgress = progress(terminal, clock)
   const eraser = new ArchiveEraser({
     client,
     bucket: archiveBucket(outbox),
@@ -160,7 +159,7 @@ export function archivePlace(erasure: Erasure): Place {
     outboxName: outbox.name,
     aggregate,
     since: options.archiveSince,
-    onObject: (key) => showProgress(() => `Reading ${key}`),
+    onObject: (key) => progress(() => `Reading ${key}`),
   })
   const findingOf = ({ eventIds, problems }: ArchivePass): Finding => {
     const all = [
@@ -174,7 +173,7 @@ export function archivePlace(erasure: Erasure): Place {
   return {
     name: 'archive',
     find: async () => findingOf(await eraser.search()),
-    erase: async (isInterrupted) => findingOf(await eraser.erase(isInterrupted)),
+    erase: async ({ isInterrupted }) => findingOf(await eraser.erase(isInterrupted)),
     close: () => client.destroy(),
   }
 }

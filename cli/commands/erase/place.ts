@@ -1,9 +1,9 @@
 import type { Clock } from '../../../lib/util/clock.js'
 import type { AggregateName } from '../arguments.js'
+import type { Feedback } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
-import type { Terminal } from '../terminal.js'
 import type { EraseOptions } from './command.js'
 
 /** What every part of an erasure works with. */
@@ -12,7 +12,6 @@ export interface Erasure {
   readonly outbox: OutboxResources
   readonly aggregate: AggregateName
   readonly options: EraseOptions
-  readonly terminal: Terminal
   readonly clock: Clock
 }
 
@@ -34,7 +33,7 @@ export interface Place {
   /** Changes nothing. */
   readonly find: () => Promise<Finding>
   /** Follows `find`. Without `--undelivered`, it leaves what is not delivered, and reports that as a gap. */
-  readonly erase: (isInterrupted: () => boolean) => Promise<Outcome>
+  readonly erase: (feedback: Feedback) => Promise<Outcome>
   readonly close?: () => void
 }
 

@@ -2,18 +2,12 @@ import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
 import { type AggregateName, aggregateArgument, countArgument } from '../arguments.js'
 import { refuseEmptyRange, withRangeOptions } from '../filter-options.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { DEFAULT_LIMIT } from './history.js'
+import { runQuery } from '../frame.js'
+import { withOperateOptions } from '../options.js'
+import type { AggregateSearch } from '../shared/events/find-events.js'
+import type { ExitCode, Terminal } from '../terminal.js'
 
-export interface HistoryOptions extends OperateOptions {
-  readonly aggregate: AggregateName
-  /** ISO 8601, UTC, milliseconds. */
-  readonly since?: string
-  readonly until?: string
-  readonly limit: number
-}
-
+export const DEFAULT_LIMIT = 100
 const MAX_LIMIT = 10_000
 
 /** `outbox history`: says what happened to an aggregate's events, up to each consumer. */
@@ -30,17 +24,21 @@ export function historyCommand(terminal: Terminal, ended: (code: ExitCode) => vo
       DEFAULT_LIMIT,
     )
   return withOperateOptions(withRangeOptions(command, systemClock)).action(
-    async (aggregate: AggregateName, options: Omit<HistoryOptions, 'aggregate'>) => {
+    async (aggregate: AggregateName, options: Omit<AggregateSearch, 'aggregate'>) => {
       refuseEmptyRange(command, options)
       // Imported lazily, because loading the SDK's clients would slow down every other command.
       const { withOutbox } = await import('../shared/aws/with-outbox.js')
       const { readHistory } = await import('./read-history.js')
-      const { printHistory } = await import('./report.js')
+      const { historyReport } = await import('./report.js')
       ended(
-        await withOutbox({ ...options, aggregate }, terminal, async (clients, outbox, resolved) => {
-          printHistory(await readHistory(clients, outbox, resolved, systemClock.now()), resolved, terminal)
-          return EXIT_CODE.done
-        }),
+        await withOutbox({ ...options, aggregate }, terminal, (clients, outbox, resolved) =>
+          runQuery(
+            { select: () => readHistory(clients, outbox, resolved, systemClock.now()) },
+            historyReport,
+            options,
+            terminal,
+          ),
+        ),
       )
     },
   )

@@ -1,6 +1,6 @@
-// The answer of `outbox history`, as `--json` prints it. The console's page imports this file, so it imports nothing.
+// The answer of `outbox history`, as `--json` prints it. The console's page imports this file, so it imports only types.
 
-export const DEFAULT_LIMIT = 100
+import type { EventStatus } from '../shared/events/event-status.js'
 
 export interface History {
   readonly outbox: string
@@ -53,13 +53,6 @@ export interface HistoryEvent {
   readonly note: string | null
   readonly consumers: readonly ConsumerOutcome[]
 }
-
-/**
- * Where the event is in the outbox. It is `gone` if only a consumer's dead letter or the record of a drop tells of it,
- * and `unknown` if its row was edited.
- */
-export type EventStatus =
-  'pending' | 'retrying' | 'scheduled' | 'dead' | 'dropped' | 'published' | 'archived' | 'gone' | 'unknown'
 
 export interface ConsumerOutcome {
   readonly name: string

@@ -3,10 +3,11 @@ import { metadataIn } from '../../../lib/event/detail.js'
 import type { ConsumerEvidence, InboxRecord, Progress } from '../shared/consumers/evidence.js'
 import type { ShownLetter } from '../shared/consumers/letter.js'
 import type { DropRecord } from '../shared/events/drop-records.js'
+import type { EventStatus } from '../shared/events/event-status.js'
 import type { FoundEvent } from '../shared/events/find-events.js'
 import { matchPatterns } from '../shared/events/pattern-match.js'
 import { ageText, plural } from '../text.js'
-import type { ConsumerOutcome, EventStatus } from './history.js'
+import type { ConsumerOutcome } from './history.js'
 
 export interface Facts {
   readonly event: FoundEvent

@@ -2,7 +2,7 @@ import type { Position } from '../../../lib/consumer/order.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { eventTime } from '../../../lib/event/event-time.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
-import { hasArchive } from '../archive/archive.js'
+import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
@@ -17,10 +17,15 @@ import {
 } from '../shared/consumers/evidence.js'
 import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/consumers/find-consumers.js'
 import { type DropRecord, type Records, readRecords, type SkipRecord } from '../shared/events/drop-records.js'
-import { eventsInArchive, eventsInTable, type FoundEvent, isInRange } from '../shared/events/find-events.js'
+import {
+  type AggregateSearch,
+  eventsInArchive,
+  eventsInTable,
+  type FoundEvent,
+  isInRange,
+} from '../shared/events/find-events.js'
 import { inHistoryOrder, positionIn, positionText, restartsIn, versionText } from '../shared/events/places.js'
 import { isoTime } from '../text.js'
-import type { HistoryOptions } from './command.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
 import { dropText, outcomeOf } from './outcome.js'
 
@@ -36,7 +41,7 @@ import { dropText, outcomeOf } from './outcome.js'
 export async function readHistory(
   clients: AwsClients,
   outbox: OutboxResources,
-  options: HistoryOptions,
+  options: AggregateSearch,
   now: number,
 ): Promise<History> {
   const table = await eventsInTable(clients, outbox, options)
@@ -96,7 +101,7 @@ export async function readHistory(
 async function readConsumers(
   clients: AwsClients,
   outbox: OutboxResources,
-  options: HistoryOptions,
+  options: AggregateSearch,
   gaps: Set<string>,
 ): Promise<ConsumerEvidence[]> {
   const { routes, unread } = await findConsumers(clients, outbox).catch((error: unknown) => {
@@ -120,7 +125,7 @@ async function readConsumers(
 async function recordsOfAggregate(
   clients: AwsClients,
   outbox: OutboxResources,
-  options: HistoryOptions,
+  options: AggregateSearch,
   gaps: Set<string>,
 ): Promise<Records> {
   const { aggregateType, aggregateId } = options.aggregate

@@ -1,30 +1,25 @@
-import { filterHints } from '../shared/selection/no-match.js'
-import type { Terminal } from '../terminal.js'
-import { jsonText, printable, textTable } from '../text.js'
-import type { HistoryOptions } from './command.js'
+import type { Report } from '../operation.js'
+import { aggregateHints } from '../shared/selection/no-match.js'
+import { printable, textTable } from '../text.js'
 import { type History, type HistoryEvent, noEventsText, STATE_TEXT, versionLabel } from './history.js'
 
-export function printHistory(
-  history: History,
-  { json, aggregate }: HistoryOptions,
-  terminal: Terminal,
-): void {
-  if (json === true) {
-    terminal.out(jsonText(history))
-    return
+export function historyReport(history: History): Report {
+  const { events, skips, positions, gaps } = history
+  const listed = events.flatMap((event, place) => [
+    ...(place > 0 ? [''] : []),
+    ...(event.startsAgain ? ['The versions start again here.'] : []),
+    ...eventLines(event),
+  ])
+  const notes = [...skips, ...positions].map(({ note }) => printable(note))
+  const typos = events.length === 0 ? aggregateHints(history) : []
+  return {
+    json: history,
+    lines: [
+      ...(events.length === 0 ? [printable(noEventsText(history))] : listed),
+      ...(notes.length > 0 ? ['', ...notes] : []),
+    ],
+    hints: [...typos, ...gaps],
   }
-  for (const [place, event] of history.events.entries()) {
-    if (place > 0) terminal.out('')
-    if (event.startsAgain) terminal.out('The versions start again here.')
-    for (const line of eventLines(event)) terminal.out(line)
-  }
-  if (history.events.length === 0) {
-    terminal.out(printable(noEventsText(history)))
-    for (const hint of filterHints({ aggregate })) terminal.error(hint.replace('--aggregate ', ''))
-  }
-  const notes = [...history.skips, ...history.positions].map(({ note }) => printable(note))
-  if (notes.length > 0) for (const line of ['', ...notes]) terminal.out(line)
-  for (const gap of history.gaps) terminal.error(printable(gap))
 }
 
 function eventLines(event: HistoryEvent): string[] {

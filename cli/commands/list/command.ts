@@ -1,5 +1,7 @@
 import { Command } from 'commander'
-import { type AggregateName, aggregateArgument, choiceOption, countArgument } from '../arguments.js'
+import { aggregateArgument, choiceOption, countArgument } from '../arguments.js'
+import type { EventFilters } from '../filter-options.js'
+import { runQuery } from '../frame.js'
 import {
   type ConsumerOptions,
   consumerUsageError,
@@ -7,16 +9,13 @@ import {
   withOperateOptions,
 } from '../options.js'
 import { collectAll, RepeatableOption } from '../repeated-flags.js'
+import type { RowStatus } from '../shared/rows/list-rows.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
-const LIST_STATUSES = ['pending', 'retrying', 'scheduled', 'dead', 'published'] as const
-export type ListStatus = (typeof LIST_STATUSES)[number]
+const LIST_STATUSES: readonly RowStatus[] = ['pending', 'retrying', 'scheduled', 'dead', 'published']
 
-export interface ListOptions extends ConsumerOptions {
-  readonly status: ListStatus
-  readonly type?: readonly string[]
-  readonly aggregate?: AggregateName
-  readonly error?: readonly string[]
+export interface ListOptions extends ConsumerOptions, EventFilters {
+  readonly status: RowStatus
   readonly limit: number
   /** The most read units that `--scan` may use. */
   readonly maxRcu?: number
@@ -44,20 +43,26 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
     const message = consumerUsageError(options) ?? usageError(options)
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
+    const { lettersReport, rowsReport } = await import('./report.js')
     if (options.consumer !== undefined) {
       const { withLetters } = await import('../shared/consumers/with-letters.js')
       const { listLetters } = await import('./list-letters.js')
       return ended(
         await withLetters(options.consumer, options, terminal, (source) =>
-          listLetters(source, options, terminal),
+          runQuery(listLetters(source, options), lettersReport, options, terminal),
         ),
       )
     }
     const { withOutbox } = await import('../shared/aws/with-outbox.js')
-    const { runList } = await import('./list.js')
+    const { listRows } = await import('./list.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox, resolved) =>
-        runList(clients, outbox, resolved, terminal),
+        runQuery(
+          listRows(clients, outbox, resolved),
+          (listing) => rowsReport(outbox.name, options, listing),
+          options,
+          terminal,
+        ),
       ),
     )
   })

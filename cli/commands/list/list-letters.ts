@@ -1,45 +1,35 @@
+import type { Query } from '../operation.js'
 import { matching } from '../shared/consumers/choose-letters.js'
-import { gapAdvice } from '../shared/consumers/consumer-hint.js'
-import type { DeadLetters } from '../shared/consumers/dead-letters.js'
-import { letterLines } from '../shared/consumers/letter.js'
-import { printGaps } from '../shared/consumers/report.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { jsonText, plural, printable } from '../text.js'
+import type { Consumer } from '../shared/consumers/consumer.js'
+import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
+import type { Letter } from '../shared/consumers/letter.js'
+import { plural } from '../text.js'
 import type { ListOptions } from './command.js'
 
-/** Prints a consumer's dead letters. It fails if it saw none and could not see everything. */
-export async function listLetters(
-  source: DeadLetters,
-  options: ListOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
-  const { name, bucket } = source.consumer
-  const { letters, gaps } = await source.survey()
-  const found = matching(letters, [], options)
-  const listed = found.slice(0, options.limit)
-  const more = found.length > listed.length
-  const code = letters.length === 0 && gaps.length > 0 ? EXIT_CODE.failed : EXIT_CODE.done
-  if (options.json === true) {
-    const events = listed.map(({ shown }) => shown)
-    const complete = !more && gaps.length === 0
-    terminal.out(jsonText({ consumer: name, status: 'dead', events, more, complete, gaps }))
-    return code
+export interface LetterListing {
+  readonly consumer: Consumer
+  readonly survey: Survey
+  /** The letters that match, up to the limit. */
+  readonly listed: readonly Letter[]
+  readonly matches: number
+}
+
+/** Lists a consumer's dead letters. */
+export function listLetters(source: DeadLetters, options: ListOptions): Query<LetterListing> {
+  const { consumer } = source
+  return {
+    select: async () => {
+      const survey = await source.survey()
+      const found = matching(survey.letters, [], options)
+      return { consumer, survey, listed: found.slice(0, options.limit), matches: found.length }
+    },
+    explain: ({ survey: { letters }, matches }) => {
+      if (matches > 0) return { hints: [] }
+      const nothing =
+        letters.length > 0
+          ? `The filters match none of ${plural(letters.length, 'dead letter')} of ${consumer.name}`
+          : `Found no dead letters of ${consumer.name}`
+      return { nothing, hints: [] }
+    },
   }
-  if (listed.length > 0) for (const line of letterLines(listed, source.clock.now())) terminal.out(line)
-  else if (letters.length > 0)
-    terminal.out(`The filters match none of ${plural(letters.length, 'dead letter')} of ${name}`)
-  else terminal.out(`Found no dead letters of ${name}`)
-  if (more)
-    terminal.error(
-      `There are ${found.length}: raise --limit, or filter with --type, --error and --aggregate.`,
-    )
-  if (listed.some(({ shown }) => shown.reason === null))
-    terminal.error(
-      bucket === undefined
-        ? "Without `retry`, most dead letters have no reason. Search the handler's log for the event's ID."
-        : "A dead letter has no reason if SQS moved it, as after a crash or a timeout. See the handler's log.",
-    )
-  if (listed.some(({ shown }) => shown.reason === 'GapNotFilled')) terminal.error(printable(gapAdvice(name)))
-  printGaps(gaps, terminal)
-  return code
 }

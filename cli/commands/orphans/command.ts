@@ -1,4 +1,5 @@
 import { Command } from 'commander'
+import { runChange, runQuery } from '../frame.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
@@ -9,7 +10,7 @@ export interface OrphanOptions extends OperateOptions {
   readonly yes?: true
 }
 
-export type OrphanAction = 'list' | 'show' | 'send' | 'drop'
+type OrphanAction = 'list' | 'show' | 'send' | 'drop'
 
 /** `outbox orphans`: dead letters whose row was deleted, so that only the notice is left. */
 export function orphansCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
@@ -29,14 +30,7 @@ export function orphansCommand(terminal: Terminal, ended: (code: ExitCode) => vo
         command.error('error: --detail replaces the detail of one event: give only one ID', {
           exitCode: EXIT_CODE.usage,
         })
-      // Imported lazily, because loading the SDK's clients would slow down every other command.
-      const { withOutbox } = await import('../shared/aws/with-outbox.js')
-      const { ORPHAN_ACTIONS } = await import('./orphans.js')
-      ended(
-        await withOutbox(options, terminal, (clients, outbox) =>
-          ORPHAN_ACTIONS[name]({ clients, outbox, eventIds, options, terminal }),
-        ),
-      )
+      ended(await runOrphans(name, eventIds, options, terminal))
     })
   }
 
@@ -51,4 +45,35 @@ export function orphansCommand(terminal: Terminal, ended: (code: ExitCode) => vo
       .option('--dry-run', 'show the plan and change nothing')
       .option('--yes', 'do not ask for confirmation')
   return parent
+}
+
+/** Imports lazily, because loading the SDK's clients would slow down every other command. */
+async function runOrphans(
+  action: OrphanAction,
+  eventIds: readonly string[],
+  options: OrphanOptions,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { findOrphans } = await import('./find-orphans.js')
+  const { dropOrphans, readOrphan, sendOrphans } = await import('./orphans.js')
+  const { listReport, orphansPrinter, showReports } = await import('./report.js')
+  return withOutbox(options, terminal, (clients, outbox) => {
+    const run = { clients, outbox, eventIds, options }
+    switch (action) {
+      case 'list':
+        return runQuery(
+          { select: () => findOrphans(clients, outbox) },
+          (found) => listReport(outbox.name, found),
+          options,
+          terminal,
+        )
+      case 'show':
+        return runQuery({ select: () => readOrphan(run) }, showReports, options, terminal)
+      case 'send':
+        return runChange(sendOrphans(run), orphansPrinter(outbox.name, 'sent'), options, terminal)
+      case 'drop':
+        return runChange(dropOrphans(run), orphansPrinter(outbox.name, 'dropped'), options, terminal)
+    }
+  })
 }

@@ -28,7 +28,7 @@ interface NoticeEvent {
   readonly detail?: unknown
 }
 
-interface FoundOrphans {
+export interface FoundOrphans {
   /** Oldest death first. */
   readonly orphans: readonly Orphan[]
   /** False when the queue has more messages than could be read. */
@@ -103,6 +103,7 @@ export async function deleteOrphans(
   clients: AwsClients,
   outbox: OutboxResources,
   orphans: readonly Orphan[],
+  isInterrupted: () => boolean,
 ): Promise<number> {
   const left = new Set(orphans.flatMap(({ messageIds }) => messageIds))
   const wanted = left.size
@@ -111,7 +112,7 @@ export async function deleteOrphans(
     maxMessages: MAX_BROWSED_MESSAGES,
     clock: systemClock,
     visit: ({ MessageId = '' }) => (left.delete(MessageId) ? 'delete' : 'putBack'),
-    isDone: () => left.size === 0,
+    isDone: () => left.size === 0 || isInterrupted(),
   })
   return wanted - deleted
 }

@@ -1,5 +1,6 @@
 import { Command } from 'commander'
 import { tidy } from '../arguments.js'
+import { runChange } from '../frame.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 
@@ -24,10 +25,11 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
   return withOperateOptions(command).action(async (name: string, options: RecoverOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/aws/with-outbox.js')
-    const { runRecover } = await import('./recover.js')
+    const { recover } = await import('./recover.js')
+    const { RECOVER_PRINTER } = await import('./report.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox) =>
-        runRecover({ clients, outbox, name, options, terminal }),
+        runChange(recover({ clients, outbox, name, options }), RECOVER_PRINTER, options, terminal),
       ),
     )
   })

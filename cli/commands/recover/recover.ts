@@ -2,9 +2,9 @@ import { type Message, SQSClient } from '@aws-sdk/client-sqs'
 import { systemClock } from '../../../lib/util/clock.js'
 import { queueTarget } from '../../replay/targets.js'
 import { Recovery } from '../../replay/undelivered.js'
-import { archiveClient } from '../archive/archive.js'
 import { CliError } from '../errors.js'
-import { interruptible } from '../interrupt.js'
+import type { Feedback, Operation } from '../operation.js'
+import { archiveClient } from '../shared/aws/archive.js'
 import { deleteMessages, receiveMessages, releaseMessages } from '../shared/aws/browse-queue.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -16,8 +16,7 @@ import {
   findConsumer,
   queueName,
 } from '../shared/consumers/consumer-queue.js'
-import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
-import { jsonText, plural, printable } from '../text.js'
+import { plural } from '../text.js'
 import type { RecoverOptions } from './command.js'
 import { EventFinder } from './event-finder.js'
 
@@ -27,7 +26,6 @@ interface RecoverRun {
   /** The consumer's name. */
   readonly name: string
   readonly options: RecoverOptions
-  readonly terminal: Terminal
 }
 
 interface Subscription {
@@ -42,24 +40,31 @@ interface Subscription {
  */
 const VISIBILITY = 300
 
-/** Empties a subscriber's undelivered queue into its consumer's queue. @throws CliError, the SDK's error */
-export async function runRecover(run: RecoverRun): Promise<ExitCode> {
-  const { clients, name, options, terminal } = run
-  const subscription = await findSubscription(run)
-  const records = (await queueDepth(clients, Promise.resolve(subscription.undeliveredUrl))) ?? 0
-  terminal.error(printable(`${name} has about ${plural(records, 'record')} of undelivered events`))
-  if (options.dryRun === true) {
-    terminal.out(
-      options.json === true
-        ? jsonText({ consumer: name, dryRun: true, records })
-        : 'Dry run: nothing was changed',
-    )
-    return EXIT_CODE.done
+export interface RecoverPlan extends Subscription {
+  readonly name: string
+  /** About how many records the undelivered queue has. */
+  readonly records: number
+}
+
+export interface Recovered {
+  readonly sent: number
+  /** Records that were deleted. The `kept` ones stay in the undelivered queue. */
+  readonly deleted: number
+  readonly kept: number
+  readonly failures: Recovery['failures']
+  readonly complete: boolean
+}
+
+/** Empties a subscriber's undelivered queue into its consumer's queue. */
+export function recover(run: RecoverRun): Operation<RecoverPlan, Recovered> {
+  return {
+    select: async () => {
+      const subscription = await findSubscription(run)
+      const records = (await queueDepth(run.clients, Promise.resolve(subscription.undeliveredUrl))) ?? 0
+      return { ...subscription, name: run.name, records }
+    },
+    apply: (plan, feedback) => sendUndelivered(run, plan, feedback),
   }
-  if (await confirmed(terminal, `Send their events to ${name}`, options))
-    return interruptible((isInterrupted) => recover(run, subscription, isInterrupted))
-  terminal.error('Nothing was sent.')
-  return EXIT_CODE.failed
 }
 
 async function findSubscription({ clients, outbox, name, options }: RecoverRun): Promise<Subscription> {
@@ -83,12 +88,12 @@ async function findSubscription({ clients, outbox, name, options }: RecoverRun):
   return { eventBusArn: custom, consumer, undeliveredUrl: await queueUrl(clients, arn) }
 }
 
-async function recover(
+async function sendUndelivered(
   run: RecoverRun,
   { eventBusArn, consumer, undeliveredUrl }: Subscription,
-  isInterrupted: () => boolean,
-): Promise<ExitCode> {
-  const { clients, outbox, name, options, terminal } = run
+  { isInterrupted, note, progress }: Feedback,
+): Promise<Recovered> {
+  const { clients, outbox, options } = run
   const s3 = archiveClient(clients)
   const sqs = new SQSClient({ ...clients.settings, maxAttempts: 1 })
   const finder = new EventFinder({ clients, s3, outbox, mayScan: options.scan === true })
@@ -99,21 +104,12 @@ async function recover(
     clock: systemClock,
     random: Math.random,
     isInterrupted,
-    onWait: ({ code, message }) => terminal.error(printable(`waiting  ${code}: ${message}`)),
+    onWait: ({ code, message }) => note(`waiting  ${code}: ${message}`),
   })
   try {
-    const { deleted, kept } = await drain(run, undeliveredUrl, recovery)
+    const { deleted, kept } = await drain(clients, undeliveredUrl, recovery, progress)
     const { sent, failures } = recovery
-    const complete = kept === 0 && !recovery.isStopped
-    if (options.json === true)
-      terminal.out(jsonText({ consumer: name, sent, deleted, kept, failures, complete }))
-    else {
-      for (const { eventId, reason } of failures)
-        terminal.out(printable(`failed  ${eventId ?? '-'}  ${reason}`))
-      terminal.out(`${plural(sent, 'event')} sent, ${plural(deleted, 'record')} deleted, ${kept} kept`)
-    }
-    if (!complete) terminal.error('Not everything was recovered. Run the command again for the rest.')
-    return complete ? EXIT_CODE.done : EXIT_CODE.failed
+    return { sent, deleted, kept, failures, complete: kept === 0 && !recovery.isStopped }
   } finally {
     s3.destroy()
     sqs.destroy()
@@ -122,11 +118,11 @@ async function recover(
 
 /** Deletes each batch before it reads the next, because a FIFO queue holds back a group while part of it is in flight. */
 async function drain(
-  { clients, terminal }: RecoverRun,
+  clients: AwsClients,
   url: string,
   recovery: Recovery,
+  progress: Feedback['progress'],
 ): Promise<{ deleted: number; kept: number }> {
-  const showProgress = progress(terminal, systemClock)
   const kept = new Map<string | undefined, Message>()
   let deleted = 0
   try {
@@ -144,7 +140,7 @@ async function drain(
       )
       for (const { MessageId } of gone) kept.delete(MessageId)
       deleted += gone.length
-      showProgress(() => `${plural(recovery.sent, 'event')} sent`)
+      progress(() => `${plural(recovery.sent, 'event')} sent`)
     }
   } finally {
     await releaseMessages(clients, url, [...kept.values()])

@@ -1,20 +1,9 @@
 import { Command } from 'commander'
-import { type AggregateName, aggregateArgument, countArgument } from '../arguments.js'
-import {
-  type ConsumerOptions,
-  consumerUsageError,
-  withConsumerOptions,
-  withOperateOptions,
-} from '../options.js'
-import { collectAll, RepeatableOption } from '../repeated-flags.js'
+import { countArgument } from '../arguments.js'
+import { type DeadSelection, selectionError, withDeadSelection } from '../filter-options.js'
+import { runChange } from '../frame.js'
+import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface DeadSelection extends ConsumerOptions {
-  readonly type?: readonly string[]
-  readonly aggregate?: AggregateName
-  readonly error?: readonly string[]
-  readonly all?: true
-}
 
 export interface RedriveOptions extends DeadSelection {
   readonly includeOld?: true
@@ -61,44 +50,25 @@ export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     if (options.consumer !== undefined) {
       const { withLetters } = await import('../shared/consumers/with-letters.js')
       const { redriveLetters } = await import('./redrive-letters.js')
+      const { lettersPrinter } = await import('../shared/consumers/report.js')
       return ended(
         await withLetters(options.consumer, options, terminal, (source, outbox) =>
-          redriveLetters(source, outbox, eventIds, options, terminal),
+          runChange(
+            redriveLetters(source, outbox, eventIds, options),
+            lettersPrinter('redriven', options),
+            options,
+            terminal,
+          ),
         ),
       )
     }
     const { withOutbox } = await import('../shared/aws/with-outbox.js')
-    const { runRedrive } = await import('./redrive.js')
+    const { redrive } = await import('./redrive.js')
+    const { REDRIVE_PRINTER } = await import('./report.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox, resolved) =>
-        runRedrive(clients, outbox, eventIds, resolved, terminal),
+        runChange(redrive(clients, outbox, eventIds, resolved), REDRIVE_PRINTER, options, terminal),
       ),
     )
   })
-}
-
-/** Adds the flags that select dead letters. */
-export function withDeadSelection(command: Command): Command {
-  return command
-    .addOption(new RepeatableOption('--type <type>', 'all dead letters with this detail-type', collectAll))
-    .option(
-      '--aggregate <Type/id>',
-      'all dead letters of this aggregate; with IDs, the aggregate to look in',
-      aggregateArgument,
-    )
-    .addOption(new RepeatableOption('--error <code>', 'all dead letters with this error code', collectAll))
-    .option('--all', 'all dead letters')
-}
-
-export function selectionError(
-  eventIds: readonly string[],
-  { type, aggregate, error, all }: DeadSelection,
-): string | undefined {
-  const isFiltered = type !== undefined || error !== undefined
-  if (all === true && (eventIds.length > 0 || isFiltered || aggregate !== undefined))
-    return '--all cannot be combined with event IDs, --type, --aggregate or --error'
-  if (eventIds.length > 0 && isFiltered) return 'event IDs cannot be combined with --type or --error'
-  return all === true || eventIds.length > 0 || isFiltered || aggregate !== undefined
-    ? undefined
-    : 'no events are selected: pass event IDs, or use --type, --aggregate, --error or --all'
 }

@@ -1,6 +1,6 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { CliError } from '../errors.js'
-import { interruptible } from '../interrupt.js'
+import type { Feedback, Operation } from '../operation.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import {
   behindNewer,
@@ -12,31 +12,26 @@ import {
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
-import { andUnseen, type Plan, printPlan, report, type Skipped } from '../shared/consumers/report.js'
+import type { ChosenLetters, Plan, RemovedLetters, Skipped } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
-import { confirmed, EXIT_CODE, type ExitCode, progress, type Terminal } from '../terminal.js'
 import { ageText, plural } from '../text.js'
 import type { RedriveOptions } from './command.js'
 import { ofEarlierLives } from './earlier-lives.js'
 
-/**
- * Shows the selected dead letters, asks for confirmation, and sends them to the consumer's queue.
- *
- * @throws CliError, the SDK's error
- */
-export async function redriveLetters(
+interface RedrivePlan extends ChosenLetters {
+  /** Whether events that the inbox may have forgotten are sent too. */
+  readonly includesOld: boolean
+}
+
+/** Sends the selected dead letters to the consumer's queue. */
+export function redriveLetters(
   source: DeadLetters,
   outbox: OutboxResources,
   ids: readonly string[],
   options: RedriveOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
+): Operation<RedrivePlan, RemovedLetters> {
   const { consumer, clock } = source
-  const reporting = { consumer: consumer.name, verb: 'redriven', ids, options, terminal } as const
-  const survey = await source.survey()
-  const found = matching(survey.letters, ids, options)
-  const includesOld = options.includeOld ?? (await confirmedOld(source, found, options, terminal))
-  const planFor = async (seen: Survey, letters: readonly Letter[]): Promise<Plan> => {
+  const planFor = async (seen: Survey, letters: readonly Letter[], includesOld: boolean): Promise<Plan> => {
     const stale = await ofEarlierLives(source, outbox, seen.letters, letters, options)
     const isStale = new Set(stale.map(({ letter }) => letter))
     const rest = planOf(
@@ -47,60 +42,59 @@ export async function redriveLetters(
     )
     return { ...rest, skipped: [...stale, ...rest.skipped], unseen: unseenMatches(seen, ids) }
   }
-  const plan = await planFor(survey, found)
-  if (options.dryRun === true || plan.chosen.length === 0) return report(reporting, plan, clock.now())
-
-  printPlan(plan, terminal, clock.now())
-  const question = `Redrive ${plural(plan.chosen.length, 'dead letter')} of ${consumer.name}${andUnseen(plan)}`
-  if (!(await confirmed(terminal, question, options))) {
-    terminal.error('Nothing was done.')
-    return EXIT_CODE.failed
+  return {
+    select: async (feedback) => {
+      const lookedAt = clock.now()
+      const survey = await source.survey()
+      const found = matching(survey.letters, ids, options)
+      const includesOld = options.includeOld ?? (await offerOld(source, found, feedback))
+      const plan = await planFor(survey, found, includesOld)
+      return { consumer: consumer.name, ids, survey, plan, lookedAt, includesOld }
+    },
+    apply: async ({ survey, plan, includesOld }, { isInterrupted, progress }) => {
+      const sent = new Set<string>()
+      const removal = new Removal(source, {
+        first: async (letter, body) => {
+          await send(source, letter, body)
+          sent.add(letter.bodyHash)
+        },
+        keepsOrder: consumer.isFifo,
+        rate: options.rate,
+        isInterrupted,
+        onRemoved: (count) => progress(() => `${count} redriven`),
+      })
+      const last = await removeInRounds(
+        source,
+        removal,
+        {
+          survey,
+          plan,
+          select: (letters) => matching(letters, ids, options),
+          planOf: (seen, letters) => planFor(seen, letters, includesOld),
+          isNew: ({ bodyHash }) => sent.has(bodyHash),
+          whyNew: 'it died during this run, or repeats a message that was just sent',
+        },
+        options,
+      )
+      const outOfOrder = consumer.isFifo ? behindNewer([...removal.removed.values()]) : undefined
+      return { plan: last, removal, outOfOrder }
+    },
   }
-  const showProgress = progress(terminal, clock)
-  const sent = new Set<string>()
-  return interruptible(async (isInterrupted) => {
-    const removal = new Removal(source, {
-      first: async (letter, body) => {
-        await send(source, letter, body)
-        sent.add(letter.bodyHash)
-      },
-      keepsOrder: consumer.isFifo,
-      rate: options.rate,
-      isInterrupted,
-      onRemoved: (count) => showProgress(() => `${count} redriven`),
-    })
-    const last = await removeInRounds(
-      source,
-      removal,
-      {
-        survey,
-        plan,
-        select: (letters) => matching(letters, ids, options),
-        planOf: planFor,
-        isNew: ({ bodyHash }) => sent.has(bodyHash),
-        whyNew: 'it died during this run, or repeats a message that was just sent',
-      },
-      options,
-    )
-    const outOfOrder = consumer.isFifo ? behindNewer([...removal.removed.values()]) : undefined
-    return report({ ...reporting, outOfOrder }, last, clock.now(), removal)
-  })
 }
 
 /** `--yes` does not answer this question, because a script should not repeat an effect by default. */
-async function confirmedOld(
+async function offerOld(
   { consumer, clock }: DeadLetters,
   letters: readonly Letter[],
-  { yes, dryRun }: RedriveOptions,
-  terminal: Terminal,
+  { offer }: Feedback,
 ): Promise<boolean> {
   const old = letters.filter((letter) => mayBeForgotten(letter, consumer, clock.now())).length
-  if (old === 0 || yes === true || dryRun === true || terminal.ask === undefined) return false
-  terminal.error(
+  if (old === 0) return false
+  return offer(
     `The inbox of ${consumer.name} forgets an event after ${ageText(consumer.inbox?.ttlSeconds ?? 0)}. ` +
       'If it has handled another copy of an older event, that event would take effect again.',
+    `Include ${plural(old, 'older event')}`,
   )
-  return confirmed(terminal, `Include ${plural(old, 'older event')}`, {})
 }
 
 /** @throws CliError when the order of a FIFO group cannot be known */

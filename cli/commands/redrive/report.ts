@@ -1,11 +1,13 @@
 import { DEFAULT_INBOX_TTL_SECONDS } from '../../../lib/environment.js'
-import type { Browsed } from '../shared/aws/browse-queue.js'
-import type { SelectedRow } from '../shared/rows/row-summary.js'
+import { systemClock } from '../../../lib/util/clock.js'
+import type { Printer } from '../operation.js'
+import { type ChosenDead, missingLine, previewLines } from '../shared/rows/dead-rows.js'
+import { rowLines, type SelectedRow, shownRow } from '../shared/rows/row-summary.js'
 import { plural, printable } from '../text.js'
-import type { RedriveOutcome } from './redrive.js'
+import type { Redriven, RedriveOutcome } from './redrive.js'
 
 /** The `--json` output. */
-export interface RedriveReport {
+interface RedriveReport {
   readonly outbox: string
   readonly redriven: number
   /**
@@ -31,19 +33,65 @@ export interface RedriveReport {
   }[]
 }
 
-interface RedriveDone {
-  readonly outbox: string
-  readonly chosen: number
-  readonly missing: readonly string[]
-  readonly outcomes: readonly RedriveOutcome[]
-  /**
-   * The result of deleting the notices, or the error message if that failed. Undefined if the dead-letter queue is
-   * unknown.
-   */
-  readonly notices: Browsed | string | undefined
+export const REDRIVE_PRINTER: Printer<ChosenDead, Redriven> = {
+  dryRun: ({ outbox, rows, missing }) => ({
+    json: { outbox, dryRun: true, missing, events: rows.map(shownRow) },
+    lines: [
+      ...(rows.length === 0 ? [] : rowLines(rows, systemClock.now())),
+      ...missing.map(missingLine),
+      `Dry run: ${rows.length} would be redriven, ${missing.length} missing`,
+    ],
+    warnings: oldEventsWarnings(rows),
+    isFailed: missing.length > 0,
+  }),
+  preview: ({ outbox, rows }) =>
+    rows.length === 0
+      ? undefined
+      : {
+          lines: [...previewLines(rows, systemClock.now()), ...oldEventsWarnings(rows)],
+          question: `Redrive ${plural(rows.length, 'event')} of ${outbox}`,
+        },
+  result: (result, chosen) => {
+    const report = redriveReport(result, chosen)
+    const { failed, missing, left, lost, noticesError } = report
+    // An event named by ID must be redriven. With a filter, it is fine if someone else got to some rows first.
+    const isLost = chosen.isNamed && lost > 0
+    return {
+      json: report,
+      lines: redriveLines(report),
+      warnings: noticeWarnings(result, report),
+      isFailed: failed + missing.length + left > 0 || noticesError !== null || isLost,
+    }
+  },
 }
 
-export function redriveReport({ outbox, chosen, missing, outcomes, notices }: RedriveDone): RedriveReport {
+function noticeWarnings({ notices, mayHaveOrphans }: Redriven, { redriven }: RedriveReport): string[] {
+  const warnings: string[] = []
+  if (typeof notices === 'string')
+    warnings.push(
+      'The events above were redriven. Their notices could not be deleted from the dead-letter queue, ' +
+        `which is harmless: ${notices}`,
+    )
+  else if (notices?.isComplete === false && notices.deleted < redriven)
+    warnings.push(
+      'The dead-letter queue was not read completely, so notices of redriven events may stay in it',
+    )
+  if (mayHaveOrphans)
+    warnings.push(
+      'A dead letter whose row was deleted cannot be redriven. Look for those with `outbox orphans list`.',
+    )
+  return warnings
+}
+
+function oldEventsWarnings(rows: readonly SelectedRow[]): string[] {
+  const line = oldEventsLine(rows, systemClock.now())
+  return line === undefined ? [] : [line]
+}
+
+function redriveReport(
+  { outcomes, notices }: Redriven,
+  { outbox, rows, missing }: ChosenDead,
+): RedriveReport {
   const count = (wanted: RedriveOutcome['outcome']): number =>
     outcomes.filter(({ outcome }) => outcome === wanted).length
   return {
@@ -52,7 +100,7 @@ export function redriveReport({ outbox, chosen, missing, outcomes, notices }: Re
     lost: count('lost'),
     failed: count('failed'),
     missing,
-    left: chosen - outcomes.length,
+    left: rows.length - outcomes.length,
     noticesDeleted: typeof notices === 'object' ? notices.deleted : null,
     noticesError: typeof notices === 'string' ? notices : null,
     events: outcomes.map(({ row, outcome, errorCode }) => ({ ...row.identity, outcome, errorCode })),
@@ -60,7 +108,7 @@ export function redriveReport({ outbox, chosen, missing, outcomes, notices }: Re
 }
 
 /** The text output. The reason for leftover notices is printed separately. */
-export function redriveLines({
+function redriveLines({
   redriven,
   lost,
   failed,
@@ -81,13 +129,6 @@ export function redriveLines({
     `${redriven} redriven, ${lost} skipped, ${failed} failed, ${missing.length} missing${left > 0 ? `, ${left} left: run it again` : ''}`,
     ...(noticesError === null ? [noticesLine(noticesDeleted)] : []),
   ]
-}
-
-/** The output line for a requested ID that has no dead row. */
-export function missingLine(eventId: string): string {
-  return printable(
-    `missing  ${eventId}  has no dead row: see \`outbox show\`, or \`outbox orphans list\` if the row was deleted`,
-  )
 }
 
 function noticesLine(deleted: number | null): string {

@@ -2,6 +2,7 @@ import { Command } from 'commander'
 import { type Clock, systemClock } from '../../../lib/util/clock.js'
 import { bucketArgument, choiceOption, countArgument, tidy, uuidArgument } from '../arguments.js'
 import { withFilterOptions } from '../filter-options.js'
+import { runChange, runQuery } from '../frame.js'
 import { withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { type ReplayOptions, usageError } from './options.js'
@@ -60,8 +61,26 @@ export function replayCommand(
   return withOperateOptions(command).action(async (options: ReplayOptions) => {
     const message = usageError(options, clock.now())
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
-    // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { replay } = await import('./replay.js')
-    ended(await replay(options, terminal, clock))
+    ended(await runReplay(options, terminal, clock))
   })
+}
+
+/** Imports lazily, because loading the SDK's clients would slow down every other command. */
+export async function runReplay(options: ReplayOptions, terminal: Terminal, clock: Clock): Promise<ExitCode> {
+  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { readReplays, replay } = await import('./replay.js')
+  const { historyReport, replayPrinter } = await import('./report.js')
+  // Only a dry run of an archive leaves the table alone. Every real replay keeps its record there.
+  const usesKeys = options.dryRun !== true || (options.from !== 'archive' && options.from !== 'event-bridge')
+  return withOutbox(
+    options,
+    terminal,
+    (clients, outbox, resolved) => {
+      const context = { clients, outbox, options: resolved, clock }
+      return options.history === true
+        ? runQuery({ select: () => readReplays(context) }, historyReport, options, terminal)
+        : runChange(replay(context), replayPrinter(outbox, options, clock), options, terminal)
+    },
+    { usesKeys },
+  )
 }

@@ -7,16 +7,12 @@ import { eventBridgeArchive } from '../../replay/event-bridge-replay.js'
 import type { ReplayPlan, RowCounts } from '../../replay/replay-plan.js'
 import { type ReplaySource, tally } from '../../replay/source.js'
 import { filterText } from '../filter-options.js'
-import { interruptible } from '../interrupt.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { unmatchedTypeHints } from '../shared/selection/no-match.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { bytesText, fieldLines, jsonText, printable, textTable } from '../text.js'
-import { malformedLine, nothingFound } from './report.js'
+import { bytesText, fieldLines } from '../text.js'
 
 /** A summary of a source, made before the replay reads it. */
-interface Preview {
+export interface SourceSummary {
   readonly text: string
   /** When the oldest event occurred, if known. ISO 8601. */
   readonly oldest?: string
@@ -31,7 +27,7 @@ type PreviewedOutbox = Pick<OutboxResources, 'name' | 'environment'>
 export function planLines(
   plan: ReplayPlan,
   { name: outbox, environment }: PreviewedOutbox,
-  found: Preview,
+  found: SourceSummary,
   now: number,
 ): string[] {
   const { from, filters, rate, consumer, archive, eventBusArn, waiting } = plan
@@ -113,7 +109,7 @@ export async function previewSource({
   plan,
   source,
   onUnread,
-}: PreviewOptions): Promise<Preview> {
+}: PreviewOptions): Promise<SourceSummary> {
   const { from, filters, archive = '', eventBusArn } = plan
   if (from === 'event-bridge') {
     const { eventCount, bytes } = await eventBridgeArchive(clients.events, eventBusArn, archive)
@@ -166,50 +162,4 @@ export async function previewSource({
     ...(counted.first === null ? {} : { oldest: counted.first.occurredAt }),
     ...(last === undefined ? {} : { counted: { events: counted.events, last } }),
   }
-}
-
-/** Counts what the plan would send. @throws the source's error */
-export async function dryRun(
-  plan: ReplayPlan,
-  source: ReplaySource | undefined,
-  { json, unreadObjects }: { readonly json?: true; readonly unreadObjects: number },
-  terminal: Terminal,
-): Promise<ExitCode> {
-  if (source === undefined) {
-    if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, events: null, unreadObjects }))
-    terminal.error('Nothing was sent. EventBridge counts the events of a range only by replaying them.')
-    return EXIT_CODE.done
-  }
-  const counted = await interruptible((isInterrupted) =>
-    tally({
-      source,
-      filters: plan.filters,
-      isInterrupted,
-      onMalformed: (item) => terminal.error(printable(malformedLine(item))),
-    }),
-  )
-  if (counted === undefined) {
-    terminal.error('Interrupted.')
-    return EXIT_CODE.failed
-  }
-  if (json === true) terminal.out(jsonText({ dryRun: true, from: plan.from, ...counted, unreadObjects }))
-  else {
-    const { events, byType, first, last, malformed, duplicates, unpublished } = counted
-    for (const line of textTable(
-      ['type', 'events'],
-      [...Object.entries(byType).map(([type, count]) => [type, String(count)]), ['all', String(events)]],
-    ))
-      terminal.out(line)
-    if (first !== null) terminal.out(printable(`first  ${first.occurredAt}  ${first.eventId}`))
-    if (last !== null) terminal.out(printable(`last   ${last.occurredAt}  ${last.eventId}`))
-    if (duplicates > 0) terminal.out(`${duplicates} lines are archived twice, and would be sent once`)
-    if (unpublished > 0) terminal.out(`${unpublished} rows are not delivered yet, and would be left out`)
-    if (malformed > 0) terminal.out(`${malformed} are not valid events`)
-    for (const hint of unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType))) terminal.error(hint)
-  }
-  const nothing = counted.events === 0 ? nothingFound(plan, counted) : undefined
-  if (nothing !== undefined) terminal.error(nothing)
-  terminal.error('Nothing was sent.')
-  if (nothing !== undefined && plan.filters.eventId !== undefined) return EXIT_CODE.failed
-  return counted.malformed > 0 && !plan.skipMalformed ? EXIT_CODE.failed : EXIT_CODE.done
 }

@@ -1,72 +1,91 @@
 import type { S3Client } from '@aws-sdk/client-s3'
 import { uuidv7 } from 'uuidv7'
-import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import type { Clock } from '../../../lib/util/clock.js'
 import { matchesFilters } from '../../replay/filters.js'
 import { NO_PROGRESS, ReplayError, type ReplayPlan, type ReplayRecord } from '../../replay/replay-plan.js'
 import { assertResumable, ReplayRecords } from '../../replay/replay-records.js'
-import type { ReplaySource } from '../../replay/source.js'
-import { archiveClient, explainArchiveError, hasArchive, warnOfUnread } from '../archive/archive.js'
+import { type ReplaySource, tally } from '../../replay/source.js'
 import { CliError } from '../errors.js'
-import { interruptible } from '../interrupt.js'
+import type { Feedback, Operation } from '../operation.js'
+import { archiveClient, explainArchiveError, malformedLine, warnOfUnread } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { withOutbox } from '../shared/aws/with-outbox.js'
-import { findConsumer } from '../shared/consumers/consumer-queue.js'
-import { unmatchedTypeHints } from '../shared/selection/no-match.js'
-import { confirmed, EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { printable } from '../text.js'
+import { type ConsumerQueue, findConsumer } from '../shared/consumers/consumer-queue.js'
 import type { ReplayOptions } from './options.js'
 import { busArn, onCurrentBus, planOf, resumedPlan, sourceOf } from './plan.js'
-import { dryRun, planLines, previewSource } from './preview.js'
-import { report, resultLine, resumeCommand, showHistory } from './report.js'
+import { previewSource, type SourceSummary } from './preview.js'
+import { resumeCommand } from './report.js'
 import { runEventBridge, sendReplay } from './send.js'
-
-/** @param options already checked by `usageError` */
-export function replay(options: ReplayOptions, terminal: Terminal, clock: Clock): Promise<ExitCode> {
-  // Only a dry run of an archive leaves the table alone. Every real replay keeps its record there.
-  const usesKeys = options.dryRun !== true || (options.from !== 'archive' && options.from !== 'event-bridge')
-  return withOutbox(
-    options,
-    terminal,
-    async (clients, outbox, resolved) => {
-      const s3 = archiveClient(clients)
-      try {
-        return await replayOutbox({ clients, s3, outbox, options: resolved, terminal, clock })
-      } catch (error) {
-        throw explainArchiveError(error, options.bucket ?? outbox.environment[ENVIRONMENT.archiveBucket])
-      } finally {
-        s3.destroy()
-      }
-    },
-    { usesKeys },
-  )
-}
 
 interface ReplayContext {
   readonly clients: AwsClients
-  readonly s3: S3Client
   readonly outbox: OutboxResources
+  /** Already checked by `usageError`. */
   readonly options: ReplayOptions
-  readonly terminal: Terminal
   readonly clock: Clock
 }
 
-async function replayOutbox(work: ReplayContext): Promise<ExitCode> {
-  const { clients, s3, outbox, options, terminal, clock } = work
-  const records = new ReplayRecords({
-    client: clients.documents,
-    tableName: outbox.tableName,
-    keys: outbox.keys,
-    outboxName: outbox.name,
-  })
-  if (options.history === true) {
-    await showHistory(records, options, terminal)
-    return EXIT_CODE.done
+export interface PlannedReplay {
+  readonly plan: ReplayPlan
+  /** Absent if EventBridge does the replay. */
+  readonly source?: ReplaySource
+  readonly consumer?: ConsumerQueue
+  readonly found: SourceSummary
+  /** The archive objects that are left out because of their names. */
+  readonly unreadObjects: number
+  /** The record of the run being resumed. */
+  readonly before?: ReplayRecord
+  /** What a dry run counted. Absent if it was interrupted. */
+  readonly tallied?: Awaited<ReturnType<typeof tally>>
+}
+
+export interface Replayed {
+  readonly record: ReplayRecord
+  /** The types of the events that this run selected. */
+  readonly types: ReadonlySet<string>
+}
+
+/** Starts or resumes a replay. */
+export function replay(context: ReplayContext): Operation<PlannedReplay, Replayed> {
+  const { clients, outbox, options } = context
+  const s3 = archiveClient(clients)
+  const explained = (error: unknown): never => {
+    throw explainArchiveError(error, options.bucket ?? outbox.environment[ENVIRONMENT.archiveBucket])
   }
+  return {
+    select: (feedback) => planReplay(context, s3, feedback).catch(explained),
+    rehearse: (planned, feedback) => count(planned, feedback).catch(explained),
+    apply: (planned, feedback) => send(context, planned, feedback).catch(explained),
+    close: () => s3.destroy(),
+  }
+}
+
+export type ReplayHistory = Awaited<ReturnType<ReplayRecords['latest']>> & { readonly limit: number }
+
+/** The default number of replays that `--history` lists. */
+const DEFAULT_LIMIT = 50
+
+/** The latest replays, newest first. @throws CliError, the SDK's error */
+export async function readReplays(context: ReplayContext): Promise<ReplayHistory> {
+  const { limit = DEFAULT_LIMIT } = context.options
+  try {
+    return { ...(await recordsOf(context).latest(limit)), limit }
+  } catch (error) {
+    throw explainArchiveError(error, undefined)
+  }
+}
+
+function recordsOf({ clients, outbox: { tableName, keys, name } }: ReplayContext): ReplayRecords {
+  return new ReplayRecords({ client: clients.documents, tableName, keys, outboxName: name })
+}
+
+async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedback): Promise<PlannedReplay> {
+  const { clients, outbox, options, clock } = context
   const before =
-    options.resume === undefined ? undefined : await resumedRecord(records, options.resume, clock.now())
+    options.resume === undefined
+      ? undefined
+      : await resumedRecord(recordsOf(context), options.resume, clock.now())
   const planned =
     before === undefined
       ? await planOf({
@@ -81,7 +100,7 @@ async function replayOutbox(work: ReplayContext): Promise<ExitCode> {
   const source = sourceOf({ clients, s3, outbox, plan: planned, clock })
   // Find the consumer before asking for confirmation, so that a missing one is reported immediately.
   const consumer = planned.consumer === undefined ? undefined : await findConsumer(clients, planned.consumer)
-  const warn = warnOfUnread(terminal)
+  const warn = warnOfUnread(feedback)
   let unreadObjects = 0
   const found = await previewSource({
     clients,
@@ -96,35 +115,54 @@ async function replayOutbox(work: ReplayContext): Promise<ExitCode> {
   })
   const { counted = before === undefined ? found.counted : undefined } = planned
   const plan: ReplayPlan = counted === undefined ? planned : { ...planned, counted }
-  for (const line of planLines(plan, outbox, found, clock.now())) terminal.error(line)
-  if (plan.from === 'rows' && plan.waiting === undefined && hasArchive(outbox)) terminal.error(ARCHIVE_NOTE)
-  if (consumer?.isFifo === true && !isCustomBusArn(plan.eventBusArn)) terminal.error(FIFO_NOTE)
-  if (options.dryRun === true) return dryRun(plan, source, { ...options, unreadObjects }, terminal)
-  if (before !== undefined) terminal.error(printable(`So far: ${resultLine(before)}`))
-  if (!(await confirmed(terminal, before === undefined ? 'Send them' : 'Resume it', options))) {
-    terminal.error('Nothing was sent.')
-    return EXIT_CODE.failed
-  }
+  return { plan, source, consumer, found, unreadObjects, before }
+}
 
+async function count(planned: PlannedReplay, { isInterrupted, note }: Feedback): Promise<PlannedReplay> {
+  const {
+    source,
+    plan: { filters },
+  } = planned
+  if (source === undefined) return planned
+  const tallied = await tally({
+    source,
+    filters,
+    isInterrupted,
+    onMalformed: (item) => note(malformedLine(item)),
+  })
+  return { ...planned, tallied }
+}
+
+async function send(
+  context: ReplayContext,
+  { plan, source, consumer, before }: PlannedReplay,
+  feedback: Feedback,
+): Promise<Replayed> {
+  const { clients, outbox, options, clock } = context
+  const records = recordsOf(context)
   const by = await clients.caller()
+  // Once EventBridge has started a replay, Ctrl-C no longer stops it.
+  if (source === undefined && feedback.isInterrupted())
+    throw new CliError('Nothing was done, because the command was interrupted')
   const record = newRecord({ outboxName: outbox.name, by, plan, now: clock.now(), before })
   if (before === undefined) await records.create(record)
   else await records.take(record, before.run)
   const types = new Set<string>()
+  const run = { clients, records, record, feedback, clock }
   try {
-    const last = await interruptible((isInterrupted) => {
-      const run = { clients, records, record, terminal, clock, isInterrupted }
-      return source === undefined
-        ? runEventBridge(run)
-        : sendReplay({ ...run, source: notingTypes(source, plan, types), consumer, outboxName: outbox.name })
-    })
-    // Only a run from start to end has seen every selected event.
-    if (before === undefined && last.state === 'done' && options.json !== true)
-      for (const hint of unmatchedTypeHints(plan.filters.eventTypes, types)) terminal.error(hint)
-    return report(last, { ...options, unreadObjects }, terminal)
+    const last =
+      source === undefined
+        ? await runEventBridge(run)
+        : await sendReplay({
+            ...run,
+            source: notingTypes(source, plan, types),
+            consumer,
+            outboxName: outbox.name,
+          })
+    return { record: last, types }
   } catch (error) {
     // A ReplayError here means that another run took over.
-    if (!(error instanceof ReplayError)) terminal.error(`Resume with: ${resumeCommand(record.id, options)}`)
+    if (!(error instanceof ReplayError)) feedback.note(`Resume with: ${resumeCommand(record.id, options)}`)
     throw error
   }
 }
@@ -140,13 +178,6 @@ function notingTypes(source: ReplaySource, { filters }: ReplayPlan, types: Set<s
     },
   }
 }
-
-const ARCHIVE_NOTE =
-  'Events that have moved to the archive are left out. To include them, use --from both --since <time>.'
-
-const FIFO_NOTE =
-  'A FIFO queue receives only the detail, so the handler cannot tell that this is a replay. ' +
-  'SQS drops events that it already received in the last 5 minutes.'
 
 interface NewRecordOptions {
   readonly outboxName: string

@@ -1,34 +1,94 @@
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
+import type { Clock } from '../../../lib/util/clock.js'
 import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
-import type { ReplayRecords } from '../../replay/replay-records.js'
-import type { SourceItem } from '../../replay/source.js'
 import { filterText } from '../filter-options.js'
+import type { Printer, Report } from '../operation.js'
 import type { OperateOptions } from '../options.js'
-import { filterHints } from '../shared/selection/no-match.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { jsonText, printable, shellWord, textTable } from '../text.js'
+import { hasArchive } from '../shared/aws/archive.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { filterHints, unmatchedTypeHints } from '../shared/selection/no-match.js'
+import { printable, shellWord, textTable } from '../text.js'
 import type { ReplayOptions } from './options.js'
+import { planLines } from './preview.js'
+import type { PlannedReplay, Replayed, ReplayHistory } from './replay.js'
 
-/** Prints the result. `unreadObjects` counts the archive objects that were left out because of their names. */
-export function report(
-  record: ReplayRecord,
-  options: ReplayOptions & { readonly unreadObjects: number },
-  terminal: Terminal,
-): ExitCode {
+const ARCHIVE_NOTE =
+  'Events that have moved to the archive are left out. To include them, use --from both --since <time>.'
+
+const FIFO_NOTE =
+  'A FIFO queue receives only the detail, so the handler cannot tell that this is a replay. ' +
+  'SQS drops events that it already received in the last 5 minutes.'
+
+export function replayPrinter(
+  outbox: OutboxResources,
+  options: ReplayOptions,
+  clock: Clock,
+): Printer<PlannedReplay, Replayed> {
+  return {
+    intro: ({ plan, found, consumer }) => [
+      ...planLines(plan, outbox, found, clock.now()),
+      ...(plan.from === 'rows' && plan.waiting === undefined && hasArchive(outbox) ? [ARCHIVE_NOTE] : []),
+      ...(consumer?.isFifo === true && !isCustomBusArn(plan.eventBusArn) ? [FIFO_NOTE] : []),
+    ],
+    dryRun: dryRunReport,
+    preview: ({ before }) =>
+      before === undefined
+        ? { question: 'Send them' }
+        : { lines: [`So far: ${resultLine(before)}`], question: 'Resume it' },
+    result: (replayed, planned) => resultReport(replayed, planned, options),
+  }
+}
+
+function dryRunReport({ plan, source, tallied, unreadObjects }: PlannedReplay): Report {
+  if (source === undefined)
+    return {
+      json: { dryRun: true, from: plan.from, events: null, unreadObjects },
+      lines: [],
+      warnings: ['Nothing was sent. EventBridge counts the events of a range only by replaying them.'],
+    }
+  if (tallied === undefined) return { json: undefined, lines: [], warnings: ['Interrupted.'], isFailed: true }
+  const { events, byType, first, last, malformed, duplicates, unpublished } = tallied
+  const lines = textTable(
+    ['type', 'events'],
+    [...Object.entries(byType).map(([type, count]) => [type, String(count)]), ['all', String(events)]],
+  )
+  if (first !== null) lines.push(printable(`first  ${first.occurredAt}  ${first.eventId}`))
+  if (last !== null) lines.push(printable(`last   ${last.occurredAt}  ${last.eventId}`))
+  if (duplicates > 0) lines.push(`${duplicates} lines are archived twice, and would be sent once`)
+  if (unpublished > 0) lines.push(`${unpublished} rows are not delivered yet, and would be left out`)
+  if (malformed > 0) lines.push(`${malformed} are not valid events`)
+  return {
+    json: { dryRun: true, from: plan.from, ...tallied, unreadObjects },
+    lines,
+    hints: unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType)),
+    warnings: [...(events === 0 ? [nothingFound(plan, tallied)] : []), 'Nothing was sent.'],
+    isFailed: (events === 0 && plan.filters.eventId !== undefined) || (malformed > 0 && !plan.skipMalformed),
+  }
+}
+
+function resultReport(
+  { record, types }: Replayed,
+  { before, unreadObjects }: PlannedReplay,
+  options: ReplayOptions,
+): Report {
   const { state, plan, progress, reason } = record
-  if (options.json === true)
-    terminal.out(jsonText({ ...replayResult(record), unreadObjects: options.unreadObjects }))
-  else terminal.out(printable(resultLine(record)))
-  if (reason !== undefined) terminal.error(printable(reason))
+  const warnings = reason === undefined ? [] : [reason]
   const { sent, failed, denied = 0 } = progress
   const isNothing = state === 'done' && plan.from !== 'event-bridge' && sent + failed + denied === 0
-  if (isNothing) terminal.error(nothingFound(plan, progress))
+  if (isNothing) warnings.push(nothingFound(plan, progress))
   // A replay that EventBridge has ended cannot be resumed.
   const isOver = state === 'done' || (state === 'failed' && plan.from === 'event-bridge')
-  if (!isOver) terminal.error(`Resume with: ${resumeCommand(record.id, options)}`)
+  if (!isOver) warnings.push(`Resume with: ${resumeCommand(record.id, options)}`)
   // An empty time range is fine, but an event named by ID must exist.
   const isMissing = isNothing && plan.filters.eventId !== undefined
-  return state === 'done' && failed === 0 && !isMissing ? EXIT_CODE.done : EXIT_CODE.failed
+  return {
+    json: { ...replayResult(record), unreadObjects },
+    lines: [printable(resultLine(record))],
+    // Only a run from start to end has seen every selected event.
+    hints: before === undefined && state === 'done' ? unmatchedTypeHints(plan.filters.eventTypes, types) : [],
+    warnings,
+    isFailed: state !== 'done' || failed > 0 || isMissing,
+  }
 }
 
 /** The `--json` output. */
@@ -145,47 +205,33 @@ export function resumeCommand(id: string, options: OperateOptions): string {
   return ['outbox', 'replay', '--resume', shellWord(id), ...flags].join(' ')
 }
 
-/** The default number of replays that `--history` lists. */
-const DEFAULT_LIMIT = 50
-
-/** Lists the records. @throws ReplayError, the SDK's error */
-export async function showHistory(
-  records: ReplayRecords,
-  { json, limit = DEFAULT_LIMIT }: Pick<ReplayOptions, 'json' | 'limit'>,
-  terminal: Terminal,
-): Promise<void> {
-  const { records: found, unreadable, hasMore } = await records.latest(limit)
-  if (json === true) {
-    const replays = found.map((record) => ({ ...replayResult(record), plan: record.plan }))
-    terminal.out(jsonText({ replays, unreadable, hasMore }))
-    return
+export function historyReport({ records, unreadable, hasMore, limit }: ReplayHistory): Report {
+  const rows = records.map((record) => {
+    const { startedAt, id, state, from, to, sent, failed, by } = replayResult(record)
+    return [
+      startedAt,
+      id,
+      state,
+      from,
+      record.plan.consumer === undefined ? (to.split('/').at(isCustomBusArn(to) ? -2 : -1) ?? to) : to,
+      sent === null ? '-' : String(sent),
+      String(failed),
+      filterText(record.plan.filters),
+      by,
+    ]
+  })
+  const header = ['started', 'id', 'state', 'from', 'to', 'sent', 'failed', 'events', 'by']
+  const table = records.length === 0 ? [] : textTable(header, rows)
+  return {
+    json: {
+      replays: records.map((record) => ({ ...replayResult(record), plan: record.plan })),
+      unreadable,
+      hasMore,
+    },
+    lines: records.length + unreadable.length === 0 ? ['No replays.'] : table,
+    hints: [
+      ...unreadable.map((id) => `unreadable  ${id}: its record was edited and is no longer valid`),
+      ...(hasMore ? [`Only the latest ${limit} are shown. Use --limit <n> to see more`] : []),
+    ],
   }
-  if (found.length + unreadable.length === 0) terminal.out('No replays.')
-  if (found.length > 0)
-    for (const line of textTable(
-      ['started', 'id', 'state', 'from', 'to', 'sent', 'failed', 'events', 'by'],
-      found.map((record) => {
-        const { startedAt, id, state, from, to, sent, failed, by } = replayResult(record)
-        return [
-          startedAt,
-          id,
-          state,
-          from,
-          record.plan.consumer === undefined ? (to.split('/').at(isCustomBusArn(to) ? -2 : -1) ?? to) : to,
-          sent === null ? '-' : String(sent),
-          String(failed),
-          filterText(record.plan.filters),
-          by,
-        ]
-      }),
-    ))
-      terminal.out(line)
-  for (const id of unreadable)
-    terminal.error(printable(`unreadable  ${id}: its record was edited and is no longer valid`))
-  if (hasMore) terminal.error(`Only the latest ${limit} are shown. Use --limit <n> to see more`)
-}
-
-/** Describes where an invalid line or row is, and what is wrong with it. */
-export function malformedLine({ place, reason }: Extract<SourceItem, { kind: 'malformed' }>): string {
-  return `malformed  ${place}: ${reason}`
 }

@@ -21,20 +21,19 @@ import type { ReplayRecords } from '../../replay/replay-records.js'
 import { ReplayRun } from '../../replay/replay-run.js'
 import type { ReplaySource } from '../../replay/source.js'
 import { busTarget, customBusTarget, queueTarget, type ReplayTarget } from '../../replay/targets.js'
+import type { Feedback } from '../operation.js'
+import { malformedLine } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
-import { progress, type Terminal } from '../terminal.js'
-import { printable } from '../text.js'
-import { malformedLine, resultLine } from './report.js'
+import { resultLine } from './report.js'
 
 /** A run whose record has already been saved. */
 interface StartedRun {
   readonly clients: Pick<AwsClients, 'events' | 'settings'>
   readonly records: ReplayRecords
   readonly record: ReplayRecord
-  readonly terminal: Terminal
+  readonly feedback: Feedback
   readonly clock: Clock
-  readonly isInterrupted: () => boolean
 }
 
 interface SendingRun extends StartedRun {
@@ -52,13 +51,13 @@ interface SendingRun extends StartedRun {
  * @throws the error that stopped the run
  */
 export async function sendReplay(run: SendingRun): Promise<ReplayRecord> {
-  const { clients, records, source, terminal, clock, isInterrupted } = run
+  const { clients, records, source, clock } = run
+  const { isInterrupted, note, progress } = run.feedback
   let record = run.record
   const write = async (change: Partial<ReplayRecord>): Promise<void> => {
     record = { ...record, ...change, updatedAt: new Date(clock.now()).toISOString() }
     await records.update(record)
   }
-  const showProgress = progress(terminal, clock)
   // We retry only the failed entries. The SDK's retries would resend accepted ones too.
   const settings = { ...clients.settings, maxAttempts: 1 }
   const events = new EventBridgeClient(settings)
@@ -72,7 +71,7 @@ export async function sendReplay(run: SendingRun): Promise<ReplayRecord> {
   }
   const named = (what: string, failed: FailedEvent): void => {
     const { eventId, eventType, errorCode, errorMessage } = failed
-    terminal.error(printable(`${what}  ${eventId}  ${eventType}  ${errorCode}: ${errorMessage}`))
+    note(`${what}  ${eventId}  ${eventType}  ${errorCode}: ${errorMessage}`)
     if (record.failedEvents.length < MAX_FAILED_NAMED)
       record = { ...record, failedEvents: [...record.failedEvents, failed] }
   }
@@ -92,13 +91,12 @@ export async function sendReplay(run: SendingRun): Promise<ReplayRecord> {
       isInterrupted,
       checkpoint: async (noted) => {
         await write({ progress: noted })
-        showProgress(() => printable(resultLine(record)))
+        progress(() => resultLine(record))
       },
       onFailed: (failed) => named('failed', failed),
       onDenied: (denied) => named('denied', denied),
-      onWait: ({ code, message }) =>
-        terminal.error(printable(`waiting  ${code}: ${message}. Retrying for a few minutes`)),
-      onMalformed: (item) => terminal.error(printable(malformedLine(item))),
+      onWait: ({ code, message }) => note(`waiting  ${code}: ${message}. Retrying for a few minutes`),
+      onMalformed: (item) => note(malformedLine(item)),
     }).run()
     if (end.kind === 'stopped') await write({ state: 'failed', reason: end.reason })
     else await write({ state: end.kind })
@@ -126,14 +124,14 @@ function reasonOf(error: unknown): string {
  * @throws ReplayError, the SDK's error
  */
 export async function runEventBridge(run: StartedRun): Promise<ReplayRecord> {
-  const { clients, records, terminal, clock, isInterrupted } = run
+  const { clients, records, clock } = run
+  const { isInterrupted, note, progress } = run.feedback
   let record = run.record
   const name = `outbox-${record.id}`
   const write = async (change: Partial<ReplayRecord>): Promise<void> => {
     record = { ...record, ...change, updatedAt: new Date(clock.now()).toISOString() }
     await records.update(record)
   }
-  const showProgress = progress(terminal, clock)
   const watch = (): Promise<EventBridgeReplayState> =>
     watchEventBridgeReplay({
       client: clients.events,
@@ -145,7 +143,7 @@ export async function runEventBridge(run: StartedRun): Promise<ReplayRecord> {
           isStarted: true,
           progress: { ...record.progress, ...(reached === undefined ? {} : { reached }) },
         })
-        showProgress(() => `${name} ${state}${reached === undefined ? '' : `, up to ${reached}`}`)
+        progress(() => `${name} ${state}${reached === undefined ? '' : `, up to ${reached}`}`)
       },
     })
   try {
@@ -157,7 +155,7 @@ export async function runEventBridge(run: StartedRun): Promise<ReplayRecord> {
         )
       await start(run, name)
       await write({ isStarted: true })
-      terminal.error(`EventBridge replays it as ${name}`)
+      note(`EventBridge replays it as ${name}`)
       return watch()
     })
     const state = stateOf(last)

@@ -1,5 +1,6 @@
 import { Command } from 'commander'
 import { type AggregateName, aggregateArgument } from '../arguments.js'
+import { runQuery } from '../frame.js'
 import {
   type ConsumerOptions,
   consumerUsageError,
@@ -36,20 +37,26 @@ export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void)
       const message = consumerUsageError(options)
       if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
       // Imported lazily, because loading the SDK's clients would slow down every other command.
+      const { eventReport, letterReport } = await import('./report.js')
       if (options.consumer !== undefined) {
         const { withLetters } = await import('../shared/consumers/with-letters.js')
-        const { showLetter } = await import('./show-letter.js')
+        const { readLetter } = await import('./show-letter.js')
         return ended(
           await withLetters(options.consumer, options, terminal, (source) =>
-            showLetter(source, eventId, options, terminal),
+            runQuery({ select: () => readLetter(source, eventId, options) }, letterReport, options, terminal),
           ),
         )
       }
       const { withOutbox } = await import('../shared/aws/with-outbox.js')
-      const { runShow } = await import('./show.js')
+      const { readEvent } = await import('./show.js')
       ended(
         await withOutbox(options, terminal, (clients, outbox, resolved) =>
-          runShow(clients, outbox, eventId, resolved, terminal),
+          runQuery(
+            { select: () => readEvent(clients, outbox, eventId, resolved) },
+            eventReport,
+            options,
+            terminal,
+          ),
         ),
       )
     },

@@ -1,18 +1,23 @@
 import { CliError } from '../errors.js'
 import { matching } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
-import { letterLines } from '../shared/consumers/letter.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { jsonText, printable } from '../text.js'
+import type { Letter } from '../shared/consumers/letter.js'
 import type { ShowOptions } from './command.js'
 
-/** Prints one of a consumer's dead letters with its body, and leaves it where it is. @throws CliError, the SDK's error */
-export async function showLetter(
+export interface LetterWithBody {
+  readonly consumer: string
+  readonly letter: Letter
+  readonly body: string
+  /** Further letters with the same event ID. */
+  readonly others: readonly Letter[]
+}
+
+/** Reads one of a consumer's dead letters, and leaves it where it is. @throws CliError, the SDK's error */
+export async function readLetter(
   source: DeadLetters,
   id: string,
-  options: Pick<ShowOptions, 'aggregate' | 'json'>,
-  terminal: Terminal,
-): Promise<ExitCode> {
+  options: Pick<ShowOptions, 'aggregate'>,
+): Promise<LetterWithBody> {
   const { name } = source.consumer
   const { letters, gaps } = await source.survey()
   const [letter, ...others] = matching(letters, [id], options)
@@ -22,12 +27,5 @@ export async function showLetter(
   }
   const body = await source.body(letter)
   if (body === undefined) throw new CliError(`${id} has just moved, or someone else is reading it. Try again`)
-  if (options.json === true) terminal.out(jsonText({ consumer: name, ...letter.shown, body }))
-  else
-    for (const line of [...letterLines([letter], source.clock.now()), '', printable(body)]) terminal.out(line)
-  for (const { shown } of others)
-    terminal.error(
-      printable(`Another dead letter matches too. To see it, pass its message ID: ${shown.messageId}`),
-    )
-  return EXIT_CODE.done
+  return { consumer: name, letter, body, others }
 }

@@ -13,25 +13,10 @@ import { findEntries, readItem } from '../shared/rows/read-rows.js'
 import { type SelectedRow, type ShownRow, selectedRow, shownRow } from '../shared/rows/row-summary.js'
 import { isIdList, spellingsOf } from '../shared/selection/event-ids.js'
 import { filterHints } from '../shared/selection/no-match.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { ageText, fieldLines, isoTime, jsonText, printable, shellWord } from '../text.js'
+import { isoTime, shellWord } from '../text.js'
 import type { ShowOptions } from './command.js'
 
-/** Prints one event with its history and payload. @throws CliError, the SDK's error */
-export async function runShow(
-  clients: AwsClients,
-  outbox: OutboxResources,
-  eventId: string,
-  options: ShowOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
-  const { event, notice } = await readEvent(clients, outbox, eventId, options)
-  if (options.json === true) terminal.out(jsonText({ ...event, notice: notice ?? null }))
-  else for (const line of showLines(event, notice, systemClock.now())) terminal.out(line)
-  return EXIT_CODE.done
-}
-
-interface EventWithNotice {
+export interface EventWithNotice {
   readonly event: ShownEvent
   /** Undefined if the event is not dead, or the dead-letter queue was not searched. */
   readonly notice?: NoticePlace
@@ -43,7 +28,7 @@ interface EventWithNotice {
  * @throws CliError when the event is not found, suggesting what else to try
  * @throws the SDK's error
  */
-async function readEvent(
+export async function readEvent(
   clients: AwsClients,
   outbox: OutboxResources,
   eventId: string,
@@ -114,46 +99,6 @@ async function notFound(
   if (ids.some(isIdList)) return new CliError('`outbox show` prints one event: give only one ID')
   const [hint] = await consumerHints(clients, outbox)
   return new CliError(hint === undefined ? message : `${message.replace(/\.$/, '')}. ${hint}`)
-}
-
-const NOTICE: Readonly<Record<NoticePlace, string>> = {
-  inQueue: 'in the dead-letter queue',
-  notInQueue: 'not in the dead-letter queue: it was moved, deleted or expired, or another reader holds it',
-  unknown: 'not among the messages that were searched',
-}
-
-/** The text output. Fields that the row lacks are left out. */
-function showLines(event: ShownEvent, notice: NoticePlace | undefined, now: number): string[] {
-  const { next, detail } = event
-  const rows: readonly (readonly [string, string | null])[] = [
-    ['event', event.eventId],
-    ['type', `${event.type ?? '-'} from ${event.source ?? '-'}`],
-    ['aggregate', `${event.aggregateType}/${event.aggregateId}`],
-    ['sequence', event.sequence],
-    ['status', `${event.status}${event.shard === null ? '' : `, in ${event.shard}`}`],
-    ['next', next.at === null ? next.who : `${next.who} ${when(next.at, now)}`],
-    ['written', event.writtenAt && when(event.writtenAt, now)],
-    ['attempts', event.attempts === 0 ? null : String(event.attempts)],
-    ['first failed', event.firstFailedAt],
-    ['error', event.error],
-    ['died', event.diedAt && `${when(event.diedAt, now)}, ${times(event.deaths)}`],
-    ['redriven', event.redrivenAt && `${event.redrivenAt} by ${event.redrivenBy ?? '-'}`],
-    ['published', event.publishedAt],
-    ['expires', event.expiresAt],
-    ['notice', notice === undefined ? null : NOTICE[notice]],
-    ['row', [event.row.table, event.row.partitionKey, event.row.sortKey ?? []].flat().join(' ')],
-  ]
-  const fields = rows.flatMap(([name, value]) => (value ? [[name, value] as const] : []))
-  return [...fieldLines(fields), '', detail === null ? 'The row has no detail.' : printable(detail)]
-}
-
-function when(iso: string, now: number): string {
-  const away = Math.round((Date.parse(iso) - now) / 1_000)
-  return `${iso} (${away > 0 ? `in ${ageText(away)}` : `${ageText(-away)} ago`})`
-}
-
-function times(deaths: number): string {
-  return deaths === 1 ? 'once' : `${deaths} times`
 }
 
 /** An event with its history, as in the `--json` output. Times are ISO 8601 in UTC. */

@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
 import type { Place } from '../../../lib/consumer/order.js'
 import { type AggregateName, aggregateArgument, tidy } from '../arguments.js'
+import { runChange } from '../frame.js'
 import { type ConsumerOptions, consumerUsageError, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
@@ -30,8 +31,14 @@ export function skipCommand(terminal: Terminal, ended: (code: ExitCode) => void)
     const message = consumerUsageError(options)
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
+    const { withOutbox } = await import('../shared/aws/with-outbox.js')
     const { skip } = await import('./skip.js')
-    ended(await skip(aggregate, options, terminal))
+    const { SKIP_PRINTER } = await import('./report.js')
+    ended(
+      await withOutbox(options, terminal, (clients, outbox) =>
+        runChange(skip(clients, outbox, aggregate, options), SKIP_PRINTER, options, terminal),
+      ),
+    )
   })
 }
 

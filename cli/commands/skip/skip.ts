@@ -1,88 +1,74 @@
 import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
-import { type Aggregate, InboxStore } from '../../../lib/consumer/inbox-store.js'
+import { type Aggregate, InboxStore, type InboxTable } from '../../../lib/consumer/inbox-store.js'
+import type { Place, Position } from '../../../lib/consumer/order.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError, isDenied } from '../errors.js'
+import type { Feedback, Operation } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { withOutbox } from '../shared/aws/with-outbox.js'
 import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
 import { namedConsumer } from '../shared/consumers/named-consumer.js'
-import { printGaps } from '../shared/consumers/report.js'
+import { gapLines } from '../shared/consumers/report.js'
 import { putSkipRecord } from '../shared/events/drop-records.js'
-import { positionText, versionText } from '../shared/events/places.js'
-import { confirmed, EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { jsonText, printable } from '../text.js'
+import { positionText } from '../shared/events/places.js'
 import type { SkipOptions } from './command.js'
 import { knownEvents } from './known-events.js'
-import { checkDirection, fact, type Plan, planBack, planForward, positionBefore } from './plan.js'
+import { checkDirection, type Plan, planBack, planForward, positionBefore } from './plan.js'
 
-/** Sets the aggregate's position to just before an event. Its held messages then continue by themselves. */
-export function skip(aggregate: Aggregate, options: SkipOptions, terminal: Terminal): Promise<ExitCode> {
-  return withOutbox(options, terminal, async (clients, outbox) => {
-    const consumer = await namedConsumer(clients, outbox, options.consumer, options)
-    return move(clients, outbox, consumer, aggregate, options, terminal).catch((error: unknown) => {
-      if (isDenied(error))
-        throw new CliError(
-          `Nothing was done, because ${whyUnseen(error, options, 'consumer.grantSkip')}, and both \`grantOperate(role)\``,
-        )
-      const reasons = error instanceof TransactionCanceledException ? error.CancellationReasons : undefined
-      if (reasons?.[0]?.Code === 'ConditionalCheckFailed')
-        throw new CliError(
-          'Nothing was done, because the aggregate has moved meanwhile. Check it with --dry-run',
-        )
-      throw error
-    })
-  })
+export interface Move extends Plan {
+  readonly consumer: Consumer & { readonly inbox: InboxTable }
+  readonly aggregate: Aggregate
+  readonly from: Position | undefined
+  readonly to: Place
+  readonly isBack: boolean
 }
 
-async function move(
+/** Sets the aggregate's position to just before an event. Its held messages then continue by themselves. */
+export function skip(
   clients: AwsClients,
   outbox: OutboxResources,
-  consumer: Consumer,
   aggregate: Aggregate,
   options: SkipOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
-  const { name, inbox, hasHold } = consumer
-  if (inbox === undefined || hasHold !== true)
-    throw new CliError(`${name} has no \`hold\`, so it does not wait for missing events`)
+): Operation<Move, void> {
   const { to, force } = options
-  const [isBack, isDryRun] = [options.back === true, options.dryRun === true]
-  const store = new InboxStore(clients.documents, name, inbox)
-  const from = await store.position(aggregate)
-  const label = `${aggregate.aggregateType}/${aggregate.aggregateId}`
-  const state =
-    from === undefined ? `no event of ${label}` : `or skipped ${label} up to ${positionText(from)}`
-  terminal.error(printable(`${name} has handled ${state}.`))
-  checkDirection(from, to, isBack)
-  const check = async (): Promise<Plan> => {
-    const look = { consumer: { ...consumer, inbox }, aggregate, from }
-    const { known, gaps } = await knownEvents(clients, outbox, look, options)
-    printGaps(gaps, terminal)
+  const isBack = options.back === true
+
+  const check = async (
+    { consumer, from }: Pick<Move, 'consumer' | 'from'>,
+    { note }: Feedback,
+  ): Promise<Plan> => {
+    const { known, gaps } = await knownEvents(clients, outbox, { consumer, aggregate, from }, options)
+    for (const line of gapLines(gaps)) note(line)
     return isBack && from !== undefined
       ? planBack({ from, to, known, force })
       : planForward({ from, to, known, force })
   }
-  const plan = await check()
-  for (const event of plan.passed) {
-    const outlook = event.state === 'dropped' ? '' : '. If it reaches the handler later, it is `old`'
-    terminal.error(printable(`Version ${fact(event)}${outlook}: ${event.eventId}`))
+
+  const plan = async (consumer: Move['consumer'], feedback: Feedback): Promise<Move> => {
+    const from = await new InboxStore(clients.documents, consumer.name, consumer.inbox).position(aggregate)
+    const label = `${aggregate.aggregateType}/${aggregate.aggregateId}`
+    const state =
+      from === undefined ? `no event of ${label}` : `or skipped ${label} up to ${positionText(from)}`
+    // Said at once, because it also explains a refusal.
+    feedback.note(`${consumer.name} has handled ${state}.`)
+    checkDirection(from, to, isBack)
+    return { ...(await check({ consumer, from }, feedback)), consumer, aggregate, from, to, isBack }
   }
 
-  const target = `version ${versionText(to)}`
-  const skipped = plan.skipped.join(', ')
-  if (!isDryRun) {
-    if (!(await confirmed(terminal, isBack ? `Move back to ${target}` : `Skip ${skipped}`, options))) {
-      terminal.error('Nothing was done.')
-      return EXIT_CODE.failed
-    }
+  const write = async (move: Move, feedback: Feedback): Promise<void> => {
+    const {
+      consumer: { name, inbox },
+      from,
+    } = move
     // Events can arrive while the user thinks, and a held or an `old` one does not move the position.
-    if (options.yes !== true) await check()
+    if (options.yes !== true) await check(move, feedback)
     const now = systemClock.now()
     const by = { skippedAt: new Date(now).toISOString(), skippedBy: await clients.caller() }
+    if (feedback.isInterrupted()) throw new CliError('Nothing was done, because the command was interrupted')
     const { aggregateType, aggregateId } = aggregate
     const record = { ...by, consumer: name, aggregateType, aggregateId, from: from ?? null, to, isBack }
+    const store = new InboxStore(clients.documents, name, inbox)
     const position = { ...store.moveTo(positionBefore(to), aggregate, from, now), TableName: inbox.tableName }
     await clients.documents.send(
       new TransactWriteCommand({
@@ -90,28 +76,26 @@ async function move(
       }),
     )
   }
-  const passed = plan.passed.map(({ eventId, position: { version, index }, note }) => ({
-    eventId,
-    version,
-    index,
-    note,
-  }))
-  const result = {
-    consumer: name,
-    ...aggregate,
-    from: from ?? null,
-    to,
-    isBack,
-    skipped: plan.skipped,
-    passed,
+
+  return {
+    select: async (feedback) => {
+      const consumer = await namedConsumer(clients, outbox, options.consumer, options)
+      const { name, inbox, hasHold } = consumer
+      if (inbox === undefined || hasHold !== true)
+        throw new CliError(`${name} has no \`hold\`, so it does not wait for missing events`)
+      return plan({ ...consumer, inbox }, feedback).catch((error: unknown) => refuse(error, options))
+    },
+    apply: (move, feedback) => write(move, feedback).catch((error: unknown) => refuse(error, options)),
   }
-  const [would, done] = isBack
-    ? ['Would move back', `Moved back. ${name} continues with ${target}.`]
-    : [
-        `Would skip ${skipped}`,
-        `Skipped ${skipped}. Held events continue at their next check. Redrive any that are dead letters.`,
-      ]
-  const summary = isDryRun ? `${would}, and continue with ${target}.` : done
-  terminal.out(options.json === true ? jsonText({ ...result, dryRun: isDryRun }) : printable(summary))
-  return EXIT_CODE.done
+}
+
+function refuse(error: unknown, options: SkipOptions): never {
+  if (isDenied(error))
+    throw new CliError(
+      `Nothing was done, because ${whyUnseen(error, options, 'consumer.grantSkip')}, and both \`grantOperate(role)\``,
+    )
+  const reasons = error instanceof TransactionCanceledException ? error.CancellationReasons : undefined
+  if (reasons?.[0]?.Code === 'ConditionalCheckFailed')
+    throw new CliError('Nothing was done, because the aggregate has moved meanwhile. Check it with --dry-run')
+  throw error
 }

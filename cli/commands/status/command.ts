@@ -1,4 +1,6 @@
 import { Command } from 'commander'
+import { systemClock } from '../../../lib/util/clock.js'
+import { runQuery } from '../frame.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 
@@ -11,12 +13,19 @@ export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => voi
   ).action(async (options: OperateOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/aws/with-outbox.js')
-    const { runStatus } = await import('./status.js')
+    const { readStatus } = await import('./status.js')
+    const { statusReport } = await import('./report.js')
     ended(
       await withOutbox(
         options,
         terminal,
-        (clients, outbox) => runStatus(clients, outbox, options, terminal),
+        (clients, outbox) =>
+          runQuery(
+            { select: () => readStatus(clients, outbox, options, systemClock) },
+            statusReport,
+            options,
+            terminal,
+          ),
         { usesKeys: false },
       ),
     )

@@ -13,32 +13,17 @@ import {
 } from '../../../lib/store/backlog.js'
 import { OWNER_INDEX } from '../../../lib/store/layout.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
-import { type Clock, systemClock } from '../../../lib/util/clock.js'
+import type { Clock } from '../../../lib/util/clock.js'
 import { isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../shared/aws/queues.js'
-import { type ConsumerStatuses, consumerStatuses, consumerText } from '../shared/consumers/consumer-status.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-import { ageText, fieldLines, jsonText, plural, printable } from '../text.js'
-
-/** Prints the backlog and the state of the queues, the relay and the table. @throws CliError, the SDK's error */
-export async function runStatus(
-  clients: AwsClients,
-  outbox: OutboxResources,
-  options: OperateOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
-  const status = await readStatus(clients, outbox, options, systemClock)
-  if (options.json === true) terminal.out(jsonText(status))
-  else for (const line of statusLines(status)) terminal.out(line)
-  return EXIT_CODE.done
-}
+import { type ConsumerStatuses, consumerStatuses } from '../shared/consumers/consumer-status.js'
 
 /** An outbox's current state. Null means unknown or not applicable. */
-interface Status extends BacklogCounts, ConsumerStatuses {
+export interface Status extends BacklogCounts, ConsumerStatuses {
   readonly outbox: string
   readonly region: string
   /** Seconds since the oldest pending event was written. Null if no event is pending. */
@@ -71,7 +56,7 @@ interface Status extends BacklogCounts, ConsumerStatuses {
 }
 
 /** `state` and `subscribers` are null if the caller may not read them. */
-interface CustomBusStatus {
+export interface CustomBusStatus {
   readonly arn: string
   /** `ACTIVE` and so on, or `absent` if the bus was deleted. */
   readonly state: string | null
@@ -81,7 +66,7 @@ interface CustomBusStatus {
 }
 
 /** Reads the status with a bounded number of calls, and changes nothing. @throws the SDK's error */
-async function readStatus(
+export async function readStatus(
   clients: AwsClients,
   outbox: OutboxResources,
   options: OperateOptions,
@@ -221,64 +206,4 @@ async function iteratorAge(
     if (isDenied(error)) return null
     throw error
   }
-}
-
-/** The text output, with the most urgent figures first. */
-function statusLines(status: Status): string[] {
-  const { queues, table } = status
-  const least = (figure: BacklogFigure): string => (status.lowerBounds.includes(figure) ? ' or more' : '')
-  const oldest =
-    status.oldestPendingAge === null
-      ? ''
-      : `, the oldest for ${ageText(status.oldestPendingAge)}${least('oldestPendingAge')}`
-  const rows: readonly (readonly [string, string])[] = [
-    ['outbox', `${status.outbox} in ${status.region}`],
-    ['pending', `${status.pending}${least('pending')}${oldest}`],
-    ['retrying', `${status.retrying}${least('retrying')}`],
-    ['scheduled', `${status.scheduled}${least('scheduled')}`],
-    ['dead', `${status.dead}${least('dead')}`],
-    ['unsent notices', `${status.noticesWaiting}${least('noticesWaiting')}`],
-    ['waiting for archive', `${status.waitingForArchive}${least('waitingForArchive')}`],
-    ['dead-letter queue', messages(queues.deadLetter)],
-    ['redrive queue', messages(queues.redrive)],
-    ['relay-failure queue', messages(queues.relayFailure)],
-    ['relay mapping', status.relayMapping ?? 'unknown'],
-    ['iterator age', status.iteratorAge === null ? 'none in 15 min' : ageText(status.iteratorAge)],
-    ...(status.customBus === undefined ? [] : customBusRows(status.customBus)),
-    ...consumerRows(status),
-    ['table', `${table.name} ${table.status}: ${table.items} items, ${table.bytes} bytes`],
-    ['index', `${table.indexItems} items, ${table.indexBytes} bytes`],
-  ]
-  return fieldLines(rows)
-}
-
-function consumerRows({ consumers, consumersError }: ConsumerStatuses): [string, string][] {
-  if (consumers === null) return [['consumers', `unknown: ${consumersError}`]]
-  return consumers.map((consumer) => {
-    const hasNamesake = consumers.some((other) => other !== consumer && other.name === consumer.name)
-    const queue = hasNamesake && consumer.queue !== null ? ` (${consumer.queue})` : ''
-    return [`consumer ${printable(consumer.name)}`, `${consumerText(consumer)}${queue}`]
-  })
-}
-
-function customBusRows({ arn, state, migration, subscribers }: CustomBusStatus): [string, string][] {
-  const idle =
-    subscribers?.filter((one) => one.state !== 'RUNNING').map((one) => `${one.name} ${one.state}`) ?? []
-  const rows: [string, string][] = [
-    ['custom bus', `${arn.split('/')[1]} ${state ?? 'unknown'}`],
-    [
-      'subscribers',
-      subscribers === null ? 'unknown' : [`${subscribers.length - idle.length} running`, ...idle].join(', '),
-    ],
-  ]
-  if (migration !== null)
-    rows.push([
-      'migration',
-      `${migration}: events go to the ${migration === 'listen' ? 'classic' : 'custom'} bus`,
-    ])
-  return rows
-}
-
-function messages(count: number | null): string {
-  return count === null ? 'unknown' : plural(count, 'message')
 }

@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { isAwsRegion, regionArgument } from '../arguments.js'
+import { runChange } from '../frame.js'
 import { type OperateOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 
@@ -22,10 +23,11 @@ export function takeoverCommand(terminal: Terminal, ended: (code: ExitCode) => v
   return withOperateOptions(command).action(async (options: TakeoverOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/aws/with-outbox.js')
-    const { runTakeover } = await import('./takeover.js')
+    const { takeover } = await import('./takeover.js')
+    const { TAKEOVER_PRINTER } = await import('./report.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox) =>
-        runTakeover(clients, outbox, options, terminal),
+        runChange(takeover(clients, outbox, options), TAKEOVER_PRINTER, options, terminal),
       ),
     )
   })

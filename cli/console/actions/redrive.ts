@@ -1,8 +1,8 @@
 import { readRow } from '../../../lib/delivery/pending-row.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { keyText, type RowIdentity, rowKey } from '../../../lib/store/row.js'
-import { runRedrive } from '../../commands/redrive/redrive.js'
-import type { RedriveReport } from '../../commands/redrive/report.js'
+import { UNATTENDED } from '../../commands/operation.js'
+import { redrive as redriveOperation } from '../../commands/redrive/redrive.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import { readRows } from '../../commands/shared/rows/read-rows.js'
@@ -25,25 +25,19 @@ export async function redrive(
   outbox: OutboxResources,
   event: RowIdentity | undefined,
 ): Promise<string> {
-  const printed: string[] = []
   const chosen = event === undefined ? { all: true as const } : { aggregate: event }
-  await runRedrive(
-    clients,
-    outbox,
-    event === undefined ? [] : [event.eventId],
-    { ...chosen, rate: RATE, yes: true, json: true },
-    { out: (line) => printed.push(line), error: () => undefined },
-  )
-  const { redriven, events }: RedriveReport = JSON.parse(printed.join(''))
+  const operation = redriveOperation(clients, outbox, event === undefined ? [] : [event.eventId], {
+    ...chosen,
+    rate: RATE,
+  })
+  const { outcomes } = await operation.apply(await operation.select(UNATTENDED), UNATTENDED)
+  const events = outcomes.filter(({ outcome }) => outcome === 'redriven').map(({ row }) => row.identity)
+  const redriven = events.length
   if (redriven === 0)
     throw new ActionRefused(
       'Nothing was redriven: there is no such dead row. If the row was deleted, its notice stays in the queue: run `npx serverless-outbox orphans list --local`.',
     )
-  const broken = await stillBroken(
-    clients,
-    outbox,
-    events.filter(({ outcome }) => outcome === 'redriven'),
-  )
+  const broken = await stillBroken(clients, outbox, events)
   const names = broken
     .slice(0, MAX_NAMED)
     .map(({ aggregateType, aggregateId }) => `${aggregateType}/${aggregateId}`)

@@ -11,6 +11,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { awsError, BUS } from '../../../test/support/delivery/event-bridge.js'
 import { FakeClock } from '../../../test/support/fake-clock.js'
+import { UNATTENDED } from '../../commands/operation.js'
 import { runEventBridge } from '../../commands/replay/send.js'
 import { eventBridgeArchive } from '../../replay/event-bridge-replay.js'
 import { NO_PROGRESS, type ReplayRecord } from '../../replay/replay-plan.js'
@@ -67,9 +68,8 @@ function setUp(isInterrupted = false, change: Partial<ReplayRecord> = {}) {
         outboxName: 'shop',
       }),
       record: { ...RECORD, ...change },
-      terminal: { out: () => undefined, error: () => undefined },
+      feedback: { ...UNATTENDED, isInterrupted: () => isInterrupted },
       clock,
-      isInterrupted: () => isInterrupted,
     })
   const written = (): unknown[] =>
     table.commandCalls(UpdateCommand).map(({ args }) => args[0].input.ExpressionAttributeValues?.[':record'])

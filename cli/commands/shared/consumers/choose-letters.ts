@@ -1,23 +1,16 @@
 import { groupBy, sortWithinGroups } from '../../../../lib/util/collections.js'
-import type { AggregateName } from '../../arguments.js'
+import type { EventFilters } from '../../filter-options.js'
 import { livesOf } from '../events/places.js'
 import { isOneOf } from '../rows/select-rows.js'
 import { meantIds } from '../selection/event-ids.js'
 import type { Consumer } from './consumer.js'
 import { aggregateOf, asEvent, type Letter } from './letter.js'
 
-export interface LetterFilters {
-  readonly type?: readonly string[]
-  readonly aggregate?: AggregateName
-  /** Reasons. */
-  readonly error?: readonly string[]
-}
-
 /** The letters that pass the filters. If there are IDs, they must also have one of those as event or message ID. */
 export function matching(
   letters: readonly Letter[],
   typedIds: readonly string[],
-  { type, aggregate, error }: LetterFilters,
+  { type, aggregate, error }: EventFilters,
 ): Letter[] {
   const ids = new Set(idsAmong(letters, typedIds))
   return letters.filter(

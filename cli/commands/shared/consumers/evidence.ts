@@ -12,11 +12,10 @@ import {
 import type { Position } from '../../../../lib/consumer/order.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
-import type { HistoryOptions } from '../../history/command.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
-import type { FoundEvent } from '../events/find-events.js'
+import type { AggregateSearch, FoundEvent } from '../events/find-events.js'
 import { describeConsumer, whyUnseen } from './consumer.js'
 import { DeadLetters } from './dead-letters.js'
 import type { ConsumerRoute } from './find-consumers.js'
@@ -56,7 +55,7 @@ export function unreadConsumer(name: string, error: string, patterns: readonly u
 export async function readEvidence(
   clients: AwsClients,
   route: ConsumerRoute,
-  options: HistoryOptions,
+  options: AggregateSearch,
 ): Promise<ConsumerEvidence> {
   const { name, patterns, queueArn, undeliveredArns } = route
   const { aggregateType, aggregateId } = options.aggregate
@@ -99,7 +98,7 @@ export async function readProgress(
   clients: AwsClients,
   { name, inbox, hasHold }: ConsumerEvidence,
   events: readonly FoundEvent[],
-  { aggregate }: HistoryOptions,
+  { aggregate }: AggregateSearch,
   now: number,
 ): Promise<Progress> {
   const places = events.flatMap(({ position }) => position ?? [])

@@ -1,8 +1,10 @@
+import { systemClock } from '../../../../lib/util/clock.js'
 import { errorLine } from '../../errors.js'
+import type { Preview, Printer, Report } from '../../operation.js'
 import type { OperateOptions } from '../../options.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../../terminal.js'
-import { jsonText, printable } from '../../text.js'
+import { plural, printable } from '../../text.js'
 import { missingIds } from './choose-letters.js'
+import type { Survey } from './dead-letters.js'
 import { type Letter, letterId, letterLines } from './letter.js'
 import type { Removal } from './remove-letters.js'
 
@@ -21,39 +23,69 @@ export interface Plan {
   readonly unseen: number
 }
 
-interface Reporting {
+/** What `redrive` and `drop` select among a consumer's dead letters. */
+export interface ChosenLetters {
   readonly consumer: string
-  readonly verb: 'redriven' | 'dropped'
   readonly ids: readonly string[]
-  readonly options: OperateOptions & { readonly dryRun?: true }
-  readonly terminal: Terminal
+  readonly survey: Survey
+  readonly plan: Plan
+  /** When the survey began. Milliseconds since the epoch. */
+  readonly lookedAt: number
+}
+
+export interface RemovedLetters {
+  /** The last round's plan. */
+  readonly plan: Plan
+  /** Absent if nothing was tried. */
+  readonly removal?: Removal
   /** The letters that were sent after a newer event of their FIFO group, with that event's letter. */
   readonly outOfOrder?: ReadonlyMap<Letter, Letter>
+}
+
+type Verb = 'redriven' | 'dropped'
+
+export function lettersPrinter(verb: Verb, options: OperateOptions): Printer<ChosenLetters, RemovedLetters> {
+  return {
+    dryRun: (chosen) => report({ verb, options, isDryRun: true }, chosen, { plan: chosen.plan }),
+    preview: (chosen) => (chosen.plan.chosen.length === 0 ? undefined : preview(verb, chosen)),
+    result: (removed, chosen) => report({ verb, options, isDryRun: false }, chosen, removed),
+  }
 }
 
 /** The number of letters shown before asking for confirmation. */
 const SHOWN = 20
 
-/** Shows what the user is asked to confirm. */
-export function printPlan({ chosen, unseen }: Plan, terminal: Terminal, now: number): void {
-  for (const line of letterLines(chosen.slice(0, SHOWN), now)) terminal.error(line)
-  if (chosen.length > SHOWN) terminal.error(`and ${chosen.length - SHOWN} more`)
-  if (unseen > 0) terminal.error(`About ${unseen} more cannot be listed yet. Those that match are included.`)
+function preview(verb: Verb, { consumer, plan }: ChosenLetters): Preview {
+  const { chosen, unseen } = plan
+  const lines = letterLines(chosen.slice(0, SHOWN), systemClock.now())
+  if (chosen.length > SHOWN) lines.push(`and ${chosen.length - SHOWN} more`)
+  if (unseen > 0) lines.push(`About ${unseen} more cannot be listed yet. Those that match are included.`)
+  const letters = `${plural(chosen.length, 'dead letter')} of ${consumer}`
+  const question = verb === 'dropped' ? `Drop ${letters} for good` : `Redrive ${letters}`
+  return { lines, question: `${question}${andUnseen(plan)}` }
 }
 
 /** The end of a sentence, for the letters that later rounds will add. */
-export function andUnseen({ unseen }: Pick<Plan, 'unseen'>): string {
+function andUnseen({ unseen }: Pick<Plan, 'unseen'>): string {
   return unseen === 0 ? '' : `, and those that match among about ${unseen} more`
 }
 
-export function printGaps(gaps: readonly string[], terminal: Terminal): void {
-  for (const gap of gaps) terminal.error(printable(`There may be more dead letters: ${gap}.`))
+export function gapLines(gaps: readonly string[]): string[] {
+  return gaps.map((gap) => `There may be more dead letters: ${gap}.`)
 }
 
-/** Prints what happened to each letter. Without a `removal`, nothing was tried. */
-export function report(reporting: Reporting, plan: Plan, now: number, removal?: Removal): ExitCode {
-  const { consumer, verb, ids, options, terminal, outOfOrder } = reporting
-  const isDryRun = options.dryRun === true
+interface Reporting {
+  readonly verb: Verb
+  readonly options: OperateOptions
+  readonly isDryRun: boolean
+}
+
+/** Says what happened to each letter. */
+function report(
+  { verb, options, isDryRun }: Reporting,
+  { consumer, ids }: ChosenLetters,
+  { plan, removal, outOfOrder }: RemovedLetters,
+): Report {
   const done = isDryRun ? plan.chosen : [...(removal?.removed.values() ?? [])]
   const failed = [...(removal?.failures.values() ?? [])].map(({ letter, error, isHalfDone }) => ({
     letter,
@@ -83,38 +115,25 @@ export function report(reporting: Reporting, plan: Plan, now: number, removal?: 
   // If every ID was found, other dead letters don't matter.
   const { gaps, unseen } = ids.length > 0 && missing.length === 0 ? { gaps: [], unseen: 0 } : plan
   const counts = { [verb]: done.length, skipped: skipped.length, failed: failed.length, left: left.length }
-  if (options.json === true)
-    terminal.out(
-      jsonText({
-        consumer,
-        dryRun: isDryRun,
-        ...counts,
-        deadAgain: again.length,
-        unseen,
-        missing,
-        gaps,
-        events,
-      }),
-    )
-  else {
-    // A drop cannot be undone, and may have gone beyond the letters that its plan showed.
-    if (verb === 'dropped' && !isDryRun && done.length > 0) terminal.out('Dropped:')
-    if ((isDryRun || verb === 'dropped') && done.length > 0)
-      for (const line of letterLines(done, now)) terminal.out(line)
-    for (const event of events)
-      if (event.why !== null) terminal.out(printable(`${event.outcome}  ${letterId(event)}  ${event.why}`))
-    for (const id of missing) terminal.out(printable(`missing  ${id}  was not found among the dead letters`))
-    const more = andUnseen({ unseen })
-    const first = isDryRun
-      ? `Dry run: ${done.length} would be ${verb}${done.length > 0 ? more : ''}`
-      : `${done.length} ${verb}${again.length > 0 ? ` (${again.length} dead again)` : ''}`
-    const last = left.length > 0 ? `, ${left.length} left${more}: run it again` : ''
-    terminal.out(
+  const isListed = (isDryRun || verb === 'dropped') && done.length > 0
+  const more = andUnseen({ unseen })
+  const first = isDryRun
+    ? `Dry run: ${done.length} would be ${verb}${done.length > 0 ? more : ''}`
+    : `${done.length} ${verb}${again.length > 0 ? ` (${again.length} dead again)` : ''}`
+  const last = left.length > 0 ? `, ${left.length} left${more}: run it again` : ''
+  return {
+    json: { consumer, dryRun: isDryRun, ...counts, deadAgain: again.length, unseen, missing, gaps, events },
+    lines: [
+      // A drop cannot be undone, and may have gone beyond the letters that its plan showed.
+      ...(isListed && !isDryRun ? ['Dropped:'] : []),
+      ...(isListed ? letterLines(done, systemClock.now()) : []),
+      ...events.flatMap((event) =>
+        event.why === null ? [] : printable(`${event.outcome}  ${letterId(event)}  ${event.why}`),
+      ),
+      ...missing.map((id) => printable(`missing  ${id}  was not found among the dead letters`)),
       `${first}, ${skipped.length} skipped, ${failed.length} failed, ${missing.length} missing${last}`,
-    )
-    printGaps(gaps, terminal)
+    ],
+    hints: gapLines(gaps),
+    isFailed: events.length > done.length || missing.length + gaps.length + (outOfOrder?.size ?? 0) > 0,
   }
-  return events.length === done.length && missing.length + gaps.length + (outOfOrder?.size ?? 0) === 0
-    ? EXIT_CODE.done
-    : EXIT_CODE.failed
 }

@@ -6,9 +6,6 @@ import { DROP_PREFIX } from '../../../../lib/store/layout.js'
 import { keyAttributes } from '../../../../lib/store/row.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
 import { CliError } from '../../errors.js'
-import type { OperateOptions } from '../../options.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../../terminal.js'
-import { jsonText, textTable } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 
@@ -98,25 +95,4 @@ export async function readRecords(
     skips.push(...Items.map((item) => item[ATTRIBUTE.skip]).filter(isRecord))
   }
   return { drops, skips }
-}
-
-/** Prints all drops, newest first. @throws CliError, the SDK's error */
-export async function printDropHistory(
-  clients: AwsClients,
-  outbox: OutboxResources,
-  { json }: OperateOptions,
-  terminal: Terminal,
-): Promise<ExitCode> {
-  const { drops } = await readRecords(clients, outbox)
-  const rows = drops.map((drop) => {
-    const text = (field: keyof DropRecord): string => String(drop[field] ?? '-')
-    const id = text(drop.eventId === null ? 'messageId' : 'eventId')
-    return [text('droppedAt'), id, text('eventType'), text('consumer'), text('reason'), text('droppedBy')]
-  })
-  if (json === true) terminal.out(jsonText({ outbox: outbox.name, drops }))
-  else if (drops.length === 0) terminal.out('Nothing has been dropped')
-  else
-    for (const line of textTable(['DROPPED', 'EVENT', 'TYPE', 'CONSUMER', 'REASON', 'BY'], rows))
-      terminal.out(line)
-  return EXIT_CODE.done
 }

@@ -13,16 +13,17 @@ import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { ArchiveSource } from '../../../replay/archive-source.js'
 import { matchesFilters } from '../../../replay/filters.js'
-import { archiveBucket, archiveClient, explainArchiveError, hasArchive } from '../../archive/archive.js'
+import type { AggregateName } from '../../arguments.js'
 import { errorLine } from '../../errors.js'
-import type { HistoryOptions } from '../../history/command.js'
-import type { EventStatus } from '../../history/history.js'
+import type { OperateOptions } from '../../options.js'
 import { plural } from '../../text.js'
+import { archiveBucket, archiveClient, explainArchiveError, hasArchive } from '../aws/archive.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { readItem } from '../rows/read-rows.js'
 import { type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { selectRows } from '../rows/select-rows.js'
+import type { EventStatus } from './event-status.js'
 import type { MatchedEvent } from './pattern-match.js'
 import { positionIn } from './places.js'
 
@@ -33,6 +34,15 @@ export interface FoundEvent extends MatchedEvent {
   readonly position?: Position
   readonly status: EventStatus
   readonly note: string | null
+}
+
+/** Which events of an aggregate to look for. */
+export interface AggregateSearch extends OperateOptions {
+  readonly aggregate: AggregateName
+  /** ISO 8601, UTC, milliseconds. */
+  readonly since?: string
+  readonly until?: string
+  readonly limit: number
 }
 
 export interface FoundEvents {
@@ -50,7 +60,7 @@ export function isInRange({ occurredAt }: FoundEvent, { since, until }: TimeRang
 export function eventsInTable(
   clients: AwsClients,
   outbox: OutboxResources,
-  options: HistoryOptions,
+  options: AggregateSearch,
 ): Promise<FoundEvents> {
   return (outbox.keys.sortKey === undefined ? throughIndex : inPartition)(clients, outbox, options)
 }
@@ -58,7 +68,7 @@ export function eventsInTable(
 async function inPartition(
   { documents }: AwsClients,
   { tableName, keys }: OutboxResources,
-  options: HistoryOptions,
+  options: AggregateSearch,
 ): Promise<FoundEvents> {
   const events: FoundEvent[] = []
   const { partition } = rowKey({ ...options.aggregate, eventId: '' }, keys)
@@ -95,7 +105,7 @@ const CONCURRENT_READS = 10
 async function throughIndex(
   clients: AwsClients,
   outbox: OutboxResources,
-  { aggregate }: HistoryOptions,
+  { aggregate }: AggregateSearch,
 ): Promise<FoundEvents> {
   const gaps = new Set<string>()
   // With an archive, a published row stays in the index until it is archived.
@@ -164,7 +174,7 @@ const SMALL_ARCHIVE = { objects: 100, bytes: 20_000_000 } as const
 export async function eventsInArchive(
   clients: AwsClients,
   outbox: OutboxResources,
-  options: HistoryOptions,
+  options: AggregateSearch,
 ): Promise<FoundEvents> {
   if (!hasArchive(outbox)) return { events: [], gaps: [] }
   const { aggregate, since, until } = options

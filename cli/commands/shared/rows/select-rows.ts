@@ -6,17 +6,13 @@ import { fenceTime, keyText, rowIdentity, SHARD_NAMES, shardKey, shardOf } from 
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import type { AggregateName } from '../../arguments.js'
 import { CliError } from '../../errors.js'
+import type { EventFilters } from '../../filter-options.js'
 import { readRows } from './read-rows.js'
 import { type SelectedRow, selectedRow } from './row-summary.js'
 
 /** Selects among the rows that still need work. An absent field matches all. */
-export interface Selection {
+export interface Selection extends EventFilters {
   readonly owners: readonly Owner[]
-  /** Matches any of these values of EventBridge's `detail-type`. */
-  readonly type?: readonly string[]
-  readonly aggregate?: AggregateName
-  /** Matches any of these codes at the start of the row's error. */
-  readonly error?: readonly string[]
 }
 
 /** How many rows are read at once. */

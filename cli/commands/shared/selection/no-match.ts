@@ -68,6 +68,11 @@ export function filterHints(filters: ExactFilters, others: readonly SelectedRow[
   })
 }
 
+/** Like `filterHints`, for a command that takes the aggregate as its argument. */
+export function aggregateHints(aggregate: AggregateName): string[] {
+  return filterHints({ aggregate }).map((hint) => hint.replace('--aggregate ', ''))
+}
+
 /**
  * Names each value of `--type` and `--error` that no selected event has, because the other values' events would hide
  * the typo. Returns nothing if no event was selected.

@@ -6,6 +6,8 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { OutboxStore } from '../../../../lib/store/outbox-store.js'
 import { keyText } from '../../../../lib/store/row.js'
 import { dropRows } from '../../../commands/drop/drop-rows.js'
+import { DROP_PRINTER } from '../../../commands/drop/report.js'
+import { runChange } from '../../../commands/frame.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 
 const OUTBOX = {
@@ -33,7 +35,7 @@ async function drop(obShard: string, writeError?: Error) {
   const queue = mockClient(clients.sqs).resolves({})
   const lines: string[] = []
   const options = { aggregate: { aggregateType: 'Order', aggregateId: '1' }, yes: true } as const
-  const code = await dropRows(clients, OUTBOX, ['e'], options, {
+  const code = await runChange(dropRows(clients, OUTBOX, ['e'], options), DROP_PRINTER, options, {
     out: (line) => void lines.push(line),
     error: () => undefined,
   })

@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
 import { tablePlace } from '../../../commands/erase/outbox-places.js'
+import { UNATTENDED } from '../../../commands/operation.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 
 const row = (sk: string, obStatus: string, owner: string) => ({
@@ -32,7 +33,6 @@ function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } 
     },
     aggregate: { aggregateType: 'Order', aggregateId: '1' },
     options,
-    terminal: { out: () => undefined, error: () => undefined },
     clock: new FakeClock(),
   })
   return { place, rows }
@@ -45,7 +45,7 @@ it('leaves an undelivered row without --undelivered', async () => {
     row('c', 'EDITED', 'R'),
   ])
   expect((await place.find()).undelivered).toEqual(['1 retrying event', '1 unknown event'])
-  expect(await place.erase(() => false)).toEqual({ events: 1, gaps: ['2 events left: run it again'] })
+  expect(await place.erase(UNATTENDED)).toEqual({ events: 1, gaps: ['2 events left: run it again'] })
   expect([...rows.keys()]).toEqual(['b', 'c'])
 })
 
@@ -53,6 +53,6 @@ it('leaves a row that was written after the user saw the plan, even with --undel
   const { place, rows } = setUp([row('a', 'PENDING', 'P')], { undelivered: true })
   await place.find()
   rows.set('new', row('new', 'PENDING', 'P'))
-  expect(await place.erase(() => false)).toEqual({ events: 1, gaps: ['1 event left: run it again'] })
+  expect(await place.erase(UNATTENDED)).toEqual({ events: 1, gaps: ['1 event left: run it again'] })
   expect([...rows.keys()]).toEqual(['new'])
 })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { EventStatus } from '../../../commands/history/history.js'
 import { expiryGaps } from '../../../commands/history/read-history.js'
+import type { EventStatus } from '../../../commands/shared/events/event-status.js'
 
 /** The events are given as in `2:gone 3:published`. */
 function gaps(events: string, position: number): string[] {

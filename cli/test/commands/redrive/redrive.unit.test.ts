@@ -7,9 +7,14 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { OutboxStore } from '../../../../lib/store/outbox-store.js'
 import { found } from '../../../../test/support/delivery/rows.js'
 import { FakeClock } from '../../../../test/support/fake-clock.js'
+import { runChange } from '../../../commands/frame.js'
 import type { RedriveOptions } from '../../../commands/redrive/command.js'
-import { type RedriveOutcome, redriveRows, runRedrive } from '../../../commands/redrive/redrive.js'
-import { oldEventsLine } from '../../../commands/redrive/report.js'
+import {
+  type RedriveOutcome,
+  redrive as redriveOperation,
+  redriveRows,
+} from '../../../commands/redrive/redrive.js'
+import { oldEventsLine, REDRIVE_PRINTER } from '../../../commands/redrive/report.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { SelectedRow } from '../../../commands/shared/rows/row-summary.js'
 
@@ -142,17 +147,15 @@ async function redriveOne(
   else queue.on(ReceiveMessageCommand).rejects(sqs)
   const out: string[] = []
   const error: string[] = []
-  const code = await runRedrive(
-    clients,
-    OUTBOX,
-    ['e1'],
-    { aggregate: AGGREGATE, rate: 50, yes: true, ...options },
-    { out: (line) => out.push(line), error: (line) => error.push(line) },
-  )
+  const flags: RedriveOptions = { aggregate: AGGREGATE, rate: 50, yes: true, ...options }
+  const code = await runChange(redriveOperation(clients, OUTBOX, ['e1'], flags), REDRIVE_PRINTER, flags, {
+    out: (line) => out.push(line),
+    error: (line) => error.push(line),
+  })
   return { code, out, lastError: error.at(-1), writes: table.commandCalls(UpdateItemCommand).length }
 }
 
-describe('runRedrive, when the notices cannot be deleted', () => {
+describe('redrive, when the notices cannot be deleted', () => {
   it.each([
     ['denies access', failure('AccessDenied', 'You are not authorized to perform: sqs:ReceiveMessage.')],
     ['is gone', failure('QueueDoesNotExist', 'The specified queue does not exist.')],
@@ -188,7 +191,7 @@ describe('runRedrive, when the notices cannot be deleted', () => {
   })
 })
 
-it('runRedrive fails if a named event is no longer dead', async () => {
+it('redrive fails if a named event is no longer dead', async () => {
   const { code, out, lastError } = await redriveOne({
     write: failure('ConditionalCheckFailedException', 'no'),
   })

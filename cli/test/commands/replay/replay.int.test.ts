@@ -9,7 +9,7 @@ import { REPLAY_MARK } from '../../../../lib/store/layout.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { runCli, runCliProcess } from '../../../../test/support/cli/run-cli.js'
-import { listArchive, printArchive } from '../../../commands/archive/archive.js'
+import { listArchive, printArchive } from '../../../commands/archive/command.js'
 import { archivedThing, setUpReplayCloud } from './set-up.js'
 
 const {

@@ -6,11 +6,13 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { fenceTime } from '../../../../lib/store/row.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { found } from '../../../../test/support/delivery/rows.js'
+import { runChange } from '../../../commands/frame.js'
 import { run } from '../../../commands/run.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { TakeoverOptions } from '../../../commands/takeover/command.js'
+import { TAKEOVER_PRINTER } from '../../../commands/takeover/report.js'
 import { takeOverRows } from '../../../commands/takeover/take-over-rows.js'
-import { runTakeover } from '../../../commands/takeover/takeover.js'
+import { takeover as takeoverOperation } from '../../../commands/takeover/takeover.js'
 
 const OUTBOX = {
   name: 'shop',
@@ -89,12 +91,11 @@ function setUp(
     takeover: async (options: Partial<TakeoverOptions> = {}) => {
       const out: string[] = []
       const error: string[] = []
-      const code = await runTakeover(
-        clients,
-        OUTBOX,
-        { from: 'eu-west-1', yes: true, json: true, ...options },
-        { out: (line) => out.push(line), error: (line) => error.push(line) },
-      )
+      const flags: TakeoverOptions = { from: 'eu-west-1', yes: true, json: true, ...options }
+      const code = await runChange(takeoverOperation(clients, OUTBOX, flags), TAKEOVER_PRINTER, flags, {
+        out: (line) => out.push(line),
+        error: (line) => error.push(line),
+      })
       return {
         code,
         out,

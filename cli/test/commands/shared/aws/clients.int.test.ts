@@ -10,8 +10,8 @@ import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { ListQueuesCommand } from '@aws-sdk/client-sqs'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { timeLimits } from '../../../../../lib/aws/function-clients.js'
-import { archiveClient } from '../../../../commands/archive/archive.js'
 import { errorLine } from '../../../../commands/errors.js'
+import { archiveClient } from '../../../../commands/shared/aws/archive.js'
 import { type AwsClients, awsClients } from '../../../../commands/shared/aws/clients.js'
 
 const PLACE = { region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } }

@@ -1,6 +1,7 @@
 import type { Message } from '@aws-sdk/client-sqs'
 import { describe, expect, it } from 'vitest'
-import { showLetter } from '../../../../commands/show/show-letter.js'
+import { letterReport } from '../../../../commands/show/report.js'
+import { readLetter } from '../../../../commands/show/show-letter.js'
 import { dead, setUpDeadLetters } from './set-up.js'
 
 describe('DeadLetters.survey', () => {
@@ -35,14 +36,11 @@ describe('DeadLetters.survey', () => {
 })
 
 it.each(['a1', 'a2'])(
-  'showLetter prints the body of %s from the bucket or the queue, and does not remove it',
+  'show --consumer prints the body of %s from the bucket or the queue, and does not remove it',
   async (id) => {
     const { source, stillDead, hidden } = setUpDeadLetters([dead('a2')], [dead('a1')])
-    const lines: string[] = []
-    const terminal = { out: (line: string) => void lines.push(line), error: () => undefined }
-    await showLetter(source, id, {}, terminal)
-    expect(lines.at(-1)).toBe(dead(id).Body)
+    expect(letterReport(await readLetter(source, id, {})).lines.at(-1)).toBe(dead(id).Body)
     expect({ dead: stillDead(), hidden: hidden.size }).toEqual({ dead: ['a1', 'a2'], hidden: 0 })
-    await expect(showLetter(source, 'a3', {}, terminal)).rejects.toThrow('a3 was not found')
+    await expect(readLetter(source, 'a3', {})).rejects.toThrow('a3 was not found')
   },
 )

@@ -13,11 +13,13 @@ import { onTestFinished } from 'vitest'
 import { keptKey, keptLetter, keptText } from '../../../../../lib/dead-letter/kept-letter.js'
 import { FakeClock, START } from '../../../../../test/support/fake-clock.js'
 import { dropLetters } from '../../../../commands/drop/drop-letters.js'
+import { runChange } from '../../../../commands/frame.js'
 import type { RedriveOptions } from '../../../../commands/redrive/command.js'
 import { redriveLetters } from '../../../../commands/redrive/redrive-letters.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { Consumer } from '../../../../commands/shared/consumers/consumer.js'
 import { DeadLetters } from '../../../../commands/shared/consumers/dead-letters.js'
+import { lettersPrinter } from '../../../../commands/shared/consumers/report.js'
 
 /** The event `a2` is the second of the group `a`. Later ones have earlier times, so only the sequence gives the order. */
 export function dead(eventId: string, { age = 0, MessageId = `m-${eventId}`, more = {} } = {}): Message {
@@ -130,21 +132,48 @@ export function setUpDeadLetters(queued: Message[], kept: Message[] = [], settin
     const lines: string[] = []
     const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
     const yes = ask === undefined ? true : undefined
-    const code = await redriveLetters(source, outbox, ids, { rate: 1_000, yes, ...options }, terminal)
+    const flags: RedriveOptions = { rate: 1_000, yes, ...options }
+    const code = await runChange(
+      redriveLetters(source, outbox, ids, flags),
+      lettersPrinter('redriven', flags),
+      flags,
+      terminal,
+    )
     return { code, out: lines.join('\n') }
   }
   const table = mockClient(clients.documents).resolves({})
   const drop = async (ask?: (question: string) => Promise<string>, dryRun?: true) => {
     const lines: string[] = []
     const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
-    const code = await dropLetters(source, outbox, [], { all: true, dryRun }, terminal)
+    const flags = { all: true, dryRun } as const
+    const code = await runChange(
+      dropLetters(source, outbox, [], flags),
+      lettersPrinter('dropped', {}),
+      flags,
+      terminal,
+    )
     return { code, out: lines.join('\n'), records: table.commandCalls(PutCommand).length }
   }
   const stillDead = () => [
     ...[...objects.values()].map((text) => idOf(JSON.parse(text).body)),
     ...queued.map(({ Body }) => idOf(Body)),
   ]
-  return { source, redrive, drop, sent, stillDead, hooks, hidden, queued, objects, keep, clock, sqs, table }
+  return {
+    source,
+    outbox,
+    redrive,
+    drop,
+    sent,
+    stillDead,
+    hooks,
+    hidden,
+    queued,
+    objects,
+    keep,
+    clock,
+    sqs,
+    table,
+  }
 }
 
 export const group = (count: number) => Array.from({ length: count }, (_, index) => `a${index + 1}`)

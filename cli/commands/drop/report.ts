@@ -1,0 +1,63 @@
+import { systemClock } from '../../../lib/util/clock.js'
+import type { Printer, Report } from '../operation.js'
+import type { DropRecord, Records } from '../shared/events/drop-records.js'
+import { type ChosenDead, missingLine, previewLines } from '../shared/rows/dead-rows.js'
+import { rowLines, shownRow } from '../shared/rows/row-summary.js'
+import { plural, printable, textTable } from '../text.js'
+import type { Dropped } from './drop-rows.js'
+
+export const DROP_PRINTER: Printer<ChosenDead, Dropped> = {
+  dryRun: ({ outbox, rows, missing }) => ({
+    json: { outbox, missing, dryRun: true, events: rows.map(shownRow) },
+    lines: [
+      ...missing.map(missingLine),
+      ...(rows.length === 0 ? [] : rowLines(rows, systemClock.now())),
+      `Dry run: ${rows.length} would be dropped, ${missing.length} missing`,
+    ],
+    isFailed: missing.length > 0,
+  }),
+  preview: ({ outbox, rows }) =>
+    rows.length === 0
+      ? undefined
+      : {
+          lines: [
+            ...previewLines(rows, systemClock.now()),
+            'No consumer will get them. A consumer with `hold` will see a gap in their aggregates.',
+          ],
+          question: `Drop ${plural(rows.length, 'event')} of ${outbox} for good`,
+        },
+  result: ({ outcomes, noticesError }, { outbox, rows, missing }) => {
+    const count = (wanted: string): number => outcomes.filter(({ outcome }) => outcome === wanted).length
+    const [dropped, skipped, failed] = [count('dropped'), count('skipped'), count('failed')]
+    const left = rows.length - outcomes.length
+    const events = outcomes.map(({ row, outcome, why = null }) => ({ ...row.identity, outcome, why }))
+    return {
+      json: { outbox, missing, dropped, skipped, failed, left, noticesError, events },
+      lines: [
+        ...missing.map(missingLine),
+        ...events.flatMap(({ outcome, eventId, why }) =>
+          why === null ? [] : printable(`${outcome}  ${eventId}  ${why}`),
+        ),
+        `${dropped} dropped, ${skipped} skipped, ${failed} failed, ${missing.length} missing${left > 0 ? `, ${left} left: run it again` : ''}`,
+      ],
+      warnings:
+        noticesError === null
+          ? []
+          : [`Their notices may be left. Delete them with \`outbox orphans drop\`. ${noticesError}`],
+      isFailed: dropped < rows.length || missing.length > 0 || noticesError !== null,
+    }
+  },
+}
+
+export function dropHistoryReport(outbox: string, { drops }: Records): Report {
+  const rows = drops.map((drop) => {
+    const text = (field: keyof DropRecord): string => String(drop[field] ?? '-')
+    const id = text(drop.eventId === null ? 'messageId' : 'eventId')
+    return [text('droppedAt'), id, text('eventType'), text('consumer'), text('reason'), text('droppedBy')]
+  })
+  const header = ['DROPPED', 'EVENT', 'TYPE', 'CONSUMER', 'REASON', 'BY']
+  return {
+    json: { outbox, drops },
+    lines: drops.length === 0 ? ['Nothing has been dropped'] : textTable(header, rows),
+  }
+}

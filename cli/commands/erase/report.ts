@@ -1,0 +1,67 @@
+import type { Printer, Report } from '../operation.js'
+import { printable, textTable } from '../text.js'
+import type { ErasePlan, Named } from './erase.js'
+import type { Finding, Outcome } from './place.js'
+
+export const ERASE_PRINTER: Printer<ErasePlan, readonly Named<Outcome>[]> = {
+  dryRun: (plan) => report(plan, plan.found, true),
+  preview: ({ outbox, aggregate, found, undelivered }) => {
+    const lines = placeLines('FOUND', found)
+    if (undelivered === 'refused')
+      return {
+        lines,
+        refusal:
+          'Nothing was done, because some events are not delivered, or may not be. Deliver them first, or use --undelivered to go ahead and erase those that are found',
+      }
+    if (undelivered === 'allowed')
+      lines.push('What is not delivered will never arrive. A consumer with `hold` will see a gap.')
+    const what = `the type ${aggregate.aggregateType} and the ID ${aggregate.aggregateId}`
+    return { lines, question: `Erase the events of ${outbox} with ${what} for good` }
+  },
+  result: (places, plan) => report(plan, places, false),
+}
+
+function report(
+  { outbox, aggregate, copies }: ErasePlan,
+  places: readonly Named<Outcome>[],
+  dryRun: boolean,
+): Report {
+  const complete = places.every(({ gaps }) => gaps.length === 0)
+  const rows = copies.map(({ place, holds, expires }) => [place, holds, expires])
+  return {
+    json: { outbox, ...aggregate, dryRun, complete, places, otherCopies: copies },
+    lines: [
+      ...placeLines(dryRun ? 'FOUND' : 'ERASED', places),
+      '',
+      ...textTable(['NOT ERASED', 'MAY HOLD', 'EXPIRES'], rows),
+      '',
+      printable(summary(`${aggregate.aggregateType}/${aggregate.aggregateId}`, places, { dryRun, complete })),
+    ],
+    isFailed: !complete,
+  }
+}
+
+function placeLines(heading: string, places: readonly Named<Outcome & Partial<Finding>>[]): string[] {
+  const hasUndelivered = places.some(({ undelivered = [] }) => undelivered.length > 0)
+  const rows = places.map(({ place, events, undelivered = [] }) => [
+    place,
+    String(events),
+    undelivered.join(', '),
+  ])
+  return [
+    ...textTable(['PLACE', heading, hasUndelivered ? 'NOT DELIVERED' : ''], rows),
+    ...places.flatMap(({ place, gaps }) => gaps.map((gap) => printable(`not reached  ${place}: ${gap}`))),
+  ]
+}
+
+function summary(
+  name: string,
+  places: readonly Outcome[],
+  { dryRun, complete }: { readonly dryRun: boolean; readonly complete: boolean },
+): string {
+  if (!complete)
+    return `${dryRun ? 'Dry run: the search for' : 'The erasure of'} ${name} is not complete. See what was not reached.`
+  if (places.every(({ events }) => events === 0))
+    return `Found no events of ${name}. Names are compared exactly, and a slash in the type is written as %2F.`
+  return dryRun ? 'Dry run: nothing was changed.' : `Erased the events of ${name}.`
+}

@@ -1,0 +1,69 @@
+import type { BacklogFigure } from '../../../lib/store/backlog.js'
+import type { Report } from '../operation.js'
+import { type ConsumerStatuses, consumerText } from '../shared/consumers/consumer-status.js'
+import { ageText, fieldLines, plural, printable } from '../text.js'
+import type { CustomBusStatus, Status } from './status.js'
+
+export function statusReport(status: Status): Report {
+  return { json: status, lines: statusLines(status) }
+}
+
+/** The text output, with the most urgent figures first. */
+function statusLines(status: Status): string[] {
+  const { queues, table } = status
+  const least = (figure: BacklogFigure): string => (status.lowerBounds.includes(figure) ? ' or more' : '')
+  const oldest =
+    status.oldestPendingAge === null
+      ? ''
+      : `, the oldest for ${ageText(status.oldestPendingAge)}${least('oldestPendingAge')}`
+  const rows: readonly (readonly [string, string])[] = [
+    ['outbox', `${status.outbox} in ${status.region}`],
+    ['pending', `${status.pending}${least('pending')}${oldest}`],
+    ['retrying', `${status.retrying}${least('retrying')}`],
+    ['scheduled', `${status.scheduled}${least('scheduled')}`],
+    ['dead', `${status.dead}${least('dead')}`],
+    ['unsent notices', `${status.noticesWaiting}${least('noticesWaiting')}`],
+    ['waiting for archive', `${status.waitingForArchive}${least('waitingForArchive')}`],
+    ['dead-letter queue', messages(queues.deadLetter)],
+    ['redrive queue', messages(queues.redrive)],
+    ['relay-failure queue', messages(queues.relayFailure)],
+    ['relay mapping', status.relayMapping ?? 'unknown'],
+    ['iterator age', status.iteratorAge === null ? 'none in 15 min' : ageText(status.iteratorAge)],
+    ...(status.customBus === undefined ? [] : customBusRows(status.customBus)),
+    ...consumerRows(status),
+    ['table', `${table.name} ${table.status}: ${table.items} items, ${table.bytes} bytes`],
+    ['index', `${table.indexItems} items, ${table.indexBytes} bytes`],
+  ]
+  return fieldLines(rows)
+}
+
+function consumerRows({ consumers, consumersError }: ConsumerStatuses): [string, string][] {
+  if (consumers === null) return [['consumers', `unknown: ${consumersError}`]]
+  return consumers.map((consumer) => {
+    const hasNamesake = consumers.some((other) => other !== consumer && other.name === consumer.name)
+    const queue = hasNamesake && consumer.queue !== null ? ` (${consumer.queue})` : ''
+    return [`consumer ${printable(consumer.name)}`, `${consumerText(consumer)}${queue}`]
+  })
+}
+
+function customBusRows({ arn, state, migration, subscribers }: CustomBusStatus): [string, string][] {
+  const idle =
+    subscribers?.filter((one) => one.state !== 'RUNNING').map((one) => `${one.name} ${one.state}`) ?? []
+  const rows: [string, string][] = [
+    ['custom bus', `${arn.split('/')[1]} ${state ?? 'unknown'}`],
+    [
+      'subscribers',
+      subscribers === null ? 'unknown' : [`${subscribers.length - idle.length} running`, ...idle].join(', '),
+    ],
+  ]
+  if (migration !== null)
+    rows.push([
+      'migration',
+      `${migration}: events go to the ${migration === 'listen' ? 'classic' : 'custom'} bus`,
+    ])
+  return rows
+}
+
+function messages(count: number | null): string {
+  return count === null ? 'unknown' : plural(count, 'message')
+}
