@@ -8,6 +8,7 @@ import { Removal } from '../shared/consumers/remove-letters.js'
 import type { ChosenLetters, Plan, RemovedLetters } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
+import { explainLetters } from '../shared/selection/explain-letters.js'
 import type { DropOptions } from './command.js'
 
 /** Discards a consumer's dead letters, each after its record is written. It leaves those that died after it looked. */
@@ -39,6 +40,7 @@ export function dropLetters(
       const survey = await source.survey()
       return { consumer: consumer.name, ids, survey, plan: planOf(survey, select(survey.letters)), lookedAt }
     },
+    explain: ({ survey }) => explainLetters(consumer.name, survey.letters, ids, options),
     apply: async ({ survey, plan, lookedAt }, { isInterrupted, progress }) => {
       if (plan.chosen.length === 0) return { plan }
       const droppedBy = await clients.caller()

@@ -9,10 +9,10 @@ import type { Operation } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { deleteNotices } from '../shared/aws/notices.js'
-import { consumerHints } from '../shared/consumers/consumer-hint.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
 import { type ChosenDead, chooseDead } from '../shared/rows/dead-rows.js'
 import type { SelectedRow } from '../shared/rows/row-summary.js'
+import { explainDead } from '../shared/selection/explain-rows.js'
 import type { DropOptions } from './command.js'
 
 interface DropOutcome {
@@ -36,9 +36,7 @@ export function dropRows(
 ): Operation<ChosenDead, Dropped> {
   return {
     select: () => chooseDead(clients, outbox, eventIds, options),
-    explain: async ({ rows, missing }) => ({
-      hints: rows.length === 0 || missing.length > 0 ? await consumerHints(clients, outbox) : [],
-    }),
+    explain: (chosen) => explainDead(clients, outbox, options, chosen),
     apply: async ({ rows }, { isInterrupted, progress }) => {
       const droppedBy = await clients.caller()
       const outcomes: DropOutcome[] = []

@@ -3,7 +3,7 @@ import { matching } from '../shared/consumers/choose-letters.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
-import { plural } from '../text.js'
+import { explainLetters } from '../shared/selection/explain-letters.js'
 import type { ListOptions } from './command.js'
 
 export interface LetterListing {
@@ -23,13 +23,6 @@ export function listLetters(source: DeadLetters, options: ListOptions): Query<Le
       const found = matching(survey.letters, [], options)
       return { consumer, survey, listed: found.slice(0, options.limit), matches: found.length }
     },
-    explain: ({ survey: { letters }, matches }) => {
-      if (matches > 0) return { hints: [] }
-      const nothing =
-        letters.length > 0
-          ? `The filters match none of ${plural(letters.length, 'dead letter')} of ${consumer.name}`
-          : `Found no dead letters of ${consumer.name}`
-      return { nothing, hints: [] }
-    },
+    explain: ({ survey }) => explainLetters(consumer.name, survey.letters, [], options),
   }
 }

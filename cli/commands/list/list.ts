@@ -7,12 +7,10 @@ import { CliError } from '../errors.js'
 import type { Query } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { consumerHints } from '../shared/consumers/consumer-hint.js'
 import { type Listing, listOpen } from '../shared/rows/list-rows.js'
 import { type SelectedRow, selectedRow } from '../shared/rows/row-summary.js'
 import { isOfAggregate, isOneOf } from '../shared/rows/select-rows.js'
-import { explainNoRows } from '../shared/selection/explain-rows.js'
-import { unmatchedHints } from '../shared/selection/no-match.js'
+import { explainRows } from '../shared/selection/explain-rows.js'
 import type { ListOptions } from './command.js'
 
 /** Lists the events that have one status. */
@@ -23,11 +21,7 @@ export function listRows(clients: AwsClients, outbox: OutboxResources, options: 
       status === 'published'
         ? listPublished(clients, outbox, options)
         : listOpen(clients, outbox, status, options),
-    explain: async ({ rows, more, cut }) => {
-      if (rows.length > 0) return { hints: more || cut !== undefined ? [] : unmatchedHints(options, rows) }
-      const { nothing, hints } = await explainNoRows(clients, outbox, options)
-      return { nothing, hints: [...hints, ...(await consumerHints(clients, outbox))] }
-    },
+    explain: (listing) => explainRows(clients, outbox, options, listing),
   }
 }
 

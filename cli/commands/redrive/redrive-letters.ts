@@ -14,6 +14,7 @@ import { type Letter, letterId } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
 import type { ChosenLetters, Plan, RemovedLetters, Skipped } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
+import { explainLetters } from '../shared/selection/explain-letters.js'
 import { ageText, plural } from '../text.js'
 import type { RedriveOptions } from './command.js'
 import { ofEarlierLives } from './earlier-lives.js'
@@ -51,6 +52,7 @@ export function redriveLetters(
       const plan = await planFor(survey, found, includesOld)
       return { consumer: consumer.name, ids, survey, plan, lookedAt, includesOld }
     },
+    explain: ({ survey }) => explainLetters(consumer.name, survey.letters, ids, options),
     apply: async ({ survey, plan, includesOld }, { isInterrupted, progress }) => {
       const sent = new Set<string>()
       const removal = new Removal(source, {

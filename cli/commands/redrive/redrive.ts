@@ -12,11 +12,9 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { deleteNotices } from '../shared/aws/notices.js'
 import { queueDepth } from '../shared/aws/queues.js'
-import { consumerHints } from '../shared/consumers/consumer-hint.js'
 import { type ChosenDead, chooseDead } from '../shared/rows/dead-rows.js'
 import type { SelectedRow } from '../shared/rows/row-summary.js'
-import { explainNoRows } from '../shared/selection/explain-rows.js'
-import { filterHints, isFiltered, unmatchedHints } from '../shared/selection/no-match.js'
+import { explainDead } from '../shared/selection/explain-rows.js'
 import type { RedriveOptions } from './command.js'
 
 export interface Redriven {
@@ -36,14 +34,7 @@ export function redrive(
 ): Operation<ChosenDead, Redriven> {
   return {
     select: () => chooseDead(clients, outbox, eventIds, options),
-    explain: async ({ rows, missing, isNamed }) => {
-      const elsewhere = rows.length === 0 || missing.length > 0 ? await consumerHints(clients, outbox) : []
-      if (rows.length > 0 || !isFiltered(options))
-        return { hints: [...unmatchedHints(options, rows), ...elsewhere] }
-      if (isNamed) return { hints: [...filterHints(options), ...elsewhere] }
-      const { nothing, hints } = await explainNoRows(clients, outbox, { ...options, status: 'dead' })
-      return { nothing, hints: [...hints, ...elsewhere] }
-    },
+    explain: (chosen) => explainDead(clients, outbox, options, chosen),
     apply: async ({ rows }, { isInterrupted, progress }) => {
       const outcomes =
         rows.length === 0

@@ -2,6 +2,7 @@ import { CliError } from '../errors.js'
 import { matching } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
+import { explainLetters } from '../shared/selection/explain-letters.js'
 import type { ShowOptions } from './command.js'
 
 export interface LetterWithBody {
@@ -23,7 +24,10 @@ export async function readLetter(
   const [letter, ...others] = matching(letters, [id], options)
   if (letter === undefined) {
     const doubts = gaps.map((gap) => `. There may be more: ${gap}`).join('')
-    throw new CliError(`${id} was not found among the dead letters of ${name}${doubts}`)
+    const { hints } = explainLetters(name, letters, [id], options)
+    throw new CliError(
+      [`${id} was not found among the dead letters of ${name}${doubts}`, ...hints].join('. '),
+    )
   }
   const body = await source.body(letter)
   if (body === undefined) throw new CliError(`${id} has just moved, or someone else is reading it. Try again`)

@@ -8,10 +8,10 @@ import { CliError } from '../errors.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { findNotice, type NoticePlace } from '../shared/aws/notices.js'
-import { consumerHints } from '../shared/consumers/consumer-hint.js'
 import { findEntries, readItem } from '../shared/rows/read-rows.js'
 import { type SelectedRow, type ShownRow, selectedRow, shownRow } from '../shared/rows/row-summary.js'
 import { isIdList, spellingsOf } from '../shared/selection/event-ids.js'
+import { likelyCause } from '../shared/selection/explain-rows.js'
 import { filterHints } from '../shared/selection/no-match.js'
 import { isoTime, shellWord } from '../text.js'
 import type { ShowOptions } from './command.js'
@@ -56,8 +56,8 @@ export async function readEvent(
         outbox.environment[ENVIRONMENT.archiveBucket]
           ? `The event may also be in the archive: ${archiveHint(ids)}`
           : 'The event may also have been published and then expired.',
-        ...filterHints({ aggregate }),
       ].join(' '),
+      filterHints({ aggregate }),
     )
   const diedAt = deathOfItem(item)
   const { deadLetterQueueUrl } = outbox
@@ -95,9 +95,10 @@ async function notFound(
   outbox: OutboxResources,
   ids: readonly string[],
   message: string,
+  typos: readonly string[] = [],
 ): Promise<CliError> {
   if (ids.some(isIdList)) return new CliError('`outbox show` prints one event: give only one ID')
-  const [hint] = await consumerHints(clients, outbox)
+  const [hint] = await likelyCause(clients, outbox, typos)
   return new CliError(hint === undefined ? message : `${message.replace(/\.$/, '')}. ${hint}`)
 }
 

@@ -12,6 +12,7 @@ import { namedConsumer } from '../shared/consumers/named-consumer.js'
 import { gapLines } from '../shared/consumers/report.js'
 import { putSkipRecord } from '../shared/events/drop-records.js'
 import { positionText } from '../shared/events/places.js'
+import { aggregateHints } from '../shared/selection/no-match.js'
 import type { SkipOptions } from './command.js'
 import { knownEvents } from './known-events.js'
 import { checkDirection, type Plan, planBack, planForward, positionBefore } from './plan.js'
@@ -52,6 +53,7 @@ export function skip(
       from === undefined ? `no event of ${label}` : `or skipped ${label} up to ${positionText(from)}`
     // Said at once, because it also explains a refusal.
     feedback.note(`${consumer.name} has handled ${state}.`)
+    if (from === undefined) for (const hint of aggregateHints(aggregate)) feedback.note(hint)
     checkDirection(from, to, isBack)
     return { ...(await check({ consumer, from }, feedback)), consumer, aggregate, from, to, isBack }
   }

@@ -2,28 +2,57 @@ import type { EventFilters } from '../../filter-options.js'
 import type { Explanation } from '../../operation.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { listOpen, type RowStatus } from '../rows/list-rows.js'
-import { filterHints, isFiltered, MAX_OTHERS, noMatchLine } from './no-match.js'
+import { consumerHints } from '../consumers/consumer-hint.js'
+import type { ChosenDead } from '../rows/dead-rows.js'
+import { type Listing, listOpen, type RowStatus } from '../rows/list-rows.js'
+import { filterHints, isFiltered, MAX_OTHERS, noMatchLine, unmatchedHints } from './no-match.js'
 
 type Wanted = EventFilters & { readonly status: RowStatus }
 
 /**
- * Says that nothing was found, and what the filters left out, so that a typo does not look like an empty outbox.
+ * Explains what filters selected among the rows, so that a typo does not look like an empty outbox.
  *
  * @throws CliError, the SDK's error
  */
-export async function explainNoRows(
+export async function explainRows(
   clients: AwsClients,
   outbox: OutboxResources,
-  options: Wanted,
+  wanted: Wanted,
+  { rows, more, cut }: Listing,
 ): Promise<Explanation> {
-  const { status } = options
+  if (rows.length > 0) return { hints: more || cut !== undefined ? [] : unmatchedHints(wanted, rows) }
+  const { status } = wanted
   const others =
-    status === 'published' || !isFiltered(options)
+    status === 'published' || !isFiltered(wanted)
       ? undefined
       : (await listOpen(clients, outbox, status, { limit: MAX_OTHERS + 1 })).rows
-  const hints = [...filterHints(options, others), ...(await otherStatusHints(clients, outbox, options))]
-  return { nothing: noMatchLine(status, options, others), hints }
+  const cause = await likelyCause(clients, outbox, filterHints(wanted, others))
+  return {
+    nothing: noMatchLine(status, wanted, others),
+    hints: [...(await otherStatusHints(clients, outbox, wanted)), ...cause],
+  }
+}
+
+/** The same for `redrive` and `drop`, which also take IDs and `--all`. @throws CliError, the SDK's error */
+export async function explainDead(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  filters: EventFilters,
+  { rows, missing, isNamed }: ChosenDead,
+): Promise<Explanation> {
+  if (!isNamed && isFiltered(filters))
+    return explainRows(clients, outbox, { ...filters, status: 'dead' }, { rows, more: false })
+  if (rows.length > 0 && missing.length === 0) return { hints: [] }
+  return { hints: await likelyCause(clients, outbox, rows.length === 0 ? filterHints(filters) : []) }
+}
+
+/** Why an event was not found: a typo if there is one, or else that it may be a consumer's dead letter. */
+export async function likelyCause(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  typos: readonly string[],
+): Promise<readonly string[]> {
+  return typos.length > 0 ? typos : consumerHints(clients, outbox)
 }
 
 /** Points to dead and scheduled events, because "No pending events" could suggest that everything was delivered. */

@@ -11,6 +11,11 @@ export interface ExactFilters {
   readonly event?: string
 }
 
+/** What the filters compare, of a row or of a consumer's dead letter. */
+export type Compared = Partial<Pick<SelectedRow, 'type' | 'errorCode'>> & {
+  readonly identity?: AggregateName
+}
+
 type Flag = readonly [name: string, value: string]
 
 function flagsOf({ type = [], aggregate, error = [], context = {}, event }: ExactFilters): Flag[] {
@@ -47,9 +52,9 @@ export function noMatchLine(status: string, filters: ExactFilters, others?: read
 /**
  * Points out values that look mistyped, after filters matched nothing.
  *
- * @param others rows that did not match, whose values the user may have meant
+ * @param others events that did not match, whose values the user may have meant
  */
-export function filterHints(filters: ExactFilters, others: readonly SelectedRow[] = []): string[] {
+export function filterHints(filters: ExactFilters, others: readonly Compared[] = []): string[] {
   const stored = others.flatMap(({ type, identity, errorCode }) =>
     flagsOf({ type: type ? [type] : [], aggregate: identity, error: errorCode ? [errorCode] : [] }),
   )
@@ -81,7 +86,7 @@ export function aggregateHints(aggregate: AggregateName): string[] {
  */
 export function unmatchedHints(
   { type = [], error = [] }: ExactFilters,
-  selected: readonly Partial<Pick<SelectedRow, 'type' | 'errorCode'>>[],
+  selected: readonly Compared[],
 ): string[] {
   if (selected.length === 0) return []
   const unmatched = (values: readonly string[], field: 'type' | 'errorCode'): string[] =>

@@ -1,0 +1,30 @@
+import type { EventFilters } from '../../filter-options.js'
+import type { Explanation } from '../../operation.js'
+import { plural } from '../../text.js'
+import { matching } from '../consumers/choose-letters.js'
+import type { Letter } from '../consumers/letter.js'
+import { type Compared, filterHints, unmatchedHints } from './no-match.js'
+
+/** Explains what IDs and filters selected among a consumer's dead letters, as `explainRows` does for the outbox's. */
+export function explainLetters(
+  consumer: string,
+  letters: readonly Letter[],
+  ids: readonly string[],
+  filters: EventFilters,
+): Explanation {
+  const found = matching(letters, ids, filters)
+  if (found.length > 0) return { hints: unmatchedHints(filters, found.map(compared)) }
+  const hints = filterHints(filters, letters.map(compared))
+  // The report names each ID that is missing.
+  if (ids.length > 0) return { hints }
+  const nothing =
+    letters.length > 0
+      ? `The filters match none of ${plural(letters.length, 'dead letter')} of ${consumer}`
+      : `Found no dead letters of ${consumer}`
+  return { nothing, hints }
+}
+
+function compared({ shown: { type, reason, aggregateType, aggregateId } }: Letter): Compared {
+  const identity = aggregateType === null || aggregateId === null ? undefined : { aggregateType, aggregateId }
+  return { type: type ?? undefined, errorCode: reason ?? undefined, identity }
+}
