@@ -1,5 +1,5 @@
 import { systemClock } from '../../lib/util/clock.js'
-import { CliError } from './errors.js'
+import { CliError, errorLine } from './errors.js'
 import { interruptible } from './interrupt.js'
 import type { Explanation, Feedback, Operation, Printer, Query, Report } from './operation.js'
 import type { OperateOptions } from './options.js'
@@ -18,13 +18,11 @@ export async function runChange<Plan, Result>(
   const feedback = feedbackOn(terminal, flags)
   try {
     const plan = await operation.select(feedback)
-    const run = <T>(step: (plan: Plan, feedback: Feedback) => Promise<T>): Promise<T> =>
-      interruptible((isInterrupted) => step(plan, { ...feedbackOn(terminal, flags), isInterrupted }))
-
     const { nothing, hints } = await explanation(operation, plan, flags)
     printNotes([nothing, ...hints, ...(printer.intro?.(plan) ?? [])], terminal)
     if (flags.dryRun === true) {
-      const rehearsed = operation.rehearse === undefined ? plan : await run(operation.rehearse)
+      const rehearsed =
+        operation.rehearse === undefined ? plan : await runStep(operation.rehearse, plan, flags, terminal)
       return print(printer.dryRun(rehearsed), flags, terminal)
     }
 
@@ -38,7 +36,8 @@ export async function runChange<Plan, Result>(
       }
     }
 
-    return print(printer.result(await run(operation.apply), plan), flags, terminal)
+    const result = await runStep(operation.apply, plan, flags, terminal)
+    return print(printer.result(result, plan), flags, terminal)
   } finally {
     operation.close?.()
   }
@@ -59,6 +58,23 @@ export async function runQuery<Found>(
   return codes.includes(EXIT_CODE.failed) ? EXIT_CODE.failed : EXIT_CODE.done
 }
 
+/** Runs a step that stops cleanly on Ctrl-C. Once it has begun, `--json` gets a document even if it breaks off. */
+async function runStep<Plan, Result>(
+  step: (plan: Plan, feedback: Feedback) => Promise<Result>,
+  plan: Plan,
+  flags: Flags,
+  terminal: Terminal,
+): Promise<Result> {
+  try {
+    return await interruptible((isInterrupted) =>
+      step(plan, { ...feedbackOn(terminal, flags), isInterrupted }),
+    )
+  } catch (error) {
+    if (flags.json === true) terminal.out(jsonText({ complete: false, error: errorLine(error, flags) }))
+    throw error
+  }
+}
+
 async function explanation<Found>(query: Query<Found>, found: Found, { json }: Flags): Promise<Explanation> {
   return json === true || query.explain === undefined ? { hints: [] } : query.explain(found)
 }
@@ -66,7 +82,7 @@ async function explanation<Found>(query: Query<Found>, found: Found, { json }: F
 function print(report: Report, flags: Flags, terminal: Terminal): ExitCode {
   const { json, lines, hints = [], warnings = [], isFailed = false } = report
   if (flags.json !== true) for (const line of lines) terminal.out(line)
-  else if (json !== undefined) terminal.out(jsonText(json))
+  else terminal.out(jsonText(json))
   printNotes(flags.json === true ? warnings : [...hints, ...warnings], terminal)
   return isFailed ? EXIT_CODE.failed : EXIT_CODE.done
 }

@@ -49,7 +49,7 @@ export type Preview = { readonly lines?: readonly string[] } & (
 
 export interface Report {
   /** For stdout with `--json`. */
-  readonly json: object | undefined
+  readonly json: object
   /** For stdout without `--json`. */
   readonly lines: readonly string[]
   /** For stderr without `--json`. */

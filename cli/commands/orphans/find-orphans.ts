@@ -93,26 +93,25 @@ function merge(known: Orphan | undefined, found: Orphan): Orphan {
   return { ...(isBetter ? found : known), messageIds: [...known.messageIds, ...found.messageIds] }
 }
 
-/**
- * Deletes the messages of these orphans from the dead-letter queue.
- *
- * @returns how many could not be deleted
- * @throws CliError, the SDK's error
- */
+interface DeleteOptions {
+  readonly isInterrupted: () => boolean
+  readonly onDeleted: (messageId: string) => void
+}
+
+/** Deletes the messages of these orphans from the dead-letter queue. @throws CliError, the SDK's error */
 export async function deleteOrphans(
   clients: AwsClients,
   outbox: OutboxResources,
   orphans: readonly Orphan[],
-  isInterrupted: () => boolean,
-): Promise<number> {
-  const left = new Set(orphans.flatMap(({ messageIds }) => messageIds))
-  const wanted = left.size
-  const { deleted } = await browseQueue(clients, {
+  { isInterrupted, onDeleted }: DeleteOptions,
+): Promise<void> {
+  const unseen = new Set(orphans.flatMap(({ messageIds }) => messageIds))
+  await browseQueue(clients, {
     url: requireResource(outbox, 'deadLetterQueueUrl'),
     maxMessages: MAX_BROWSED_MESSAGES,
     clock: systemClock,
-    visit: ({ MessageId = '' }) => (left.delete(MessageId) ? 'delete' : 'putBack'),
-    isDone: () => left.size === 0 || isInterrupted(),
+    visit: ({ MessageId = '' }) => (unseen.delete(MessageId) ? 'delete' : 'putBack'),
+    isDone: () => unseen.size === 0 || isInterrupted(),
+    onDeleted: ({ MessageId = '' }) => onDeleted(MessageId),
   })
-  return wanted - deleted
 }

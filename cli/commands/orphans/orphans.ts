@@ -82,8 +82,12 @@ export function dropOrphans(run: OrphanRun): Operation<ChosenOrphans, OrphanResu
   return {
     select: async () => ({ orphans: await namedOrphans(run) }),
     apply: async ({ orphans }, { isInterrupted }) => {
-      const { noticesError } = await deleteNoticesOf(run, orphans, isInterrupted)
-      return { done: orphans, failed: [], noticesError }
+      const { stayed, noticesError } = await deleteNoticesOf(run, orphans, isInterrupted)
+      return {
+        done: orphans.filter((orphan) => !stayed.includes(orphan)),
+        failed: stayed.map(({ identity: { eventId } }) => ({ eventId, errorCode: 'NoticeLeft' })),
+        noticesError,
+      }
     },
   }
 }
@@ -105,12 +109,14 @@ async function deleteNoticesOf(
   { clients, outbox, options }: OrphanRun,
   orphans: readonly Orphan[],
   isInterrupted: () => boolean,
-): Promise<Pick<OrphanResult, 'noticesError'>> {
-  const noticesError = await deleteOrphans(clients, outbox, orphans, isInterrupted).then(
-    (left) => (left === 0 ? null : `${plural(left, 'notice')} stayed in the queue`),
+): Promise<Pick<OrphanResult, 'noticesError'> & { readonly stayed: readonly Orphan[] }> {
+  const left = new Set(orphans.flatMap(({ messageIds }) => messageIds))
+  const onDeleted = (id: string): void => void left.delete(id)
+  const noticesError = await deleteOrphans(clients, outbox, orphans, { isInterrupted, onDeleted }).then(
+    () => (left.size === 0 ? null : `${plural(left.size, 'notice')} stayed in the queue`),
     (error: unknown) => errorLine(error, options),
   )
-  return { noticesError }
+  return { stayed: orphans.filter(({ messageIds }) => messageIds.some((id) => left.has(id))), noticesError }
 }
 
 /** Milliseconds. */

@@ -44,8 +44,6 @@ export function orphansPrinter(
         noticesError === null
           ? []
           : [`Not all notices were deleted. Remove the rest with \`outbox orphans drop\`: ${noticesError}`]
-      if (verb === 'dropped' && noticesError !== null)
-        return { json: undefined, lines: [], warnings, isFailed: true }
       return {
         json: { outbox, [verb]: done.map(({ identity }) => identity.eventId), failed, noticesError },
         lines: [

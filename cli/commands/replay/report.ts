@@ -46,7 +46,13 @@ function dryRunReport({ plan, source, tallied, unreadObjects }: PlannedReplay): 
       lines: [],
       warnings: ['Nothing was sent. EventBridge counts the events of a range only by replaying them.'],
     }
-  if (tallied === undefined) return { json: undefined, lines: [], warnings: ['Interrupted.'], isFailed: true }
+  if (tallied === undefined)
+    return {
+      json: { dryRun: true, from: plan.from, events: null, unreadObjects, complete: false },
+      lines: [],
+      warnings: ['Interrupted.'],
+      isFailed: true,
+    }
   const { events, byType, first, last, malformed, duplicates, unpublished } = tallied
   const lines = textTable(
     ['type', 'events'],

@@ -54,3 +54,12 @@ it('tells a change to stop at Ctrl-C, and still reports', async () => {
   )
   expect(out).toEqual(['stopped'])
 })
+
+it('prints JSON when a change breaks off, but not when it cannot start', async () => {
+  const broken = () => Promise.reject(new Error('Broken'))
+  const document = ['{"complete":false,"error":"Error: Broken"}']
+  expect(await change({ json: true }, { apply: broken })).toMatchObject({ code: 'Broken', out: document })
+  expect((await change({ json: true, dryRun: true }, { rehearse: broken })).out).toEqual(document)
+  expect((await change({ json: true }, { select: broken })).out).toEqual([])
+  expect((await change({}, { apply: broken })).out).toEqual([])
+})

@@ -28,6 +28,8 @@ interface BrowseOptions {
   readonly visit: (message: Message) => 'putBack' | 'delete'
   /** Lets the caller stop early, once it has found what it needs. */
   readonly isDone: () => boolean
+  /** Called for each message that SQS has really deleted. */
+  readonly onDeleted?: (message: Message) => void
 }
 
 export interface Browsed {
@@ -45,7 +47,7 @@ export interface Browsed {
  */
 export async function browseQueue(
   clients: AwsClients,
-  { url, maxMessages, clock, visit, isDone }: BrowseOptions,
+  { url, maxMessages, clock, visit, isDone, onDeleted }: BrowseOptions,
 ): Promise<Browsed> {
   const until = clock.now() + MAX_TIME
   const putBack: Message[] = []
@@ -62,7 +64,10 @@ export async function browseQueue(
       seen += messages.length
       const gone = messages.filter((message) => visit(message) === 'delete')
       putBack.push(...messages.filter((message) => !gone.includes(message)))
-      deleted += (await deleteMessages(clients, url, gone)).length
+      for (const message of await deleteMessages(clients, url, gone)) {
+        deleted += 1
+        onDeleted?.(message)
+      }
     }
   } finally {
     await releaseMessages(clients, url, putBack)

@@ -200,3 +200,22 @@ it.each(['send', 'drop'])('%s changes nothing without consent, or when a row exi
   expect((await orphans(action, 'e1', 'has-row', '--yes')).error).toContain('no orphaned notice for has-row')
   expect([queue.size, sent()]).toEqual([2, []])
 })
+
+it('reports which orphans were dropped when a notice cannot be deleted', async () => {
+  const { sqs } = setUp(noticeOf('e1'), noticeOf('e2'))
+  sqs.on(DeleteMessageBatchCommand).callsFake(({ Entries }) => ({ Successful: Entries.slice(0, 1) }))
+  const { code, out } = await orphans('drop', 'e1', 'e2', '--yes', '--json')
+  expect(code).toBe(1)
+  expect(JSON.parse(out)).toMatchObject({
+    dropped: ['e1'],
+    failed: [{ eventId: 'e2', errorCode: 'NoticeLeft' }],
+    noticesError: '1 notice stayed in the queue',
+  })
+})
+
+it('reports that nothing was dropped when the queue refuses to delete', async () => {
+  setUp(noticeOf('e1')).sqs.on(DeleteMessageBatchCommand).rejects({ name: 'AccessDenied' })
+  const { code, out } = await orphans('drop', 'e1', '--yes', '--json')
+  expect(code).toBe(1)
+  expect(JSON.parse(out)).toMatchObject({ dropped: [], noticesError: expect.stringContaining('permission') })
+})

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { archiveLag, inboxNote } from '../../../commands/replay/preview.js'
-import { nothingFound, resumeCommand } from '../../../commands/replay/report.js'
+import { nothingFound, replayPrinter, resumeCommand } from '../../../commands/replay/report.js'
 
 const NOW = Date.parse('2026-11-30T12:00:00.000Z')
 const SINCE = '2026-11-30T09:00:00.000Z'
@@ -46,4 +46,12 @@ it('resumeCommand repeats the flags that locate the outbox', () => {
   expect(resumeCommand('r1', { table: 't', sortKey: '' })).toBe(
     "outbox replay --resume r1 --table t --sort-key ''",
   )
+})
+
+it('has a JSON document for a dry run that was interrupted', () => {
+  const { dryRun } = replayPrinter({} as never, {}, {} as never)
+  expect(dryRun({ plan: { from: 'archive' }, source: {}, unreadObjects: 0 } as never)).toMatchObject({
+    json: { dryRun: true, events: null, complete: false },
+    isFailed: true,
+  })
 })
