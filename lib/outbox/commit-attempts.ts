@@ -4,6 +4,7 @@ import {
   type TransactWriteCommandInput,
 } from '@aws-sdk/lib-dynamodb'
 import { isOutboxError } from '../errors.js'
+import { isObject } from '../util/guards.js'
 
 // A registered symbol, because a bundle can contain two copies of this package.
 const MAY_HAVE_COMMITTED = Symbol.for('serverless-outbox.may-have-committed')
@@ -99,8 +100,4 @@ function wroteNothing(error: unknown): boolean {
   return status === undefined
     ? $fault === 'client'
     : status >= 400 && status < 500 && status !== REQUEST_TIMEOUT
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
 }

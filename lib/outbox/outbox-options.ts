@@ -8,6 +8,7 @@ import type { RequestContext } from '../event/request-context.js'
 import { PUT_EVENTS_MAX_BYTES, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { assertTracing, type Tracing } from '../telemetry/tracing.js'
 import type { Clock } from '../util/clock.js'
+import { isBetween } from '../util/guards.js'
 
 /**
  * The options of `Outbox`. `Outbox.fromEnvironment()` reads `tableName`, `source`, `keys`, `ttlAttribute` and
@@ -170,10 +171,6 @@ function isSigner(value: OutboxOptions['contextSigner']): boolean {
 
 function isName(value: unknown): boolean {
   return typeof value === 'string' && value.length > 0
-}
-
-function isBetween(value: unknown, minimum: number, maximum: number): boolean {
-  return Number.isSafeInteger(value) && Number(value) >= minimum && Number(value) <= maximum
 }
 
 function unknown(path: string, known: readonly string[]): OutboxError {

@@ -1,4 +1,5 @@
 import { OutboxError } from '../errors.js'
+import { isBetween } from '../util/guards.js'
 import { warnOnce } from '../util/warn-once.js'
 
 /** The options of one `outbox.transact` call. */
@@ -76,10 +77,6 @@ function assertIdempotency(idempotency: Idempotency): void {
     throw invalid('idempotency.input', 'say what the request asks for: the operation and its arguments')
   if (ttlSeconds !== undefined && !isBetween(ttlSeconds, 1, MAX_TTL_SECONDS))
     throw invalid('idempotency.ttlSeconds', `be a whole number from 1 to ${MAX_TTL_SECONDS}`)
-}
-
-function isBetween(value: number, minimum: number, maximum: number): boolean {
-  return Number.isInteger(value) && value >= minimum && value <= maximum
 }
 
 /** The value is left out, because it may come from a request. */
