@@ -48,17 +48,32 @@ export class Transaction {
     this.#events.push(...events)
   }
 
-  /** The caller's writes so far. @internal */
+  // Earlier releases published the types of the next five members, so hiding them could stop a program from compiling.
+  // The `deprecated` tag makes editors strike them out, and offer them last.
+
+  /**
+   * The caller's writes so far.
+   * @deprecated Only the outbox itself uses this.
+   * @internal
+   */
   get actions(): readonly TransactItem[] {
     return this.#actions
   }
 
-  /** The events so far. @internal */
+  /**
+   * The events so far.
+   * @deprecated Only the outbox itself uses this.
+   * @internal
+   */
   get events(): readonly OutboxEvent[] {
     return this.#events
   }
 
-  /** Whether it still takes writes and events. @internal */
+  /**
+   * Whether it still takes writes and events.
+   * @deprecated Only the outbox itself uses this.
+   * @internal
+   */
   get isOpen(): boolean {
     return this.#open
   }
@@ -66,6 +81,7 @@ export class Transaction {
   /**
    * Replaces the actions with copies, so that the caller can no longer change them.
    * @throws OutboxError INVALID_CONFIGURATION if an object was added twice with different content
+   * @deprecated Only the outbox itself uses this.
    * @internal
    */
   seal(): void {
@@ -73,7 +89,11 @@ export class Transaction {
       this.#actions[index] = { [kind]: action.seal(index) }
   }
 
-  /** Rejects any further writes and events, which would otherwise be lost silently. @internal */
+  /**
+   * Rejects any further writes and events, which would otherwise be lost silently.
+   * @deprecated Only the outbox itself uses this.
+   * @internal
+   */
   close(): void {
     this.#open = false
   }
