@@ -1,11 +1,11 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import { ENVIRONMENT, type KeyNames, parseWriterEnvironment } from '../environment.js'
+import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE, ENVIRONMENT, type KeyNames, parseWriterEnvironment, type WriterEnvironment } from '../environment.js'
 import { isOutboxError, OutboxError } from '../errors.js'
 import { LONE_SURROGATE } from '../event/check-input.js'
 import type { ContextSigner } from '../event/context.js'
 import type { RequestContext } from '../event/request-context.js'
-import { PUT_EVENTS_MAX_BYTES, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
+import { DEFAULT_MAX_EVENT_BYTES, PUT_EVENTS_MAX_BYTES, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { assertTracing, type Tracing } from '../telemetry/tracing.js'
 import type { Clock } from '../util/clock.js'
 import { isBetween } from '../util/guards.js'
@@ -91,21 +91,61 @@ const KNOWN: Readonly<Record<keyof OutboxOptions, true>> = {
 
 const KEY_OPTIONS: readonly string[] = ['partitionKey', 'sortKey']
 
-/** @throws OutboxError INVALID_CONFIGURATION naming the option and the rule */
-export function assertOptions(options: OutboxOptions): void {
+/**
+ * Checks the options, and returns the settings of the table and the events, with their defaults.
+ * @throws OutboxError INVALID_CONFIGURATION naming the option and the rule
+ */
+export function settingsOf(options: OutboxOptions): WriterEnvironment {
   if (typeof options !== 'object' || options === null)
     throw invalid('options', 'be an object with `tableName` and `source`', options)
+  assertKnown(options)
+  const { tableName, source } = options
+  assertTableName(tableName)
+  assertSource(source)
+  assertOptional(options)
+  return {
+    tableName,
+    source,
+    keys: options.keys ?? DEFAULT_KEYS,
+    ttlAttribute: options.ttlAttribute ?? DEFAULT_TTL_ATTRIBUTE,
+    maxEventBytes: options.maxEventBytes ?? DEFAULT_MAX_EVENT_BYTES,
+  }
+}
+
+/** The options of a lazy outbox. Those that are given are checked now, and the environment supplies the rest later. */
+export class LazyOptions {
+  readonly given: Partial<OutboxOptions>
+
+  /** @throws OutboxError INVALID_CONFIGURATION naming the option and the rule */
+  constructor(given: Partial<OutboxOptions>) {
+    assertKnown(given)
+    if ('tableName' in given) assertTableName(given.tableName)
+    if ('source' in given) assertSource(given.source)
+    assertOptional(given)
+    this.given = given
+  }
+}
+
+function assertKnown(options: object): void {
   for (const name of Object.keys(options))
     if (!Object.hasOwn(KNOWN, name)) throw unknown(name, Object.keys(KNOWN))
-  const { tableName, source, client, keys, ttlAttribute, maxEventBytes } = options
-  if (typeof tableName !== 'string' || tableName.length === 0)
-    throw invalid('tableName', 'be the name of the table', tableName)
+}
+
+function assertTableName(tableName: unknown): void {
+  if (!isName(tableName)) throw invalid('tableName', 'be the name of the table', tableName)
+}
+
+function assertSource(source: unknown): void {
   if (typeof source !== 'string' || source.length === 0 || source.length > SOURCE_MAX_CHARACTERS)
     throw invalid('source', `be a string of 1 to ${SOURCE_MAX_CHARACTERS} characters`, source)
   if (LONE_SURROGATE.test(source))
     throw invalid('source', 'be well-formed Unicode, not cut inside an emoji', source)
   if (RESERVED_SOURCE.test(source))
     throw invalid('source', 'not begin with `aws.`, which EventBridge reserves for AWS', source)
+}
+
+function assertOptional(options: Partial<OutboxOptions>): void {
+  const { client, keys, ttlAttribute, maxEventBytes } = options
   if (client !== undefined && typeof client?.config?.region !== 'function')
     throw invalid(
       'client',

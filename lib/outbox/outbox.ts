@@ -1,16 +1,15 @@
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { clientRegion, documentClient } from '../aws/clients.js'
-import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE, type WriterEnvironment } from '../environment.js'
+import type { WriterEnvironment } from '../environment.js'
 import type { ContextSigner } from '../event/context.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { type CurrentRequest, readRequestContext } from '../event/request-context.js'
 import { invocationTraceHeader, wellFormedTraceHeader } from '../event/trace.js'
-import { DEFAULT_MAX_EVENT_BYTES } from '../limits.js'
 import { type Clock, systemClock } from '../util/clock.js'
 import { commit } from './commit.js'
 import { noteCommitted } from './committed-events.js'
 import { outboxRows } from './event-rows.js'
-import { assertOptions, isLazy, type OutboxOptions, withEnvironment } from './outbox-options.js'
+import { isLazy, LazyOptions, type OutboxOptions, settingsOf, withEnvironment } from './outbox-options.js'
 import { assertEventFits } from './preflight.js'
 import { RequestRecord } from './request-record.js'
 import { type Filled, runWork } from './run-work.js'
@@ -33,16 +32,12 @@ export class Outbox {
   #region: Promise<string> | undefined
 
   /** @throws OutboxError INVALID_CONFIGURATION naming the invalid option */
-  constructor(options: OutboxOptions) {
-    assertOptions(options)
-    const { tableName, source, keys, maxEventBytes, requestContext, tracing } = options
-    this.#settings = {
-      tableName,
-      source,
-      keys: keys ?? DEFAULT_KEYS,
-      ttlAttribute: options.ttlAttribute ?? DEFAULT_TTL_ATTRIBUTE,
-      maxEventBytes: maxEventBytes ?? DEFAULT_MAX_EVENT_BYTES,
-    }
+  constructor(options: OutboxOptions)
+  constructor(from: OutboxOptions | LazyOptions) {
+    this.#settings =
+      from instanceof LazyOptions ? () => settingsOf(withEnvironment(from.given)) : settingsOf(from)
+    const options = from instanceof LazyOptions ? from.given : from
+    const { requestContext, tracing } = options
     this.#client = documentClient(options.client)
     this.#traceHeader = options.traceHeader ?? invocationTraceHeader
     this.#currentRequest = () => ({
@@ -65,10 +60,8 @@ export class Outbox {
   static fromEnvironment(options: Partial<OutboxOptions> & { readonly lazy?: boolean } = {}): Outbox {
     const { lazy, ...given } = { ...options }
     if (!isLazy(lazy)) return new Outbox(withEnvironment(given))
-    // The two placeholders let the constructor check the other options now.
-    const outbox = new Outbox({ tableName: 'unread', source: 'unread', ...given })
-    outbox.#settings = () => Outbox.fromEnvironment({ ...given, client: outbox.#client }).#readSettings()
-    return outbox
+    // The constructor's public signature leaves `LazyOptions` out, because users cannot create one.
+    return Reflect.construct(Outbox, [new LazyOptions(given)])
   }
 
   /**
