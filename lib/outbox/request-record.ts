@@ -3,7 +3,7 @@ import { GetCommand, TransactGetCommand } from '@aws-sdk/lib-dynamodb'
 import { OutboxError } from '../errors.js'
 import { REQUEST_PREFIX } from '../store/layout.js'
 import { type CommitOptions, withRetries } from './commit.js'
-import { exactJson } from './exact-json.js'
+import { exactJson } from './request-json.js'
 import type { Idempotency } from './transact-options.js'
 import type { TransactItem } from './transaction.js'
 
