@@ -1,8 +1,10 @@
+import { types } from 'node:util'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../errors.js'
 import { DETAIL_MAX_DEPTH, ITEM_MAX_BYTES } from '../limits.js'
 import { isPlainObject } from '../util/json.js'
 import { expected } from './check-input.js'
+import { firstTypedField, keysOf, type TextField, textOf } from './text-fields.js'
 
 // `data` itself is already at the second level of the detail.
 const MAX_DEPTH = DETAIL_MAX_DEPTH - 2
@@ -11,59 +13,91 @@ const MAX_DEPTH = DETAIL_MAX_DEPTH - 2
 const INTEGER_BOUND = 2 ** 63
 
 /**
- * Rejects any value that JSON would drop, change or fail on, so that the published data is exactly what the caller
- * passed. JSON.stringify drops `undefined` properties, and turns NaN into null, a Date into a string, and a Map into
- * `{}`. It also turns -0 into 0, which is allowed because they are the same number.
+ * Rejects any value that JSON would lose or fail on. For example, JSON.stringify turns NaN into null, and a Map into `{}`.
+ * Three of its changes lose nothing, so they are allowed: it leaves out an `undefined` property, turns -0 into 0, and
+ * turns a Date into text. A Date is only allowed in a field for which the schema accepts that text.
  *
  * It stops once it has seen more than `maxBytes`, because shared references can make a small object's JSON endless.
  *
+ * @param schema the schema that returned the value. Without it, no field allows a Date.
  * @returns the bytes that it has seen. The JSON has at least that many.
  * @throws OutboxError INVALID_EVENT naming the path of the first such value
  */
-export function checkJsonValue(value: unknown, eventType: string, maxBytes: number): number {
+export function checkJsonValue(
+  value: unknown,
+  eventType: string,
+  maxBytes: number,
+  schema?: StandardSchemaV1,
+): number {
   const ancestors = new Set<object>()
+  /** The way from `value` to the part that is being checked. */
+  const keys: (string | number)[] = []
+  const textFields: TextField[] = []
   let bytes = 0
-  visit(value, 'data', 0)
+  visit(value)
+  const typed = bytes > maxBytes ? undefined : firstTypedField(textFields, value, schema)
+  if (typed !== undefined) throw refuse(instanceFix(classOf(typed.instance)), typed.keys)
   return bytes
 
-  function visit(current: unknown, at: string, depth: number): void {
+  function visit(current: unknown): void {
     // Two quotes or brackets, or at least one character.
     bytes += typeof current === 'string' ? current.length + 2 : typeof current === 'object' ? 2 : 1
     if (current === null || typeof current === 'string' || typeof current === 'boolean') return
     if (typeof current === 'number') {
-      if (!Number.isFinite(current)) throw refuse(at, `\`${current}\``)
+      if (!Number.isFinite(current)) throw refuse(`\`${current}\``)
       if (Number.isInteger(current) && Math.abs(current) >= INTEGER_BOUND)
-        throw refuse(at, 'a whole number outside the 64-bit range; send it as a string')
+        throw refuse('a whole number outside the 64-bit range; send it as a string')
       return
     }
     if (typeof current !== 'object')
-      throw refuse(at, current === undefined ? '`undefined`; JSON has no such value' : `a ${typeof current}`)
-    if (ancestors.has(current)) throw refuse(at, 'a reference to an object that contains it')
-    if (depth > MAX_DEPTH) throw refuse(at, `something nested more than ${MAX_DEPTH} levels deep`)
+      throw refuse(current === undefined ? '`undefined`; JSON has no such value' : `a ${typeof current}`)
+    if (ancestors.has(current)) throw refuse('a reference to an object that contains it')
+    if (keys.length > MAX_DEPTH) throw refuse(`something nested more than ${MAX_DEPTH} levels deep`)
     ancestors.add(current)
-    if (Array.isArray(current)) {
-      // forEach would skip the holes of a sparse array, which JSON turns into null.
-      for (let index = 0; index < current.length; index += 1) {
-        visit(current[index], `${at}[${index}]`, depth + 1)
-        if (bytes > maxBytes) return
-      }
-      // JSON would drop an array's extra properties. A regular expression match has some, for example.
-      if (Reflect.ownKeys(current).length > current.length + 1)
-        throw refuse(at, 'an array with properties of its own; copy its elements to a new one')
-    } else {
-      if (!isPlainObject(current)) throw refuse(at, instanceFix(classOf(current)))
-      if (Object.getOwnPropertySymbols(current).length > 0) throw refuse(at, 'an object with symbol keys')
-      for (const name of Object.keys(current)) {
-        bytes += name.length + 3
-        visit(current[name], `${at}.${name}`, depth + 1)
-        if (bytes > maxBytes) return
-      }
-    }
+    if (Array.isArray(current)) visitArray(current)
+    else if (isPlainObject(current)) visitObject(current)
+    else visitInstance(current)
     ancestors.delete(current)
   }
 
-  function refuse(at: string, found: string): OutboxError {
-    return expected(at, 'be a JSON value', undefined, eventType, found)
+  function visitMember(key: string | number, member: unknown): void {
+    keys.push(key)
+    visit(member)
+    keys.pop()
+  }
+
+  function visitArray(array: readonly unknown[]): void {
+    // forEach would skip the holes of a sparse array, which JSON turns into null.
+    for (let index = 0; index < array.length; index += 1) {
+      visitMember(index, array[index])
+      if (bytes > maxBytes) return
+    }
+    // JSON would drop an array's extra properties. A regular expression match has some, for example.
+    if (Reflect.ownKeys(array).length > array.length + 1)
+      throw refuse('an array with properties of its own; copy its elements to a new one')
+  }
+
+  function visitObject(object: Readonly<Record<string, unknown>>): void {
+    if (Object.getOwnPropertySymbols(object).length > 0) throw refuse('an object with symbol keys')
+    for (const name of Object.keys(object)) {
+      const member = object[name]
+      if (member === undefined) continue
+      bytes += name.length + 3
+      visitMember(name, member)
+      if (bytes > maxBytes) return
+    }
+  }
+
+  function visitInstance(instance: object): void {
+    const text = textOf(instance)
+    if (text === undefined)
+      throw refuse(types.isDate(instance) ? 'an invalid Date' : instanceFix(classOf(instance)))
+    bytes += text.length
+    textFields.push({ keys: [...keys], instance, text })
+  }
+
+  function refuse(found: string, at: readonly PropertyKey[] = keys): OutboxError {
+    return expected(pathOf(at), 'be a JSON value', undefined, eventType, found)
   }
 }
 
@@ -138,7 +172,10 @@ export function validateData<Schema extends StandardSchemaV1>(
     )
   }
   if (result.issues === undefined) return result.value as StandardSchemaV1.InferOutput<Schema>
-  const issues = Array.from(result.issues, (issue) => ({ path: pathOf(issue), message: issue.message }))
+  const issues = Array.from(result.issues, (issue) => ({
+    path: pathOf(keysOf(issue)),
+    message: issue.message,
+  }))
   const values = quotableValues(data)
   const shown = issues
     .slice(0, MAX_ISSUES_SHOWN)
@@ -153,13 +190,8 @@ export function validateData<Schema extends StandardSchemaV1>(
   )
 }
 
-function pathOf(issue: StandardSchemaV1.Issue): string {
-  let path = 'data'
-  for (const segment of issue.path ?? []) {
-    const key = typeof segment === 'object' ? segment.key : segment
-    path += typeof key === 'number' ? `[${key}]` : `.${String(key)}`
-  }
-  return path
+function pathOf(keys: readonly PropertyKey[]): string {
+  return `data${keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`)).join('')}`
 }
 
 /** Matches the parts of valibot's and arktype's messages that quote the rejected value. zod does not quote values. */

@@ -45,7 +45,7 @@ const definitions = {
 
 it.each(Object.entries(definitions))('an error from %s contains no value of the data', (_, definition) => {
   const wrong = fc.constantFrom<(text: string) => unknown>(
-    () => undefined,
+    () => [undefined],
     () => Number.NaN,
     (text) => new Map([[text, text]]),
     (text) => new Error(text),

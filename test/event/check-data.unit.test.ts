@@ -45,7 +45,6 @@ const withOwnProperty = Object.assign([1], { toJSON: () => 'changed' })
 describe('a value that JSON cannot represent', () => {
   it.each<[string, unknown, string, string]>([
     ['undefined', undefined, 'data', '`undefined`; JSON has no such value'],
-    ['undefined in an object', { a: { b: undefined } }, 'data.a.b', '`undefined`; JSON has no such value'],
     ['undefined in an array', { a: [1, undefined] }, 'data.a[1]', '`undefined`; JSON has no such value'],
     ['a hole of a sparse array', { list: sparse }, 'data.list[1]', '`undefined`; JSON has no such value'],
     ['NaN', { n: Number.NaN }, 'data.n', '`NaN`'],
@@ -56,12 +55,6 @@ describe('a value that JSON cannot represent', () => {
     ['a toJSON of an object', { toJSON: () => 1 }, 'data.toJSON', 'a function'],
     ['a symbol', { s: Symbol('s') }, 'data.s', 'a symbol'],
     ['a symbol as a key', { a: { [Symbol('s')]: 1 } }, 'data.a', 'an object with symbol keys'],
-    [
-      'a Date',
-      { at: new Date(0) },
-      'data.at',
-      'an instance of Date; turn it into a plain value with `toISOString()`',
-    ],
     ['a Map', { m: new Map([['a', 1]]) }, 'data.m', 'an instance of Map; turn it into a plain value'],
     ['a Set', { s: [new Set([1])] }, 'data.s[0]', 'an instance of Set; turn it into a plain value'],
     ['bytes', { b: Buffer.from('a') }, 'data.b', 'an instance of Buffer; turn it into a plain value'],
@@ -147,6 +140,16 @@ describe('a value that JSON can represent', () => {
   it('an object from another realm, such as a worker, is published unchanged', () => {
     expect(create(runInNewContext('({ a: [{ b: 1 }] })')).dataText).toBe('{"a":[{"b":1}]}')
     expect(create(structuredClone({ a: 1 })).dataText).toBe('{"a":1}')
+  })
+
+  it.each<[string, StandardSchemaV1]>([
+    ['is not listed', z.looseObject({ id: z.string() })],
+    ['is optional', z.object({ id: z.string(), note: z.string().optional(), lines: z.any() })],
+    ['is optional in valibot', v.object({ id: v.string(), note: v.optional(v.string()), lines: v.any() })],
+  ])('a property that is `undefined` is left out, if it %s', (_, schema) => {
+    const data = { id: '1', note: undefined, lines: [{ gift: undefined }] }
+    const placed = defineEvent('Placed', { version: 1, aggregateType: 'Order', schema })
+    expect(placed.create({ aggregateId: '1', data }).dataText).toBe('{"id":"1","lines":[{}]}')
   })
 
   it('random JSON data is published unchanged', () => {

@@ -1,0 +1,72 @@
+import { runInNewContext } from 'node:vm'
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { type } from 'arktype'
+import * as v from 'valibot'
+import { describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { checkJsonValue, validateData } from '../../lib/event/check-data.js'
+import { thrownBy } from '../support/thrown-by.js'
+
+const at = new Date(0)
+
+function published(schema: StandardSchemaV1, input: unknown): string {
+  const data = validateData('Placed', schema, input)
+  checkJsonValue(data, 'Placed', 1000, schema)
+  return JSON.stringify(data)
+}
+
+describe('a Date in a field that the schema leaves open', () => {
+  it.each<[string, StandardSchemaV1]>([
+    ['z.looseObject', z.looseObject({ id: z.string() })],
+    ['z.unknown', z.object({ id: z.string(), lines: z.array(z.unknown()) })],
+    ['v.looseObject', v.looseObject({ id: v.string() })],
+    ['arktype', type({ id: 'string' })],
+  ])('is published as its text: %s', (_, schema) => {
+    const order = { id: '1', lines: [{ sku: 'tea' }, { at }] }
+    expect(published(schema, order)).toBe(JSON.stringify(order))
+  })
+
+  it.each<[string, unknown]>([
+    ['a Date from another realm', runInNewContext('new Date(0)')],
+    ['a URL', new URL('https://example.com/a')],
+  ])('can also be %s', (_, value) => {
+    expect(published(z.any(), { value })).toBe(JSON.stringify({ value }))
+  })
+
+  it('is published although the schema rejects its own result in another field', () => {
+    const schema = z.looseObject({
+      total: z
+        .number()
+        .max(10)
+        .transform((euros) => euros * 100),
+    })
+    expect(published(schema, { total: 5, at })).toBe('{"total":500,"at":"1970-01-01T00:00:00.000Z"}')
+  })
+
+  it('is refused if it is invalid, because JSON would make it null', () => {
+    expect(thrownBy(() => published(z.any(), { at: new Date(Number.NaN) })).message).toBe(
+      'Expected `data.at` of event `Placed` to be a JSON value, got an invalid Date',
+    )
+  })
+})
+
+it.each<[string, StandardSchemaV1]>([
+  ['z.date', z.object({ lines: z.array(z.object({ at: z.date() })) })],
+  ['z.coerce.date', z.object({ lines: z.array(z.object({ at: z.coerce.date() })) })],
+  ['a union', z.object({ lines: z.union([z.number(), z.array(z.object({ at: z.date() }))]) })],
+  ['v.date', v.object({ lines: v.array(v.object({ at: v.date() })) })],
+  ['arktype', type({ lines: type({ at: 'Date' }).array() })],
+  [
+    'a transform that needs a Date',
+    v.pipe(
+      v.any(),
+      v.check(({ lines }) => lines[0].at.getTime() === 0),
+    ),
+  ],
+])('a Date is refused if the schema promises one, because consumers would get text: %s', (_, schema) => {
+  expect(thrownBy(() => published(schema, { lines: [{ at }] }))).toMatchObject({
+    code: 'INVALID_EVENT',
+    message: expect.stringContaining('toISOString'),
+    details: { path: 'data.lines[0].at' },
+  })
+})
