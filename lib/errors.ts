@@ -10,7 +10,7 @@
  * - `CONDITION_FAILED`: one of your conditions failed; `action` says which, and `item` shows why
  * - `CONFLICT`: another transaction was writing the same item, and all retries failed; you can try again, unless
  *   `mayHaveCommitted(error)` is true
- * - `IDEMPOTENCY_KEY_REUSED`: an earlier call had the same idempotency key, but other input
+ * - `IDEMPOTENCY_KEY_REUSED`: an earlier call with the same idempotency key, but other input, has committed
  * - `INVALID_RESULT`: the result of a call with an idempotency key is not JSON, or is too large to store
  * - `NO_TRANSACTION`: you added an event or a write, but no transaction would commit it
  * - `UNSUPPORTED_VERSION`: a consumer received an event version that its definition cannot read

@@ -9,6 +9,7 @@ import { eventWith, findingsOf, isValidatedEvent } from '../event/validated-even
 import { ITEM_MAX_BYTES } from '../limits.js'
 import { newRow, type RowOrigin } from '../store/row.js'
 import { groupBy } from '../util/collections.js'
+import { warnOnce } from '../util/warn-once.js'
 
 export interface OutboxRowsOptions extends Omit<RowOrigin, 'correlationId' | 'contextSignature'> {
   readonly request: CurrentRequest
@@ -53,6 +54,7 @@ export async function outboxRows(
     const caused = causedEvent(traced, cause, contextKeys ?? [], contextSigner !== undefined)
     const event = withRequestContext(caused, request)
     assertContextKeys(event, contextKeys, index)
+    if (cause !== undefined) warnOfOverriddenContext(made, event, request)
     const position = positionIn(histories.get(historyOf(made)) ?? [made], made)
     const correlationId = event.correlationId ?? chain ?? event.eventId
     const contextSignature =
@@ -152,6 +154,17 @@ function causedEvent(
     traceparent: event.traceparent ?? wellFormedTraceparent(cause.traceparent),
     context: Object.keys(context).length === 0 ? event.context : context,
   })
+}
+
+/** An inherited value wins over the one from `requestContext`. A handler that acts for another tenant won't expect that. */
+function warnOfOverriddenContext(made: OutboxEvent, event: OutboxEvent, request: CurrentRequest): void {
+  for (const [name, value] of Object.entries(request.context ?? {}))
+    if (event.context?.[name] !== value && !Object.hasOwn(made.context ?? {}, name))
+      warnOnce(
+        'OUTBOX_CONTEXT_CONFLICT',
+        `An event inherited \`context.${name}\` from the consumed event, although \`requestContext\` returned another ` +
+          'value for it. To publish that value, pass it to `create`. To keep the inherited one, leave it out of `requestContext`',
+      )
 }
 
 /** @throws OutboxError INVALID_EVENT naming the key that the outbox does not allow */

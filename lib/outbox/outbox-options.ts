@@ -1,11 +1,23 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE, ENVIRONMENT, type KeyNames, parseWriterEnvironment, type WriterEnvironment } from '../environment.js'
+import {
+  DEFAULT_KEYS,
+  DEFAULT_TTL_ATTRIBUTE,
+  ENVIRONMENT,
+  type KeyNames,
+  parseWriterEnvironment,
+  type WriterEnvironment,
+} from '../environment.js'
 import { isOutboxError, OutboxError } from '../errors.js'
 import { LONE_SURROGATE } from '../event/check-input.js'
 import type { ContextSigner } from '../event/context.js'
 import type { RequestContext } from '../event/request-context.js'
-import { DEFAULT_MAX_EVENT_BYTES, PUT_EVENTS_MAX_BYTES, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
+import {
+  DEFAULT_MAX_EVENT_BYTES,
+  PUT_EVENTS_MAX_BYTES,
+  RESERVED_SOURCE,
+  SOURCE_MAX_CHARACTERS,
+} from '../limits.js'
 import { assertTracing, type Tracing } from '../telemetry/tracing.js'
 import type { Clock } from '../util/clock.js'
 import { isBetween } from '../util/guards.js'

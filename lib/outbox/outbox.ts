@@ -11,6 +11,7 @@ import { noteCommitted } from './committed-events.js'
 import { outboxRows } from './event-rows.js'
 import { isLazy, LazyOptions, type OutboxOptions, settingsOf, withEnvironment } from './outbox-options.js'
 import { assertEventFits } from './preflight.js'
+import { Repeats } from './repeats.js'
 import { RequestRecord } from './request-record.js'
 import { type Filled, runWork } from './run-work.js'
 import { fillTransaction, transactionForEnqueue } from './running-transactions.js'
@@ -29,6 +30,7 @@ export class Outbox {
   readonly #contextSigner: ContextSigner | undefined
   readonly #clock: Clock
   readonly #random: () => number
+  readonly #repeats = new Repeats()
   #region: Promise<string> | undefined
 
   /** @throws OutboxError INVALID_CONFIGURATION naming the invalid option */
@@ -97,7 +99,7 @@ export class Outbox {
     work: (tx: Transaction) => Promise<Result> | Result,
     options?: TransactOptions,
   ): Promise<Result> {
-    const { idempotency, attempts = 1 } = checkedTransactOptions(options)
+    const { idempotency, attempts = 1, onRepeat } = checkedTransactOptions(options)
     const settings = {
       ...this.#readSettings(),
       client: this.#client,
@@ -109,6 +111,7 @@ export class Outbox {
       const transaction = new Transaction(settings.tableName)
       return {
         result: await fillTransaction(this, transaction, work),
+        transaction,
         commit: async (record) => {
           await commit(transaction, await this.#puts(transaction.events, request), settings, record)
           noteCommitted(transaction.events, settings.tableName)
@@ -116,7 +119,15 @@ export class Outbox {
       }
     }
     const record = idempotency && new RequestRecord(idempotency, settings)
-    return runWork(fill, { record, attempts, clock: this.#clock, random: this.#random })
+    const { result, isRepeat } = await runWork(fill, {
+      record,
+      attempts,
+      clock: this.#clock,
+      random: this.#random,
+    })
+    if (idempotency && record) this.#repeats.note(idempotency, { id: record.id, work, isRepeat }, request)
+    if (isRepeat) await onRepeat?.()
+    return result
   }
 
   /**

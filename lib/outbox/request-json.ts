@@ -1,42 +1,114 @@
+/** The JSON of a request with an idempotency key. Its input is only hashed, but its result has to be read back. */
 import { OutboxError, type OutboxErrorCode } from '../errors.js'
+import { TRANSACTION_MAX_BYTES } from '../limits.js'
+import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
 
-interface ExactJsonOptions {
+/** Leaves room in the 400 KB item for its other attributes. */
+const RESULT_MAX_BYTES = 400_000
+/** Keeps a client's input from overflowing the stack. */
+const MAX_DEPTH = 200
+
+/**
+ * Returns a text that is the same for equal inputs. Its hash is stored, so the text of an input must never change.
+ *
+ * @throws OutboxError INVALID_CONFIGURATION naming the path of the first value that cannot be compared
+ */
+export function inputJson(input: unknown): string {
+  return jsonOf(input, {
+    path: 'idempotency.input',
+    code: 'INVALID_CONFIGURATION',
+    sorted: true,
+    standIn: comparable,
+  })
+}
+
+/**
+ * Like `JSON.stringify`, but it rejects what would be read back as something else, such as a Date, a Map or NaN.
+ *
+ * @returns undefined for `undefined`
+ * @throws OutboxError INVALID_RESULT if the result is not JSON, or is too large
+ */
+export function resultJson(result: unknown): string | undefined {
+  if (result === undefined) return undefined
+  let written = 0
+  // Shared references can make a small object's JSON endless, so stop when no transaction could hold it.
+  const count = (characters: number): void => {
+    written += characters
+    if (written > TRANSACTION_MAX_BYTES) throw tooLarge(written, 'at least ')
+  }
+  const json = jsonOf(result, { path: 'result', code: 'INVALID_RESULT', count })
+  const bytes = Buffer.byteLength(json)
+  if (bytes > RESULT_MAX_BYTES) throw tooLarge(bytes)
+  return json
+}
+
+function tooLarge(actual: number, atLeast = ''): OutboxError {
+  return new OutboxError(
+    'INVALID_RESULT',
+    `The result has ${atLeast}${actual} bytes as JSON; with \`idempotency\`, at most ${RESULT_MAX_BYTES} are allowed. ` +
+      'Return an ID, and read the rest afterwards',
+    { path: 'result', actual, maximum: RESULT_MAX_BYTES },
+  )
+}
+
+/**
+ * Turns what frameworks pass to a route into JSON values, mostly as `JSON.stringify` does. A value that hides its
+ * content, such as a Map, is returned as it is. It would look the same in every request.
+ */
+function comparable(value: unknown): unknown {
+  if (value === undefined) return null
+  if (typeof value === 'number' || typeof value === 'bigint') return { [typeof value]: String(value) }
+  if (!isObject(value)) return value
+  if ('toJSON' in value && typeof value.toJSON === 'function') return value.toJSON() ?? null
+  return showsItsContent(value) ? { ...value } : value
+}
+
+function showsItsContent(instance: object): boolean {
+  if (Object.prototype.toString.call(instance) !== '[object Object]') return false
+  return Object.keys(instance).length > 0 || !inheritsMembers(instance)
+}
+
+/** An instance that has getters or methods, but no properties, keeps its values in private fields. */
+function inheritsMembers(instance: object): boolean {
+  const prototype: object | null = Object.getPrototypeOf(instance)
+  // Only `Object.prototype` has this property, in any realm.
+  if (prototype === null || Object.hasOwn(prototype, 'hasOwnProperty')) return false
+  const names = Object.getOwnPropertyNames(prototype)
+  return names.some((name) => name !== 'constructor') || inheritsMembers(prototype)
+}
+
+interface JsonOptions {
   /** The value's name in an error. */
   readonly path: string
   readonly code: OutboxErrorCode
   /** Sorts properties by name, so that equal values have the same text. @default false */
   readonly sorted?: boolean
+  /** Returns what to write instead of a value that is not JSON. @default - such a value is rejected */
+  readonly standIn?: (value: unknown) => unknown
+  /** Gets the smallest length that each part can have, before that part is written. */
+  readonly count?: (characters: number) => void
 }
 
-/** Keeps a client's input from overflowing the stack. */
-const MAX_DEPTH = 200
-
 /**
- * Like `JSON.stringify`, but it rejects what JSON would turn into something else, such as a Date, a Map or NaN. An
- * `undefined` property is left out, because reading it gives `undefined` again.
+ * An `undefined` property is left out, because reading it gives `undefined` again.
  *
- * @returns undefined for `undefined`
- * @throws OutboxError naming the path of the first such value, never the value
+ * @throws OutboxError naming the path of the first value that is not JSON, never the value
  */
-export function exactJson(value: unknown, { path, code, sorted }: ExactJsonOptions): string | undefined {
-  const ancestors = new Set<object>()
-  return value === undefined ? undefined : write(value, path)
+function jsonOf(value: unknown, { path, code, sorted, standIn, count }: JsonOptions): string {
+  const ancestors = new Set<unknown>()
+  return write(value, path)
 
-  function write(current: unknown, at: string): string {
-    if (
-      current === null ||
-      typeof current === 'string' ||
-      typeof current === 'boolean' ||
-      Number.isFinite(current)
-    )
-      return JSON.stringify(current)
-    if (!Array.isArray(current) && !isPlainObject(current)) throw refuse(at, describe(current))
-    if (ancestors.has(current)) throw refuse(at, 'a reference to an object that contains it')
+  function write(given: unknown, at: string): string {
+    const current = standIn === undefined || isScalar(given) || isContainer(given) ? given : standIn(given)
+    count?.(typeof current === 'string' ? current.length + 2 : 1)
+    if (isScalar(current)) return JSON.stringify(current)
+    if (!isContainer(current)) throw refuse(at, describe(current))
+    if (ancestors.has(given)) throw refuse(at, 'a reference to an object that contains it')
     if (ancestors.size >= MAX_DEPTH) throw refuse(path, `something nested more than ${MAX_DEPTH} levels deep`)
-    ancestors.add(current)
+    ancestors.add(given)
     const text = Array.isArray(current) ? writeArray(current, at) : writeObject(current, at)
-    ancestors.delete(current)
+    ancestors.delete(given)
     return text
   }
 
@@ -48,7 +120,7 @@ export function exactJson(value: unknown, { path, code, sorted }: ExactJsonOptio
   function writeObject(object: Readonly<Record<string, unknown>>, at: string): string {
     const names = Object.keys(object).filter((name) => object[name] !== undefined)
     if (sorted) names.sort()
-    return `{${names.map((name) => `${JSON.stringify(name)}:${write(object[name], `${at}.${name}`)}`).join(',')}}`
+    return `{${names.map((name) => `${write(name, at)}:${write(object[name], `${at}.${name}`)}`).join(',')}}`
   }
 
   function refuse(at: string, found: string): OutboxError {
@@ -59,6 +131,14 @@ export function exactJson(value: unknown, { path, code, sorted }: ExactJsonOptio
       { path: at },
     )
   }
+}
+
+function isScalar(value: unknown): boolean {
+  return value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)
+}
+
+function isContainer(value: unknown): value is unknown[] | Record<string, unknown> {
+  return Array.isArray(value) || isPlainObject(value)
 }
 
 function describe(value: unknown): string {

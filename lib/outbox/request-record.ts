@@ -3,7 +3,7 @@ import { GetCommand, TransactGetCommand } from '@aws-sdk/lib-dynamodb'
 import { OutboxError } from '../errors.js'
 import { REQUEST_PREFIX } from '../store/layout.js'
 import { type CommitOptions, withRetries } from './commit.js'
-import { exactJson } from './request-json.js'
+import { inputJson } from './request-json.js'
 import type { Idempotency } from './transact-options.js'
 import type { TransactItem } from './transaction.js'
 
@@ -17,14 +17,15 @@ export interface RequestRecordOptions extends CommitOptions {
 export interface StoredResult {
   /** Absent if the result is `undefined`. */
   readonly json: string | undefined
+  readonly validUntil: string
 }
 
 const DEFAULT_TTL_SECONDS = 86_400
-/** Leaves room in the 400 KB item for its other attributes. */
-const RESULT_MAX_BYTES = 400_000
 
 /** The item that says that the request with an idempotency key has committed, and what its result was. */
 export class RequestRecord {
+  /** The hash of the key. */
+  readonly id: string
   readonly #options: RequestRecordOptions
   readonly #key: Record<string, string>
   readonly #inputHash: string
@@ -34,17 +35,19 @@ export class RequestRecord {
    * expiry itself. They all use the time at which the call began, so that they agree.
    */
   readonly #startedAt: string
+  /** What this call last tried to store. */
+  #sent: StoredResult | undefined
 
-  /** @throws OutboxError INVALID_CONFIGURATION if the input is not JSON */
+  /** @throws OutboxError INVALID_CONFIGURATION if the input cannot be compared */
   constructor({ key, input, ttlSeconds = DEFAULT_TTL_SECONDS }: Idempotency, options: RequestRecordOptions) {
     const { source, keys, clock } = options
-    const id = hash([source, key])
-    const json = exactJson(input, { path: 'idempotency.input', code: 'INVALID_CONFIGURATION', sorted: true })
+    this.id = hash([source, key])
     this.#options = options
+    this.#key = { [keys.partitionKey]: REQUEST_PREFIX + this.id }
     // The sort key is not a constant, because that would be a hot partition in an inverted index.
-    this.#key = { [keys.partitionKey]: REQUEST_PREFIX + id, ...(keys.sortKey && { [keys.sortKey]: id }) }
+    if (keys.sortKey) this.#key[keys.sortKey] = this.id
     // With the key in this hash, someone who reads the table cannot try out likely inputs.
-    this.#inputHash = hash([source, key, String(json)])
+    this.#inputHash = hash([source, key, inputJson(input)])
     this.#ttlSeconds = ttlSeconds
     this.#startedAt = new Date(clock.now()).toISOString()
   }
@@ -76,20 +79,23 @@ export class RequestRecord {
   }
 
   /** The action that writes the record. Its condition lets only one call with this key commit. */
-  put({ json }: StoredResult): TransactItem {
+  put(json: StoredResult['json']): TransactItem {
     const { tableName, keys, ttlAttribute, clock } = this.#options
-    const validUntil = clock.now() + this.#ttlSeconds * 1000
+    const expiry = clock.now() + this.#ttlSeconds * 1000
+    const validUntil = new Date(expiry).toISOString()
+    const Item: Record<string, string | number> = {
+      [ttlAttribute]: Math.ceil(expiry / 1000),
+      ...this.#key,
+      outboxItem: 'request',
+      obInputHash: this.#inputHash,
+      obValidUntil: validUntil,
+    }
+    if (json !== undefined) Item['obResult'] = json
+    this.#sent = { json, validUntil }
     return {
       Put: {
         TableName: tableName,
-        Item: {
-          [ttlAttribute]: Math.ceil(validUntil / 1000),
-          ...this.#key,
-          outboxItem: 'request',
-          obInputHash: this.#inputHash,
-          obValidUntil: new Date(validUntil).toISOString(),
-          ...(json !== undefined && { obResult: json }),
-        },
+        Item,
         ConditionExpression: 'attribute_not_exists(#pk) OR obValidUntil <= :now',
         ExpressionAttributeNames: { '#pk': keys.partitionKey },
         ExpressionAttributeValues: { ':now': this.#startedAt },
@@ -97,28 +103,22 @@ export class RequestRecord {
     }
   }
 
+  /** Whether this call has sent exactly this record. Another call's matches only if it has the same millisecond too. */
+  hasSent({ json, validUntil }: StoredResult): boolean {
+    return this.#sent?.validUntil === validUntil && this.#sent.json === json
+  }
+
   #resultIn(item: Readonly<Record<string, string>> | undefined): StoredResult | undefined {
-    if (item === undefined || String(item['obValidUntil']) <= this.#startedAt) return undefined
-    if (item['obInputHash'] === this.#inputHash) return { json: item['obResult'] }
+    const validUntil = String(item?.['obValidUntil'])
+    if (item === undefined || validUntil <= this.#startedAt) return undefined
+    if (item['obInputHash'] === this.#inputHash) return { json: item['obResult'], validUntil }
     throw new OutboxError(
       'IDEMPOTENCY_KEY_REUSED',
-      'This idempotency key was already used with other input; nothing was written. Use a new key for a new request',
+      'This idempotency key was already used with other input, and that earlier request did commit. This call wrote ' +
+        'nothing. Send it with a new key only if you want a second change',
       { path: 'idempotency.input' },
     )
   }
-}
-
-/** @throws OutboxError INVALID_RESULT if the result is not JSON, or is too large */
-export function storedResult(result: unknown): StoredResult {
-  const json = exactJson(result, { path: 'result', code: 'INVALID_RESULT' })
-  const bytes = Buffer.byteLength(json ?? '')
-  if (bytes <= RESULT_MAX_BYTES) return { json }
-  throw new OutboxError(
-    'INVALID_RESULT',
-    `The result has ${bytes} bytes as JSON; with \`idempotency\`, at most ${RESULT_MAX_BYTES} are allowed. ` +
-      'Return an ID, and read the rest afterwards',
-    { path: 'result', actual: bytes, maximum: RESULT_MAX_BYTES },
-  )
 }
 
 function hash(parts: readonly string[]): string {

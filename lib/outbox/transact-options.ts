@@ -12,23 +12,29 @@ export interface TransactOptions {
   readonly idempotency?: Idempotency | undefined
   /**
    * How many times `work` may run. It runs again, after a random wait and with a new `tx`, if one of its conditions
-   * fails or another transaction was writing the same item. So do your reads inside `work`. It never runs again if it
-   * throws, or if the transaction may have committed.
+   * fails or another transaction was writing the same item. So do your reads inside `work`, and publish the events in
+   * each run. It never runs again if it throws, or if the transaction may have committed.
    * @default 1
    */
   readonly attempts?: number | undefined
+  /**
+   * Called if this call is a repeat, just before `transact` returns the first call's result. Use it to set a header, or
+   * to skip a side effect. It is awaited, and if it throws, `transact` throws that error.
+   * @default - a repeat looks like the first call
+   */
+  readonly onRepeat?: (() => unknown) | undefined
 }
 
 /** Identifies a request, so that its repeats can be recognised. */
 export interface Idempotency {
   /**
-   * The same for a request and its repeats. Include who is calling, as in `${userId}:${header}`, because anyone who
-   * sends the same key and input gets the stored result. Only its hash is stored.
+   * The same for a request and its repeats. Include who is calling, as in `${tenant}:${userId}:${header}`, because anyone
+   * who sends the same key and input gets the stored result. One key is for one transaction. Only its hash is stored.
    */
   readonly key: string
   /**
-   * What the request asks for, as a JSON value: the operation and its arguments. The same key with other input throws
-   * `IDEMPOTENCY_KEY_REUSED`. The order of properties doesn't matter. Only its hash is stored.
+   * What the request asks for: the operation and its arguments, as the client sent them. The same key with other input
+   * throws `IDEMPOTENCY_KEY_REUSED`. Inputs are compared as JSON, in any order of properties. Only a hash is stored.
    */
   readonly input: unknown
   /** How long a repeat is recognised, from 1 second to a year. @default 86400 */
@@ -36,8 +42,10 @@ export interface Idempotency {
 }
 
 const MAX_TTL_SECONDS = 366 * 24 * 60 * 60
-const OPTIONS: readonly string[] = ['idempotency', 'attempts']
+const OPTIONS: readonly string[] = ['idempotency', 'attempts', 'onRepeat']
 const IDEMPOTENCY_OPTIONS: readonly string[] = ['key', 'input', 'ttlSeconds']
+/** What a template or `JSON.stringify([…])` makes of a missing header. A random key can end in the four letters of `null`. */
+const ENDS_IN_MISSING_VALUE = /(?:undefined|(?<![A-Za-z])null)\]?$/
 
 /**
  * A program may pass a second argument by accident, as `jobs.map(transact)` does. So a number is ignored, and
@@ -52,13 +60,14 @@ export function checkedTransactOptions(options: TransactOptions | undefined): Tr
     warnOnce(
       'OUTBOX_UNKNOWN_OPTION',
       '`transact` got an option that it does not know, and ignores it. ' +
-        'Its second argument is `{ idempotency: { key, input }, attempts }`',
+        'Its second argument is `{ idempotency: { key, input }, attempts, onRepeat }`',
     )
-  const { idempotency, attempts } = options
+  const { idempotency, attempts, onRepeat } = options
   if (attempts !== undefined && !isBetween(attempts, 1, Number.MAX_SAFE_INTEGER))
     throw invalid('attempts', 'be a whole number, 1 or more')
+  if (onRepeat !== undefined && typeof onRepeat !== 'function') throw invalid('onRepeat', 'be a function')
   if (idempotency !== undefined) assertIdempotency(idempotency)
-  return { idempotency, attempts }
+  return { idempotency, attempts, onRepeat }
 }
 
 function assertIdempotency(idempotency: Idempotency): void {
@@ -72,6 +81,12 @@ function assertIdempotency(idempotency: Idempotency): void {
     throw invalid(
       'idempotency.key',
       'be a non-empty string. If the request has no key, leave out `idempotency`',
+    )
+  if (ENDS_IN_MISSING_VALUE.test(key))
+    warnOnce(
+      'OUTBOX_KEY_WITHOUT_VALUE',
+      'An idempotency key ends in `undefined` or `null`, so it was probably built from a missing header. All such ' +
+        'requests share one key, and a new one counts as a repeat. If the request has no key, leave out `idempotency`',
     )
   if (input === undefined)
     throw invalid('idempotency.input', 'say what the request asks for: the operation and its arguments')

@@ -22,8 +22,8 @@ export interface RecordedOutbox {
 /**
  * Records the events and writes that your code would commit, for unit tests without a table. It runs all the checks of
  * a real outbox (schemas, sizes, …). If you pass `keys`, it also checks that your writes have them. Conditions are not
- * evaluated, because there are no items. Idempotency keys work as in a real outbox, and their records are left out of
- * `writes`.
+ * evaluated, because there are no items. Idempotency keys and `onRepeat` work as in a real outbox, and the keys' records
+ * are left out of `writes`.
  *
  *     const { outbox, events } = recordOutbox()
  *     await payOrder(outbox, 'o-1')

@@ -8,6 +8,11 @@ type WarningCode =
   | 'OUTBOX_EVENT_IN_TWO_OUTBOXES'
   | 'OUTBOX_UNKNOWN_OPTION'
   | 'OUTBOX_UNDEFINED_TABLE'
+  | 'OUTBOX_ATTEMPT_WITHOUT_EVENTS'
+  | 'OUTBOX_CONTEXT_CONFLICT'
+  | 'OUTBOX_KEY_FOR_TWO_TRANSACTIONS'
+  | 'OUTBOX_KEY_OF_TWO_TENANTS'
+  | 'OUTBOX_KEY_WITHOUT_VALUE'
 
 /** The messages that this process has warned of. */
 export function givenWarnings(): Set<string> {

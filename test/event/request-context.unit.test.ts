@@ -3,7 +3,9 @@ import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, hmacContextSigner, on, type RequestContext } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
+import { emittedWarnings } from '../support/output.js'
 
+const warnings = emittedWarnings()
 const noted = defineEvent('Noted', { version: 1, aggregateType: 'Note', schema: z.object({}) })
 const note = (more: RequestContext & { aggregateId?: string } = {}) =>
   noted.create({ aggregateId: 'n-1', data: {}, ...more })
@@ -62,6 +64,20 @@ describe('`requestContext`', () => {
       { context: { a: 'create', b: 'cause', c: 'request' }, correlationId: 'cause' },
       { context: { a: 'cause', b: 'cause', c: 'request' }, correlationId: 'create' },
     ])
+  })
+
+  it.each([
+    ['warns if the consumed event has another value', 'secret-b', undefined, 1],
+    ['does not warn if the consumed event has the same value', 'secret-a', undefined, 0],
+    ['does not warn if `create` decides', 'secret-b', { tenant: 'secret-b' }, 0],
+  ])('%s', async (_, tenant, context, count) => {
+    const { deliver } = recordConsumer(
+      (outbox) => ({ events: [on(noted, () => outbox.transact((tx) => tx.publish(note({ context }))))] }),
+      { contextKeys: ['tenant', 'actor'], requestContext: () => ({ context: { tenant, actor: 'system' } }) },
+    )
+    await deliver(note({ context: { tenant: 'secret-a' } }), note({ context: { tenant: 'secret-a' } }))
+    const warning = expect.stringMatching(/^OUTBOX_CONTEXT_CONFLICT: (?!.*secret).*`context.tenant`/)
+    expect(warnings()).toEqual(Array(count).fill(warning))
   })
 
   it('is signed, so a consumer accepts it and refuses a changed one', async () => {

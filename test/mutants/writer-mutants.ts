@@ -47,7 +47,7 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   {
     without: "reading an idempotency key's record again after a failure",
     file: 'lib/outbox/run-work.ts',
-    text: 'if (committed !== undefined) return parsed(committed)',
+    text: 'if (committed !== undefined) return committed',
     instead: '',
     killedBy: 'test/outbox/request-record.unit.test.ts',
   },

@@ -140,7 +140,7 @@ describe('the idempotency input', () => {
   it.each(
     [
       [new Map(), 'idempotency.input'],
-      [{ at: new Date() }, 'idempotency.input.at'],
+      [{ at: Symbol('now') }, 'idempotency.input.at'],
       [JSON.parse(`${'['.repeat(50_000)}${']'.repeat(50_000)}`), 'idempotency.input'],
     ].map(([input, path]) => ({ input: () => input, path })),
   )('must be JSON: $path (%#)', async ({ input, path }) => {

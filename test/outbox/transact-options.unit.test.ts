@@ -26,6 +26,7 @@ describe('the options of `transact`', () => {
   it.each<[string, object]>([
     ['attempts', { attempts: 0 }],
     ['attempts', { attempts: Number.POSITIVE_INFINITY }],
+    ['onRepeat', { onRepeat: true }],
     ['idempotency', { idempotency: 'secret' }],
     ['idempotency.key', { idempotency: { key: undefined, input: 1 } }],
     ['idempotency.key', { idempotency: { key: '', input: 1 } }],

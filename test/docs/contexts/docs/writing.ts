@@ -12,5 +12,9 @@ export const orderPlaced = defineEvent('OrderPlaced', {
   aggregateType: 'Order',
   schema: z.object({ total: z.number() }),
 })
+export declare const changed: {
+  readonly item: Record<string, unknown>
+  readonly pullEvents: () => OutboxEvent[]
+}
 export declare const event: OutboxEvent
 export declare const limiter: { readonly add: (task: () => unknown) => Promise<void> }

@@ -1,0 +1,100 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { OutboxError, type Transaction } from '../../lib/index.js'
+import { recordOutbox } from '../../lib/testing/index.js'
+import { payment } from '../support/events.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { emittedWarnings } from '../support/output.js'
+
+const warnings = emittedWarnings()
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }))
+afterEach(() => void vi.useRealTimers())
+
+const Key = { pk: 'ORDER#secret', sk: 'ORDER' }
+
+/** Saves the order, if it still has the version that was read. */
+function save(tx: Transaction, version: number, status = 'paid'): void {
+  tx.update({
+    Key,
+    UpdateExpression: 'SET orderStatus = :version1',
+    ConditionExpression: 'version = :version',
+    ExpressionAttributeValues: { ':version': version, ':version1': status },
+  })
+}
+
+/** Runs the work three times, because its first two commits meet a conflict. */
+async function warningsAfter(work: (tx: Transaction, run: number) => void): Promise<string[]> {
+  const { outbox, failNext } = recordOutbox({ clock: new FakeClock() })
+  for (const _ of [1, 2]) failNext(new OutboxError('CONFLICT', 'Someone was faster'))
+  vi.setSystemTime(Date.now() + 1)
+  let runs = 0
+  await outbox.transact((tx) => work(tx, ++runs), { attempts: 3 })
+  return warnings()
+}
+
+describe('a later run that has lost its events gets a warning', () => {
+  const warned = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_EVENTS: (?!.*secret)/)]
+
+  it('if they were created before the call', async () => {
+    const pending = [payment('secret')]
+    const work = (tx: Transaction, run: number) => {
+      save(tx, run)
+      tx.publish(...pending.splice(0))
+    }
+    expect(await warningsAfter(work)).toEqual(warned)
+  })
+
+  it('if it still has an event that it creates itself', async () => {
+    const pending = [payment('secret')]
+    const work = (tx: Transaction, run: number) => {
+      save(tx, run)
+      tx.publish(...pending.splice(0), payment('other'))
+    }
+    expect(await warningsAfter(work)).toEqual(warned)
+  })
+
+  it.each<[string, (tx: Transaction, run: number) => void]>([
+    ['no condition', (tx, run) => tx.put({ Item: { ...Key, updatedAt: run } })],
+    ['the same condition', (tx, run) => save(tx, 7, `paid at ${run}`)],
+  ])('if they were made from facts that are gone, and its write has %s', async (_, write) => {
+    const facts = ['secret']
+    const work = (tx: Transaction, run: number) => {
+      write(tx, run)
+      tx.publish(...facts.splice(0).map((id) => payment(id)))
+    }
+    expect(await warningsAfter(work)).toEqual(warned)
+  })
+})
+
+describe('a later run gets no warning', () => {
+  it('if it publishes the same events again', async () => {
+    const events = [payment('1')]
+    const work = (tx: Transaction) => {
+      save(tx, 7)
+      tx.publish(...events)
+    }
+    expect(await warningsAfter(work)).toEqual([])
+  })
+
+  it('if it reads a newer version, and decides on a change without an event', async () => {
+    const work = (tx: Transaction, run: number) => {
+      save(tx, run)
+      if (run === 1) tx.publish(payment('1'))
+    }
+    expect(await warningsAfter(work)).toEqual([])
+  })
+
+  it('if it finds nothing left to write', async () => {
+    const event = payment('1')
+    const work = (tx: Transaction, run: number) => {
+      tx.check({ Key: { ...Key, sk: 'LOCK' }, ConditionExpression: 'attribute_exists(pk)' })
+      if (run > 1) return
+      save(tx, run)
+      tx.publish(event)
+    }
+    expect(await warningsAfter(work)).toEqual([])
+  })
+
+  it('if no run has events', async () => {
+    expect(await warningsAfter((tx) => save(tx, 7))).toEqual([])
+  })
+})

@@ -1,0 +1,138 @@
+import { GetCommand } from '@aws-sdk/lib-dynamodb'
+import { describe, expect, it } from 'vitest'
+import { recordOutbox } from '../../lib/testing/index.js'
+import { setUpOutbox } from '../support/mocked-outbox.js'
+
+const withInput = (input: unknown) => ({ idempotency: { key: 'alice:1', input } })
+
+async function storedHash(input: unknown): Promise<string> {
+  const { outbox, dynamodb, requests } = setUpOutbox()
+  dynamodb.on(GetCommand).resolves({})
+  await outbox.transact(() => undefined, withInput(input))
+  return requests()[0]?.items[0]?.Put?.Item?.['obInputHash']
+}
+
+class Payment {
+  readonly amount: number
+  readonly note: string | undefined
+
+  constructor(amount: number) {
+    this.amount = amount
+  }
+
+  get cents(): number {
+    return this.amount * 100
+  }
+}
+
+class HiddenPayment {
+  readonly #amount = 5
+
+  get amount(): number {
+    return this.#amount
+  }
+}
+
+/** Fastify's `params` and `query` inherit from an empty object that has no prototype. */
+const routeParameters = (values: object): object => Object.assign(Object.create(Object.create(null)), values)
+
+describe('the idempotency input', () => {
+  // A changed hash would refuse the repeat of a request from before the upgrade.
+  it.each<[unknown, string]>([
+    [null, 'fa990d20f1083a6dfede3a610da46c9dc725e59a48107a1d8d00a7c6ff23b738'],
+    ['é "\\ \ud800 👋', '8b7e1eebcbdd30fe4a57b1be92a23d17533a1d122ada30ed6f97d47a30c62af8'],
+    [
+      ['pay', 1.5, -0, 1e21, true, null, [], {}],
+      '6a1f1f63cb6f21a54f1f5add2cffb0ce1bd8d2975020f4066eacaad4ff4f0683',
+    ],
+    [
+      { b: [{ z: 1, 10: 2, 9: 3, Z: 4 }], gone: undefined, a: '' },
+      '98804ee3de4d34f55b94b2dd5d151b3681acc9e67c06f3493dc5d8bf3da98c89',
+    ],
+    [
+      JSON.parse('{"__proto__":{"toJSON":1}}'),
+      '13c8b417a24ac86c27b442a9d3f69d8a7523cef02e89aec040915d3a594be511',
+    ],
+    [
+      Object.assign([1], { toJSON: () => 'other' }),
+      'fefc443127db2b1007bc40e63e2685702f5fc8b0d399c539ce222c38d3381221',
+    ],
+    [
+      Object.defineProperty({ a: 1 }, 'toJSON', { value: () => 'other' }),
+      'bcc27c86a064a94cc3bda3836823b60d93699b1df839d1b6343de41e550265a6',
+    ],
+  ])('has the hash that release 0.3.0 stored (%#)', async (input, hash) => {
+    expect(await storedHash(input)).toBe(hash)
+  })
+
+  it.each<[string, unknown, unknown]>([
+    ["a router's parameters", routeParameters({ id: '1' }), { id: '1' }],
+    ['an empty query', routeParameters({}), {}],
+    ['a missing body', undefined, null],
+    ['an instance of a class', new Payment(5), { amount: 5 }],
+    ['an instance of a class without members', new (class NoArguments {})(), {}],
+    ['a Date', { due: new Date(0) }, { due: '1970-01-01T00:00:00.000Z' }],
+    ['a Buffer', Buffer.from('a'), { type: 'Buffer', data: [97] }],
+  ])('can have %s, which counts as its JSON', async (_, value, json) => {
+    expect(await storedHash(['pay', value])).toBe(await storedHash(['pay', json]))
+  })
+
+  it('can have the numbers that JSON lacks, and tells them apart', async () => {
+    const values = [Number.NaN, JSON.parse('1e999'), JSON.parse('-1e999'), null, 'NaN', 1n, 2n, '1']
+    expect(new Set(await Promise.all(values.map(storedHash))).size).toBe(values.length)
+  })
+
+  it.each<[string, unknown]>([
+    ['a Set', new Set([1])],
+    ['a promise', Promise.resolve({ amount: 5 })],
+    ['URLSearchParams', new URLSearchParams('amount=5')],
+    ['an instance with only private fields', new HiddenPayment()],
+    ['an object that only inherits its values', Object.create(Object.create({ amount: 5 }))],
+    ['a function', () => 5],
+  ])('cannot have %s, because all requests would look alike', async (_, value) => {
+    await expect(storedHash(['pay', value])).rejects.toMatchObject({
+      code: 'INVALID_CONFIGURATION',
+      details: { path: 'idempotency.input[1]' },
+    })
+  })
+
+  it('cannot have an instance that contains itself', async () => {
+    const payment = new Payment(5)
+    await expect(storedHash(Object.assign(payment, { payment }))).rejects.toThrow(
+      'an object that contains it',
+    )
+  })
+})
+
+describe('a result that is too large', () => {
+  /** An object that fails the test if anything reads it more than `allowed` times. */
+  function readAtMost(allowed: number) {
+    let reads = 0
+    return {
+      get text() {
+        if (++reads > allowed) throw new Error(`Read more than ${allowed} times`)
+        return 'x'.repeat(20_000)
+      },
+    }
+  }
+  const doubled = (levels: number, core: unknown): unknown =>
+    levels === 0 ? core : doubled(levels - 1, { left: core, right: core })
+  const returning = (result: unknown) => recordOutbox().outbox.transact(() => result, withInput(1))
+
+  it.each([
+    ['20,000 references to one object', () => Array(20_000).fill(readAtMost(1000))],
+    ['40 levels of shared references', () => doubled(40, readAtMost(1000))],
+    ['a long text', () => ['x'.repeat(5_000_000), readAtMost(0)]],
+    ['a long property name', () => [{ ['x'.repeat(5_000_000)]: 1 }, readAtMost(0)]],
+  ])('is refused without reading all of it: %s', async (_, result) => {
+    await expect(returning(result())).rejects.toMatchObject({
+      code: 'INVALID_RESULT',
+      message: expect.stringMatching(/^The result has at least \d+ bytes .* Return an ID/),
+      details: { path: 'result', maximum: 400_000 },
+    })
+  })
+
+  it('has its exact size in the error, if a transaction could hold that much', async () => {
+    await expect(returning(['é'.repeat(1_000_000)])).rejects.toMatchObject({ details: { actual: 2_000_004 } })
+  })
+})
