@@ -1,11 +1,13 @@
 import { type DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
-import { type Idempotency, isOutboxError, type Outbox } from 'serverless-outbox'
+import { type Idempotency, isOutboxError, type Outbox, type Transaction } from 'serverless-outbox'
 import type { Order } from './order.js'
-import { OrderChanged, OrderNotFound, type OrdersUnitOfWork } from './orders.js'
+import { OrderChanged, OrderNotFound, type Orders, type OrdersUnitOfWork } from './orders.js'
 
 /**
  * Implements the domain's port with the outbox. An order, its event and the request's key commit in one DynamoDB
  * transaction. If someone else changes the order first, the command runs again on the new version.
+ *
+ * Create one for each request. It runs only once, because a second transaction with the same key would count as a repeat.
  */
 export function ordersUnitOfWork(
   outbox: Outbox,
@@ -13,24 +15,24 @@ export function ordersUnitOfWork(
   table: string,
   idempotency?: Idempotency,
 ): OrdersUnitOfWork {
+  const ordersIn = (tx: Transaction): Orders => ({
+    get: (orderId) => getOrder(client, table, orderId),
+    save: (order) => tx.put({ Item: { ...keyOf(order.orderId), ...order }, ...unchangedBefore(order) }),
+    publish: (event) => tx.publish(event),
+  })
+  let hasRun = false
   return {
-    run: (work) =>
-      outbox
-        .transact(
-          (tx) =>
-            work({
-              get: (orderId) => getOrder(client, table, orderId),
-              save: (order) =>
-                tx.put({ Item: { ...keyOf(order.orderId), ...order }, ...unchangedBefore(order) }),
-              publish: (event) => tx.publish(event),
-            }),
-          { idempotency, attempts: 3 },
-        )
-        .catch((error: unknown) => {
-          if (isOutboxError(error, 'CONDITION_FAILED') || isOutboxError(error, 'CONFLICT'))
-            throw new OrderChanged('The order was changed in the meantime', { cause: error })
-          throw error
-        }),
+    async run(work) {
+      if (hasRun) throw new Error('Each transaction needs a new unit of work, with its own key')
+      hasRun = true
+      try {
+        return await outbox.transact((tx) => work(ordersIn(tx)), { idempotency, attempts: 3 })
+      } catch (error) {
+        if (isOutboxError(error, 'CONDITION_FAILED') || isOutboxError(error, 'CONFLICT'))
+          throw new OrderChanged('The order was changed in the meantime', { cause: error })
+        throw error
+      }
+    },
   }
 }
 

@@ -10,7 +10,7 @@ export interface Orders {
   readonly publish: (event: OutboxEvent) => void
 }
 
-/** Runs a command. Its saves and events commit together, or not at all. */
+/** Runs one command. Its saves and events commit together, or not at all. */
 export type OrdersUnitOfWork = UnitOfWork<Orders>
 
 export class OrderNotFound extends Error {

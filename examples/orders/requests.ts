@@ -25,7 +25,10 @@ export const payInput = z.strictObject({ paymentId: z.string().min(1).max(100) }
 
 export const cancelInput = z.strictObject({ reason: z.string().min(1).max(1000) })
 
-/** The key includes the caller, so that one caller's `Idempotency-Key` can never return another's order. */
+/**
+ * The key includes the caller, so that one caller's `Idempotency-Key` can never return another's order. This shop has no
+ * tenants, and an IAM user ID is unique. If your user IDs are only unique within a tenant, add the tenant.
+ */
 export function idempotencyOf(event: LambdaFunctionURLEvent): Idempotency | undefined {
   const key = event.headers['idempotency-key']
   if (!key) return undefined

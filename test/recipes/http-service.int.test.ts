@@ -20,7 +20,7 @@ afterAll(() => cloud.stop())
 const ACME = { tenant: 'acme', sub: 'u-1' }
 
 /** The local cloud skips authorizers, so this builds the event that an HTTP API would send. */
-async function post(claims: object, key: string | undefined, subject: string) {
+async function post(claims: object, key: string | undefined, subject: string, more: object = {}) {
   const requestId = randomUUID()
   const result = await cloud.invoke('Support/Service', {
     version: '2.0',
@@ -33,13 +33,19 @@ async function post(claims: object, key: string | undefined, subject: string) {
       http: { method: 'POST' },
       authorizer: { jwt: { claims } },
     },
-    body: JSON.stringify({ subject }),
+    body: JSON.stringify({ subject, ...more }),
   })
   if (result.kind !== 'success') return expect.unreachable(JSON.stringify(result))
-  const { statusCode, body, span } = result.payload as { statusCode: number; body: string; span: SpanContext }
+  const { statusCode, headers, body, span } = result.payload as {
+    statusCode: number
+    headers: Record<string, string>
+    body: string
+    span: SpanContext
+  }
   return {
     statusCode,
     id: JSON.parse(body).id,
+    replayed: headers['idempotent-replayed'],
     requestId,
     traceparent: `00-${span.traceId}-${span.spanId}-01`,
   }
@@ -55,7 +61,12 @@ async function metadataOf(id: string): Promise<unknown> {
 
 it("a repeated request makes one ticket, whose event has the first request's tenant, ID and trace", async () => {
   const first = await post(ACME, 'k-1', 'printer')
-  expect(await post(ACME, 'k-1', 'printer')).toMatchObject({ statusCode: 201, id: first.id })
+  expect(await post(ACME, 'k-1', 'printer')).toMatchObject({
+    statusCode: 201,
+    id: first.id,
+    replayed: 'true',
+  })
+  expect(first.replayed).toBeUndefined()
   expect(await post(ACME, 'k-1', 'other')).toMatchObject({ statusCode: 422 })
   expect([...(await tickets('printer')), ...(await tickets('other'))]).toHaveLength(1)
   expect(await metadataOf(first.id)).toMatchObject({
@@ -63,6 +74,11 @@ it("a repeated request makes one ticket, whose event has the first request's ten
     correlationId: first.requestId,
     traceparent: first.traceparent,
   })
+})
+
+it('the input is what the client sent, and not what the schema keeps, because a deployment can change that', async () => {
+  expect(await post(ACME, 'k-4', 'cable', { priority: 'low' })).toMatchObject({ statusCode: 201 })
+  expect(await post(ACME, 'k-4', 'cable', { priority: 'high' })).toMatchObject({ statusCode: 422 })
 })
 
 it('callers who send the same key each get their own ticket', async () => {

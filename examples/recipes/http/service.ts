@@ -41,7 +41,9 @@ app.post('/tickets', async (c) => {
   if (data === undefined) return c.json({ error: 'Send a subject' }, 400)
 
   const { tenant, user } = c.var.caller
-  const idempotency = { key: JSON.stringify([tenant, user, header]), input: ['POST /tickets', data] }
+  const key = JSON.stringify([tenant, user, header])
+  // Not `data`: if a deployment changes the schema, a true repeat would have other input.
+  const input = ['POST /tickets', await c.req.text()]
   const ticket = await outbox.transact(
     (tx) => {
       const id = randomUUID()
@@ -49,14 +51,14 @@ app.post('/tickets', async (c) => {
       tx.publish(ticketOpened.create({ aggregateId: id, data }))
       return { id }
     },
-    { idempotency },
+    { idempotency: { key, input }, onRepeat: () => c.header('Idempotent-Replayed', 'true') },
   )
   return c.json(ticket, 201)
 })
 
 app.onError((error, c) => {
   if (isOutboxError(error, 'IDEMPOTENCY_KEY_REUSED'))
-    return c.json({ error: 'This key was used for another request' }, 422)
+    return c.json({ error: 'Another request with this key has already succeeded' }, 422)
   console.error('A request failed', error.name)
   return c.json({ error: 'Try again with the same key' }, 500)
 })
