@@ -109,7 +109,7 @@ it('the new handler processes old messages with retries, and the CLI redrives ol
   await outbox('redrive', '--consumer', 'Ordering', '--all', '--yes')
   await cloud.clock.advance('5s')
   expect(sorted(await scan('Shop/Orders'))).toEqual(expected)
-  expect(await outbox('history', 'Basket/user-0002')).toMatch(/Ordering +handled/)
+  expect(await outbox('history', 'Order/order-of-user-0002')).toMatch(/Ordering +handled/)
 
   await outbox('replay', '--to', 'Ordering', '--aggregate', 'Basket/user-0002', '--yes')
   await cloud.clock.advance('5s')

@@ -3,8 +3,7 @@ import { Entity, Service } from 'electrodb'
 import type { Writer, WriterTools } from './writer.js'
 import { cancellationReasons } from './writer.js'
 
-/** Orders written by ElectroDB. */
-export function electroDbWriter({ documents, tableName: table, outbox }: WriterTools): Writer {
+export function electroDbShop({ documents, tableName: table }: Pick<WriterTools, 'documents' | 'tableName'>) {
   const order = new Entity(
     {
       model: { entity: 'order', service: 'shop', version: '1' },
@@ -18,7 +17,12 @@ export function electroDbWriter({ documents, tableName: table, outbox }: WriterT
     },
     { table, client: documents },
   )
-  const shop = new Service({ order }, { table, client: documents })
+  return new Service({ order }, { table, client: documents })
+}
+
+/** Orders written by ElectroDB. */
+export function electroDbWriter({ documents, tableName, outbox }: WriterTools): Writer {
+  const shop = electroDbShop({ documents, tableName })
 
   return {
     request: async (placed, events, token) => {

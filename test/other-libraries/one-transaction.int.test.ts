@@ -5,7 +5,7 @@ import { Outbox } from 'serverless-outbox'
 import { afterAll, describe, expect, it } from 'vitest'
 import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { documentClientWriter } from './document-client-writer.js'
-import { electroDbWriter } from './electrodb-writer.js'
+import { electroDbShop, electroDbWriter } from './electrodb-writer.js'
 import { lowLevelWriter } from './low-level-writer.js'
 import { toolboxWriter } from './toolbox-writer.js'
 import { orderPlaced } from './writer.js'
@@ -87,4 +87,20 @@ describe.each([
     expect(await itemsOf(another.orderId)).toEqual([])
     expect(publishedOf(order.orderId)).toHaveLength(1)
   })
+})
+
+it("ElectroDB's parameters work in `transact`, with their condition and an idempotency key", async () => {
+  const shop = electroDbShop({ documents, tableName })
+  const placed = newOrder()
+  const place = (key: string) =>
+    outbox.transact(
+      (tx) => {
+        tx.put(shop.entities.order.create(placed).params())
+        tx.publish(orderPlaced.create({ aggregateId: placed.orderId, data: { total: placed.total } }))
+      },
+      { idempotency: { key: `acme:ada:${key}`, input: placed } },
+    )
+  for (const _ of [1, 2]) await place('1')
+  await expect(place('2')).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
+  expect(await itemsOf(placed.orderId)).toHaveLength(2)
 })

@@ -21,7 +21,7 @@ export async function handler({
         ConditionExpression: 'revision = :seen',
         ExpressionAttributeValues: { ':seen': basket.revision },
       })
-      tx.publish(basketCheckedOut.create({ aggregateId: userName, data: order }))
+      tx.publish(basketCheckedOut.create({ aggregateId: orderId, data: order }))
     })
   } catch (error) {
     if (!isOutboxError(error, 'CONDITION_FAILED')) throw error

@@ -3,7 +3,7 @@ import { basketCheckedOut } from '../src/events.js'
 import { ordering } from '../src/ordering.js'
 
 const order = { orderId: 'r-1', userName: 'ada', items: [{ product: 'tea', price: 4 }], total: 4 }
-const event = basketCheckedOut.create({ aggregateId: 'ada', data: order })
+const event = basketCheckedOut.create({ aggregateId: 'r-1', data: order })
 
 test('a checkout that arrives twice makes one order', async () => {
   const { deliver, writes } = recordConsumer(ordering)

@@ -1,7 +1,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { item, number, string, Table, Entity as ToolboxEntity } from 'dynamodb-toolbox'
 import { Entity, Service } from 'electrodb'
-import type { OutboxEvent } from 'serverless-outbox'
+import type { Idempotency, OutboxEvent } from 'serverless-outbox'
 
 export { TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 export {
@@ -18,6 +18,7 @@ export declare const tableName: string
 export declare const TableName: string
 export declare const Item: Record<string, unknown>
 export declare const events: readonly OutboxEvent[]
+export declare const idempotency: Idempotency
 export declare const token: string
 export declare const placed: { readonly orderId: string; readonly total: number }
 
