@@ -111,7 +111,7 @@ it('the new handler processes old messages with retries, and the CLI redrives ol
   expect(sorted(await scan('Shop/Orders'))).toEqual(expected)
   expect(await outbox('history', 'Order/order-of-user-0002')).toMatch(/Ordering +handled/)
 
-  await outbox('replay', '--to', 'Ordering', '--aggregate', 'Basket/user-0002', '--yes')
+  await outbox('replay', '--to', 'Ordering', '--aggregate', 'Order/order-of-user-0002', '--yes')
   await cloud.clock.advance('5s')
   expect(cloud.logLines('Shop/CreateOrder').join('\n')).toContain('Skipped a duplicate event')
 })
