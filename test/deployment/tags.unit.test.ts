@@ -7,6 +7,9 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 
+import { asTemplate } from './cloudformation/deployed-template.js'
+import { unsettableProperties } from './cloudformation/schemas.js'
+
 const TAG = { Key: 'team', Value: 'orders' }
 
 /** Returns the resources of an outbox during a migration, with every option that adds one. */
@@ -57,4 +60,9 @@ it('the custom bus and its subscribers have no tags unless the app sets them', (
     Tags.of(app).add(TAG.Key, TAG.Value, { includeResourceTypes: ['AWS::SQS::Queue'] }),
   ).filter(([, { Type, Properties }]) => Type.startsWith('AWS::EventsV2::') && 'Tags' in Properties)
   expect(tagged).toEqual([])
+})
+
+it('tags add no property that CloudFormation does not know', () => {
+  const Resources = Object.fromEntries(resources((app) => Tags.of(app).add(TAG.Key, TAG.Value)))
+  expect(unsettableProperties(asTemplate({ Resources }))).toEqual([])
 })

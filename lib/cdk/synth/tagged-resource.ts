@@ -6,8 +6,8 @@ export class TaggedResource extends CfnResource implements ITaggableV2 {
   readonly cdkTagManager: TagManager
 
   constructor(scope: Construct, id: string, { type, properties }: CfnResourceProps) {
-    const tags = new TagManager(TagType.KEY_VALUE, type)
-    super(scope, id, { type, properties: { ...properties, Tags: tags.renderedTags } })
-    this.cdkTagManager = tags
+    super(scope, id, { type, properties })
+    // The CDK writes the tags into the property of this name, which is `tags` by default.
+    this.cdkTagManager = new TagManager(TagType.KEY_VALUE, type, undefined, { tagPropertyName: 'Tags' })
   }
 }
