@@ -5,12 +5,11 @@ import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import { archivePrefix, OWNER_INDEX } from '../store/layout.js'
 import { classicBus } from './bus.js'
 import { markOperator } from './guards/guarded-roles.js'
+import { grantAll, type Statement } from './operator-policy.js'
 import {
-  grantAll,
   type OperatedConsumer,
   type OperatedOutbox,
   onStack,
-  type Statement,
   TAKE_MESSAGES,
   toFindConsumer,
   toRemoveLetters,

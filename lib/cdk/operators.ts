@@ -1,7 +1,7 @@
 import { Stack } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { type Archive, Rule } from 'aws-cdk-lib/aws-events'
-import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
+import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { EventSourceMapping, IEventSourceMapping, IFunction, IVersion } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
@@ -23,6 +23,7 @@ import { type Buses, classicBus } from './bus.js'
 import type { ConsumerSubscriber } from './consumer/subscriber.js'
 import { CustomEventBus } from './custom-bus.js'
 import { markOperator } from './guards/guarded-roles.js'
+import { grantAll, type Statement } from './operator-policy.js'
 import { type Condition, grantTableKey, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from './table/access.js'
 
 export interface OperatedOutbox extends Construct, Buses {
@@ -39,12 +40,6 @@ export interface OperatedOutbox extends Construct, Buses {
   readonly relayMapping: IEventSourceMapping
   readonly archiveBucket?: IBucket
   readonly eventArchive?: Archive
-}
-
-export interface Statement {
-  readonly actions: string[]
-  readonly resourceArns: string[]
-  readonly conditions?: Condition
 }
 
 export const TAKE_MESSAGES: string[] = [
@@ -331,36 +326,26 @@ export function toFindConsumer(consumer: OperatedConsumer): Statement[] {
   const queues = new Set([queue, deadLetterQueue, undeliveredQueue, subscriber?.undeliveredQueue ?? queue])
   // Reading `consumer.rule` throws if there is none.
   const rule = consumer.node.children.find((child) => child instanceof Rule)
-  const on = (action: string, arn: string | undefined): Statement[] =>
-    arn === undefined ? [] : [{ actions: [action], resourceArns: [arn] }]
+  const describe = (action: string, arn: string | undefined): Statement[] =>
+    arn === undefined ? [] : [{ actions: [action], resourceArns: [arn], onlyDescribes: true }]
   return [
     onStack(Stack.of(mapping)),
     // The mapping names an alias or a version, but the stack lists the function behind it.
     { actions: ['lambda:GetFunctionConfiguration'], resourceArns: functionArns(handler) },
-    ...on('lambda:GetEventSourceMapping', mapping.eventSourceMappingArn),
-    ...on('events:ListTargetsByRule', rule?.ruleArn),
-    ...on('events:DescribeSubscriber', subscriber?.subscriberArn),
+    ...describe('lambda:GetEventSourceMapping', mapping.eventSourceMappingArn),
+    ...describe('events:ListTargetsByRule', rule?.ruleArn),
+    ...describe('events:DescribeSubscriber', subscriber?.subscriberArn),
     {
       actions: ['sqs:GetQueueAttributes', 'sqs:GetQueueUrl'],
       resourceArns: [...queues].map(({ queueArn }) => queueArn),
+      onlyDescribes: true,
     },
-    ...on('s3:ListBucket', deadLetterBucket?.bucketArn),
+    ...(deadLetterBucket === undefined
+      ? []
+      : [{ actions: ['s3:ListBucket'], resourceArns: [deadLetterBucket.bucketArn] }]),
   ]
 }
 
 function functionArns(handler: IFunction | IVersion): string[] {
   return 'lambda' in handler ? [handler.functionArn, handler.lambda.functionArn] : [handler.functionArn]
-}
-
-/**
- * Call this before granting a key: that succeeds through the key's policy, even if the grantee has no policy.
- *
- * @throws when the grantee has no policy to add to
- */
-export function grantAll(grantee: IGrantable, statements: readonly Statement[]): Grant {
-  const grant = statements
-    .map((statement) => Grant.addToPrincipal({ grantee, ...statement }))
-    .reduce((all, one) => all.combine(one))
-  grant.assertSuccess()
-  return grant
 }
