@@ -15,6 +15,7 @@ import {
   QUEUE_RETENTION,
 } from '../queue.js'
 import { finalDuration, finalProperty, lazyNumber } from '../synth/final-values.js'
+import { giveWay } from '../synth/give-way.js'
 import { HOUR, MINUTE, seconds, validateDuration, validateInteger } from '../synth/validation.js'
 import { type TriesOptions, validateConsumerRetry } from './retry.js'
 
@@ -245,12 +246,13 @@ export function consumerQueues(
  * https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_StartMessageMoveTask.html
  */
 function makeMovable(scope: Construct, undeliveredQueue: IQueue): void {
-  new Queue(scope, 'PlaceholderQueue', {
+  const placeholder = new Queue(scope, 'PlaceholderQueue', {
     ...encryptedQueue(undefined),
     ...NO_DEAD_LETTERS,
     retentionPeriod: QUEUE_RETENTION,
     deadLetterQueue: { queue: undeliveredQueue, maxReceiveCount: MAX_RECEIVE_COUNT },
   })
+  giveWay(placeholder, 'placeholder')
 }
 
 /**

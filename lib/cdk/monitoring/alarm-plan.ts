@@ -20,4 +20,6 @@ export interface AlarmPlan {
    * @default TreatMissingData.NOT_BREACHING
    */
   readonly missing?: TreatMissingData
+  /** Leaves the alarm out of a full stack. Set it on every new alarm that existing apps get. @default false */
+  readonly givesWay?: boolean
 }

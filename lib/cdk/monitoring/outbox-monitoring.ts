@@ -8,6 +8,7 @@ import {
 } from 'aws-cdk-lib/aws-cloudwatch'
 import { Construct } from 'constructs'
 import { acknowledgeFindings } from '../synth/cdk-nag.js'
+import { giveWay } from '../synth/give-way.js'
 import { assertPropTypes, invalidConfiguration } from '../synth/validation.js'
 import type { AlarmPlan } from './alarm-plan.js'
 import {
@@ -145,6 +146,7 @@ function makeAlarm(
     datapointsToAlarm: plan.breaching ?? plan.periods ?? 1,
     treatMissingData: plan.missing ?? TreatMissingData.NOT_BREACHING,
   })
+  if (plan.givesWay) giveWay(alarm, 'alarm')
   if (topic === undefined) return alarm
   const action: IAlarmAction = { bind: () => ({ alarmActionArn: alarmTopicArn(scope, topic) }) }
   alarm.addAlarmAction(action)

@@ -1,0 +1,114 @@
+import { App, Aspects, CfnOutput, CfnResource, NestedStack, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { Policy } from 'aws-cdk-lib/aws-iam'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { expect, it } from 'vitest'
+import { giveWay } from '../../../lib/cdk/synth/give-way.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
+
+function stackWithLimit(limit: number): Stack {
+  return new Stack(new App({ context: { '@aws-cdk/core:stackResourceLimit': limit } }), 'Shop')
+}
+
+function add(stack: Stack, id: string): CfnResource {
+  return new CfnResource(stack, id, { type: 'AWS::SNS::Topic' })
+}
+
+/** A stack with an alarm, two placeholders, and a resource that the app adds afterwards. */
+function setUp(stack: Stack) {
+  const [alarm, old, young] = [add(stack, 'Alarm'), add(stack, 'Old'), add(stack, 'Young')]
+  giveWay(old, 'placeholder')
+  giveWay(young, 'placeholder')
+  giveWay(alarm, 'alarm')
+  return { stack, young, own: add(stack, 'Own') }
+}
+
+const idsOf = (stack: Stack): string[] => Object.keys(Template.fromStack(stack).toJSON()['Resources'])
+
+it.each([
+  [4, ['Alarm', 'Old', 'Young', 'Own']],
+  [3, ['Alarm', 'Old', 'Own']],
+  [2, ['Alarm', 'Own']],
+  [1, ['Own']],
+])('with room for %i resources, keeps %j', (limit, kept) => {
+  const { stack } = setUp(stackWithLimit(limit))
+  expect(idsOf(stack)).toEqual(kept)
+  expect(warningsOf(stack)).toHaveLength(limit === 4 ? 0 : 1)
+})
+
+it('says what is left out, and what that means', () => {
+  expect(warningsOf(setUp(stackWithLimit(1)).stack)).toEqual([
+    expect.stringMatching(
+      /have 4 resources, and the limit is 1\. .*'Shop\/Young', 'Shop\/Old', 'Shop\/Alarm'\. .*undelivered queue.*notifies nobody.*resourceLimit/,
+    ),
+  ])
+})
+
+it("counts the resources of aspects, and the CDK's own", () => {
+  const context = { '@aws-cdk/core:stackResourceLimit': 4 }
+  const { stack } = setUp(new Stack(new App({ context, analyticsReporting: true }), 'Shop'))
+  Aspects.of(stack).add({ visit: (node) => node === stack && add(stack, 'Late') })
+  expect(idsOf(stack)).toEqual(['Alarm', 'Own', 'Late', 'CDKMetadata'])
+})
+
+it('does not count a policy that the CDK leaves out itself', () => {
+  const { stack } = setUp(stackWithLimit(4))
+  new Policy(stack, 'Empty')
+  expect(idsOf(stack)).toHaveLength(4)
+  expect(warningsOf(stack)).toEqual([])
+})
+
+it('keeps a resource that the app refers to', () => {
+  const { stack, young } = setUp(stackWithLimit(3))
+  new CfnOutput(stack, 'Output', { value: young.ref })
+  expect(idsOf(stack)).toEqual(['Alarm', 'Young', 'Own'])
+})
+
+it('leaves no dependency on a resource that is gone', () => {
+  const { stack, own, young } = setUp(stackWithLimit(3))
+  own.node.addDependency(young, stack.node.findChild('Old'))
+  expect(Template.fromStack(stack).toJSON()['Resources']['Own']['DependsOn']).toEqual(['Old'])
+})
+
+it('counts a nested stack by itself', () => {
+  const parent = stackWithLimit(3)
+  const { stack } = setUp(new NestedStack(parent, 'Nested'))
+  giveWay(add(parent, 'Spare'), 'alarm')
+  expect(idsOf(stack)).toEqual(['Alarm', 'Old', 'Own'])
+  expect(idsOf(parent)).toContain('Spare')
+})
+
+it("leaves a stack that is still too large to the CDK's error", () => {
+  const { stack } = setUp(stackWithLimit(1))
+  add(stack, 'Another')
+  expect(messageOf(() => idsOf(stack))).toContain('2 is greater than allowed maximum of 1')
+})
+
+it('a consumer gives up its placeholder queue and the policy of that queue, and nothing else', () => {
+  const consumerIds = (limit: number): string[] => {
+    const stack = stackWithLimit(limit)
+    const outbox = new TransactionalOutbox(stack, 'Outbox', { monitoring: false })
+    outbox.addConsumer('Mail', { events: ['OrderPaid'], handler: handlerFunction(stack), inbox: true })
+    return idsOf(stack)
+  }
+  const all = consumerIds(500)
+  const needed = all.filter((id) => !id.includes('Placeholder'))
+  expect(needed).toHaveLength(all.length - 2)
+  expect(consumerIds(needed.length)).toEqual(needed)
+  expect(messageOf(() => consumerIds(needed.length - 1))).toContain('greater than allowed maximum')
+})
+
+it("the heartbeat's queue goes last, and its rule stays without a target", () => {
+  const resources = (limit: number) => {
+    const stack = stackWithLimit(limit)
+    const outbox = new TransactionalOutbox(stack, 'Outbox')
+    outbox.addConsumer('Mail', { events: ['OrderPaid'], handler: handlerFunction(stack) })
+    return Template.fromStack(stack).toJSON()['Resources']
+  }
+  const needed = Object.keys(resources(500)).filter((id) => !/Placeholder|HeartbeatQueue/.test(id))
+  expect(JSON.stringify(resources(needed.length + 2))).toContain('HeartbeatQueue')
+  const fewest = resources(needed.length)
+  expect(Object.keys(fewest)).toEqual(needed)
+  expect(JSON.stringify(fewest)).not.toContain('HeartbeatQueue')
+})
