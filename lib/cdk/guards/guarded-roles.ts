@@ -5,10 +5,14 @@ import { Construct } from 'constructs'
 import { addWarnings } from '../synth/validation.js'
 import type { Condition } from '../table/access.js'
 
-/** The condition of a Deny for every role except operators and the roles of these functions. */
-export function fromOtherRoles(scope: Construct, functions: readonly IFunction[]): Condition {
+/** The condition of a Deny for every role except operators, the roles of these functions and `roleArns`. */
+export function fromOtherRoles(
+  scope: Construct,
+  functions: readonly IFunction[],
+  roleArns: readonly string[] = [],
+): Condition {
   return {
-    ...fromRoles(scope, functions),
+    ...fromRoles(scope, functions, roleArns),
     StringNotEquals: { [`aws:PrincipalTag/${OPERATOR_TAG.key}`]: OPERATOR_TAG.value },
   }
 }
@@ -21,13 +25,18 @@ export function fromOtherRoles(scope: Construct, functions: readonly IFunction[]
  * https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_condition-keys.html
  * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/globaltables-security.html
  */
-export function fromRoles(scope: Construct, functions: readonly IFunction[] = []): Condition {
+export function fromRoles(
+  scope: Construct,
+  functions: readonly IFunction[] = [],
+  roleArns: readonly string[] = [],
+): Condition {
   return {
     // For an assumed-role session, `aws:PrincipalArn` is the ARN of the role.
     ArnLike: { 'aws:PrincipalArn': [role(scope, '*')] },
     ArnNotLike: {
       'aws:PrincipalArn': [
         ...functions.flatMap((fn) => (fn.role === undefined ? [] : [fn.role.roleArn])),
+        ...roleArns,
         role(scope, 'aws-service-role/*'),
         // https://docs.aws.amazon.com/singlesignon/latest/userguide/referencingpermissionsets.html
         role(scope, 'aws-reserved/sso.amazonaws.com/*'),

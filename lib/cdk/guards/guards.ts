@@ -1,4 +1,4 @@
-import { Stack } from 'aws-cdk-lib'
+import { Lazy, Stack } from 'aws-cdk-lib'
 import { CfnGlobalTable, type ITable, type TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import { AnyPrincipal, Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
@@ -8,6 +8,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
 import { classicBus } from '../bus.js'
 import type { OperatedOutbox } from '../operators.js'
+import { member } from '../synth/final-values.js'
 import { resourceOf } from '../synth/resource-type.js'
 import { invalidConfiguration } from '../synth/validation.js'
 import { type Condition, outboxRowDenials } from '../table/access.js'
@@ -68,9 +69,21 @@ function guardBucket(bucket: IBucket, writer: IFunction): void {
       principals: [new AnyPrincipal()],
       actions: ['s3:DeleteObject', 's3:DeleteObjectVersion', 's3:PutObject', 's3:ReplicateObject'],
       resources: [bucket.arnForObjects('*')],
-      conditions: fromOtherRoles(bucket, [writer]),
+      conditions: fromOtherRoles(
+        bucket,
+        [writer],
+        [Lazy.uncachedString({ produce: () => emptyingRole(bucket) })],
+      ),
     }),
   )
+}
+
+/** The role with which the CDK empties the bucket before it deletes it. Only set if the app asked for that. */
+function emptyingRole(bucket: IBucket): string | undefined {
+  if (bucket.node.tryFindChild('AutoDeleteObjectsCustomResource') === undefined) return undefined
+  const provider = Stack.of(bucket).node.tryFindChild('Custom::S3AutoDeleteObjectsCustomResourceProvider')
+  const arn = member(provider, 'roleArn')
+  return typeof arn === 'string' ? arn : undefined
 }
 
 /**
