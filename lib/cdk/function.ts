@@ -6,6 +6,7 @@ import { Grant, type IRole, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import {
   Architecture,
+  CfnFunction,
   Code,
   type EventInvokeConfigOptions,
   type IFunction,
@@ -15,7 +16,9 @@ import {
 import { type ILogGroup, LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs'
 import type { Construct } from 'constructs'
 import { OutboxError } from '../errors.js'
+import { deployedSize } from './synth/deployed-size.js'
 import { member } from './synth/final-values.js'
+import { resourceOf } from './synth/resource-type.js'
 import { validateInteger, type Warning } from './synth/validation.js'
 
 /** The lowest level that a function logs. */
@@ -82,6 +85,22 @@ export function unqualified(candidate: object): object {
 /** Not `instanceof`: an app may have two copies of the CDK. */
 function isOwnFunction(construct: unknown): construct is LambdaFunction {
   return typeof member(construct, 'addEnvironment') === 'function'
+}
+
+/** https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html */
+const VARIABLES_MAX_BYTES = 4096
+
+/** For a function of the app that gets our variables on top of its own. Call this at synth. */
+export function variablesWarnings(fn: LambdaFunction): Warning[] {
+  const environment = resourceOf(fn, CfnFunction)?.environment ?? {}
+  const size = deployedSize(fn, environment).characters - '{"variables":}'.length
+  if (size <= VARIABLES_MAX_BYTES) return []
+  return [
+    {
+      id: 'variablesSize',
+      text: `With the outbox's variables, this function will have about ${size} bytes of them, and the deployment fails above ${VARIABLES_MAX_BYTES}. Move some of your own settings into its code or into a parameter.`,
+    },
+  ]
 }
 
 /** The settings that all functions of the outbox share. */

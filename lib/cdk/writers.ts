@@ -5,9 +5,9 @@ import type { IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../environment.js'
 import { OutboxError } from '../errors.js'
 import { REQUEST_PREFIX } from '../store/layout.js'
-import { functionOf, unqualified } from './function.js'
+import { functionOf, unqualified, variablesWarnings } from './function.js'
 import { member } from './synth/final-values.js'
-import { addWarnings, validateEnvironment, type Warning } from './synth/validation.js'
+import { addWarnings, validateEnvironment, type Warning, warnAtSynth } from './synth/validation.js'
 import { grantTableKey, IN_TRANSACTION, onlyKeys, outboxRowDenials } from './table/access.js'
 import type { TableAttributes } from './table/table.js'
 
@@ -112,6 +112,7 @@ export function setWriterEnvironment(
     throw new OutboxError('INVALID_CONFIGURATION', error, { path: fn.node.path })
   if (error !== undefined) addWarnings(fn, [{ id: 'writerEnvironment', text: error }])
   else if (isPlain || !hasVariable(fn, ENVIRONMENT.tableName)) {
+    if (!outboxOfFunction.has(fn)) warnAtSynth(fn, () => variablesWarnings(fn))
     outboxOfFunction.set(fn, outbox.node.path)
     for (const [name, value] of Object.entries(environment)) fn.addEnvironment(name, value)
   }

@@ -2,7 +2,8 @@ import { Duration } from 'aws-cdk-lib'
 import { SubnetType, Vpc } from 'aws-cdk-lib/aws-ec2'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { setUpOutboxStack, warningsOf } from '../support/cdk/outbox-stack.js'
 import { expectOutboxWarning, outboxErrors } from './synth-errors.js'
 
 const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
@@ -52,3 +53,20 @@ it('the relay and the sweeper can have a 30-minute timeout with the default leas
   })
   template().resourcePropertiesCountIs('AWS::Lambda::Function', { Timeout: 1800 }, 2)
 })
+
+it.each([
+  [3_500, []],
+  [4_000, [expect.stringMatching(/about 4\d{3} bytes.*variablesSize/)]],
+])(
+  'a writer and a handler with %i bytes of their own variables are measured with ours',
+  (bytes, warnings) => {
+    const environment = { OWN: 'x'.repeat(bytes) }
+    const writing = setUpOutboxStack()
+    writing.outbox.grantWrite(handlerFunction(writing.stack, 'Writer', { environment }))
+    const consuming = setUpConsumerStack((stack) => ({
+      handler: handlerFunction(stack, 'Handler', { environment }),
+    }))
+    expect(warningsOf(writing.stack)).toEqual(warnings)
+    expect(warningsOf(consuming.stack)).toEqual(warnings)
+  },
+)

@@ -1,4 +1,4 @@
-import { Lazy, Stack } from 'aws-cdk-lib'
+import { type Duration, Lazy, Stack } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
@@ -6,6 +6,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
 import { finalNumber, lazySecondsText } from '../synth/final-values.js'
+import { seconds, type Warning } from '../synth/validation.js'
 import type { InboxSettings } from './inbox.js'
 import type { TriesOptions } from './retry.js'
 
@@ -23,6 +24,22 @@ export function validateHandler(consumer: IConstruct, handlerFunction: LambdaFun
         `Expected \`handler\` to be in the consumer's stack '${here?.node.path}', got one in ` +
           `'${there?.node.path}'. Create the consumer there: \`addConsumer\` takes a \`scope\`.`,
       ]
+}
+
+/**
+ * The mapping waits for a durable function's whole execution, which can take much longer than the function's timeout.
+ * https://docs.aws.amazon.com/lambda/latest/dg/durable-invoking-esm.html
+ */
+export function durableHandlerWarnings(fn: LambdaFunction, queue: IQueue, fallback: Duration): Warning[] {
+  const execution = finalNumber(fn, 'durableConfig.executionTimeout')
+  const hidden = finalNumber(queue, 'visibilityTimeout') ?? seconds(fallback)
+  if (execution === undefined || execution < hidden) return []
+  return [
+    {
+      id: 'durableHandler',
+      text: `The durable function at '${fn.node.path}' can run for ${execution} s, but its queue hides a message for only ${hidden} s. A second execution could then handle the same message at the same time. Set a longer \`visibilityTimeout\`, or a shorter \`durableConfig.executionTimeout\`.`,
+    },
+  ]
 }
 
 // A second consumer would silently overwrite the first one's variables.

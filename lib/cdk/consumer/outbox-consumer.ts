@@ -11,6 +11,7 @@ import { busWithoutExport } from '../bus.js'
 import { describeImportedTable } from '../describe-imported-table.js'
 import { importedKeyWarnings } from '../encryption-key.js'
 import { grantEraseConsumer } from '../erasers.js'
+import { variablesWarnings } from '../function.js'
 import { ConsumerMetrics } from '../monitoring/metrics.js'
 import type { ConsumerRetries } from '../monitoring/monitoring-props.js'
 import { grantOperateConsumer, grantReplay } from '../operators.js'
@@ -34,7 +35,7 @@ import {
   validateConsumer,
 } from './consumer-settings.js'
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
-import { claimHandler, consumerEnvironment } from './handler.js'
+import { claimHandler, consumerEnvironment, durableHandlerWarnings } from './handler.js'
 import { holdWarnings } from './hold.js'
 import { grantInbox, grantSkip, inboxTable, validateUniqueInboxName } from './inbox.js'
 import { createKeeper } from './keeper.js'
@@ -164,7 +165,9 @@ export class OutboxConsumer extends ConsumerMetrics {
         : ownRuleWarnings(ownRule, this.queue, settings)),
       ...customBusConsumerWarnings(this, settings, given.outbox),
       ...holdWarnings(final(), given.outbox),
+      ...durableHandlerWarnings(handlerFunction, this.queue, final().visibilityTimeout),
     ])
+    warnAtSynth(handlerFunction, () => variablesWarnings(handlerFunction))
     acknowledgeFindings(this)
     addWarnings(this, importedKeyWarnings(settings.encryptionKey))
     this.node.addValidation({ validate: () => validateUniqueInboxName(this, this.#allConsumers()) })

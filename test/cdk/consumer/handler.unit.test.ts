@@ -10,7 +10,7 @@ import {
   reportsItemFailures,
 } from '../../../lib/consumer/read-environment.js'
 import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
-import { messageOf, resource, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
+import { messageOf, resource, variables, variablesRead, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { consumerErrors } from '../synth-errors.js'
 
 const HEAD = "OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- "
@@ -174,3 +174,21 @@ describe('validating the handler', () => {
     ])
   })
 })
+
+it.each([
+  [600, undefined, [expect.stringMatching(/run for 600 s, .* only 180 s.*durableHandler/)]],
+  [600, 660, []],
+  [120, undefined, []],
+])(
+  'a durable handler of %i s, with a visibility timeout of %s, is judged by its whole execution',
+  (runs, hidden, warnings) => {
+    const { stack } = setUpConsumerStack((scope) => ({
+      handler: handlerFunction(scope, 'Handler', {
+        timeout: Duration.seconds(30),
+        durableConfig: { executionTimeout: Duration.seconds(runs) },
+      }).addAlias('live'),
+      visibilityTimeout: hidden && Duration.seconds(hidden),
+    }))
+    expect(warningsOf(stack)).toEqual(warnings)
+  },
+)
