@@ -29,6 +29,18 @@ jobs:
           test "$GITHUB_REF_NAME" = "v$version"
           grep -qF "## [$version]" CHANGELOG.md
           test -f "test/upgrade/releases/$version/template.json"
+          test -f "test/upgrade/releases/$version/company-app.json"
+      # npm skips an optional dependency that does not exist, but Yarn fails the whole install.
+      - name: Every optional dependency exists
+        run: |
+          packages=$(node -p "Object.entries(require('./package.json').optionalDependencies).map((each) => each.join('@')).join(' ')")
+          for package in $packages; do
+            if [ -z "$(npm view "$package" version)" ]; then
+              echo "::error::$package is not in the registry. Remove it from optionalDependencies, or name a version that is."
+              missing=true
+            fi
+          done
+          test -z "$missing"
       - run: bash .ci/run
       # npm holds the provenance against it, and a clone does not know where it will be hosted.
       - run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
