@@ -1,6 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import * as constructs from 'serverless-outbox/cdk'
+import { COMPANY_FILE, recordCompanyApp } from '../test/deployment/company/recording.js'
 import type { Recorder } from './record-release/record-missing.js'
 import { recordMissing } from './record-release/record-missing.js'
 import { recordRows } from './record-release/record-rows.js'
@@ -13,6 +15,10 @@ import { recordTemplate } from './record-release/record-template.js'
 const RECORDERS: readonly Recorder[] = [
   { file: 'rows.json', record: recordRows },
   { file: 'template.json', record: recordTemplate },
+  {
+    file: COMPANY_FILE,
+    record: async () => recordCompanyApp(constructs, { customBus: true, ownQueue: true }),
+  },
   // Later releases run this commit's examples and tests.
   {
     file: 'commit.txt',

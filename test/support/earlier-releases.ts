@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
+import type * as Constructs from '../../lib/cdk/index.js'
 import type * as Package from '../../lib/index.js'
 import type { RecordedRows } from '../../scripts/record-release/recorded-rows.js'
 
@@ -34,11 +35,20 @@ export function checkOut(version: string, paths: readonly string[]): string {
 }
 
 /** Loads a release's writer and consumer code. */
-export async function releaseCode(version: string): Promise<typeof Package> {
+export function releaseCode(version: string): Promise<typeof Package> {
+  return load(version, 'lib/index.ts')
+}
+
+/** Loads a release's constructs. Their functions get today's bundles. */
+export function releaseConstructs(version: string): Promise<typeof Constructs> {
+  return load(version, 'lib/cdk/index.ts')
+}
+
+async function load<Module>(version: string, entry: string): Promise<Module> {
   const folder = checkOut(version, ['lib'])
   try {
     const outfile = join(folder, 'index.mjs')
-    const entryPoints = [join(folder, 'lib/index.ts')]
+    const entryPoints = [join(folder, entry)]
     await build({ entryPoints, outfile, bundle: true, packages: 'external', format: 'esm', platform: 'node' })
     return await import(pathToFileURL(outfile).href)
   } finally {

@@ -31,7 +31,7 @@ export function exceededLimits(template: DeployedTemplate): string[] {
   )
 }
 
-/** The limits that the CDK's template validation does not check. */
+/** Most of these are not checked by the CDK's template validation. */
 const LIMITS: readonly Limit[] = [
   // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html
   {
@@ -39,6 +39,8 @@ const LIMITS: readonly Limit[] = [
     max: 1_000_000,
     measure: ({ text }) => new Map([['template', bytes(text)]]),
   },
+  { what: 'resources', max: 500, measure: ({ resources }) => new Map([['template', resources.size]]) },
+  { what: 'outputs', max: 200, measure: ({ outputs }) => new Map([['template', outputs.size]]) },
   {
     what: "characters of an output's description",
     max: 1_024,

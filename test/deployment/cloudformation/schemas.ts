@@ -40,11 +40,22 @@ const database = loadAwsServiceSpecSync()
 /** Finds what the CDK's validation misses: read-only properties, and a list where a map belongs. */
 export function unsettableProperties({ resources }: DeployedTemplate): string[] {
   return [...resources].flatMap(([id, { Type, Properties }]) => {
+    // These have no schema.
+    if (Type === 'AWS::CDK::Metadata' || Type.startsWith('Custom::')) return []
     const [resource] = database.lookup('resource', 'cloudFormationType', 'equals', Type)
     return resource === undefined
       ? [`${id}: ${Type} is not a known type`]
       : checkProperties(id, resource.properties, Properties)
   })
+}
+
+/** The properties whose change can replace a resource of this type. */
+export function replacingProperties(type: string): string[] {
+  const [resource] = database.lookup('resource', 'cloudFormationType', 'equals', type)
+  return Object.entries(resource?.properties ?? {})
+    .filter(([, { causesReplacement = 'no' }]) => causesReplacement !== 'no')
+    .map(([name]) => name)
+    .sort()
 }
 
 function checkProperties(path: string, properties: ResourceProperties, values: JsonRecord): string[] {
