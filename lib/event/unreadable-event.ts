@@ -17,7 +17,6 @@ export function aggregateIdAt(data: unknown, aggregateIdPath: string): string | 
 export function warnOfMissingAggregateId(eventType: string, data: unknown, aggregateIdPath: string): void {
   if (aggregateIdAt(data, aggregateIdPath) !== undefined) return
   warnOnce(
-    // @ts-expect-error the code is not in `WarningCode` yet
     'OUTBOX_MISSING_AGGREGATE_ID',
     `The data of event \`${eventType}\` has no string or whole number at \`${aggregateIdPath}\`, so a consumer that ` +
       "shares its definition refuses the event. Set `aggregateIdPath` to the field that has the aggregate's ID",
@@ -26,7 +25,6 @@ export function warnOfMissingAggregateId(eventType: string, data: unknown, aggre
 
 export function warnOfOneWaySchema(eventType: string): void {
   warnOnce(
-    // @ts-expect-error the code is not in `WarningCode` yet
     'OUTBOX_ONE_WAY_SCHEMA',
     `The schema of event \`${eventType}\` does not accept its own result, so a consumer that shares it refuses the ` +
       'event. Convert the value before `create`, or give each consumer a schema for the published data',

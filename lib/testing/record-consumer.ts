@@ -124,7 +124,6 @@ export function recordConsumer(
 /** The recorder logs nothing. But a wrong guess gives the handler wrong values, so a test must show it. */
 class RecorderReport extends ConsumerReport {
   override guessedTransform({ eventType }: Metadata): void {
-    // @ts-expect-error the code is not in `WarningCode` yet
     warnOnce('OUTBOX_GUESSED_TRANSFORM', `Event \`${eventType}\`: ${GUESSED_TRANSFORM}`)
   }
 }

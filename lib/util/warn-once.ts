@@ -13,6 +13,9 @@ type WarningCode =
   | 'OUTBOX_KEY_FOR_TWO_TRANSACTIONS'
   | 'OUTBOX_KEY_OF_TWO_TENANTS'
   | 'OUTBOX_KEY_WITHOUT_VALUE'
+  | 'OUTBOX_GUESSED_TRANSFORM'
+  | 'OUTBOX_ONE_WAY_SCHEMA'
+  | 'OUTBOX_MISSING_AGGREGATE_ID'
 
 /** The messages that this process has warned of. */
 export function givenWarnings(): Set<string> {
