@@ -60,7 +60,7 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
         context: input.context === undefined ? undefined : Object.freeze({ ...input.context }),
         data,
       }
-      const bytes = checkJsonValue(data, type, TRANSACTION_MAX_BYTES)
+      const bytes = checkJsonValue(data, type, TRANSACTION_MAX_BYTES, schema)
       if (bytes > TRANSACTION_MAX_BYTES) return oversizedEvent(fields, denyFields, bytes)
       const dataText = serialise(fields, denyFields)
       const { eventId, hashes, isRejected } = recordSecondRun(schema, dataText, fields)

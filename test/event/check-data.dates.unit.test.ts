@@ -4,15 +4,16 @@ import { type } from 'arktype'
 import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { checkJsonValue, validateData } from '../../lib/event/check-data.js'
+import { defineEvent } from '../../lib/index.js'
+import { emittedWarnings } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
 
+emittedWarnings()
 const at = new Date(0)
 
-function published(schema: StandardSchemaV1, input: unknown): string {
-  const data = validateData('Placed', schema, input)
-  checkJsonValue(data, 'Placed', 1000, schema)
-  return JSON.stringify(data)
+function published(schema: StandardSchemaV1, data: unknown): string {
+  const placed = defineEvent('Placed', { version: 1, aggregateType: 'Order', schema })
+  return placed.create({ aggregateId: '1', data }).dataText
 }
 
 describe('a Date in a field that the schema leaves open', () => {
