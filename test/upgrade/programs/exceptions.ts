@@ -104,4 +104,50 @@ export const EXCEPTIONS: readonly Exception[] = [
     releases: ['0.1.0'],
     edits: [['inbox/consumer-options.unit', "['no name', { ...valid,", "['no name', { ...holding,"]],
   },
+  {
+    why: 'An `undefined` property, or a Date in a field that the schema leaves open, made a request fail that `JSON.stringify` served. These tests now get values that JSON would lose.',
+    releases: ['0.1.0', '0.2.0'],
+    edits: [
+      ['event/json-values.unit', "{ b: undefined } }, 'data.a.b'", "{ b: [undefined] } }, 'data.a.b[0]'"],
+      ['event/json-values.unit', /new Date\(0\)( \},\s+'data\.at',\s+)'.+'/, "new Date(Number.NaN)$1'an invalid Date'"],
+      ['event/data-stays-out-of-messages.unit', '() => undefined,', '() => [undefined],'],
+    ],
+  },
+  {
+    why: "An `undefined` property or an open field's Date was refused, and so was a Date in an idempotency key's input.",
+    releases: ['0.3.0'],
+    edits: [
+      ['event/check-data.unit', "{ b: undefined } }, 'data.a.b'", "{ b: [undefined] } }, 'data.a.b[0]'"],
+      ['event/check-data.unit', /new Date\(0\)( \},\s+'data\.at',\s+)'.+'/, "new Date(Number.NaN)$1'an invalid Date'"],
+      ['event/check-data.secrets.unit', '() => undefined,', '() => [undefined],'],
+      ['outbox/request-record.unit', '[{ at: new Date() },', '[{ at: new Set() },'],
+    ],
+  },
+  {
+    why: 'A consumer without an inbox deleted the handled messages before it threw, which lost the work that its caller had not saved yet.',
+    releases: ['0.3.0'],
+    edits: [
+      ['consumer/fail-batch.unit', /toEqual\(\['a', 'b'\]\)\n.+QueueUrl.+/, 'toEqual([])'],
+      ['consumer/fail-batch.unit', /toEqual\(\[10, 10, 3\]\)\n.+toEqual\(ids\)/, 'toEqual([])'],
+      ['consumer/fail-batch.unit', "toEqual(['before', 'other'])", 'toEqual([])'],
+      ['consumer/fail-batch.unit', "toEqual(['a'])", 'toEqual([])'],
+      ['consumer/fail-batch.unit', 'could not be deleted (AccessDenied)', 'will arrive again too'],
+      ['consumer/fail-batch.int', "aggregateId)).toEqual(['bad'])", "aggregateId).sort()).toEqual(['bad', 'good'])"],
+      ['consumer/fail-batch.int', "'handled good'))).toHaveLength(1)", "'handled good'))).toHaveLength(2)"],
+    ],
+  },
+  {
+    why: 'One slow event made the rest of its batch fail although there was time left. These tests now use up the time.',
+    releases: ['0.3.0'],
+    edits: [['consumer/retry.unit', 'left -= 6_000', 'left -= 9_500']],
+  },
+  {
+    why: 'A transform that may have run twice was not logged. The values are the same.',
+    releases: ['0.3.0'],
+    edits: [
+      ['event/published-data.transforms.unit', /(toEqual\(\{ x \}\)\n.+)toBe\(0\)/, "$1toBe(_ === 'rounding to zero' ? 0 : 1)"],
+      ['event/published-data.transforms.unit', /(`on \$\{NOON\}` \}\)\n.+)toBe\(0\)/, '$1toBe(1)'],
+      ['event/published-data.transforms.unit', /(fee: 19\.99,\n.+\n.+\n.+)toBe\(0\)/, '$1toBe(1)'],
+    ],
+  },
 ]
