@@ -1,7 +1,6 @@
 import type { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 
-export declare const id: string
 export declare const total: number
 export declare const ordersFunction: LambdaFunction
 export declare const shippingFunction: LambdaFunction
