@@ -100,6 +100,16 @@ export function isOutboxError(error: unknown, code?: OutboxErrorCode): error is 
   return code === undefined || error.code === code
 }
 
+/** The error for an option that breaks a rule. Leave out `got` if the value may be a secret or come from a request. */
+export function invalidOption(
+  path: string,
+  rule: string,
+  ...got: readonly [] | readonly [unknown]
+): OutboxError {
+  const found = got.length === 0 ? '' : `, got ${quoteSetting(got[0])}`
+  return new OutboxError('INVALID_CONFIGURATION', `Expected \`${path}\` to ${rule}${found}`, { path })
+}
+
 /** A wrong setting, for an error message. Its type tells `5` from `'5'`. */
 export function quoteSetting(value: unknown): string {
   return `\`${String(value)}\`${value === undefined || value === null ? '' : ` (${typeof value})`}`

@@ -1,4 +1,5 @@
 import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
+import { isObject } from '../../lib/util/guards.js'
 import { isPlainObject } from '../../lib/util/json.js'
 import { ContractsError, type DescribedEvent } from './contract.js'
 import type { JsonSchema } from './schema.js'
@@ -45,7 +46,7 @@ function optionsFor(vendor: string, event: string): Record<string, unknown> | un
 function hasJsonSchema(standard: object): standard is StandardJSONSchemaV1.Props {
   if (!('jsonSchema' in standard)) return false
   const { jsonSchema } = standard
-  if (typeof jsonSchema !== 'object' || jsonSchema === null) return false
+  if (!isObject(jsonSchema)) return false
   return 'output' in jsonSchema && typeof jsonSchema.output === 'function'
 }
 

@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { createJiti } from 'jiti'
 import type { EventDefinition } from '../../lib/event/define-event.js'
+import { isObject } from '../../lib/util/guards.js'
 import {
   type Contract,
   ContractsError,
@@ -91,16 +92,16 @@ async function load(path: string, module: string): Promise<unknown> {
 
 /** A CommonJS module has its exports in `default`. */
 function exportsOf(loaded: unknown): readonly unknown[] {
-  if (typeof loaded !== 'object' || loaded === null) return [loaded]
+  if (!isObject(loaded)) return [loaded]
   const values: readonly unknown[] = Object.values(loaded)
   const main = 'default' in loaded ? loaded.default : undefined
-  if (typeof main !== 'object' || main === null || isEventDefinition(main)) return values
+  if (!isObject(main) || isEventDefinition(main)) return values
   return [...new Set([...values.filter((value) => value !== main), ...Object.values(main)])]
 }
 
 /** Checks the shape, because the module that exports the value may use another copy of this package. */
 function isEventDefinition(value: unknown): value is EventDefinition {
-  if (typeof value !== 'object' || value === null) return false
+  if (!isObject(value)) return false
   if (!('type' in value && 'version' in value && 'aggregateType' in value)) return false
   if (!('schema' in value && 'create' in value)) return false
   const { type, version, aggregateType, schema, create } = value

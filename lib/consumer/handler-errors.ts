@@ -1,4 +1,5 @@
 import { errorName, isOutboxError, OutboxError } from '../errors.js'
+import { isObject } from '../util/guards.js'
 
 /**
  * Marks the two errors below. A registered symbol is the same in every copy of this package. Unlike a name, it survives
@@ -60,7 +61,7 @@ export class RetryLaterError extends Error {
 }
 
 function kindOf(error: unknown): unknown {
-  return typeof error === 'object' && error !== null ? Reflect.get(error, KIND) : undefined
+  return isObject(error) ? Reflect.get(error, KIND) : undefined
 }
 
 export function isPermanent(error: unknown): error is PermanentError {

@@ -3,6 +3,7 @@ import { FLAT_FIELD, metadataIn, standardDetail } from '../event/detail.js'
 import type { FieldHashes } from '../event/second-run.js'
 import { aggregateIdAt } from '../event/unreadable-event.js'
 import { REPLAY_MARK } from '../store/layout.js'
+import { isObject } from '../util/guards.js'
 import { parseJson } from '../util/json.js'
 import type { ConsumedDefinition } from './consumer-options.js'
 
@@ -196,7 +197,7 @@ function parsed(text: string): unknown {
 }
 
 function isMembers(value: unknown): value is Members {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return isObject(value) && !Array.isArray(value)
 }
 
 function invalid(path: string, rule: string): OutboxError {
@@ -240,7 +241,7 @@ export interface BatchResponse {
  * @throws OutboxError INVALID_EVENT for records from another service, whose failures are reported differently
  */
 export function isQueueBatch(event: unknown): event is QueueBatch {
-  if (typeof event !== 'object' || event === null || !('Records' in event)) return false
+  if (!isObject(event) || !('Records' in event)) return false
   if (Array.isArray(event.Records) && event.Records.every(isQueueRecord)) return true
   throw new OutboxError(
     'INVALID_EVENT',
@@ -251,7 +252,7 @@ export function isQueueBatch(event: unknown): event is QueueBatch {
 }
 
 function isQueueRecord(record: unknown): record is QueueRecord {
-  if (typeof record !== 'object' || record === null) return false
+  if (!isObject(record)) return false
   // The body may be anything: a middleware may have parsed it.
   return (
     'body' in record &&

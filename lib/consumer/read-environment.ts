@@ -9,8 +9,7 @@ import {
   isInLambda,
   type KeyNames,
 } from '../environment.js'
-import { OutboxError, quoteSetting } from '../errors.js'
-import { invalid } from './check-options.js'
+import { invalidOption, OutboxError, quoteSetting } from '../errors.js'
 import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
 import type { QueueUrls } from './consumer-queue.js'
 import type { InboxTable } from './inbox-store.js'
@@ -101,7 +100,7 @@ export function retrySettings(
   const read = (variable: string, pattern: RegExp, rule: string): string => {
     const value = environment[variable] ?? ''
     if (pattern.test(value)) return value
-    throw invalid(
+    throw invalidOption(
       variable,
       `${rule}, as the construct's \`retry\` prop sets this environment variable`,
       value,

@@ -1,4 +1,5 @@
 /** Finds what a run of a schema changed in an event's data. */
+import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
 
 type Key = string | number
@@ -74,9 +75,7 @@ export function valueAt(data: unknown, keys: readonly Key[]): unknown {
 }
 
 export function memberOf(value: unknown, key: Key): unknown {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, key)
-    ? Reflect.get(value, key)
-    : undefined
+  return isObject(value) && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined
 }
 
 export function kindOf(value: unknown): string {

@@ -2,6 +2,7 @@ import { types } from 'node:util'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../errors.js'
 import { DETAIL_MAX_DEPTH, ITEM_MAX_BYTES } from '../limits.js'
+import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
 import { expected } from './check-input.js'
 import { firstTypedField, keysOf, type TextField, textOf } from './text-fields.js'
@@ -130,7 +131,7 @@ export function assertNoDeniedField(
   visit(value, path)
 
   function visit(current: unknown, at: string): void {
-    if (typeof current !== 'object' || current === null) return
+    if (!isObject(current)) return
     if (Array.isArray(current)) {
       for (const [index, child] of current.entries()) visit(child, `${at}[${index}]`)
       return
@@ -231,7 +232,7 @@ function quotableValues(data: unknown): string[] | undefined {
   // Iterating over a Set also visits the values that are added during the loop, and visits each object only once.
   const values = new Set([data])
   for (const value of values) {
-    if (typeof value === 'object' && value !== null) {
+    if (isObject(value)) {
       for (const child of Object.values(value)) if (values.add(child).size > MAX_VALUES) return undefined
     } else if (['string', 'number', 'bigint'].includes(typeof value)) {
       const text = String(value).trim()

@@ -1,6 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../errors.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../limits.js'
+import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
 import type { EventDefinitionOptions, EventInput } from './define-event.js'
 import { FLAT_FIELD } from './detail.js'
@@ -21,7 +22,7 @@ export function assertDefinition(type: unknown, options: EventDefinitionOptions<
   if (typeof type !== 'string' || type.length === 0 || type.length > DETAIL_TYPE_MAX_CHARACTERS)
     throw expected('type', `be a string of 1 to ${DETAIL_TYPE_MAX_CHARACTERS} characters`, type)
   assertWellFormed('type', type)
-  if (typeof options !== 'object' || options === null)
+  if (!isObject(options))
     throw expected('options', 'be an object with `version`, `aggregateType` and `schema`', options, type)
   for (const name of Object.keys(options))
     if (!Object.hasOwn(OPTIONS, name))
@@ -96,7 +97,7 @@ const MEMBERS: Readonly<Record<keyof EventInput<unknown>, true>> = {
 
 /** @throws OutboxError INVALID_EVENT naming the invalid field. The schema checks `data`. */
 export function assertEventInput(type: string, input: EventInput<unknown>): void {
-  if (typeof input !== 'object' || input === null)
+  if (!isObject(input))
     throw expected(
       'input',
       'be an object with `aggregateId` and `data`',

@@ -1,3 +1,4 @@
+import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
 import type { EventDefinition, OutboxEvent } from './define-event.js'
 import type { FieldHashes } from './second-run.js'
@@ -33,5 +34,5 @@ export function eventWith(event: OutboxEvent, values: Partial<OutboxEvent>): Out
 }
 
 export function isValidatedEvent(value: unknown): value is OutboxEvent {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, VALIDATED)
+  return isObject(value) && Object.hasOwn(value, VALIDATED)
 }

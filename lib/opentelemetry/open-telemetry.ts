@@ -10,7 +10,7 @@ import {
   trace,
 } from '@opentelemetry/api'
 import { reasonOf } from '../consumer/handler-errors.js'
-import { OutboxError } from '../errors.js'
+import { invalidOption } from '../errors.js'
 import { wellFormedTraceparent } from '../event/trace.js'
 import type { TracedDelivery, TracedOutcome, Tracing } from '../telemetry/tracing.js'
 import { isPlainObject } from '../util/json.js'
@@ -65,13 +65,12 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Tracing {
 }
 
 function assertOptions(options: unknown): void {
-  const invalid = (path: string, rule: string): OutboxError =>
-    new OutboxError('INVALID_CONFIGURATION', `Expected \`${path}\` to ${rule}`, { path })
-  if (!isPlainObject(options)) throw invalid('options', 'be an object, such as `{ continueTrace: true }`')
+  if (!isPlainObject(options))
+    throw invalidOption('options', 'be an object, such as `{ continueTrace: true }`')
   const { continueTrace = false, ...others } = options
   const [other] = Object.keys(others)
-  if (other !== undefined) throw invalid(other, 'be absent: the only option is `continueTrace`')
-  if (typeof continueTrace !== 'boolean') throw invalid('continueTrace', 'be true or false')
+  if (other !== undefined) throw invalidOption(other, 'be absent: the only option is `continueTrace`')
+  if (typeof continueTrace !== 'boolean') throw invalidOption('continueTrace', 'be true or false')
 }
 
 /** The SDK calls samplers and span processors directly. A broken one must never make an event fail. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual, types } from 'node:util'
 import { OutboxError } from '../errors.js'
+import { isObject } from '../util/guards.js'
 import { warnOnce } from '../util/warn-once.js'
 
 /** Each of the caller's objects, at any depth, with its copy. */
@@ -57,7 +58,7 @@ export class AddedAction<Action extends { readonly TableName?: string }> {
 
 /** Unlike `structuredClone`, this keeps classes and accepts functions, so the SDK marshals the copy like the original. */
 function deepCopy<Value>(value: Value, copies: Copies): Value {
-  if (typeof value !== 'object' || value === null) return value
+  if (!isObject(value)) return value
   if (copies.has(value)) return copies.get(value) as Value
   // Each copy is remembered before it is filled, because an object can contain itself.
   const remembered = <Copy>(copy: Copy): Copy => {

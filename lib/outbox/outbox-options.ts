@@ -8,7 +8,7 @@ import {
   parseWriterEnvironment,
   type WriterEnvironment,
 } from '../environment.js'
-import { isOutboxError, OutboxError } from '../errors.js'
+import { invalidOption, isOutboxError, OutboxError } from '../errors.js'
 import { LONE_SURROGATE } from '../event/check-input.js'
 import type { ContextSigner } from '../event/context.js'
 import type { RequestContext } from '../event/request-context.js'
@@ -20,7 +20,7 @@ import {
 } from '../limits.js'
 import { assertTracing, type Tracing } from '../telemetry/tracing.js'
 import type { Clock } from '../util/clock.js'
-import { isBetween } from '../util/guards.js'
+import { isBetween, isObject } from '../util/guards.js'
 
 /**
  * The options of `Outbox`. `Outbox.fromEnvironment()` reads `tableName`, `source`, `keys`, `ttlAttribute` and
@@ -108,8 +108,8 @@ const KEY_OPTIONS: readonly string[] = ['partitionKey', 'sortKey']
  * @throws OutboxError INVALID_CONFIGURATION naming the option and the rule
  */
 export function settingsOf(options: OutboxOptions): WriterEnvironment {
-  if (typeof options !== 'object' || options === null)
-    throw invalid('options', 'be an object with `tableName` and `source`', options)
+  if (!isObject(options))
+    throw invalidOption('options', 'be an object with `tableName` and `source`', options)
   assertKnown(options)
   const { tableName, source } = options
   assertTableName(tableName)
@@ -144,22 +144,22 @@ function assertKnown(options: object): void {
 }
 
 function assertTableName(tableName: unknown): void {
-  if (!isName(tableName)) throw invalid('tableName', 'be the name of the table', tableName)
+  if (!isName(tableName)) throw invalidOption('tableName', 'be the name of the table', tableName)
 }
 
 function assertSource(source: unknown): void {
   if (typeof source !== 'string' || source.length === 0 || source.length > SOURCE_MAX_CHARACTERS)
-    throw invalid('source', `be a string of 1 to ${SOURCE_MAX_CHARACTERS} characters`, source)
+    throw invalidOption('source', `be a string of 1 to ${SOURCE_MAX_CHARACTERS} characters`, source)
   if (LONE_SURROGATE.test(source))
-    throw invalid('source', 'be well-formed Unicode, not cut inside an emoji', source)
+    throw invalidOption('source', 'be well-formed Unicode, not cut inside an emoji', source)
   if (RESERVED_SOURCE.test(source))
-    throw invalid('source', 'not begin with `aws.`, which EventBridge reserves for AWS', source)
+    throw invalidOption('source', 'not begin with `aws.`, which EventBridge reserves for AWS', source)
 }
 
 function assertOptional(options: Partial<OutboxOptions>): void {
   const { client, keys, ttlAttribute, maxEventBytes } = options
   if (client !== undefined && typeof client?.config?.region !== 'function')
-    throw invalid(
+    throw invalidOption(
       'client',
       'be a DynamoDBClient or a DynamoDBDocumentClient of the AWS SDK version 3',
       client,
@@ -167,35 +167,39 @@ function assertOptional(options: Partial<OutboxOptions>): void {
   for (const name of Object.keys(keys ?? {}))
     if (!KEY_OPTIONS.includes(name)) throw unknown(`keys.${name}`, KEY_OPTIONS)
   if (keys !== undefined && !isName(keys.partitionKey))
-    throw invalid('keys.partitionKey', 'be the name of an attribute', keys.partitionKey)
+    throw invalidOption('keys.partitionKey', 'be the name of an attribute', keys.partitionKey)
   if (keys?.sortKey !== undefined && !isName(keys.sortKey))
-    throw invalid(
+    throw invalidOption(
       'keys.sortKey',
       'be the name of an attribute, or absent for a table without a sort key',
       keys.sortKey,
     )
   if (keys !== undefined && keys.sortKey === keys.partitionKey)
-    throw invalid('keys.sortKey', 'differ from `keys.partitionKey`', keys.sortKey)
+    throw invalidOption('keys.sortKey', 'differ from `keys.partitionKey`', keys.sortKey)
   if (ttlAttribute !== undefined && !isName(ttlAttribute))
-    throw invalid('ttlAttribute', 'be the name of an attribute', ttlAttribute)
+    throw invalidOption('ttlAttribute', 'be the name of an attribute', ttlAttribute)
   if (maxEventBytes !== undefined && !isBetween(maxEventBytes, 1, PUT_EVENTS_MAX_BYTES - 1))
-    throw invalid('maxEventBytes', `be a whole number from 1 to ${PUT_EVENTS_MAX_BYTES - 1}`, maxEventBytes)
+    throw invalidOption(
+      'maxEventBytes',
+      `be a whole number from 1 to ${PUT_EVENTS_MAX_BYTES - 1}`,
+      maxEventBytes,
+    )
   for (const name of ['traceHeader', 'requestContext', 'random'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function')
-      throw invalid(name, 'be a function', options[name])
+      throw invalidOption(name, 'be a function', options[name])
   assertTracing(options.tracing)
   const { clock, contextKeys, contextSigner } = options
   if (contextKeys !== undefined && !(Array.isArray(contextKeys) && contextKeys.every(isName)))
-    throw invalid('contextKeys', 'be an array of names', contextKeys)
+    throw invalidOption('contextKeys', 'be an array of names', contextKeys)
   if (contextSigner !== undefined && !isSigner(contextSigner))
-    throw invalid('contextSigner', 'be an object with the functions `sign` and `verify`', contextSigner)
+    throw invalidOption('contextSigner', 'be an object with the functions `sign` and `verify`', contextSigner)
   if (clock !== undefined && !(typeof clock?.now === 'function' && typeof clock.sleep === 'function'))
-    throw invalid('clock', 'be an object with the functions `now` and `sleep`', clock)
+    throw invalidOption('clock', 'be an object with the functions `now` and `sleep`', clock)
 }
 
 /** @throws OutboxError INVALID_CONFIGURATION */
 export function isLazy(lazy: unknown = false): boolean {
-  if (typeof lazy !== 'boolean') throw invalid('lazy', 'be true or false', lazy)
+  if (typeof lazy !== 'boolean') throw invalidOption('lazy', 'be true or false', lazy)
   return lazy
 }
 
@@ -229,14 +233,6 @@ function unknown(path: string, known: readonly string[]): OutboxError {
   return new OutboxError(
     'INVALID_CONFIGURATION',
     `Expected \`${path}\` to be absent: there is no such option. The options are ${known.join(', ')}`,
-    { path },
-  )
-}
-
-function invalid(path: string, rule: string, value: unknown): OutboxError {
-  return new OutboxError(
-    'INVALID_CONFIGURATION',
-    `Expected \`${path}\` to ${rule}, got \`${String(value)}\` (${typeof value})`,
     { path },
   )
 }

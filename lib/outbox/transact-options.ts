@@ -1,5 +1,5 @@
-import { OutboxError } from '../errors.js'
-import { isBetween } from '../util/guards.js'
+import { invalidOption } from '../errors.js'
+import { isBetween, isObject } from '../util/guards.js'
 import { warnOnce } from '../util/warn-once.js'
 
 /** The options of one `outbox.transact` call. */
@@ -64,21 +64,25 @@ export function checkedTransactOptions(options: TransactOptions | undefined): Tr
     )
   const { idempotency, attempts, onRepeat } = options
   if (attempts !== undefined && !isBetween(attempts, 1, Number.MAX_SAFE_INTEGER))
-    throw invalid('attempts', 'be a whole number, 1 or more')
-  if (onRepeat !== undefined && typeof onRepeat !== 'function') throw invalid('onRepeat', 'be a function')
+    throw invalidOption('attempts', 'be a whole number, 1 or more')
+  if (onRepeat !== undefined && typeof onRepeat !== 'function')
+    throw invalidOption('onRepeat', 'be a function')
   if (idempotency !== undefined) assertIdempotency(idempotency)
   return { idempotency, attempts, onRepeat }
 }
 
 function assertIdempotency(idempotency: Idempotency): void {
-  if (typeof idempotency !== 'object' || idempotency === null)
-    throw invalid('idempotency', 'be an object with `key` and `input`, or undefined')
+  if (!isObject(idempotency))
+    throw invalidOption('idempotency', 'be an object with `key` and `input`, or undefined')
   for (const name of Object.keys(idempotency))
     if (!IDEMPOTENCY_OPTIONS.includes(name))
-      throw invalid(`idempotency.${name}`, `be absent. The options are ${IDEMPOTENCY_OPTIONS.join(', ')}`)
+      throw invalidOption(
+        `idempotency.${name}`,
+        `be absent. The options are ${IDEMPOTENCY_OPTIONS.join(', ')}`,
+      )
   const { key, input, ttlSeconds } = idempotency
   if (typeof key !== 'string' || key === '')
-    throw invalid(
+    throw invalidOption(
       'idempotency.key',
       'be a non-empty string. If the request has no key, leave out `idempotency`',
     )
@@ -89,12 +93,7 @@ function assertIdempotency(idempotency: Idempotency): void {
         'requests share one key, and a new one counts as a repeat. If the request has no key, leave out `idempotency`',
     )
   if (input === undefined)
-    throw invalid('idempotency.input', 'say what the request asks for: the operation and its arguments')
+    throw invalidOption('idempotency.input', 'say what the request asks for: the operation and its arguments')
   if (ttlSeconds !== undefined && !isBetween(ttlSeconds, 1, MAX_TTL_SECONDS))
-    throw invalid('idempotency.ttlSeconds', `be a whole number from 1 to ${MAX_TTL_SECONDS}`)
-}
-
-/** The value is left out, because it may come from a request. */
-function invalid(path: string, rule: string): OutboxError {
-  return new OutboxError('INVALID_CONFIGURATION', `Expected \`${path}\` to ${rule}`, { path })
+    throw invalidOption('idempotency.ttlSeconds', `be a whole number from 1 to ${MAX_TTL_SECONDS}`)
 }

@@ -9,6 +9,7 @@ import { OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { Outbox } from '../outbox/outbox.js'
 import { silentTelemetry } from '../telemetry/sink.js'
+import { isObject } from '../util/guards.js'
 import { warnOnce } from '../util/warn-once.js'
 import { type EventBridgeEvent, eventBridgeEvent } from './eventbridge-event.js'
 import {
@@ -129,7 +130,7 @@ class RecorderReport extends ConsumerReport {
 }
 
 function isMessageBody(event: unknown): event is RecordedEvent | EventBridgeEvent {
-  return typeof event === 'object' && event !== null && ('detail' in event || 'metadata' in event)
+  return isObject(event) && ('detail' in event || 'metadata' in event)
 }
 
 function optionsOf(consumer: Parameters<typeof recordConsumer>[0], outbox: Outbox): ConsumerOptions {

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { QueueBatch } from '../consumer/message.js'
 import { expected } from '../event/check-input.js'
+import { isObject } from '../util/guards.js'
 
 /** Where and when the messages were sent. */
 export interface SqsEventOptions {
@@ -55,6 +56,6 @@ export function sqsEvent(
 /** A recorded event's `secondRun` is not enumerable, so JSON would leave it out. */
 function bodyText(body: unknown): string {
   if (typeof body === 'string') return body
-  const isRecorded = typeof body === 'object' && body !== null && 'secondRun' in body
+  const isRecorded = isObject(body) && 'secondRun' in body
   return JSON.stringify(isRecorded ? { ...body, secondRun: body.secondRun } : body)
 }

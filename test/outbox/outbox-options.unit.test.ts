@@ -12,13 +12,13 @@ it.each<[string, unknown, string, string]>([
     'no options',
     undefined,
     'options',
-    'Expected `options` to be an object with `tableName` and `source`, got `undefined` (undefined)',
+    'Expected `options` to be an object with `tableName` and `source`, got `undefined`',
   ],
   [
     'no table',
     { ...valid, tableName: undefined },
     'tableName',
-    'Expected `tableName` to be the name of the table, got `undefined` (undefined)',
+    'Expected `tableName` to be the name of the table, got `undefined`',
   ],
   [
     'an empty table name',
@@ -30,7 +30,7 @@ it.each<[string, unknown, string, string]>([
     'no source',
     { ...valid, source: undefined },
     'source',
-    'Expected `source` to be a string of 1 to 256 characters, got `undefined` (undefined)',
+    'Expected `source` to be a string of 1 to 256 characters, got `undefined`',
   ],
   [
     'an empty source',
@@ -48,7 +48,7 @@ it.each<[string, unknown, string, string]>([
     'no partition key',
     { ...valid, keys: { sortKey: 'sk' } },
     'keys.partitionKey',
-    'Expected `keys.partitionKey` to be the name of an attribute, got `undefined` (undefined)',
+    'Expected `keys.partitionKey` to be the name of an attribute, got `undefined`',
   ],
   [
     'an empty sort key',

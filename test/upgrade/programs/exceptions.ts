@@ -40,6 +40,16 @@ export const EXCEPTIONS: readonly Exception[] = [
     ],
   },
   {
+    why: 'A message said "undefined" twice.',
+    releases: ['0.1.0', '0.2.0'],
+    edits: [['outbox/options.unit', '`undefined` (undefined)', '`undefined`']],
+  },
+  {
+    why: 'A message said "undefined" twice.',
+    releases: ['0.3.0'],
+    edits: [['outbox/outbox-options.unit', '`undefined` (undefined)', '`undefined`']],
+  },
+  {
     why: 'The message for an unknown option lists the options that were added.',
     releases: ['0.1.0', '0.2.0'],
     edits: [
