@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Activity } from '../../cloud/time/activity.js'
 import { VirtualClock } from '../../cloud/time/virtual-clock.js'
 
@@ -109,7 +109,9 @@ describe('VirtualClock.advance', () => {
 
 describe('VirtualClock.sleep', () => {
   it('also ends in real time, without an advance', async () => {
+    const before = clock.now()
     await clock.sleep(5, never)
+    expect(clock.now() - before).toBeGreaterThanOrEqual(5)
   })
 
   it('ends when its signal aborts, or has already aborted', async () => {
@@ -120,9 +122,16 @@ describe('VirtualClock.sleep', () => {
     await clock.sleep(60 * MINUTE, abort.signal)
   })
 
+  // Node fires a longer timer after 1 ms, so the clock would set a new one a thousand times a second.
   it("can be longer than Node's maximum timer delay", async () => {
-    const slept = clock.sleep(40 * 24 * 60 * MINUTE, never)
-    await clock.advance('41d')
-    await slept
+    const timers = vi.spyOn(globalThis, 'setTimeout')
+    onTestFinished(() => timers.mockRestore())
+    const woken = vi.fn()
+    void clock.sleep(40 * 24 * 60 * MINUTE, never).then(woken)
+    expect(timers.mock.calls.map(([, delay]) => delay)).toEqual([2 ** 31 - 1])
+    await clock.advance('39d')
+    expect(woken).not.toHaveBeenCalled()
+    await clock.advance('1d')
+    expect(woken).toHaveBeenCalled()
   })
 })
