@@ -43,6 +43,11 @@ export interface LocalCloudOptions {
    */
   readonly authoriser?: Authoriser
   /**
+   * Runs the Lambda authorizers of your APIs, which can then refuse a request.
+   * @default false - every request passes, without the authorizer's context
+   */
+  readonly lambdaAuthorizers?: boolean
+  /**
    * Receives one line for each published event, each warning, and each text or error that a function writes.
    * @default - no output
    */
@@ -68,6 +73,7 @@ const MEMBERS: Readonly<Record<keyof LocalCloudOptions, true>> = {
   seed: true,
   streams: true,
   authoriser: true,
+  lambdaAuthorizers: true,
   log: true,
   accountId: true,
   standIns: true,
@@ -76,7 +82,17 @@ const MEMBERS: Readonly<Record<keyof LocalCloudOptions, true>> = {
 /** @throws LocalCloudError naming the option */
 export function assertOptions(options: LocalCloudOptions): void {
   assertMembers('options', options, Object.keys(MEMBERS))
-  const { assembly, stacks, region, accountId, seed, authoriser, log, standIns = {} } = options
+  const {
+    assembly,
+    stacks,
+    region,
+    accountId,
+    seed,
+    authoriser,
+    lambdaAuthorizers,
+    log,
+    standIns = {},
+  } = options
   if (assembly !== undefined && typeof assembly !== 'string')
     throw invalid('assembly', 'the path of a folder', assembly)
   if (stacks !== undefined && !(Array.isArray(stacks) && stacks.every((stack) => typeof stack === 'string')))
@@ -88,6 +104,8 @@ export function assertOptions(options: LocalCloudOptions): void {
   if (seed !== undefined && !Number.isSafeInteger(seed)) throw invalid('seed', 'a whole number', seed)
   if (authoriser !== undefined && typeof authoriser?.authorise !== 'function')
     throw invalid('authoriser', 'an object with a function `authorise`', authoriser)
+  if (lambdaAuthorizers !== undefined && typeof lambdaAuthorizers !== 'boolean')
+    throw invalid('lambdaAuthorizers', 'true or false', lambdaAuthorizers)
   if (log !== undefined && typeof log !== 'function') throw invalid('log', 'a function', log)
   if (!isRecord(standIns)) throw invalid('standIns', 'an object of names and values', standIns)
   // The value may be a secret, so the message only has its type.

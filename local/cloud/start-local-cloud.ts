@@ -218,7 +218,7 @@ export async function startLocalCloud(
     ...eventsV2.providers,
     ...scheduler.providers,
     ...lambda.providers,
-    ...apiGatewayProviders(environment),
+    ...apiGatewayProviders({ ...environment, runsLambdaAuthorizers: options.lambdaAuthorizers ?? false }),
   ]
   const providersByType = new Map(
     providers.map((provider) => [provider.type, withKeyRegistration(provider, encryptionKeys, region)]),

@@ -11,6 +11,7 @@ describe('assertOptions', () => {
     [{ authoriser: {} }, '`authoriser` to be an object with a function `authorise`'],
     [{ assembly: 5 }, '`assembly` to be the path of a folder'],
     [{ stacks: 'Shop' }, '`stacks` to be a list of stack names'],
+    [{ lambdaAuthorizers: 'yes' }, '`lambdaAuthorizers` to be true or false'],
     [{ log: true }, '`log` to be a function'],
     [{ assemblies: 'cdk.out' }, '`options` has no member `assemblies`'],
     [null, '`options` to be an object'],

@@ -1,6 +1,6 @@
 import { CfnOutput, Duration, type Stack } from 'aws-cdk-lib'
 import * as apigateway from 'aws-cdk-lib/aws-apigatewayv2'
-import { HttpJwtAuthorizer } from 'aws-cdk-lib/aws-apigatewayv2-authorizers'
+import { HttpJwtAuthorizer, HttpLambdaAuthorizer } from 'aws-cdk-lib/aws-apigatewayv2-authorizers'
 import * as integrations from 'aws-cdk-lib/aws-apigatewayv2-integrations'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -38,6 +38,8 @@ function defineShop(stack: Stack): void {
   })
   const authorizer = new HttpJwtAuthorizer('Users', ORIGIN, { jwtAudience: ['shop'] })
   api.addRoutes({ path: '/private', integration: proxy(), authorizer })
+  const guard = new HttpLambdaAuthorizer('Guard', echo)
+  api.addRoutes({ path: '/guarded', integration: proxy(), authorizer: guard })
   const queue = new Queue(stack, 'Queue')
   api.addRoutes({ path: '/queue', integration: new integrations.HttpSqsIntegration('Queue', { queue }) })
   api.addStage('Beta', { stageName: 'beta', stageVariables: { colour: 'blue' } })
@@ -214,4 +216,10 @@ it('skips authorizers and WebSocket APIs with a warning', async () => {
   expect((await call(`${url}private`)).status).toBe(200)
   expect(cloud.warnings().join('\n')).toContain('skips its authorizers')
   expect(cloud.warnings().join('\n')).toContain('it is a WebSocket API')
+})
+
+it('skips a Lambda authorizer unless the option is set, and names the option', async () => {
+  const event = await receivedEvent(`${url}guarded`, { headers: { authorization: 'Bearer e30.e30.' } })
+  expect(event).not.toHaveProperty('requestContext.authorizer')
+  expect(cloud.warnings().join('\n')).toContain('`--lambda-authorizers`')
 })

@@ -138,6 +138,17 @@ describe('the event from a REST API', () => {
     expect((await receivedEvent(`${url}files/a/b/`))['pathParameters']).toEqual({ proxy: 'a/b' })
   })
 
+  it.each([
+    ['/prod//orders/1', '/orders/1', '/prod//orders/1'],
+    ['//prod/orders/1', '/orders/1', '/prod/orders/1'],
+    ['/prod/files/a//b', '/files/a//b', '/prod/files/a//b'],
+  ])('loses a repeated slash only around the stage: %s', async (sent, path, fullPath) => {
+    expect(await receivedEvent(new URL(url).origin + sent)).toMatchObject({
+      path,
+      requestContext: { path: fullPath },
+    })
+  })
+
   it('has a base64 body for a binary media type', async () => {
     const options = { method: 'PUT', headers: { 'content-type': 'image/png' }, body: Buffer.from([255, 0]) }
     expect(await receivedEvent(`${url}orders/1`, options)).toMatchObject({
@@ -165,6 +176,13 @@ describe('the response of a REST API', () => {
     })
   })
 
+  it.each([
+    [{ headers: { a: 'b' } }, 200],
+    [{ statusCode: '201', headers: null }, 201],
+  ])('needs only some members: %j', async (result, status) => {
+    expect((await call(url + queryToReturn(result))).status).toBe(status)
+  })
+
   it('is decoded from base64 only for a client that accepts a binary type', async () => {
     const image = url + queryToReturn({ statusCode: 200, body: '/wA=', isBase64Encoded: true })
     expect([...(await call(image, { headers: { accept: 'image/png, */*' } })).bytes]).toEqual([255, 0])
@@ -180,6 +198,7 @@ describe('errors of a REST API', () => {
     ['an empty greedy variable', 'files/', 403, 'Missing Authentication Token'],
     ['a function that crashes', '?crash=1', 502, 'Internal server error'],
     ['a result that is text', queryToReturn('hello'), 502, 'Internal server error'],
+    ['an empty result', queryToReturn({}), 502, 'Internal server error'],
     ['a body that is an object', queryToReturn({ statusCode: 200, body: {} }), 502, 'Internal server error'],
     [
       'a result with an unknown member',

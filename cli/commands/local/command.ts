@@ -21,6 +21,7 @@ export interface LocalOptions {
   readonly watch?: true
   readonly context?: Pairs
   readonly standIn?: Pairs
+  readonly lambdaAuthorizers?: true
 }
 
 /**
@@ -62,6 +63,7 @@ export async function localCommand(
         pairArgument('name=value, such as ssm:/shop/currency=EUR'),
       ),
     )
+    .option('--lambda-authorizers', "run your APIs' Lambda authorizers (default: every request passes)")
 
   if (args.includes('local')) await addFaultOption(command)
   return command

@@ -63,6 +63,7 @@ async function runCloud(
     ...(options.region === undefined ? {} : { region: options.region }),
     ...(options.seed === undefined ? {} : { seed: options.seed }),
     ...(options.standIn === undefined ? {} : { standIns: options.standIn }),
+    lambdaAuthorizers: options.lambdaAuthorizers === true,
     ...(json ? {} : { log: terminal.out }),
   })
   let unregister = async (): Promise<void> => undefined

@@ -1,12 +1,14 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { AwsError } from '../core/errors.js'
-import { isRecord } from '../core/json.js'
-import type { InvocationResult, LocalEnvironment } from '../core/resource-provider.js'
+import { asRecord, isRecord, type JsonRecord } from '../core/json.js'
 import { type HttpResponse, readBody } from '../gateway/http-server.js'
-import { type Api, errorResponse, type RoutedRequest } from './api.js'
+import { type Api, type ApiEnvironment, errorResponse, type RoutedRequest } from './api.js'
+import type { Identity } from './authorizers.js'
+import { callFunction, executeApiArn, type Refusal, refusal } from './call-function.js'
 import { mockPreflight, withCors } from './cors.js'
+import { runAuthorizer } from './lambda-authorizer.js'
 import { DEFAULT, type LambdaProxy, routeKeyOf } from './routes.js'
+import { readToken } from './token-claims.js'
 
 /** https://docs.aws.amazon.com/apigateway/latest/developerguide/limits.html */
 const PAYLOAD_MAX_BYTES = 10 * 1024 * 1024
@@ -15,7 +17,7 @@ const PAYLOAD_MAX_BYTES = 10 * 1024 * 1024
 export async function answerRequest(
   api: Api,
   incoming: IncomingMessage,
-  local: LocalEnvironment,
+  local: ApiEnvironment,
 ): Promise<HttpResponse> {
   const { kind } = api
   const body = await local.activity.run('a request to an API', () => readBody(incoming, PAYLOAD_MAX_BYTES))
@@ -28,7 +30,9 @@ export async function answerRequest(
   else {
     const now = Math.floor(local.clock.now())
     const { accountId } = local
-    response = await integrate({ ...destination, api, incoming, body, accountId, requestId, now }, local)
+    const request = { ...destination, api, incoming, body, accountId, requestId, now }
+    const result = await integrate(request, local)
+    response = 'failure' in result ? refuse(request, result, local) : result
   }
   const cors = api.properties['CorsConfiguration']
   if (isRecord(cors) && destination !== 'no-stage')
@@ -36,78 +40,75 @@ export async function answerRequest(
   return { ...response, headers: { ...response.headers, [kind.requestIdHeader]: requestId } }
 }
 
-async function integrate(request: RoutedRequest, local: LocalEnvironment): Promise<HttpResponse> {
-  const { api, route, incoming } = request
+async function integrate(request: RoutedRequest, local: ApiEnvironment): Promise<HttpResponse | Refusal> {
+  const { api, stage, route, incoming } = request
   const { integration } = route
   if (integration.kind === 'preflight') return mockPreflight(integration.response, incoming)
-  if (integration.kind === 'not-served') return notServed(request, integration.reason)
-  const { failures } = api.kind
-  // AWS's answers do not say what went wrong, so a warning does.
-  const explain = (response: HttpResponse, reason: string): HttpResponse => {
-    local.spies.warn(
-      `${routeKeyOf(route)} of API ${api.logicalId} answered ${response.statusCode}: ${reason}`,
+  if (integration.kind === 'not-served') return refusal('not-served', integration.reason)
+  const identity = await identify(request, local)
+  if (identity?.kind === 'refused') return identity
+  const event = eventOf(request, integration, identity)
+  if (event === undefined)
+    return refusal(
+      'authorizer-failed',
+      "its authorizer's context may only have strings, numbers and booleans.",
     )
-    return response
-  }
-  try {
-    await local.activity.run('a request to an API', () => assertPermitted(request, integration, local))
-    const result = await invoke(request, integration, local)
-    if (result === 'timeout')
-      return explain(failures.timeout, `its function did not respond within ${integration.timeout} ms.`)
-    // The function's log already shows this error.
-    if (result.kind === 'function-error') return failures['function-failed']
-    return (
-      api.kind.response(result.payload, request, integration) ??
-      explain(
-        failures['function-failed'],
-        "its function's result is malformed. Return `{ statusCode, headers, body }`, with the body as a string.",
-      )
-    )
-  } catch (error) {
-    if (!(error instanceof AwsError)) throw error
-    if (error.statusCode === 404) return notServed(request, 'its function does not run locally')
-    if (error.statusCode === 413) return failures['too-large']
-    return explain(failures[error.statusCode === 429 ? 'throttled' : 'not-permitted'], error.message)
-  }
-}
 
-function notServed({ route }: RoutedRequest, reason: string): HttpResponse {
-  return errorResponse(501, `The local cloud does not serve ${routeKeyOf(route)}, because ${reason}.`)
-}
-
-/** @throws AwsError AccessDeniedException */
-function assertPermitted(
-  { api, stage, route, incoming }: RoutedRequest,
-  { functionArn, roleArn }: LambdaProxy,
-  { region, accountId, authorise }: LocalEnvironment,
-): Promise<void> {
   const target = route.path === DEFAULT ? DEFAULT : `${incoming.method}${route.path}`
-  const sourceArn = `arn:aws:execute-api:${region}:${accountId}:${api.id}/${stage.name}/${target}`
-  return authorise({
-    caller: {
-      kind: 'service',
-      name: 'apigateway.amazonaws.com',
-      sourceArn,
-      ...(roleArn !== undefined && { roleArn }),
-    },
-    action: 'lambda:InvokeFunction',
-    resource: functionArn,
-  })
+  const sourceArn = executeApiArn(request, local, `${stage.name}/${target}`)
+  const result = await callFunction({ ...integration, role: 'function', sourceArn, event }, local)
+  if (result.kind === 'refused') return result
+  // The function's log already shows this error.
+  if (result.kind === 'function-error') return refusal('function-failed')
+  return (
+    api.kind.response(result.payload, request, integration) ??
+    refusal(
+      'function-failed',
+      "its function's result is malformed. Return `{ statusCode, headers, body }`, with the body as a string.",
+    )
+  )
 }
 
-/** After a timeout the function keeps running, as it does on AWS. */
-async function invoke(
+/** Undefined if the request passes without an identity. */
+async function identify(
+  request: RoutedRequest,
+  local: ApiEnvironment,
+): Promise<Identity | Refusal | undefined> {
+  const { authorizer } = request.route
+  if (authorizer === undefined) return undefined
+  if (authorizer.kind !== 'jwt')
+    return local.runsLambdaAuthorizers ? runAuthorizer(request, authorizer, local) : undefined
+  const identity = readToken(request, authorizer)
+  if (identity !== 'not-a-jwt') return identity
+  local.spies.warn(`${nameOf(request)} got a token that is not a JWT, so its handler gets no claims.`)
+  return undefined
+}
+
+/** Undefined if the API cannot pass on the identity. */
+function eventOf(
   request: RoutedRequest,
   integration: LambdaProxy,
-  { functions, clock }: LocalEnvironment,
-): Promise<InvocationResult | 'timeout'> {
-  const done = new AbortController()
-  try {
-    return await Promise.race([
-      functions.invoke(integration.functionArn, request.api.kind.event(request, integration)),
-      clock.sleep(integration.timeout, done.signal).then(() => 'timeout' as const),
-    ])
-  } finally {
-    done.abort()
-  }
+  identity?: Identity,
+): JsonRecord | undefined {
+  const { kind } = request.api
+  const event = kind.event(request, integration)
+  if (identity === undefined) return event
+  const authorizer = kind.authorizerContext(identity, integration)
+  return authorizer && { ...event, requestContext: { ...asRecord(event['requestContext']), authorizer } }
+}
+
+/** AWS's responses do not say what went wrong, so a warning does. */
+function refuse(request: RoutedRequest, { failure, reason }: Refusal, local: ApiEnvironment): HttpResponse {
+  if (failure === 'not-served')
+    return errorResponse(
+      501,
+      `The local cloud does not serve ${routeKeyOf(request.route)}, because ${reason}.`,
+    )
+  const response = request.api.kind.failures[failure]
+  if (reason !== undefined) local.spies.warn(`${nameOf(request)} answered ${response.statusCode}: ${reason}`)
+  return response
+}
+
+function nameOf({ api, route }: RoutedRequest): string {
+  return `${routeKeyOf(route)} of API ${api.logicalId}`
 }

@@ -1,7 +1,13 @@
 import type { IncomingMessage } from 'node:http'
 import type { JsonRecord } from '../core/json.js'
+import type { LocalEnvironment } from '../core/resource-provider.js'
 import type { HttpResponse } from '../gateway/http-server.js'
+import type { Identity } from './authorizers.js'
 import { DEFAULT, type LambdaProxy, type Route, type RouteMatch } from './routes.js'
+
+export interface ApiEnvironment extends LocalEnvironment {
+  readonly runsLambdaAuthorizers: boolean
+}
 
 /** A deployed API. Deployments change it in place, so it keeps its port. */
 export interface Api {
@@ -11,7 +17,7 @@ export interface Api {
   readonly kind: ApiKind
   readonly logicalId: string
   properties: JsonRecord
-  /** Its resources, methods, routes, integrations and stages by ID, oldest first. */
+  /** Its resources, methods, routes, integrations, authorizers and stages by ID, oldest first. */
   readonly parts: Map<string, ApiPart>
 }
 
@@ -36,6 +42,8 @@ export interface Destination extends RouteMatch {
   readonly stage: Stage
   /** The path that the function sees. */
   readonly path: string
+  /** The path after the stage. */
+  readonly pathInStage: string
 }
 
 /** A request that has found its route. */
@@ -51,7 +59,16 @@ export interface RoutedRequest extends Destination {
 
 /** The reasons for which API Gateway answers a request itself. */
 export type Failure =
-  'no-stage' | 'no-route' | 'too-large' | 'not-permitted' | 'throttled' | 'function-failed' | 'timeout'
+  | 'no-stage'
+  | 'no-route'
+  | 'too-large'
+  | 'not-permitted'
+  | 'throttled'
+  | 'function-failed'
+  | 'timeout'
+  | 'unauthorized'
+  | 'denied'
+  | 'authorizer-failed'
 
 /** What differs between REST APIs and HTTP APIs. */
 export interface ApiKind {
@@ -62,7 +79,11 @@ export interface ApiKind {
   readonly failures: Readonly<Record<Failure, HttpResponse>>
   /** @param path the URL's path, with the stage */
   readonly locate: (api: Api, method: string, path: string) => Destination | 'no-stage' | 'no-route'
-  readonly event: (request: RoutedRequest, integration: LambdaProxy) => JsonRecord
+  readonly event: (request: RoutedRequest, format: Pick<LambdaProxy, 'payloadFormat'>) => JsonRecord
+  /** How long a Lambda authorizer may take. Milliseconds. */
+  readonly authorizerTimeout: number
+  /** The event's `requestContext.authorizer`. Undefined if a Lambda authorizer's context is malformed. */
+  readonly authorizerContext: (identity: Identity, integration: LambdaProxy) => JsonRecord | undefined
   /** Undefined if the function's result is malformed. */
   readonly response: (
     result: unknown,
@@ -72,7 +93,7 @@ export interface ApiKind {
 }
 
 /** An error in API Gateway's own format. */
-export function errorResponse(statusCode: number, message: string, errorType?: string): HttpResponse {
+export function errorResponse(statusCode: number, message: string | null, errorType?: string): HttpResponse {
   return {
     statusCode,
     headers: {

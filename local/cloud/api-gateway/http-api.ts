@@ -2,8 +2,10 @@ import { unescape as decode } from 'node:querystring'
 import { asRecord, isRecord, type JsonRecord } from '../core/json.js'
 import { hasTextBody } from '../lambda/function-url/payload-format.js'
 import { type Api, type ApiKind, errorResponse, openApiRoutes, partsOf, type Stage } from './api.js'
+import { authorizerOf } from './authorizers.js'
 import { version1Event, version1Response, version2Event, version2Response } from './proxy-format.js'
-import { DEFAULT, functionArnIn, type Integration, matchRoute, type Route } from './routes.js'
+import { DEFAULT, functionArnIn, type Integration, matchRoute, type Route, roleArnIn } from './routes.js'
+import { httpApiClaims } from './token-claims.js'
 
 /** Milliseconds. */
 const DEFAULT_TIMEOUT = 30_000
@@ -23,6 +25,9 @@ export const HTTP_API: ApiKind = {
     throttled: errorResponse(503, 'Service Unavailable'),
     'function-failed': errorResponse(500, 'Internal Server Error'),
     timeout: errorResponse(503, 'Service Unavailable'),
+    unauthorized: errorResponse(401, 'Unauthorized'),
+    denied: errorResponse(403, 'Forbidden'),
+    'authorizer-failed': errorResponse(500, 'Internal Server Error'),
   },
 
   locate: (api, method, path) => {
@@ -31,17 +36,29 @@ export const HTTP_API: ApiKind = {
     const named = stages.findLast(({ name }) => name === first && name !== DEFAULT)
     const stage = named ?? stages.findLast(({ name }) => name === DEFAULT)
     if (stage === undefined) return 'no-stage'
-    const match = matchRoute(routesOf(api), method, named === undefined ? path : `/${rest.join('/')}`, true)
+    const pathInStage = named === undefined ? path : `/${rest.join('/')}`
+    const match = matchRoute(routesOf(api), method, pathInStage, true)
     if (match === undefined) return 'no-route'
     const decoded = Object.entries(match.pathParameters).map(([name, value]) => [name, decode(value)])
     // Unlike a REST API, it leaves the stage in the path.
-    return { route: match.route, pathParameters: Object.fromEntries(decoded), stage, path }
+    return { route: match.route, pathParameters: Object.fromEntries(decoded), stage, path, pathInStage }
   },
 
   event: (request, { payloadFormat }) => {
     if (payloadFormat === '2.0') return version2Event(request)
     const isBinary = !hasTextBody(request.incoming.headers)
     return { version: '1.0', ...version1Event(request, { isBinary, lowerCaseHeaders: true }) }
+  },
+
+  authorizerTimeout: 10_000,
+
+  authorizerContext: (identity, { payloadFormat }) => {
+    if (identity.kind === 'lambda') {
+      const { principalId, context } = identity
+      return payloadFormat === '2.0' ? { lambda: context } : { ...context, principalId }
+    }
+    const jwt = { claims: httpApiClaims(identity.claims), scopes: identity.scopes }
+    return payloadFormat === '2.0' ? { jwt } : jwt
   },
 
   response: (result, _request, { payloadFormat }) => {
@@ -62,7 +79,8 @@ function routesOf(api: Api): readonly Route[] {
     const key = String(properties['RouteKey'])
     const [method = '', path = ''] = key === DEFAULT ? ['ANY', DEFAULT] : key.split(' ')
     const target = api.parts.get(String(properties['Target']).replace('integrations/', ''))
-    return { method, path, resourceId: key, integration: integrationOf(target?.properties) }
+    const integration = integrationOf(target?.properties)
+    return { method, path, resourceId: key, integration, authorizer: authorizerOf(api, properties) }
   })
   return [...routes, ...openApiRoutes(api)]
 }
@@ -80,6 +98,6 @@ function integrationOf(integration: JsonRecord | undefined): Integration {
     functionArn,
     payloadFormat: Number(integration['PayloadFormatVersion']) === 2 ? '2.0' : '1.0',
     timeout: Number(timeout),
-    roleArn: typeof role === 'string' && role.includes(':role/') ? role : undefined,
+    roleArn: roleArnIn(role),
   }
 }

@@ -1,14 +1,13 @@
 import { NotEmulated } from '../core/errors.js'
 import type { JsonRecord } from '../core/json.js'
 import {
-  type LocalEnvironment,
   type ProvisionedResource,
   type ResourceProvider,
   updatedByOverwriting,
 } from '../core/resource-provider.js'
 import { startHttpServer } from '../gateway/http-server.js'
 import { answerRequest } from './answer-request.js'
-import type { Api, ApiKind } from './api.js'
+import type { Api, ApiEnvironment, ApiKind } from './api.js'
 import { apiIdOf, originOf } from './api-url.js'
 import { HTTP_API } from './http-api.js'
 import { REST_API } from './rest-api.js'
@@ -16,10 +15,12 @@ import { DEFAULT } from './routes.js'
 
 /** The types that belong to an API, each with the attribute that holds its ID. */
 const PART_TYPES: Readonly<Record<string, string>> = {
+  'AWS::ApiGateway::Authorizer': 'AuthorizerId',
   'AWS::ApiGateway::Deployment': 'DeploymentId',
   'AWS::ApiGateway::Method': 'Id',
   'AWS::ApiGateway::Resource': 'ResourceId',
   'AWS::ApiGateway::Stage': 'Id',
+  'AWS::ApiGatewayV2::Authorizer': 'AuthorizerId',
   'AWS::ApiGatewayV2::Deployment': 'DeploymentId',
   'AWS::ApiGatewayV2::Integration': 'IntegrationId',
   'AWS::ApiGatewayV2::Route': 'RouteId',
@@ -28,8 +29,6 @@ const PART_TYPES: Readonly<Record<string, string>> = {
 
 /** Properties that have no effect here, and what that means for the API. */
 const SKIPPED: Readonly<Record<string, string>> = {
-  AuthorizationType:
-    'skips its authorizers locally: every request passes, without `requestContext.authorizer`',
   ApiKeyRequired: 'needs no API key locally',
   Policy: 'ignores its resource policy locally',
   RequestValidatorId: 'does not validate requests locally',
@@ -37,17 +36,30 @@ const SKIPPED: Readonly<Record<string, string>> = {
   BodyS3Location: 'does not serve the routes of its OpenAPI definition locally',
 }
 
+/** How a route's `AuthorizationType` differs from AWS, if it does. */
+function skippedAuthorization(type: unknown, { runsLambdaAuthorizers }: ApiEnvironment): string | undefined {
+  const skips = 'skips its authorizers locally: every request passes'
+  if (type === 'JWT' || type === 'COGNITO_USER_POOLS')
+    return `${skips}, and a bearer token's claims reach the handler unverified`
+  if (type === 'AWS_IAM') return `${skips}, without the caller's IAM identity`
+  if (type !== 'CUSTOM' || runsLambdaAuthorizers) return undefined
+  return `${skips}, without \`requestContext.authorizer\`. To run Lambda authorizers, pass \`--lambda-authorizers\` or \`lambdaAuthorizers: true\``
+}
+
 /**
  * API Gateway's REST and HTTP APIs. Each API has its own server, and every stage serves the routes that exist now.
  */
-export function apiGatewayProviders(local: LocalEnvironment): readonly ResourceProvider[] {
+export function apiGatewayProviders(local: ApiEnvironment): readonly ResourceProvider[] {
   const apis = new Map<string, Api>()
   const warned = new Set<string>()
 
   const warnOfSkipped = (api: Api, properties: JsonRecord): void => {
-    for (const [name, effect] of Object.entries(SKIPPED)) {
-      const key = `${api.id} ${name}`
-      if (['undefined', 'false', 'NONE'].includes(String(properties[name])) || warned.has(key)) continue
+    const effects = Object.entries(SKIPPED)
+      .filter(([name]) => !['undefined', 'false'].includes(String(properties[name])))
+      .map(([, effect]) => effect)
+    for (const effect of [skippedAuthorization(properties['AuthorizationType'], local), ...effects]) {
+      const key = `${api.id} ${effect}`
+      if (effect === undefined || warned.has(key)) continue
       warned.add(key)
       local.spies.warn(`API ${api.logicalId} ${effect}.`)
     }

@@ -24,7 +24,7 @@ export interface Version1Options {
  */
 export function version1Event(request: RoutedRequest, options: Version1Options): JsonRecord {
   const { api, incoming, body, route, stage, path, requestId, now } = request
-  const [fullPath, search = ''] = (incoming.url ?? '/').split(/\?(.*)/)
+  const [fullPath = '', search = ''] = (incoming.url ?? '/').split(/\?(.*)/)
   const headers = headerPairs(request, options.lowerCaseHeaders)
   const query = [...new URLSearchParams(search)]
   const isBase64Encoded = options.isBinary && body.length > 0
@@ -51,7 +51,7 @@ export function version1Event(request: RoutedRequest, options: Version1Options):
         sourceIp: incoming.socket.remoteAddress,
         userAgent: incoming.headers['user-agent'] ?? null,
       },
-      path: fullPath,
+      path: fullPath.replace(/^\/+/, '/'),
       protocol: `HTTP/${incoming.httpVersion}`,
       requestId,
       requestTime: accessLogTime(now),

@@ -1,13 +1,15 @@
 import { asList, asRecord, isRecord, type JsonRecord, recordsIn } from '../core/json.js'
 import { mediaTypeOf } from '../lambda/function-url/payload-format.js'
 import { type Api, type ApiKind, errorResponse, openApiRoutes, partsOf, type Stage } from './api.js'
+import { authorizerOf } from './authorizers.js'
 import { version1Event, version1Response } from './proxy-format.js'
-import { functionArnIn, type Integration, matchRoute, type Route } from './routes.js'
+import { functionArnIn, type Integration, matchRoute, type Route, roleArnIn } from './routes.js'
+import { restApiClaims } from './token-claims.js'
 
 /** Milliseconds. */
 const DEFAULT_TIMEOUT = 29_000
 
-/** A result with any other member is malformed. */
+/** A result is malformed if it has none of these members, or any other. */
 const RESPONSE_MEMBERS = ['statusCode', 'headers', 'multiValueHeaders', 'body', 'isBase64Encoded']
 
 /** `AWS::ApiGateway::RestApi` */
@@ -24,17 +26,27 @@ export const REST_API: ApiKind = {
     throttled: errorResponse(500, 'Internal server error', 'InternalServerErrorException'),
     'function-failed': errorResponse(502, 'Internal server error', 'InternalServerErrorException'),
     timeout: errorResponse(504, 'Endpoint request timed out', 'InternalServerErrorException'),
+    unauthorized: errorResponse(401, 'Unauthorized', 'UnauthorizedException'),
+    denied: errorResponse(403, 'User is not authorized to access this resource', 'AccessDeniedException'),
+    'authorizer-failed': errorResponse(500, null, 'AuthorizerConfigurationException'),
   },
 
   locate: (api, method, fullPath) => {
-    const [, stageName, ...segments] = fullPath.split('/')
+    // Repeated slashes are ignored before and after the stage, but not further on.
+    const [, stageName, rest = ''] = /^\/+([^/]*)\/*(.*)$/.exec(fullPath) ?? []
     const stage = stagesOf(api).findLast(({ name }) => name === stageName)
     if (stage === undefined) return 'no-stage'
-    const path = `/${segments.join('/')}`
+    const path = `/${rest}`
     // A slash at the end is ignored, so `/{proxy+}` does not match the root.
     const match = matchRoute(routesOf(api), method, path.replace(/\/$/, ''), false)
     if (match === undefined) return 'no-route'
-    return { ...match, route: { ...match.route, path: match.route.path || '/' }, stage, path }
+    return {
+      ...match,
+      route: { ...match.route, path: match.route.path || '/' },
+      stage,
+      path,
+      pathInStage: path,
+    }
   },
 
   event: (request) =>
@@ -43,9 +55,20 @@ export const REST_API: ApiKind = {
       lowerCaseHeaders: false,
     }),
 
+  authorizerTimeout: DEFAULT_TIMEOUT,
+
+  authorizerContext: (identity) => {
+    if (identity.kind === 'jwt') return { claims: restApiClaims(identity.claims) }
+    const members = Object.entries(identity.context).filter(([, value]) => value !== null)
+    if (members.some(([, value]) => typeof value === 'object')) return undefined
+    const context = Object.fromEntries(members.map(([name, value]) => [name, String(value)]))
+    return { ...context, principalId: identity.principalId, integrationLatency: 0 }
+  },
+
   response: (result, { api, incoming }) => {
-    if (!isRecord(result) || Object.keys(result).some((name) => !RESPONSE_MEMBERS.includes(name)))
-      return undefined
+    if (!isRecord(result)) return undefined
+    const members = Object.keys(result)
+    if (members.length === 0 || members.some((name) => !RESPONSE_MEMBERS.includes(name))) return undefined
     // The client gets the base64 text unless the first type that it accepts is a binary one.
     const isBase64Encoded = result['isBase64Encoded'] === true && isBinaryType(api, incoming.headers.accept)
     return version1Response({ statusCode: 200, ...result, isBase64Encoded }, 'application/json')
@@ -67,7 +90,13 @@ function routesOf(api: Api): readonly Route[] {
     const method = String(properties['HttpMethod']).toUpperCase()
     const resourceId = String(properties['ResourceId'])
     const integration = integrationOf(method, asRecord(properties['Integration']))
-    return { method, path: pathOf(api, resourceId), resourceId, integration }
+    return {
+      method,
+      path: pathOf(api, resourceId),
+      resourceId,
+      integration,
+      authorizer: authorizerOf(api, properties),
+    }
   })
   return [...methods, ...openApiRoutes(api)]
 }
@@ -90,7 +119,7 @@ function integrationOf(method: string, integration: JsonRecord): Integration {
     return { kind: 'not-served', reason: 'it streams its response' }
   const functionArn = functionArnIn(uri)
   if (functionArn === undefined) return { kind: 'not-served', reason: 'its function does not run locally' }
-  const roleArn = typeof role === 'string' && role.includes(':role/') ? role : undefined
+  const roleArn = roleArnIn(role)
   return { kind: 'lambda', functionArn, payloadFormat: '1.0', timeout: Number(timeout), roleArn }
 }
 

@@ -1,4 +1,5 @@
 import type { JsonRecord } from '../core/json.js'
+import type { Authorizer } from './authorizers.js'
 
 /** The name of an HTTP API's catch-all route, and of the stage that has no prefix in the URL. */
 export const DEFAULT = '$default'
@@ -10,6 +11,7 @@ export interface Route {
   readonly path: string
   readonly resourceId: string
   readonly integration: Integration
+  readonly authorizer?: Authorizer | undefined
 }
 
 export type Integration =
@@ -42,6 +44,11 @@ export function routeKeyOf({ method, path }: Route): string {
 /** Finds the function in an integration's URI, which is either its ARN or the path of Lambda's Invoke. */
 export function functionArnIn(uri: unknown): string | undefined {
   return /(?:^|\/functions\/)(arn:[^:]+:lambda:[^/]+)(?:\/invocations)?$/.exec(String(uri))?.[1]
+}
+
+/** Credentials can also be a wildcard that stands for the caller's own. */
+export function roleArnIn(credentials: unknown): string | undefined {
+  return typeof credentials === 'string' && credentials.includes(':role/') ? credentials : undefined
 }
 
 /**

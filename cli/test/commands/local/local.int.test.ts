@@ -44,9 +44,17 @@ function startCli(...args: readonly string[]): Started {
   }
 }
 
+const GUARDED_API = {
+  Api: { Type: 'AWS::ApiGatewayV2::Api', Properties: { ProtocolType: 'HTTP' } },
+  Route: {
+    Type: 'AWS::ApiGatewayV2::Route',
+    Properties: { ApiId: { Ref: 'Api' }, RouteKey: '$default', AuthorizationType: 'CUSTOM' },
+  },
+}
+
 async function writeShopAssembly(): Promise<string> {
   const template = {
-    Resources: { Table: TABLE, ...QUEUES, Alien: { Type: 'AWS::Alien::Thing' } },
+    Resources: { Table: TABLE, ...QUEUES, Alien: { Type: 'AWS::Alien::Thing' }, ...GUARDED_API },
     Outputs: {
       OrdersUrl: { Value: { Ref: 'Orders' } },
       Rate: { Value: { 'Fn::ImportValue': 'Rate' } },
@@ -65,6 +73,7 @@ describe('outbox local', () => {
     await running.line('Running. Ctrl-C ends it.')
     const text = running.lines.join('\n')
     expect(text).toMatch(/^warning {2}Skipped .*Alien/m)
+    expect(text).toMatch(/^warning {2}API Api skips its authorizers .*--lambda-authorizers/m)
     expect(text).toMatch(/^Tables:\n {2}Shop\/Outbox\/Table {2}Shop-Table-/m)
     expect(text).toMatch(/^Queues:\n {2}DeadLetters {2}http:.*\n {2}Orders {7}http:/m)
     expect(text).toMatch(/^Outputs of Shop:\n {2}OrdersUrl {2}http:.*\n {2}Rate +a=b$/m)
@@ -92,6 +101,7 @@ describe('outbox local', () => {
     const running = startCli(
       'local',
       '--json',
+      '--lambda-authorizers',
       '--stack',
       'Shop',
       '--seed',
@@ -106,6 +116,7 @@ describe('outbox local', () => {
       seed: 7,
       tables: { 'Shop/Outbox/Table': expect.stringMatching(/^Shop-Table-/) },
       outputs: { Shop: { OrdersUrl: expect.stringMatching(/^http:/) } },
+      // None says that authorizers are skipped.
       warnings: [expect.stringContaining('Alien')],
     })
     const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
