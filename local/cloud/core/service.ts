@@ -4,7 +4,7 @@ import type { JsonRecord } from './json.js'
 export interface ApiCall {
   /** The service's name in IAM: `dynamodb`, `events`, `sqs`, `s3`, `lambda`, … */
   readonly service: string
-  /** The API action: `PutEvents`. */
+  /** The API action: `PutEvents`. For a REST API that is not emulated, the method and path: `GET /v2/apis`. */
   readonly operation: string
   /** Region that the call is for. */
   readonly region: string

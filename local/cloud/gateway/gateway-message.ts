@@ -36,8 +36,9 @@ export function jsonResponse(
 export type Next = (input?: JsonRecord) => Promise<GatewayResponse>
 
 /**
- * Sees each call before the service does, and each response before the caller does. It can wait, respond itself, or
- * throw. An `AwsError` becomes an AWS error response. A `ConnectionReset` drops the connection without a response.
+ * Sees each call before the service does, and each response before the caller does. That includes calls to services
+ * that are not emulated. It can wait, respond itself, or throw. An `AwsError` becomes an AWS error response. A
+ * `ConnectionReset` drops the connection without a response.
  */
 export type Interceptor = (
   call: ApiCall,

@@ -24,6 +24,7 @@ import { identifyTarget } from './protocols/json-target.js'
 import { identifyQueryCall, isQueryRequest } from './protocols/query.js'
 import { identifyLambdaCall, identifySchedulerCall } from './protocols/rest-json.js'
 import { identifyS3Call } from './protocols/s3-rest.js'
+import { readUnknownCall, withMockAdvice } from './protocols/unknown-call.js'
 import {
   type CredentialScope,
   credentialScope,
@@ -62,6 +63,13 @@ export interface GatewayOptions {
   /** Called for each call when it is over. */
   readonly onServed?: (served: ServedCall) => void
 }
+
+interface IncomingCall extends IdentifiedCall {
+  /** Set if the call is not emulated. The caller gets this error, unless an interceptor answers. */
+  readonly refusal?: AwsError
+}
+
+const NOT_EMULATED = ['UnknownOperationException', 'NotImplemented']
 
 /** The one HTTP endpoint in front of all services. */
 export class Gateway {
@@ -134,9 +142,9 @@ export class Gateway {
     const scope = credentialScope(request)
     const protocol = protocolOf(request, scope)
     if (scope === undefined) return unsigned(request, protocol)
-    let identified: ReturnType<typeof identifyCall>
+    let identified: IncomingCall
     try {
-      identified = identifyCall(request, scope)
+      identified = this.#identify(request, scope)
     } catch (error) {
       return errorResponse(asAwsError(error), protocol, scope.service)
     }
@@ -163,7 +171,7 @@ export class Gateway {
     const reached: { answered?: GatewayResponse; response?: GatewayResponse; capacity?: CallCapacity } = {}
     let errorCode: string | undefined = 'ConnectionReset'
     try {
-      const response = await this.#dispatch(call, request, identified.protocol, (answer) => {
+      const response = await this.#dispatch(call, request, identified, (answer) => {
         const { response: clean, capacity } = takeConsumedCapacity(answer)
         Object.assign(reached, { answered: clean, ...(capacity !== undefined && { capacity }) })
         return clean
@@ -189,10 +197,22 @@ export class Gateway {
     }
   }
 
+  /** @throws AwsError if the request is malformed */
+  #identify(request: GatewayRequest, scope: CredentialScope): IncomingCall {
+    try {
+      return identifyCall(request, scope)
+    } catch (error) {
+      if (!(error instanceof AwsError && NOT_EMULATED.includes(error.code))) throw error
+      const { service } = scope
+      const refusal = this.#backends.has(service) ? error : withMockAdvice(error, request, service)
+      return { ...readUnknownCall(request), service, protocol: protocolOf(request, scope), refusal }
+    }
+  }
+
   async #dispatch(
     call: ApiCall,
     request: GatewayRequest,
-    protocol: Protocol,
+    { protocol, refusal }: IncomingCall,
     reached: (response: GatewayResponse) => GatewayResponse,
   ): Promise<GatewayResponse> {
     const inWireForm = async (answer: () => Promise<GatewayResponse>): Promise<GatewayResponse> => {
@@ -211,6 +231,7 @@ export class Gateway {
       const [changedCall, changedRequest] = withInput(call, request, input)
       let isHandled = false
       const response = await inWireForm(async () => {
+        if (refusal !== undefined) throw refusal
         if (backend === undefined) throw unknownOperation(call.service, call.operation)
         await this.#options.authorise?.(changedCall, changedRequest)
         isHandled = true

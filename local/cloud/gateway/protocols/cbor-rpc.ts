@@ -28,7 +28,7 @@ export function identifyCborCall({ method, url, body }: GatewayRequest): Identif
       404,
     )
   }
-  return { service: 'eventsv2', operation, protocol: 'json-1.0', input: parseBody(body) }
+  return { service: 'eventsv2', operation, protocol: 'json-1.0', input: parseCborBody(body) }
 }
 
 /** Converts a JSON response, successful or not. */
@@ -40,7 +40,8 @@ export function cborResponse(response: GatewayResponse): GatewayResponse {
   }
 }
 
-function parseBody(body: Buffer): JsonRecord {
+/** @throws AwsError SerializationException */
+export function parseCborBody(body: Buffer): JsonRecord {
   let value: unknown
   try {
     value = body.length === 0 ? {} : withoutTags(cbor.deserialize(body))

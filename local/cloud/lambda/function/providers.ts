@@ -19,7 +19,15 @@ export interface FunctionProviderOptions extends Omit<LambdaFunctionOptions, 'ac
 }
 
 /** Properties that affect a function's behaviour on AWS but are not emulated. */
-export const UNSUPPORTED = ['VpcConfig', 'FileSystemConfigs', 'DeadLetterConfig', 'ImageConfig'] as const
+export const UNSUPPORTED = [
+  'VpcConfig',
+  'FileSystemConfigs',
+  'DeadLetterConfig',
+  'ImageConfig',
+  'DurableConfig',
+  'TenancyConfig',
+  'CapacityProviderConfig',
+] as const
 
 /** `Ref` is the name. */
 export function functionProvider(
