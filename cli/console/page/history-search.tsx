@@ -32,7 +32,9 @@ export function HistorySearch({ lines }: { readonly lines: readonly EventLine[] 
         </label>
         <datalist id="aggregates">
           {[...new Set(lines.map(({ aggregate }) => aggregate))].map((aggregate) => (
-            <option key={aggregate} value={aggregate} />
+            <option key={aggregate} value={aggregate}>
+              {aggregate}
+            </option>
           ))}
         </datalist>
         <button type="submit">Search</button>

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { printableLines } from '../../commands/text.js'
 import type { OpenedEvent } from '../console-state.js'
 import { ActionButton } from './action-button.js'
 import type { Act } from './app.js'
@@ -132,7 +133,7 @@ function Text({ title, text }: { readonly title: string; readonly text: string }
         spellcheck={false}
         aria-labelledby={id}
         rows={Math.min(lines + 1, MAX_ROWS)}
-        value={text}
+        value={printableLines(text)}
       />
     </>
   )

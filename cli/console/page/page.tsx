@@ -1,4 +1,6 @@
 import { render } from 'preact'
 import { App } from './app.js'
+import { escapeInvisibleCharacters } from './printable-page.js'
 
+escapeInvisibleCharacters()
 render(<App />, document.body)

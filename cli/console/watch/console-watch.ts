@@ -3,6 +3,7 @@ import type { LocalCloud, StandInDelivery } from '../../../local/cloud/index.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import type { DeliveryLine, EventLine, OutboxState } from '../console-state.js'
+import { EventIds } from './event-ids.js'
 import { constructPaths, type PathOf } from './find-lanes.js'
 import { eventLine, Journeys } from './journeys.js'
 import { MessageTrail } from './message-trail.js'
@@ -32,7 +33,8 @@ export class ConsoleWatch {
   readonly #cloud: LocalCloud
   readonly #clients: AwsClients
   readonly #functions = new FunctionCounts()
-  readonly #trail = new MessageTrail({
+  readonly #ids = new EventIds()
+  readonly #trail = new MessageTrail(this.#ids, {
     onReceived: (eventId, queueUrl, times) => {
       for (const bus of this.#buses) bus.onReceived(eventId, queueUrl, times)
     },
@@ -92,6 +94,7 @@ export class ConsoleWatch {
       cloud: this.#cloud,
       functions: this.#functions,
       journeys: this.journeys,
+      ids: this.#ids,
       trail: this.#trail,
       pathOf: (name: string) => this.#pathOf(name),
     }

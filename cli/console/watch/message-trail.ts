@@ -1,6 +1,7 @@
 import { isPlainObject } from '../../../lib/util/json.js'
 import type { GatewayResponse, Interceptor } from '../../../local/cloud/index.js'
 import { dropOldest } from '../../../local/cloud/recording/bounded-log.js'
+import type { EventIds } from './event-ids.js'
 import type { Lane } from './find-lanes.js'
 
 /** The most receipts to remember. Without its receipt, we cannot see that a message was handled. */
@@ -17,9 +18,11 @@ interface MessageTrailListener {
 /** Maps receipts to events, because the call that deletes a message contains only the receipt. */
 export class MessageTrail {
   readonly #receipts = new Map<string, string>()
+  readonly #ids: EventIds
   readonly #listener: MessageTrailListener
 
-  constructor(listener: MessageTrailListener) {
+  constructor(ids: EventIds, listener: MessageTrailListener) {
+    this.#ids = ids
     this.#listener = listener
   }
 
@@ -42,7 +45,7 @@ export class MessageTrail {
     if (statusCode !== 200) return
     const { Messages: messages = [] }: { readonly Messages?: readonly Message[] } = JSON.parse(String(body))
     for (const { ReceiptHandle: receipt, Body: text, Attributes: attributes } of messages) {
-      const eventId = eventIdIn(text)
+      const eventId = this.#ids.inMessage(text)
       if (receipt === undefined || eventId === undefined) continue
       this.#receipts.set(receipt, eventId)
       this.#listener.onReceived(eventId, queueUrl, Number(attributes?.ApproximateReceiveCount ?? 1))
@@ -57,22 +60,19 @@ interface Message {
   readonly Attributes?: { readonly ApproximateReceiveCount?: string }
 }
 
-/** The outbox writes the metadata first, starting with the ID. An envelope may surround it. */
-const EVENT_ID = /"metadata":\{"eventId":"([^"\\]{1,100})"/
-
-/** Finds the event ID in the text of a `Detail` or a message. Undefined if it is not an outbox's event. */
-export function eventIdIn(text: unknown): string | undefined {
-  return typeof text === 'string' ? EVENT_ID.exec(text)?.[1] : undefined
-}
-
 /** The events that came through this lane in an invocation: a batch from its queue, or one event from its rule. */
-export function eventIdsInInvocation(payload: string, { queue, route }: Lane): readonly string[] {
+export function eventIdsInInvocation(
+  payload: string,
+  { queue, route }: Lane,
+  ids: EventIds,
+): readonly string[] {
   const input: unknown = JSON.parse(payload)
   if (!isPlainObject(input)) return []
-  if (queue === undefined) return route.matches({ envelope: input }) ? [eventIdIn(payload) ?? []].flat() : []
+  if (queue === undefined)
+    return route.matches({ envelope: input }) ? [ids.inMessage(payload) ?? []].flat() : []
   return [input['Records']]
     .flat()
     .filter(isPlainObject)
     .filter(({ eventSourceARN }) => eventSourceARN === queue.arn)
-    .flatMap(({ body }) => eventIdIn(body) ?? [])
+    .flatMap(({ body }) => ids.inMessage(body) ?? [])
 }

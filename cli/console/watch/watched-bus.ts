@@ -10,10 +10,11 @@ import type {
 } from '../../../local/cloud/index.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { LaneState } from '../console-state.js'
+import type { EventIds } from './event-ids.js'
 import { busNameOf, findLanes, type PathOf } from './find-lanes.js'
 import type { Journeys } from './journeys.js'
 import { LaneCounts } from './lane-counts.js'
-import { eventIdIn, eventIdsInInvocation, type MessageTrail } from './message-trail.js'
+import { eventIdsInInvocation, type MessageTrail } from './message-trail.js'
 import { type FunctionCounts, QueueDepths } from './resource-counts.js'
 
 interface WatchedBusOptions {
@@ -23,6 +24,7 @@ interface WatchedBusOptions {
   readonly bus: string
   readonly functions: FunctionCounts
   readonly journeys: Journeys
+  readonly ids: EventIds
   readonly trail: MessageTrail
   readonly pathOf: PathOf
 }
@@ -127,8 +129,9 @@ export class WatchedBus {
     const lanes = this.#lanes.filter(({ lane }) => lane.consumer?.functionName === functionName)
     const failure = lanes.length === 0 ? undefined : failureIn(line)
     if (failure === undefined) return
-    const { journeys, cloud } = this.#options
-    const { eventId, errorCode } = failure
+    const { journeys, cloud, ids } = this.#options
+    const { errorCode } = failure
+    const eventId = ids.inConsumerLog(failure.eventId)
     for (const counts of lanes)
       if (journeys.find(eventId) !== undefined && counts.failed(eventId))
         journeys.add(
@@ -150,10 +153,10 @@ export class WatchedBus {
     const payload = this.#payloads.get(requestId)
     this.#payloads.delete(requestId)
     if (errorType === undefined || payload === undefined) return
-    const { journeys } = this.#options
+    const { journeys, ids } = this.#options
     for (const counts of lanes) {
       const text = `${counts.lane.name} crashed: ${errorType}. Its log is in the terminal`
-      for (const eventId of eventIdsInInvocation(payload, counts.lane))
+      for (const eventId of eventIdsInInvocation(payload, counts.lane, ids))
         if (journeys.find(eventId) !== undefined && counts.failed(eventId))
           journeys.add(eventId, at.getTime(), text, true)
     }
@@ -197,17 +200,18 @@ export class WatchedBus {
   }
 
   /** Undefined unless it is an outbox's event on this bus. A classic and a custom bus may share a name. */
-  #eventIdOf({ busName, eventGroupId, detailText }: BusEvent): string | undefined {
+  #eventIdOf(event: BusEvent): string | undefined {
+    const { busName, eventGroupId } = event
     const isHere = busName === this.#physicalName && this.isCustom === (eventGroupId !== undefined)
-    return isHere ? eventIdIn(detailText) : undefined
+    return isHere ? this.#options.ids.arrived(event) : undefined
   }
 
   #onSent({ input, at, errorCode, failedEntryIds = [] }: RecordedCall, counts: LaneCounts): void {
-    const { journeys } = this.#options
+    const { journeys, ids } = this.#options
     const { name } = counts.lane
     // A rule sends single messages, and a subscriber sends batches.
     for (const { Id, MessageBody } of this.isCustom ? recordsIn(input['Entries']) : [input]) {
-      const eventId = eventIdIn(MessageBody)
+      const eventId = ids.inMessage(MessageBody)
       if (eventId === undefined) continue
       const error = failedEntryIds.includes(String(Id)) ? 'SQS rejected the message' : errorCode
       if (error !== undefined) {

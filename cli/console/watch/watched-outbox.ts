@@ -1,4 +1,5 @@
 import { rowIdentity } from '../../../lib/store/row.js'
+import { recordsIn } from '../../../local/cloud/core/json.js'
 import { WRITE_OPERATIONS } from '../../../local/cloud/dynamodb/write-operations.js'
 import { callResources, resourceName } from '../../../local/cloud/gateway/call-resources.js'
 import type { InvocationChange, LocalCloud, RecordedCall } from '../../../local/cloud/index.js'
@@ -6,9 +7,9 @@ import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import type { SelectedRow } from '../../commands/shared/rows/row-summary.js'
 import type { OutboxState, WorkerState } from '../console-state.js'
+import type { EventIds } from './event-ids.js'
 import type { PathOf } from './find-lanes.js'
 import { eventLine, type Journeys } from './journeys.js'
-import { eventIdIn } from './message-trail.js'
 import { RelayBatches, tooOld } from './relay-batches.js'
 import { type FunctionCounts, QueueDepths } from './resource-counts.js'
 import type { WatchedBus } from './watched-bus.js'
@@ -24,6 +25,7 @@ export interface WatchedOutboxOptions {
   readonly bus: WatchedBus
   readonly functions: FunctionCounts
   readonly journeys: Journeys
+  readonly ids: EventIds
   readonly pathOf: PathOf
   /** The maximum age of the relay's records. Milliseconds. */
   readonly recordAge: number
@@ -127,19 +129,22 @@ export class WatchedOutbox {
     const isLookUp = operation === 'BatchGetItem' && isRelay
     if ((!isWrite && !isLookUp) || !callResources(call).includes(this.outbox.tableName)) return false
     const rows = rowsInCall(input, this.outbox.keys)
-    const { journeys, pathOf } = this.#options
+    const { journeys, ids, pathOf } = this.#options
     const writer = caller.kind === 'user' ? 'hand' : pathOf(caller.name)
-    for (const { key, isPut } of rows) {
+    for (const { key, item } of rows) {
       const eventId = rowIdentity(key)?.eventId ?? ''
       if (isLookUp) {
         journeys.add(eventId, at.getTime(), 'The relay received it from the stream')
         this.#batches.lookedUp(caller.environmentId, eventId)
       } else if (errorCode === undefined) {
-        if (isPut) journeys.add(eventId, at.getTime(), `Committed by ${writer}`)
+        if (item !== undefined) {
+          ids.committed(eventId, item)
+          journeys.add(eventId, at.getTime(), `Committed by ${writer}`)
+        }
         if (isRelay) this.#batches.written(caller.environmentId, eventId)
       }
     }
-    if (isWrite) this.#rows.touch(rows)
+    if (isWrite) this.#rows.touch(rows.map(({ key, item }) => ({ key, isPut: item !== undefined })))
     return rows.length > 0
   }
 
@@ -147,24 +152,34 @@ export class WatchedOutbox {
     const worker = this.#workerOf(call)
     if (worker === undefined) return false
     const { input, errorCode, at, caller } = call
-    const { journeys, bus } = this.#options
-    const entries = Array.isArray(input['Entries']) ? input['Entries'] : []
-    const ids = entries.flatMap(({ Detail }) => eventIdIn(Detail) ?? [])
+    const { journeys, bus, ids } = this.#options
+    const entries = recordsIn(input['Entries']).map((entry) => ids.ofEntry(entry))
     if (errorCode !== undefined) {
       this.#refused += 1
       if (worker === 'relay') this.#batches.refused(caller.environmentId, errorCode)
       // The bus may still have accepted them, if only the response was lost.
-      for (const id of ids)
+      for (const id of oneEach(entries))
         journeys.add(id, at.getTime(), `The ${worker}'s call to EventBridge failed: ${errorCode}`, true)
       return true
     }
     // The bus has already reported the events that it accepted in this call. It may not have accepted all of them.
-    for (const id of ids)
-      if (journeys.amend(id, bus.step, `${bus.step}, sent by the ${worker}`)) this.#sent[worker] += 1
-    return ids.length > 0
+    const step = `${bus.step}, sent by the ${worker}`
+    for (const candidates of entries)
+      if (candidates.some((id) => journeys.amend(id, bus.step, step))) this.#sent[worker] += 1
+    return entries.flat().length > 0
   }
 
   #workerOf({ caller: { sourceArn = '' } }: RecordedCall): 'relay' | 'sweeper' | undefined {
     return this.#workers.get(resourceName(sourceArn))
   }
+}
+
+/** Takes a different event for each entry, from those that it can be. */
+function oneEach(entries: readonly (readonly string[])[]): ReadonlySet<string> {
+  const taken = new Set<string>()
+  for (const candidates of entries) {
+    const id = candidates.find((candidate) => !taken.has(candidate))
+    if (id !== undefined) taken.add(id)
+  }
+  return taken
 }

@@ -3,6 +3,7 @@ import { backlogCounts } from '../../../lib/store/backlog.js'
 import { OWNER, type Owner, ownerOf, PARTITION_PREFIX } from '../../../lib/store/layout.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { fenceTime, keyText, type RowKey, rowIdentity } from '../../../lib/store/row.js'
+import type { JsonRecord } from '../../../local/cloud/core/json.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import { readRows } from '../../commands/shared/rows/read-rows.js'
@@ -24,6 +25,12 @@ interface WatchedRowsOptions {
   readonly now: () => number
 }
 
+interface TouchedRow {
+  readonly key: RowKey
+  /** True if a call put the whole item. */
+  readonly isPut: boolean
+}
+
 /**
  * Rereads each row after a write, so the page is right no matter who wrote it or how. One BatchGetItem reads up to 100
  * rows. Counting through the index, as `outbox status` does, takes 200 calls.
@@ -31,14 +38,14 @@ interface WatchedRowsOptions {
 export class WatchedRows {
   readonly #options: WatchedRowsOptions
   readonly #store: OutboxStore
-  readonly #touched = new Map<string, NamedRow>()
+  readonly #touched = new Map<string, TouchedRow>()
 
   constructor(options: WatchedRowsOptions) {
     this.#options = options
     this.#store = new OutboxStore(options.clients.documents, options.outbox)
   }
 
-  touch(rows: readonly NamedRow[]): void {
+  touch(rows: readonly TouchedRow[]): void {
     for (const row of rows) {
       const key = keyText(row.key)
       const isPut = row.isPut || this.#touched.get(key)?.isPut === true
@@ -161,8 +168,8 @@ function diedAt({ diedAt: fence = '' }: SelectedRow): number {
 /** An outbox row that a DynamoDB call refers to. */
 interface NamedRow {
   readonly key: RowKey
-  /** True if the call puts the whole item. */
-  readonly isPut: boolean
+  /** The whole item, if the call puts it. */
+  readonly item?: JsonRecord
 }
 
 /** Matches PartiQL values. It also matches double-quoted names, so that they can be skipped. */
@@ -174,16 +181,16 @@ const PARTIQL_VALUE = /"[^"]*"|'((?:[^']|'')*)'|\?/g
  */
 export function rowsInCall(input: unknown, keys: KeyNames): readonly NamedRow[] {
   const found: NamedRow[] = []
-  const add = (partition: string, sort: string | undefined, isPut: boolean): void => {
+  const add = (partition: string, sort: string | undefined, item?: JsonRecord): void => {
     const key: RowKey = keys.sortKey === undefined || sort === undefined ? { partition } : { partition, sort }
-    if (partition.startsWith(PARTITION_PREFIX) && rowIdentity(key) !== undefined) found.push({ key, isPut })
+    if (partition.startsWith(PARTITION_PREFIX) && rowIdentity(key) !== undefined) found.push({ key, item })
   }
   const look = (value: unknown, isPut: boolean): void => {
     if (Array.isArray(value)) {
       for (const [place, member] of value.entries()) {
         const partition = textOf(member)
         if (partition === undefined) look(member, false)
-        else add(partition, textOf(value[place + 1]) ?? textOf(value[place - 1]), false)
+        else add(partition, textOf(value[place + 1]) ?? textOf(value[place - 1]))
       }
       return
     }
@@ -196,7 +203,8 @@ export function rowsInCall(input: unknown, keys: KeyNames): readonly NamedRow[] 
     }
     const partition = textOf(members[keys.partitionKey])
     // Do not search inside an item. Its content belongs to the user and may be large.
-    if (partition !== undefined) add(partition, textOf(members[keys.sortKey ?? '']), isPut)
+    if (partition !== undefined)
+      add(partition, textOf(members[keys.sortKey ?? '']), isPut ? members : undefined)
     else for (const [name, member] of Object.entries(members)) look(member, name === 'Item')
   }
   look(input, false)

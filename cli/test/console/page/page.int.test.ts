@@ -200,13 +200,50 @@ it('says that its counts may be old when a queue cannot be read, and retries', a
   await page.getByText('Live', { exact: true }).waitFor()
 })
 
-it('shows markup in an event as text', async () => {
-  const outbox = new Outbox({
+function outboxOf(source: string): Outbox {
+  const client = new DynamoDBClient(cloud.clientConfig)
+  return new Outbox({
     tableName: cloud.physicalId('Orders/Outbox/Table'),
-    source: 'test',
-    client: new DynamoDBClient(cloud.clientConfig),
+    source,
+    client,
     clock: cloud.clock,
   })
+}
+
+it('follows a bare event, which has no ID, to its consumer', async () => {
+  const schema = z.object({ text: z.string() })
+  const cancelled = defineEvent('OrderCancelled', {
+    version: 1,
+    aggregateType: 'Ping',
+    shape: 'bare',
+    schema,
+  })
+  await outboxOf('orders').transact((tx) =>
+    tx.publish(cancelled.create({ aggregateId: '1', data: { text: 'a' } })),
+  )
+  await newest().filter({ hasText: 'Ping/1' }).getByRole('button').click()
+  for (const step of ['sent by the relay', 'rule of shipping, and put into its queue', 'Handed to shipping'])
+    await page.getByRole('listitem').filter({ hasText: step }).waitFor()
+  await button('Close').click()
+})
+
+it('shows a character that would reverse the text as an escape, and still finds its aggregate', async () => {
+  const [text, shown] = ['a\u202ebc', 'a\\u202ebc']
+  const schema = z.object({ text: z.string() })
+  const turned = defineEvent('Turned', { version: 1, aggregateType: 'Note', schema })
+  await outboxOf('test').transact((tx) => tx.publish(turned.create({ aggregateId: text, data: { text } })))
+  await newest().getByRole('button', { name: 'Turned' }).click()
+  expect(await newest().locator('.aggregate').innerText()).toBe(`Note/${shown}`)
+  expect(await newest().locator('.aggregate').getAttribute('title')).toBe(`Note/${shown}`)
+  expect(await page.getByLabel('Detail').inputValue()).toContain(`"text": "${shown}"`)
+  await search(String(await page.locator('datalist option').first().getAttribute('value')))
+  await history().getByText('Turned').waitFor()
+  expect(await page.locator('main').textContent()).not.toContain('\u202e')
+  await button('Close').click()
+})
+
+it('shows markup in an event as text', async () => {
+  const outbox = outboxOf('test')
   const noted = defineEvent(MARKUP, {
     version: 1,
     aggregateType: 'Note',

@@ -14,6 +14,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
 import type { LocalCloud, RecordedCall } from '../../../../local/cloud/index.js'
 import type { AwsClients } from '../../../commands/shared/aws/clients.js'
+import { EventIds } from '../../../console/watch/event-ids.js'
 import { Journeys } from '../../../console/watch/journeys.js'
 import { LastTries } from '../../../console/watch/lane-counts.js'
 import { MessageTrail } from '../../../console/watch/message-trail.js'
@@ -45,6 +46,7 @@ const customBus = {
   client: { send: async () => ({ FilterConfiguration: { Filters } }) },
 }
 
+const ids = new EventIds()
 const journeys = new Journeys()
 const steps = (eventId: string) => journeys.find(eventId)?.steps.map(({ text }) => text)
 
@@ -68,7 +70,8 @@ async function busOf(
     bus,
     functions: new FunctionCounts(),
     journeys,
-    trail: new MessageTrail({ onReceived: () => undefined }),
+    ids,
+    trail: new MessageTrail(ids, { onReceived: () => undefined }),
     pathOf: (id) => id,
   })
 }

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import type { RecordedCall } from '../../../../local/cloud/index.js'
 import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
+import { EventIds } from '../../../console/watch/event-ids.js'
 import { Journeys } from '../../../console/watch/journeys.js'
 import { FunctionCounts } from '../../../console/watch/resource-counts.js'
 import type { WatchedBus } from '../../../console/watch/watched-bus.js'
@@ -21,7 +22,16 @@ function outboxOf(stack: string): WatchedOutbox {
   } as unknown as OutboxResources
   const cloud = { clock: { now: () => 0 } }
   const functions = new FunctionCounts()
-  const options = { clients: {}, cloud, outbox, bus, journeys, functions, recordAge: 3_600_000 }
+  const options = {
+    clients: {},
+    cloud,
+    outbox,
+    bus,
+    journeys,
+    ids: new EventIds(),
+    functions,
+    recordAge: 3_600_000,
+  }
   return new WatchedOutbox({ ...options, pathOf: (id: string) => id } as unknown as WatchedOutboxOptions)
 }
 

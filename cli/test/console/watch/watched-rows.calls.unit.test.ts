@@ -35,12 +35,12 @@ it.each([
     false,
   ],
 ])('finds exactly the outbox rows in a call of %s', (_, input, isPut) => {
-  expect(rowsInCall(input, KEYS)).toEqual([{ key: row, isPut }])
+  expect(rowsInCall(input, KEYS)).toEqual([{ key: row, item: isPut ? expect.any(Object) : undefined }])
 })
 
 it('finds the outbox rows in a call to a table without a sort key', () => {
   const alone = { id: { S: 'OUTBOX#Order#1#event-1' } }
   expect(rowsInCall({ Item: alone }, { partitionKey: 'id' })).toEqual([
-    { key: { partition: 'OUTBOX#Order#1#event-1' }, isPut: true },
+    { key: { partition: 'OUTBOX#Order#1#event-1' }, item: expect.any(Object) },
   ])
 })
