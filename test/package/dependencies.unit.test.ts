@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { missingPeer } from '../../lib/util/package-manifest.js'
+import { OLDEST_SDK, SHARED_SDK_PACKAGES } from '../../scripts/try-package/old-lock.js'
 
 const { packages } = JSON.parse(
   readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8'),
@@ -26,9 +27,10 @@ it('all SDK clients are on one release, except those for streams and the custom 
   expect([...releases]).toHaveLength(1)
 })
 
-const { peerDependencies, peerDependenciesMeta } = JSON.parse(
+const { dependencies, peerDependencies, peerDependenciesMeta } = JSON.parse(
   readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),
 ) as {
+  readonly dependencies: Readonly<Record<string, string>>
   readonly peerDependencies: Readonly<Record<string, string>>
   readonly peerDependenciesMeta: Readonly<Record<string, { readonly optional: boolean }>>
 }
@@ -52,3 +54,10 @@ it('vitest is a peer without a version range, because npm 10 crashes while resol
   expect(peerDependenciesMeta['vitest']).toEqual({ optional: true })
   expect(peerDependencies).not.toHaveProperty('vitest')
 })
+
+it.each(SHARED_SDK_PACKAGES)(
+  'the range of %s starts at the oldest SDK that the package trial runs',
+  (name) => {
+    expect(dependencies[name]).toBe(`^${OLDEST_SDK.version}`)
+  },
+)

@@ -1,6 +1,6 @@
 import { defineEvent, Outbox } from 'serverless-outbox'
 
-const orderPlaced = defineEvent('OrderPlaced', {
+export const orderPlaced = defineEvent('OrderPlaced', {
   version: 1,
   aggregateType: 'Order',
   schema: {

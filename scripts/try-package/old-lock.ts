@@ -1,0 +1,68 @@
+import { join } from 'node:path'
+import { build } from 'esbuild'
+import { LOOPBACK_ONLY } from '../offline/environment.js'
+import { copyIntoApp, newProject, npmInstall, runCommand, type Trial } from './trial.js'
+
+/** The oldest SDK that `package.json` allows, and the day after its release. */
+export const OLDEST_SDK = { version: '3.928.0', lockedOn: '2025-11-11' } as const
+
+/** The parts of the SDK that end up in a service's bundle. */
+export const SHARED_SDK_PACKAGES: readonly string[] = [
+  '@aws-sdk/client-dynamodb',
+  '@aws-sdk/client-sqs',
+  '@aws-sdk/lib-dynamodb',
+  '@aws-sdk/util-dynamodb',
+]
+
+const HANDLERS = ['own-client-writer.ts', 'own-client-consumer.ts']
+
+/** Adds the package to an app that locked the oldest SDK long ago. The app must keep that SDK, and work with it. */
+export async function useOldLock(trial: Trial): Promise<string> {
+  const { version, lockedOn } = OLDEST_SDK
+  // The project is nested in the first app, so that it can resolve the CDK and fauxqs from there.
+  const cwd = await newProject(join(trial.folder, 'old-lock'))
+  const sdk = SHARED_SDK_PACKAGES.map((name) => `${name}@${version}`)
+  await npmInstall(cwd, ['--save-exact', '--before', lockedOn, ...sdk])
+  await npmInstall(cwd, [trial.tarball])
+  for (const file of [...HANDLERS, 'service.ts', 'own-client-app.mjs'])
+    await copyIntoApp({ ...trial, folder: cwd }, file)
+
+  assertOneSdk(await bundle(cwd))
+  await runCommand(
+    join(trial.repository, 'node_modules/.bin/tsc'),
+    [
+      ...['--noEmit', '--strict', '--skipLibCheck', '--target', 'es2022', '--module', 'nodenext'],
+      ...['--types', 'node', '--typeRoots', join(trial.repository, 'node_modules/@types')],
+      ...['--ignoreConfig', ...HANDLERS],
+    ],
+    { cwd },
+  )
+  await runCommand('node', ['own-client-app.mjs'], { cwd, env: { NODE_OPTIONS: LOOPBACK_ONLY } })
+  return `an app with SDK ${version} keeps one copy, compiles, writes and consumes in the local cloud`
+}
+
+/** @returns the paths of the bundled files, relative to the project */
+async function bundle(cwd: string): Promise<readonly string[]> {
+  const { metafile } = await build({
+    entryPoints: HANDLERS,
+    outdir: 'handlers',
+    absWorkingDir: cwd,
+    bundle: true,
+    platform: 'node',
+    mainFields: ['module', 'main'],
+    metafile: true,
+    logLevel: 'silent',
+  })
+  return Object.keys(metafile.inputs)
+}
+
+/** Each package must come from the app's own folder. That includes the cores, which are most of the SDK's size. */
+function assertOneSdk(files: readonly string[]): void {
+  for (const name of [...SHARED_SDK_PACKAGES, '@aws-sdk/core', '@smithy/core']) {
+    const own = `node_modules/${name}/`
+    const folders = files.flatMap((file) => (file.includes(own) ? file.split(own, 1)[0] + own : []))
+    const copies = [...new Set(folders)].join(' and ')
+    if (copies !== own)
+      throw new Error(`Expected the bundle to have only the app's own ${name}, got ${copies || 'none'}`)
+  }
+}
