@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { LOOPBACK_ONLY } from '../offline/environment.js'
@@ -16,18 +17,31 @@ export const SHARED_SDK_PACKAGES: readonly string[] = [
 
 const HANDLERS = ['own-client-writer.ts', 'own-client-consumer.ts']
 
-/** Adds the package to an app that locked the oldest SDK long ago. The app must keep that SDK, and work with it. */
-export async function useOldLock(trial: Trial): Promise<string> {
+/** The project is nested in the first app, so that it can resolve the CDK and fauxqs from there. */
+const projectOf = ({ folder }: Trial): string => join(folder, 'old-lock')
+
+/** Adds the package to the lock file of an app that locked the oldest SDK long ago. That SDK must stay the only one. */
+export async function addToOldLock(trial: Trial): Promise<string> {
   const { version, lockedOn } = OLDEST_SDK
-  // The project is nested in the first app, so that it can resolve the CDK and fauxqs from there.
-  const cwd = await newProject(join(trial.folder, 'old-lock'))
+  const cwd = await newProject(projectOf(trial))
   const sdk = SHARED_SDK_PACKAGES.map((name) => `${name}@${version}`)
-  await npmInstall(cwd, ['--save-exact', '--before', lockedOn, ...sdk])
-  await npmInstall(cwd, [trial.tarball])
+  await npmInstall(cwd, ['--package-lock-only', '--save-exact', '--before', lockedOn, ...sdk])
+  await npmInstall(cwd, ['--package-lock-only', trial.tarball])
+  const { packages } = JSON.parse(await readFile(join(cwd, 'package-lock.json'), 'utf8'))
+  const paths = Object.keys(packages).map((path) => `${path}/`)
+  assertOneCopy(SHARED_SDK_PACKAGES, paths)
+  return `an app with SDK ${version} keeps one copy of the DynamoDB and SQS clients`
+}
+
+/** Installs that lock file, and runs a writer and a consumer that pass in their own clients. */
+export async function runOldApp(trial: Trial): Promise<string> {
+  const cwd = projectOf(trial)
+  await npmInstall(cwd, [])
   for (const file of [...HANDLERS, 'service.ts', 'own-client-app.mjs'])
     await copyIntoApp({ ...trial, folder: cwd }, file)
 
-  assertOneSdk(await bundle(cwd))
+  // The cores are most of the SDK's size. The package's other clients have newer ones.
+  assertOneCopy([...SHARED_SDK_PACKAGES, '@aws-sdk/core', '@smithy/core'], await bundle(cwd))
   await runCommand(
     join(trial.repository, 'node_modules/.bin/tsc'),
     [
@@ -38,7 +52,7 @@ export async function useOldLock(trial: Trial): Promise<string> {
     { cwd },
   )
   await runCommand('node', ['own-client-app.mjs'], { cwd, env: { NODE_OPTIONS: LOOPBACK_ONLY } })
-  return `an app with SDK ${version} keeps one copy, compiles, writes and consumes in the local cloud`
+  return 'that app compiles, bundles one SDK, and writes and consumes in the local cloud'
 }
 
 /** @returns the paths of the bundled files, relative to the project */
@@ -56,13 +70,12 @@ async function bundle(cwd: string): Promise<readonly string[]> {
   return Object.keys(metafile.inputs)
 }
 
-/** Each package must come from the app's own folder. That includes the cores, which are most of the SDK's size. */
-function assertOneSdk(files: readonly string[]): void {
-  for (const name of [...SHARED_SDK_PACKAGES, '@aws-sdk/core', '@smithy/core']) {
+/** Each package must be among the files, and only in the app's own folder. */
+function assertOneCopy(names: readonly string[], files: readonly string[]): void {
+  for (const name of names) {
     const own = `node_modules/${name}/`
     const folders = files.flatMap((file) => (file.includes(own) ? file.split(own, 1)[0] + own : []))
     const copies = [...new Set(folders)].join(' and ')
-    if (copies !== own)
-      throw new Error(`Expected the bundle to have only the app's own ${name}, got ${copies || 'none'}`)
+    if (copies !== own) throw new Error(`Expected only the app's own ${name}, got ${copies || 'none'}`)
   }
 }

@@ -2,7 +2,7 @@ import { bundleService, installOldSdks, runFunctions, useOldClients } from './fu
 import { commitSources, installFromGit, runInPlugAndPlay } from './git-install.js'
 import { checkWithoutPeers, installPackage, installPeers } from './install.js'
 import { runExampleTests, runJest, SWC_JEST, TS_JEST } from './jest.js'
-import { useOldLock } from './old-lock.js'
+import { addToOldLock, runOldApp } from './old-lock.js'
 import { checkFiles, checkImports, lintPackage, pack } from './tarball.js'
 import { runVitest, synthesiseTutorial } from './test-runners.js'
 import type { Step } from './trial.js'
@@ -30,7 +30,8 @@ const PLAN: readonly PlannedStep[] = [
   ['old-sdks', installOldSdks, 'peers'],
   ['old-clients', useOldClients, 'old-sdks'],
   ['functions', runFunctions, 'old-sdks'],
-  ['old-lock', useOldLock, 'peers'],
+  ['old-lock', addToOldLock, 'peers'],
+  ['old-app', runOldApp, 'old-lock'],
   ...TEMPLATES.map((template): PlannedStep => [`init-${template.cdk}`, tryTemplate(template), 'peers']),
   ['tutorial', synthesiseTutorial, 'peers'],
   ['jest', runJest(TS_JEST), 'tutorial'],
