@@ -12,19 +12,39 @@ export function s3Backend(fauxqs: Fauxqs): Backend {
   }
 }
 
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', apos: "'", gt: '>', lt: '<', quot: '"' }
+
+function unescapeXml(text: string): string {
+  return text.replace(/&(\w+);/g, (entity, name: string) => ENTITIES[name] ?? entity)
+}
+
 /** `Ref` is the bucket's name. */
 export function bucketProvider(fauxqs: Fauxqs, region: string): ResourceProvider {
-  const send = (method: string, name: string): ReturnType<Fauxqs['s3']> =>
-    fauxqs.s3({ method, url: `/${encodeURIComponent(name)}`, headers: {}, body: Buffer.alloc(0) })
+  const send = (method: string, name: string, rest = ''): ReturnType<Fauxqs['s3']> =>
+    fauxqs.s3({ method, url: `/${encodeURIComponent(name)}${rest}`, headers: {}, body: Buffer.alloc(0) })
+  /** Stands in for the CDK's custom resource, which only empties buckets that have its tag. */
+  const emptiedOnDelete = new Map<string, boolean>()
+  const noteTags = (name: string, tags: unknown): void =>
+    void emptiedOnDelete.set(name, JSON.stringify(tags ?? []).includes('"aws-cdk:auto-delete-objects"'))
+  const empty = async (name: string): Promise<void> => {
+    const listing = String((await send('GET', name, '?list-type=2')).body)
+    const keys = [...listing.matchAll(/<Key>(.*?)<\/Key>/g)].map(([, key = '']) => unescapeXml(key))
+    for (const key of keys) await send('DELETE', name, `/${key.split('/').map(encodeURIComponent).join('/')}`)
+    if (listing.includes('<IsTruncated>true')) await empty(name)
+  }
   return {
     type: 'AWS::S3::Bucket',
     namedBy: ['BucketName'],
     // The emulator uses no other property.
-    update: async (_resource, existing) => existing,
+    update: async ({ properties }, existing) => {
+      noteTags(existing.ref, properties['Tags'])
+      return existing
+    },
     provision: async ({ properties, generatedName }) => {
       const name = String(properties['BucketName'] ?? generatedName.toLowerCase())
       const { statusCode } = await send('PUT', name)
       if (statusCode >= 400) throw new LocalCloudError(`the S3 emulator rejected the bucket name '${name}'.`)
+      noteTags(name, properties['Tags'])
       return {
         ref: name,
         attributes: {
@@ -35,6 +55,7 @@ export function bucketProvider(fauxqs: Fauxqs, region: string): ResourceProvider
           RegionalDomainName: `${name}.s3.${region}.amazonaws.com`,
         },
         delete: async () => {
+          if (emptiedOnDelete.get(name)) await empty(name)
           if ((await send('DELETE', name)).statusCode === 409)
             throw new LocalCloudError(`the bucket '${name}' is not empty. Delete its objects first.`)
         },
