@@ -148,11 +148,18 @@ export const INBOX_ATTRIBUTE = {
   index: 'obIndex',
   count: 'obCount',
   movedAt: 'obMovedAt',
+  effectStatus: 'obInboxStatus',
+  inProgressUntil: 'obInProgressUntil',
 } as const
 
 /** The key of a handled event's record. The partition key includes the event ID, so that no partition gets hot. */
 export function inboxKey(consumer: string, eventId: string, keys: KeyNames): Record<string, string> {
   return withSort(`${INBOX_PREFIX}${consumer}#${eventId}`, 'INBOX', keys)
+}
+
+/** The key of an outside effect's record. It differs from `inboxKey`, in case a consumer changes its `effects`. */
+export function effectKey(consumer: string, eventId: string, keys: KeyNames): Record<string, string> {
+  return inboxKey(consumer, `outside#${eventId}`, keys)
 }
 
 /** The key of the item that stores the highest position that the consumer has handled for an aggregate. */

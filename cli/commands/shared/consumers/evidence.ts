@@ -1,9 +1,8 @@
 // Reads what a consumer can prove about events. It never receives from the consumer's own queue, because that would
 // use up tries.
 
-import { GetCommand } from '@aws-sdk/lib-dynamodb'
-import { EffectRecords } from '../../../../lib/consumer/effect-records.js'
 import {
+  effectKey,
   INBOX_ATTRIBUTE,
   InboxStore,
   type InboxTable,
@@ -11,9 +10,10 @@ import {
 } from '../../../../lib/consumer/inbox-store.js'
 import type { Position } from '../../../../lib/consumer/order.js'
 import { systemClock } from '../../../../lib/util/clock.js'
-import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { chunk } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
+import { getItems } from '../aws/get-items.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
 import type { AggregateSearch, FoundEvent } from '../events/find-events.js'
 import { describeConsumer, whyUnseen } from './consumer.js'
@@ -110,35 +110,33 @@ export async function readProgress(
   return { position, heldIds: held.map(({ eventId }) => eventId) }
 }
 
-const CONCURRENT_READS = 10
-
 /** One record for each ID, in the same order. It never throws. */
-export function readInbox(
-  { documents, dynamodb }: AwsClients,
+export async function readInbox(
+  clients: AwsClients,
   { name, inbox }: Pick<ConsumerEvidence, 'name' | 'inbox'>,
   eventIds: readonly string[],
   options: OperateOptions,
 ): Promise<InboxRecord[]> {
+  if (inbox === undefined) return eventIds.map(() => ({ kind: 'absent' }))
   // Only the handler's code may know its `effects`, so look for both kinds of record.
-  const read = async (eventId: string): Promise<InboxRecord> => {
-    if (inbox === undefined) return { kind: 'absent' }
-    const Key = inboxKey(name, eventId, inbox.keys)
-    const { Item } = await documents.send(
-      new GetCommand({ TableName: inbox.tableName, Key, ConsistentRead: true }),
-    )
-    if (Item !== undefined) return { kind: 'handled', at: Item[INBOX_ATTRIBUTE.handledAt] }
-    const effect = await new EffectRecords(dynamodb, name, inbox).read(eventId)
-    if (effect === undefined) return { kind: 'absent' }
-    return effect.status === 'COMPLETED'
-      ? { kind: 'handled' }
-      : { kind: 'started', until: effect.inProgressExpiryTimestamp ?? 0 }
+  const keys = eventIds.flatMap((id) => [inboxKey(name, id, inbox.keys), effectKey(name, id, inbox.keys)])
+  try {
+    const items = await getItems(clients, inbox, keys)
+    return chunk(items, 2).map(([handled, effect]) => recordOf(handled, effect))
+  } catch (error) {
+    return eventIds.map(() => ({ kind: 'unread', error: whyUnseen(error, options) }))
   }
-  return mapConcurrently(
-    eventIds,
-    (eventId) =>
-      read(eventId).catch(
-        (error: unknown): InboxRecord => ({ kind: 'unread', error: whyUnseen(error, options) }),
-      ),
-    { concurrency: CONCURRENT_READS },
-  )
+}
+
+type Item = Readonly<Record<string, unknown>>
+
+function recordOf(handled: Item | undefined, effect: Item | undefined): InboxRecord {
+  if (handled !== undefined) {
+    const at = handled[INBOX_ATTRIBUTE.handledAt]
+    return { kind: 'handled', at: typeof at === 'string' ? at : undefined }
+  }
+  if (effect === undefined) return { kind: 'absent' }
+  return effect[INBOX_ATTRIBUTE.effectStatus] === 'COMPLETED'
+    ? { kind: 'handled' }
+    : { kind: 'started', until: Number(effect[INBOX_ATTRIBUTE.inProgressUntil] ?? 0) }
 }

@@ -8,8 +8,7 @@ import { metadataIn } from '../../../../lib/event/detail.js'
 import { ATTRIBUTE, OWNER, OWNERS, ownerOf } from '../../../../lib/store/layout.js'
 import { OutboxStore, type StoredRow } from '../../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../../lib/store/owner-index.js'
-import { keyOf, type RowKey, rowKey } from '../../../../lib/store/row.js'
-import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { keyAttributes, keyOf, type RowKey, rowKey } from '../../../../lib/store/row.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { ArchiveSource } from '../../../replay/archive-source.js'
 import { matchesFilters } from '../../../replay/filters.js'
@@ -20,7 +19,7 @@ import { plural } from '../../text.js'
 import { archiveBucket, archiveClient, explainArchiveError, hasArchive } from '../aws/archive.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { readItem } from '../rows/read-rows.js'
+import { getItems } from '../aws/get-items.js'
 import { type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { selectRows } from '../rows/select-rows.js'
 import type { EventStatus } from './event-status.js'
@@ -99,7 +98,6 @@ async function inPartition(
 
 /** The most index entries to read. The aggregate shares its index partitions with others. */
 const MAX_LOOKED_AT = 10_000
-const CONCURRENT_READS = 10
 
 /** Without a sort key, only the index keeps an aggregate's rows together. */
 async function throughIndex(
@@ -126,14 +124,9 @@ async function throughIndex(
   )
   const keys: RowKey[] = []
   for await (const { key } of rows) keys.push(key)
-  const events = await mapConcurrently(
-    keys,
-    async (key) => eventOfRow(key, await readItem(clients, outbox, key)),
-    {
-      concurrency: CONCURRENT_READS,
-    },
-  )
-  return { events: events.flat(), gaps: [...gaps] }
+  const wanted = keys.map((key) => keyAttributes(key, outbox.keys))
+  const items = await getItems(clients, outbox, wanted, Object.values(ATTRIBUTE))
+  return { events: keys.flatMap((key, place) => eventOfRow(key, items[place])), gaps: [...gaps] }
 }
 
 function eventOfRow(key: RowKey, item: StoredRow | undefined): FoundEvent[] {

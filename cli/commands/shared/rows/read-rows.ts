@@ -17,6 +17,7 @@ import { chunk, mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
+import { projection } from '../aws/get-items.js'
 
 /** The pauses between these tries add up to between 10 and 21 seconds. */
 const MAX_TRIES = 10
@@ -58,8 +59,7 @@ export async function readItem(
       TableName: tableName,
       Key: keyAttributes(key, keys),
       ConsistentRead: true,
-      ProjectionExpression: attributes.map((_, place) => `#a${place}`).join(', '),
-      ExpressionAttributeNames: Object.fromEntries(attributes.map((name, place) => [`#a${place}`, name])),
+      ...projection(attributes),
     }),
   )
   return Item

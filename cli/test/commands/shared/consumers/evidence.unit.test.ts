@@ -1,0 +1,79 @@
+import { BatchGetCommand, GetCommand } from '@aws-sdk/lib-dynamodb'
+import { mockClient } from 'aws-sdk-client-mock'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { systemClock } from '../../../../../lib/util/clock.js'
+import { awsClients } from '../../../../commands/shared/aws/clients.js'
+import { readInbox } from '../../../../commands/shared/consumers/evidence.js'
+
+type Key = { readonly pk: string }
+
+const inbox = { tableName: 'table', keys: { partitionKey: 'pk' }, ttlAttribute: 'ttl', ttlSeconds: 60 }
+const ITEMS = [
+  { pk: 'INBOX#Mail#e0', obHandledAt: 'noon' },
+  { pk: 'INBOX#Mail#outside#e1', obInboxStatus: 'COMPLETED' },
+  { pk: 'INBOX#Mail#outside#e99', obInboxStatus: 'INPROGRESS', obInProgressUntil: 7 },
+]
+const IDS = Array.from({ length: 100 }, (_, number) => `e${number}`)
+const RECORDS = [
+  { kind: 'handled', at: 'noon' },
+  { kind: 'handled' },
+  ...Array.from({ length: 97 }, () => ({ kind: 'absent' })),
+  { kind: 'started', until: 7 },
+]
+
+function denial(action: string): Error {
+  const message = `User: me is not authorized to perform: dynamodb:${action} on resource: table`
+  return Object.assign(new Error(message), { name: 'AccessDeniedException' })
+}
+
+/** @param served how many keys of a batch the table reads */
+function setUp(served: number = 100) {
+  const clients = awsClients({ region: 'us-east-1' })
+  const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue()
+  onTestFinished(() => {
+    sleep.mockRestore()
+    clients.close()
+  })
+  const table = mockClient(clients.documents)
+  const itemOf = (key: Key) => ITEMS.find(({ pk }) => pk === key.pk)
+  table.on(GetCommand).callsFake(({ Key }) => ({ Item: itemOf(Key) }))
+  table.on(BatchGetCommand).callsFake(({ RequestItems }) => {
+    const keys: Key[] = RequestItems.table.Keys
+    expect(RequestItems.table.ConsistentRead).toBe(true)
+    expect(keys.length).toBeLessThanOrEqual(100)
+    expect(new Set(keys.map(({ pk }) => pk)).size).toBe(keys.length)
+    const items = keys.slice(0, served).flatMap((key) => itemOf(key) ?? [])
+    return { Responses: { table: items.reverse() }, UnprocessedKeys: { table: { Keys: keys.slice(served) } } }
+  })
+  return { table, sleep, read: (ids: string[]) => readInbox(clients, { name: 'Mail', inbox }, ids, {}) }
+}
+
+it('reads both kinds of record for 100 events in two calls', async () => {
+  const { table, read } = setUp()
+  expect(await read(IDS)).toEqual(RECORDS)
+  expect(table.calls()).toHaveLength(2)
+})
+
+it('answers for an ID as often as it is given', async () => {
+  expect(await setUp().read(['e0', 'e0'])).toEqual([RECORDS[0], RECORDS[0]])
+})
+
+it('waits and asks again for the keys that DynamoDB skips', async () => {
+  const { sleep, read } = setUp(30)
+  expect(await read(IDS)).toEqual(RECORDS)
+  expect(sleep).toHaveBeenCalledTimes(6)
+})
+
+it('reads one by one for a role that only has GetItem', async () => {
+  const { table, read } = setUp()
+  table.on(BatchGetCommand).rejects(denial('BatchGetItem'))
+  expect(await read(IDS)).toEqual(RECORDS)
+})
+
+it('calls a record unread, and not absent, if the role may not read the inbox', async () => {
+  const { table, read } = setUp()
+  table.on(BatchGetCommand).rejects(denial('BatchGetItem')).on(GetCommand).rejects(denial('GetItem'))
+  const error = 'you lack permission for dynamodb:GetItem: deploy `consumer.grantOperate(role)`'
+  expect(await read(IDS)).toEqual(IDS.map(() => ({ kind: 'unread', error })))
+  expect(table.calls().length).toBeLessThan(20)
+})
