@@ -124,18 +124,23 @@ export function settingsOf(options: OutboxOptions): WriterEnvironment {
   }
 }
 
-/** The options of a lazy outbox. Those that are given are checked now, and the environment supplies the rest later. */
-export class LazyOptions {
-  readonly given: Partial<OutboxOptions>
+const deferredOptions = new WeakSet<object>()
 
-  /** @throws OutboxError INVALID_CONFIGURATION naming the option and the rule */
-  constructor(given: Partial<OutboxOptions>) {
-    assertKnown(given)
-    if ('tableName' in given) assertTableName(given.tableName)
-    if ('source' in given) assertSource(given.source)
-    assertOptional(given)
-    this.given = given
-  }
+/**
+ * Checks the options of a lazy outbox, and marks them, so that the environment supplies the missing ones later.
+ * @throws OutboxError INVALID_CONFIGURATION naming the option and the rule
+ */
+export function deferred(given: Partial<OutboxOptions>): OutboxOptions {
+  assertKnown(given)
+  if ('tableName' in given) assertTableName(given.tableName)
+  if ('source' in given) assertSource(given.source)
+  assertOptional(given)
+  deferredOptions.add(given)
+  return given as OutboxOptions
+}
+
+export function isDeferred(options: OutboxOptions): boolean {
+  return deferredOptions.has(options)
 }
 
 function assertKnown(options: object): void {

@@ -9,7 +9,14 @@ import { type Clock, systemClock } from '../util/clock.js'
 import { commit } from './commit.js'
 import { noteCommitted } from './committed-events.js'
 import { outboxRows } from './event-rows.js'
-import { isLazy, LazyOptions, type OutboxOptions, settingsOf, withEnvironment } from './outbox-options.js'
+import {
+  deferred,
+  isDeferred,
+  isLazy,
+  type OutboxOptions,
+  settingsOf,
+  withEnvironment,
+} from './outbox-options.js'
 import { assertEventFits } from './preflight.js'
 import { Repeats } from './repeats.js'
 import { RequestRecord } from './request-record.js'
@@ -34,11 +41,8 @@ export class Outbox {
   #region: Promise<string> | undefined
 
   /** @throws OutboxError INVALID_CONFIGURATION naming the invalid option */
-  constructor(options: OutboxOptions)
-  constructor(from: OutboxOptions | LazyOptions) {
-    this.#settings =
-      from instanceof LazyOptions ? () => settingsOf(withEnvironment(from.given)) : settingsOf(from)
-    const options = from instanceof LazyOptions ? from.given : from
+  constructor(options: OutboxOptions) {
+    this.#settings = isDeferred(options) ? () => settingsOf(withEnvironment(options)) : settingsOf(options)
     const { requestContext, tracing } = options
     this.#client = documentClient(options.client)
     this.#traceHeader = options.traceHeader ?? invocationTraceHeader
@@ -61,9 +65,7 @@ export class Outbox {
    */
   static fromEnvironment(options: Partial<OutboxOptions> & { readonly lazy?: boolean } = {}): Outbox {
     const { lazy, ...given } = { ...options }
-    if (!isLazy(lazy)) return new Outbox(withEnvironment(given))
-    // The constructor's public signature leaves `LazyOptions` out, because users cannot create one.
-    return Reflect.construct(Outbox, [new LazyOptions(given)])
+    return new Outbox(isLazy(lazy) ? deferred(given) : withEnvironment(given))
   }
 
   /**
