@@ -19,7 +19,7 @@ afterAll(() => cloud.stop())
 
 const ACME = { tenant: 'acme', sub: 'u-1' }
 
-/** The local cloud skips authorizers, so this builds the event that an HTTP API would send. */
+/** Builds the event that an HTTP API would send. */
 async function post(claims: object, key: string | undefined, subject: string, more: object = {}) {
   const requestId = randomUUID()
   const result = await cloud.invoke('Support/Service', {
