@@ -1,6 +1,6 @@
 import type { ResourceChange } from './assembly/deployment.js'
 import { assertMembers } from './core/assert-members.js'
-import { LocalCloudError, quoteSetting } from './core/errors.js'
+import { invalidOption, LocalCloudError } from './core/errors.js'
 import { isRecord } from './core/json.js'
 import type { Authoriser } from './iam/authoriser.js'
 import type { StreamOptions } from './streams/stream-options.js'
@@ -94,20 +94,20 @@ export function assertOptions(options: LocalCloudOptions): void {
     standIns = {},
   } = options
   if (assembly !== undefined && typeof assembly !== 'string')
-    throw invalid('assembly', 'the path of a folder', assembly)
+    throw invalidOption('assembly', 'the path of a folder', assembly)
   if (stacks !== undefined && !(Array.isArray(stacks) && stacks.every((stack) => typeof stack === 'string')))
-    throw invalid('stacks', 'a list of stack names', stacks)
+    throw invalidOption('stacks', 'a list of stack names', stacks)
   if (region !== undefined && !/^[a-z]{2,}(-[a-z]+)+-\d+$/.test(region))
-    throw invalid('region', 'a Region such as eu-west-1', region)
+    throw invalidOption('region', 'a Region such as eu-west-1', region)
   if (accountId !== undefined && !(typeof accountId === 'string' && /^\d{12}$/.test(accountId)))
-    throw invalid('accountId', 'a string of 12 digits', accountId)
-  if (seed !== undefined && !Number.isSafeInteger(seed)) throw invalid('seed', 'a whole number', seed)
+    throw invalidOption('accountId', 'a string of 12 digits', accountId)
+  if (seed !== undefined && !Number.isSafeInteger(seed)) throw invalidOption('seed', 'a whole number', seed)
   if (authoriser !== undefined && typeof authoriser?.authorise !== 'function')
-    throw invalid('authoriser', 'an object with a function `authorise`', authoriser)
+    throw invalidOption('authoriser', 'an object with a function `authorise`', authoriser)
   if (lambdaAuthorizers !== undefined && typeof lambdaAuthorizers !== 'boolean')
-    throw invalid('lambdaAuthorizers', 'true or false', lambdaAuthorizers)
-  if (log !== undefined && typeof log !== 'function') throw invalid('log', 'a function', log)
-  if (!isRecord(standIns)) throw invalid('standIns', 'an object of names and values', standIns)
+    throw invalidOption('lambdaAuthorizers', 'true or false', lambdaAuthorizers)
+  if (log !== undefined && typeof log !== 'function') throw invalidOption('log', 'a function', log)
+  if (!isRecord(standIns)) throw invalidOption('standIns', 'an object of names and values', standIns)
   // The value may be a secret, so the message only has its type.
   for (const [name, value] of Object.entries(standIns))
     if (typeof value !== 'string')
@@ -122,9 +122,5 @@ export function assertDeployOptions(assembly: string, options: DeployOptions): v
   const { onChange, ...selection } = options
   assertOptions({ assembly, ...selection })
   if (onChange !== undefined && typeof onChange !== 'function')
-    throw invalid('onChange', 'a function', onChange)
-}
-
-function invalid(name: string, rule: string, value: unknown): LocalCloudError {
-  return new LocalCloudError(`Expected \`${name}\` to be ${rule}, got ${quoteSetting(value)}.`)
+    throw invalidOption('onChange', 'a function', onChange)
 }

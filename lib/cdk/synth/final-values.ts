@@ -1,5 +1,6 @@
 import { CfnResource, Duration, Lazy, Reference, Stack, Tokenization } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
+import { isObject } from '../../util/guards.js'
 
 /**
  * A property as the template will have it. Aspects and escape hatches change resources after our constructors have
@@ -64,10 +65,6 @@ function merge(declared: unknown, override: unknown): unknown {
 /** `undefined` if the value is not an object. */
 export function member(value: unknown, name: string): unknown {
   return isObject(value) ? Reflect.get(value, name) : undefined
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
 }
 
 function camelCase(name: string): string {

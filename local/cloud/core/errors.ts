@@ -31,6 +31,11 @@ export class LocalCloudError extends Error {
   override readonly name: string = 'LocalCloudError'
 }
 
+/** The error for an option that breaks a rule. */
+export function invalidOption(name: string, rule: string, value: unknown): LocalCloudError {
+  return new LocalCloudError(`Expected \`${name}\` to be ${rule}, got ${quoteSetting(value)}.`)
+}
+
 /** A wrong setting, for an error message. Its type tells `5` from `'5'`. */
 export function quoteSetting(value: unknown, text: string = String(value)): string {
   return `\`${text}\`${value === undefined || value === null ? '' : ` (${typeof value})`}`

@@ -1,5 +1,5 @@
 import { assertMembers } from '../core/assert-members.js'
-import { LocalCloudError, quoteSetting } from '../core/errors.js'
+import { invalidOption, LocalCloudError } from '../core/errors.js'
 import type { JsonRecord } from '../core/json.js'
 import type { Caller } from '../core/service.js'
 import { assertOperation } from '../emulated-operations.js'
@@ -155,15 +155,15 @@ const MEMBERS_OF_KIND: Readonly<Record<FaultKind, readonly string[]>> = {
 export function assertFault(fault: Fault): void {
   const kind: unknown = Object(fault).kind
   if (typeof kind !== 'string' || !Object.hasOwn(MEMBERS_OF_KIND, kind))
-    throw invalid('kind', `one of ${Object.keys(MEMBERS_OF_KIND).join(', ')}`, kind)
+    throw invalidOption('kind', `one of ${Object.keys(MEMBERS_OF_KIND).join(', ')}`, kind)
   assertMembers('fault', fault, [...MEMBERS, ...MEMBERS_OF_KIND[fault.kind]])
   const { service, share, nth, every, times, from, to } = fault
   assertOperation(service, fault.operation)
   if (share !== undefined && !(typeof share === 'number' && share >= 0 && share <= 1))
-    throw invalid('share', 'from 0 to 1', share)
+    throw invalidOption('share', 'from 0 to 1', share)
   for (const [name, value] of Object.entries({ nth, every, times })) {
     if (value !== undefined && !(Number.isInteger(value) && value >= 1))
-      throw invalid(name, 'a positive whole number', value)
+      throw invalidOption(name, 'a positive whole number', value)
   }
   if (nth !== undefined && every !== undefined)
     throw new LocalCloudError('Expected `nth` or `every`, got both.')
@@ -176,36 +176,32 @@ export function assertFault(fault: Fault): void {
 function assertSpan(from: Fault['from'], to: Fault['to']): void {
   const times = Object.entries({ from, to }).map(([name, value]) => {
     if (!(value instanceof Date)) return value === undefined ? undefined : milliseconds(value, name)
-    if (Number.isNaN(value.getTime())) throw invalid(name, 'a valid Date', value)
+    if (Number.isNaN(value.getTime())) throw invalidOption(name, 'a valid Date', value)
     return value.getTime()
   })
   const [begin, end] = times
   const comparable = from instanceof Date === to instanceof Date
   if (begin !== undefined && end !== undefined && comparable && begin >= end)
-    throw invalid('to', 'later than `from`', to)
+    throw invalidOption('to', 'later than `from`', to)
 }
 
 function assertError({ code, status = 400 }: Fault & { kind: 'error' }): void {
   if (typeof code !== 'string' || !/^[A-Za-z][\w.]*$/.test(code))
-    throw invalid('code', 'an AWS error code', code)
+    throw invalidOption('code', 'an AWS error code', code)
   if (!(Number.isInteger(status) && status >= 400 && status <= 599))
-    throw invalid('status', 'from 400 to 599', status)
+    throw invalidOption('status', 'from 400 to 599', status)
 }
 
 function assertPartial({ service, operation, code, entries }: Fault & { kind: 'partial' }): void {
   const known = Object.keys(PARTIAL_OPERATIONS)
   if (operation === undefined || !known.includes(`${service}:${operation}`))
-    throw invalid('operation', `one of ${known.join(', ')}`, `${service}:${operation ?? '*'}`)
+    throw invalidOption('operation', `one of ${known.join(', ')}`, `${service}:${operation ?? '*'}`)
   const areEntries =
     typeof entries === 'function' ||
     (Array.isArray(entries) && entries.every((place) => Number.isInteger(place) && place >= 0))
   if (entries !== undefined && !areEntries)
-    throw invalid('entries', 'a list of zero-based indexes, or a function', entries)
+    throw invalidOption('entries', 'a list of zero-based indexes, or a function', entries)
   // AWS lists the codes of a classic bus only, so `eventsv2` takes any.
   if (code !== undefined && service === 'events' && !PUT_EVENTS_ENTRY_CODES.includes(code))
-    throw invalid('code', `one of ${PUT_EVENTS_ENTRY_CODES.join(', ')}`, code)
-}
-
-function invalid(name: string, rule: string, value: unknown): LocalCloudError {
-  return new LocalCloudError(`Expected \`${name}\` to be ${rule}, got ${quoteSetting(value)}.`)
+    throw invalidOption('code', `one of ${PUT_EVENTS_ENTRY_CODES.join(', ')}`, code)
 }
