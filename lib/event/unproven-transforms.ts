@@ -9,13 +9,23 @@ export function changesAgain({ published, run }: Reading, changes: readonly Chan
   // A default or a conversion to another type cannot repeat, and the schema might reject its result.
   const candidates = changes.filter(({ before, after }) => kindOf(before) === kindOf(after) && isJson(after))
   if (candidates.length === 0) return false
+  if (candidates.some(isDividedToZero)) return true
   try {
     const twice = run(withValues(published, candidates, 'after'))
     return candidates.some(({ keys, after }) => !isSame(valueAt(twice, keys), after))
   } catch {
-    // A number may only have left its range. Other values that the schema rejects have changed their form.
-    return candidates.some(({ before }) => typeof before === 'number')
+    return candidates.some(mayOnlyBeOutOfRange)
   }
+}
+
+/** Another run would prove nothing, because 0 stays 0. Rounding alone only gets there from a fraction. */
+function isDividedToZero({ before, after }: Change): boolean {
+  return after === 0 && Math.abs(Number(before)) >= 1
+}
+
+/** A number, or a text that has grown. Other values that the schema rejects have changed their form. */
+function mayOnlyBeOutOfRange({ before, after }: Change): boolean {
+  return typeof before === 'number' || (typeof before === 'string' && String(after).includes(before))
 }
 
 /**

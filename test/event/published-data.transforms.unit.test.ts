@@ -48,12 +48,23 @@ describe.each(LIBRARIES)('%s', (_, object) => {
 
     it.each(own)(
       'runs, with a warning if it would change its own result: %s',
-      async (name, field, published, x) => {
+      async (_, field, published, x) => {
         const consumer = define(object({ x: field }))
         expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
-        expect(warnings()).toBe(name === 'rounding to zero' ? 0 : 1)
+        expect(warnings()).toBe(1)
       },
     )
+
+    it('runs with a warning if its result is only too long for another run', async () => {
+      const prefixed = (id: string) => {
+        if (id.length > 10) throw new RangeError('Too long')
+        return `CUST#${id}`
+      }
+      const consumer = define(object({ x: ['string', prefixed] }))
+      const got = await handlerGets(object({ x: 'string' }), { x: 'CUST#7' }, consumer)
+      expect(got).toEqual({ x: 'CUST#CUST#7' })
+      expect(warnings()).toBe(1)
+    })
 
     it.each(own)("runs after `upcast` with `transforms: 'consumer'`: %s", async (_, field, published, x) => {
       const consumer = define(object({ x: field }), { ...nextVersion, transforms: 'consumer' })
