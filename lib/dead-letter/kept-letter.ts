@@ -91,23 +91,31 @@ export function keptText(letter: KeptLetter): string {
   return JSON.stringify({ format: FORMAT, ...letter })
 }
 
-/** Returns `undefined` if the text is not a dead letter in a format that this release knows. */
-export function parseKeptText(text: string): KeptLetter | undefined {
+/** @throws TypeError that says what is wrong with the text, and quotes none of it */
+export function parseKeptText(text: string): KeptLetter {
   const stored = parseJson(text)
-  if (!isPlainObject(stored)) return undefined
+  if (!isPlainObject(stored)) throw new TypeError('it is not a JSON object')
   const { format, ...letter } = stored
-  return format === FORMAT && isKeptLetter(letter) ? letter : undefined
+  if (typeof format === 'number' && format > FORMAT)
+    throw new TypeError(`a later release wrote it in format ${format}, so upgrade serverless-outbox`)
+  if (format !== FORMAT) throw new TypeError(`its \`format\` is not ${FORMAT}`)
+  assertKeptLetter(letter)
+  return letter
 }
 
-function isKeptLetter(value: object): value is KeptLetter {
-  const letter: { readonly [Name in keyof KeptLetter]?: unknown } = value
-  const { messageId, sentAt, body, attributes, groupId, sequenceNumber, traceHeader, sourceQueueArn } = letter
-  return (
-    [messageId, sentAt, body].every((text) => typeof text === 'string') &&
-    [groupId, sequenceNumber, traceHeader, sourceQueueArn].every(isOptionalText) &&
-    isPlainObject(attributes) &&
-    Object.values(attributes).every(isAttribute)
-  )
+const TEXTS = ['messageId', 'sentAt', 'body'] as const
+const OPTIONAL_TEXTS = ['groupId', 'sequenceNumber', 'traceHeader', 'sourceQueueArn'] as const
+
+function assertKeptLetter(
+  letter: { readonly [Name in keyof KeptLetter]?: unknown },
+): asserts letter is KeptLetter {
+  const wrong =
+    TEXTS.find((name) => typeof letter[name] !== 'string') ??
+    OPTIONAL_TEXTS.find((name) => !isOptionalText(letter[name]))
+  if (wrong !== undefined) throw new TypeError(`its \`${wrong}\` is not a string`)
+  const { attributes } = letter
+  if (!isPlainObject(attributes) || !Object.values(attributes).every(isAttribute))
+    throw new TypeError('its `attributes` is not a map of SQS message attributes')
 }
 
 function isAttribute(value: unknown): boolean {

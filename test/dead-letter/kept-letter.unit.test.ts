@@ -47,8 +47,10 @@ it.each([
   ['an unknown format', { format: 2 }],
   ['no body', { body: undefined }],
   ['a malformed attribute', { attributes: { reason: 'text' } }],
-])('parseKeptText returns undefined for an object with %s', (_, change) => {
-  expect(parseKeptText(JSON.stringify({ ...JSON.parse(recorded.content), ...change }))).toBeUndefined()
+])('parseKeptText throws for an object with %s', (_, change) => {
+  expect(() => parseKeptText(JSON.stringify({ ...JSON.parse(recorded.content), ...change }))).toThrow(
+    TypeError,
+  )
 })
 
 it('DeadLetterBucket deletes expired letters across pages, keeps other objects, and fails if S3 reports an error', async () => {

@@ -5,6 +5,7 @@ import { paginate } from '../../../../lib/aws/paginate.js'
 import { type KeptLetter, parseKeptKey, parseKeptText } from '../../../../lib/dead-letter/kept-letter.js'
 import { errorName } from '../../../../lib/errors.js'
 import { KEPT_PREFIX } from '../../../../lib/store/layout.js'
+import { decodeText } from '../../../../lib/util/decode-text.js'
 import { CliError } from '../../errors.js'
 import { type AwsClients, withCallNames } from '../aws/clients.js'
 
@@ -34,17 +35,21 @@ export class LetterBucket {
     return keys
   }
 
-  /** Undefined if the object is gone. @throws CliError when it is not a dead letter */
+  /** Undefined if the object is gone. @throws CliError or EncodingError when it is not a dead letter */
   async read(key: string): Promise<KeptLetter | undefined> {
     const bytes = await readObject(this.#client, this.#name, key).catch((error: unknown) => {
       if (errorName(error) !== 'NoSuchKey') throw error
     })
     if (bytes === undefined) return undefined
-    const letter = parseKeptText(Buffer.from(bytes).toString())
-    if (letter !== undefined) return letter
-    throw new CliError(
-      `s3://${this.#name}/${key} is not a dead letter that this release can read: upgrade, or move it out of ${KEPT_PREFIX}`,
-    )
+    const address = `s3://${this.#name}/${key}`
+    const text = decodeText(bytes, address)
+    try {
+      return parseKeptText(text)
+    } catch (error) {
+      throw new CliError(
+        `${address} is not a readable dead letter: ${(error as TypeError).message}. To go on without it, move it out of ${KEPT_PREFIX}`,
+      )
+    }
   }
 
   async delete(key: string): Promise<void> {
