@@ -2,8 +2,9 @@ import type { StackResourceSummary } from '@aws-sdk/client-cloudformation'
 import { DescribeEventBusCommand } from '@aws-sdk/client-eventbridge'
 import { isCustomBusArn } from '../../../../lib/destination/custom-bus-ids.js'
 import { isNotFound } from '../../../../lib/errors.js'
-import { requireResource, stackResources } from '../../shared/aws/find-outbox.js'
+import { requireResource } from '../../shared/aws/find-outbox.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
+import { StackContents } from '../../shared/aws/stack-contents.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
 
 /** https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_DescribeEventBus.html */
@@ -71,7 +72,7 @@ export const busPolicy: Check = {
     if (custom !== undefined && classic === undefined) return []
     if (stack === undefined)
       return unknown('Cannot tell which guards the bus should have', 'pass --stack <name>')
-    const guards = guardsOf(await stackResources(clients, stack), sweeperFunctionName)
+    const guards = guardsOf((await StackContents.list(clients, stack)).resources, sweeperFunctionName)
     if (guards === undefined)
       return unknown("The sweeper has a custom logical ID, so this outbox's guards cannot be identified")
     if (guards.length === 0) return ok('the outbox adds no guard to this bus')
@@ -98,7 +99,7 @@ export const customBusPolicy: Check = {
     if (custom === undefined) return []
     if (outbox.stack === undefined)
       return unknown('Cannot tell which guards the bus should have', 'pass --stack <name>')
-    const resources = await stackResources(clients, outbox.stack)
+    const { resources } = await StackContents.list(clients, outbox.stack)
     const bus = resources.find(
       ({ ResourceType, PhysicalResourceId }) =>
         ResourceType === 'AWS::EventsV2::EventBus' && PhysicalResourceId === custom,

@@ -14,6 +14,7 @@ import type { OperateOptions } from '../../options.js'
 import { shellWord } from '../../text.js'
 import { type ConnectionSettings, connectionSettings, type TimeLimits } from './connection.js'
 import type { CustomBusApi } from './custom-bus.js'
+import { withPatientReads } from './patient-reads.js'
 import { withQueueLookup } from './queue-lookup.js'
 
 /** The SDK makes three attempts. */
@@ -67,10 +68,10 @@ export function awsClients(
     ...connectionSettings(limits),
   }
   const dynamodb = withCallNames(new DynamoDBClient(settings))
-  const cloudFormation = withCallNames(new CloudFormationClient(settings))
-  const cloudWatch = withCallNames(new CloudWatchClient(settings))
-  const events = withCallNames(new EventBridgeClient(settings))
-  const lambda = withCallNames(new LambdaClient(settings))
+  const cloudFormation = withPatientReads(withCallNames(new CloudFormationClient(settings)))
+  const cloudWatch = withPatientReads(withCallNames(new CloudWatchClient(settings)))
+  const events = withPatientReads(withCallNames(new EventBridgeClient(settings)))
+  const lambda = withPatientReads(withCallNames(new LambdaClient(settings)))
   const usedRegion = async (): Promise<string> => checkedRegion(await clientRegion(dynamodb.config))
   const sqs = withQueueLookup(withCallNames(new SQSClient(settings)), usedRegion)
   const sts = withCallNames(new STSClient(settings))
@@ -85,7 +86,7 @@ export function awsClients(
     customBus: async (overrides) => {
       const { CustomBusApi } = await import('./custom-bus.js')
       const api = new CustomBusApi({ ...settings, ...overrides })
-      open.push(withCallNames(api.client))
+      open.push(withPatientReads(withCallNames(api.client)))
       return api
     },
     lambda,

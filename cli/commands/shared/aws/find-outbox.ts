@@ -1,10 +1,5 @@
-import {
-  DescribeStacksCommand,
-  ListStackResourcesCommand,
-  type Stack,
-  type StackResourceSummary,
-} from '@aws-sdk/client-cloudformation'
-import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { DescribeStacksCommand, type Stack, type StackResourceSummary } from '@aws-sdk/client-cloudformation'
+import type { FunctionConfiguration } from '@aws-sdk/client-lambda'
 import { paginate } from '../../../../lib/aws/paginate.js'
 import {
   DEFAULT_KEYS,
@@ -13,13 +8,12 @@ import {
   type KeyNames,
   parseRelayEnvironment,
 } from '../../../../lib/environment.js'
-import { isNotFound } from '../../../../lib/errors.js'
-import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { tidy } from '../../arguments.js'
-import { CliError, isDenied } from '../../errors.js'
+import { CliError, errorLine, isDenied } from '../../errors.js'
 import { localFolder } from '../../local/running-cloud.js'
 import type { ConsumerOptions, OperateOptions } from '../../options.js'
 import type { AwsClients } from './clients.js'
+import { StackContents } from './stack-contents.js'
 
 /**
  * The physical names of an outbox's resources. Unknown ones are absent, and `requireResource` tells the user which flag
@@ -44,6 +38,7 @@ export interface OutboxResources {
   readonly relayFunctionName?: string
   readonly sweeperFunctionName?: string
   readonly redriveFunctionName?: string
+  /** The stack that contains it, which can be nested in the one that the user named. */
   readonly stack?: string
   /** The sweeper's environment variables. Without a stack, these are the variables of this process. */
   readonly environment: Readonly<Record<string, string | undefined>>
@@ -64,7 +59,7 @@ export async function findOutbox(clients: AwsClients, options: ConsumerOptions):
   }
   const found =
     stack !== undefined
-      ? chooseOutbox(await outboxesOfStack(clients, stack), stack, options.outbox)
+      ? chooseOutbox(await searchStack(clients, stack, options.outbox), stack, options.outbox)
       : local !== undefined
         ? await onlyOutbox(clients, options, local)
         : outboxOfEnvironment(process.env, options)
@@ -151,9 +146,64 @@ function chooseOutbox(
   return outbox
 }
 
-/** Finds a stack's outboxes through the environment variables of its functions. @throws the SDK's error */
+/**
+ * Finds the outboxes to choose from. A stack's own outbox comes before those of its nested stacks. Only if the logical
+ * IDs lead to none does it read every function.
+ *
+ * @throws CliError, the SDK's error
+ */
+async function searchStack(clients: AwsClients, stack: string, chosen = ''): Promise<OutboxResources[]> {
+  const root = await StackContents.list(clients, stack).catch((error: unknown) => {
+    if (!isDenied(error)) throw error
+    throw new CliError(
+      `${errorLine(error, {})}. If the outbox is in a nested stack, name that one with --stack`,
+    )
+  })
+  const hasChosen = (outboxes: readonly OutboxResources[]): boolean =>
+    outboxes.some(({ name }) => name.includes(chosen))
+  const own = await likelyOutboxes(root)
+  if (hasChosen(own)) return own
+
+  const { stacks, denied } = await root.nested()
+  const likely = [...own]
+  for (const nested of stacks) likely.push(...(await likelyOutboxes(nested)))
+  if (hasChosen(likely)) return likely
+
+  const all: OutboxResources[] = []
+  for (const one of [root, ...stacks]) all.push(...outboxesAmong(await one.functions(), one.name))
+  if (hasChosen(all)) return all
+  if (denied.length > 0)
+    throw new CliError(
+      `Found no outbox ${chosen === '' ? '' : `${chosen} `}in stack ${stack}, but you may not list its nested stack ${denied.join(', ')}. Allow cloudformation:ListStackResources on it`,
+    )
+  if (all.length === 0) for (const one of [root, ...stacks]) one.assertReadable()
+  return all
+}
+
+/** The CDK ends a logical ID with the construct's ID and a hash. An ID without a hash was overridden. */
+function mayBeOurs({ LogicalResourceId: id = '' }: StackResourceSummary): boolean {
+  return /(Relay|Sweeper|Redrive)[0-9A-F]{8}$/.test(id) || !/[0-9A-F]{8}$/.test(id)
+}
+
+/** Reads the functions whose logical IDs may be an outbox's. If that gives only part of one, it reads the rest. */
+async function likelyOutboxes(stack: StackContents): Promise<OutboxResources[]> {
+  const functions = await stack.functions(mayBeOurs)
+  const outboxes = outboxesAmong(functions, stack.name)
+  const whole = outboxes
+    .filter((one) => one.relayFunctionName && one.redriveFunctionName)
+    .map(({ name }) => name)
+  const names = functions.flatMap((fn) => functionVariable(fn, ENVIRONMENT.name) ?? [])
+  return names.every((name) => whole.includes(name))
+    ? outboxes
+    : outboxesAmong(await stack.functions(), stack.name)
+}
+
+/** A stack's own outboxes. It reads every function, so it is meant for a local cloud. @throws the SDK's error */
 export async function outboxesOfStack(clients: AwsClients, stack: string): Promise<OutboxResources[]> {
-  const functions = await stackFunctions(clients, stack)
+  return outboxesAmong(await stackFunctions(clients, stack), stack)
+}
+
+function outboxesAmong(functions: readonly FunctionConfiguration[], stack: string): OutboxResources[] {
   return functions.filter(isSweeper).map((sweeper) => resourcesOf(sweeper, functions, stack))
 }
 
@@ -189,60 +239,17 @@ function resourcesOf(
   }
 }
 
-const CONCURRENT_CALLS = 5
-
-/**
- * https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_ListStackResources.html
- *
- * @throws the SDK's error
- */
-export async function stackResources(
-  { cloudFormation }: AwsClients,
-  stack: string,
-): Promise<StackResourceSummary[]> {
-  const resources: StackResourceSummary[] = []
-  const pages = paginate('NextToken', (NextToken?: string) =>
-    cloudFormation.send(new ListStackResourcesCommand({ StackName: stack, NextToken })),
-  )
-  for await (const page of pages) resources.push(...(page.StackResourceSummaries ?? []))
-  return resources
-}
-
 /** The physical IDs of a stack's resources of one type. @throws the SDK's error */
 export async function physicalIds(clients: AwsClients, stack: string, type: string): Promise<string[]> {
-  return (await stackResources(clients, stack))
-    .filter(({ ResourceType }) => ResourceType === type)
-    .flatMap(({ PhysicalResourceId }) => PhysicalResourceId ?? [])
+  return (await StackContents.list(clients, stack)).physicalIds(type)
 }
 
-/** The functions of a stack, with their environment. @throws the SDK's error */
+/** All functions of a stack, with their environment. @throws the SDK's error */
 export async function stackFunctions(clients: AwsClients, stack: string): Promise<FunctionConfiguration[]> {
-  const { lambda } = clients
-  const ids = await physicalIds(clients, stack, 'AWS::Lambda::Function')
-  const found = await mapConcurrently(ids, (name) => configuration(lambda, name), {
-    concurrency: CONCURRENT_CALLS,
-  })
-  const functions = found.flatMap((fn) => (fn === undefined || fn instanceof Error ? [] : [fn]))
-  const denied = found.find((fn) => fn instanceof Error)
-  if (functions.length === 0 && denied !== undefined) throw denied
+  const contents = await StackContents.list(clients, stack)
+  const functions = await contents.functions()
+  contents.assertReadable()
   return functions
-}
-
-/**
- * Returns undefined if the function was deleted. A denial is returned as an error, because an operator does not need
- * access to the stack's other functions.
- */
-async function configuration(
-  lambda: AwsClients['lambda'],
-  FunctionName: string,
-): Promise<FunctionConfiguration | Error | undefined> {
-  try {
-    return await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
-  } catch (error) {
-    if (isNotFound(error)) return undefined
-    if (error instanceof Error && isDenied(error)) return error
-    throw error
-  }
 }
 
 /**

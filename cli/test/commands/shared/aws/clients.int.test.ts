@@ -4,12 +4,13 @@ import type { AddressInfo } from 'node:net'
 import { ListStackResourcesCommand } from '@aws-sdk/client-cloudformation'
 import { ListMetricsCommand } from '@aws-sdk/client-cloudwatch'
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
-import { ListEventBusesCommand } from '@aws-sdk/client-eventbridge'
+import { ListEventBusesCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { ListFunctionsCommand } from '@aws-sdk/client-lambda'
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { ListQueuesCommand } from '@aws-sdk/client-sqs'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { timeLimits } from '../../../../../lib/aws/function-clients.js'
+import { systemClock } from '../../../../../lib/util/clock.js'
 import { errorLine } from '../../../../commands/errors.js'
 import { archiveClient } from '../../../../commands/shared/aws/archive.js'
 import { type AwsClients, awsClients } from '../../../../commands/shared/aws/clients.js'
@@ -122,4 +123,42 @@ it('every client times out on a service that accepts the connection and never re
     socketTimeout: 10_000,
     throwOnRequestTimeout: true,
   })
+})
+
+/** A service that throttles its first calls. The SDK makes one attempt, because its own pauses cannot be skipped. */
+async function setUpThrottled(times: number) {
+  vi.stubEnv('AWS_MAX_ATTEMPTS', '1')
+  const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue()
+  onTestFinished(() => sleep.mockRestore())
+  const seen = { calls: 0 }
+  const endpoint = await serve(({ headers }, response) => {
+    seen.calls += 1
+    if (seen.calls <= times) response.writeHead(429, { 'x-amzn-errortype': 'TooManyRequestsException' })
+    // The custom bus speaks CBOR, in which an empty body is valid.
+    response.end('smithy-protocol' in headers ? '' : '{"message":"Rate exceeded"}')
+  })
+  return { clients: clientsAt(endpoint), seen, sleep }
+}
+
+it.each<[string, (clients: AwsClients) => Promise<unknown>]>([
+  ['Lambda', ({ lambda }) => lambda.send(new ListFunctionsCommand({}))],
+  ['EventBridge', ({ events }) => events.send(new ListEventBusesCommand({}))],
+  ['the custom event bus', async ({ customBus }) => (await customBus()).policy('arn:bus')],
+])('waits while %s throttles a read', async (_, read) => {
+  const { clients, seen, sleep } = await setUpThrottled(4)
+  await read(clients)
+  expect(seen.calls).toBe(5)
+  expect(sleep).toHaveBeenCalledTimes(4)
+})
+
+it('gives up on a read that stays throttled, and says why', async () => {
+  const { clients } = await setUpThrottled(Number.POSITIVE_INFINITY)
+  const line = await clients.lambda.send(new ListFunctionsCommand({})).catch((error) => errorLine(error, {}))
+  expect(line).toMatch(/^Lambda ListFunctions: TooManyRequestsException: Rate exceeded/)
+})
+
+it('leaves a throttled write to its caller', async () => {
+  const { clients, seen } = await setUpThrottled(1)
+  await expect(clients.events.send(new PutEventsCommand({ Entries: [] }))).rejects.toThrow('Rate exceeded')
+  expect(seen.calls).toBe(1)
 })
