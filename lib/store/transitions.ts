@@ -205,3 +205,13 @@ export const DROP: Transition<'diedAt' | 'seenShard'> = {
   set: {},
   when: [isDead, isThisDeath, { attribute: 'shard', equals: given('seenShard') }],
 }
+
+/**
+ * An operator takes back a scheduled event. The row must still have the owner `S`. A sweeper claims a row before it
+ * sends it, and no step returns a row to that owner. So either this step or the claim fails.
+ */
+export const DROP_SCHEDULED: Transition<'seenShard'> = {
+  deletes: true,
+  set: {},
+  when: [isPending, { attribute: 'shard', equals: given('seenShard') }],
+}

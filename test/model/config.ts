@@ -1,9 +1,19 @@
-import { DROP, TRANSITIONS, type Transition, type TransitionName } from '../../lib/store/transitions.js'
+import {
+  DROP,
+  DROP_SCHEDULED,
+  TRANSITIONS,
+  type Transition,
+  type TransitionName,
+} from '../../lib/store/transitions.js'
 
-export type AnyTransitionName = TransitionName | 'drop'
+export type AnyTransitionName = TransitionName | 'drop' | 'dropScheduled'
 
-/** The workers' transitions, plus the operator's drop. */
-export const ALL_TRANSITIONS: Readonly<Record<AnyTransitionName, Transition>> = { ...TRANSITIONS, drop: DROP }
+/** The workers' transitions, plus the operator's drops. */
+export const ALL_TRANSITIONS: Readonly<Record<AnyTransitionName, Transition>> = {
+  ...TRANSITIONS,
+  drop: DROP,
+  dropScheduled: DROP_SCHEDULED,
+}
 
 /** What can go wrong. Each occurrence uses up one of the run's `faults`. */
 export type Fault =
@@ -52,7 +62,7 @@ export interface ModelConfig {
   readonly faults: number
   readonly kinds: readonly Fault[]
   readonly redrives: number
-  /** Whether operators may drop dead letters. */
+  /** Whether operators may drop dead letters and scheduled events. */
   readonly drops: boolean
   readonly archive: boolean
   /** Whether TTL deletes published rows. Leaving them in the table keeps a run small. */

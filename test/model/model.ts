@@ -103,7 +103,8 @@ export class Model {
     if (!succeeded) return false
     if (!wasPresent) this.violate(INVARIANT.noCreation)
     if (isLeased) this.violate(name === 'claim' ? INVARIANT.leaseStolen : INVARIANT.fence)
-    if (name !== 'drop' && state[offset + ROW.presence] === PRESENCE.deleted && before !== STATUS.PUBLISHED)
+    const isDrop = name === 'drop' || name === 'dropScheduled'
+    if (!isDrop && state[offset + ROW.presence] === PRESENCE.deleted && before !== STATUS.PUBLISHED)
       this.violate(INVARIANT.deletedPublished)
     if (wasPresent && before === STATUS.PUBLISHED && state[offset + ROW.status] !== STATUS.PUBLISHED)
       this.violate(INVARIANT.publishedStays)

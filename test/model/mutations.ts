@@ -65,6 +65,15 @@ export const MUTATIONS: Readonly<Record<string, Mutation>> = {
     settings: { ...DROPS, transitions: withoutClause('shard', 'drop') },
     breaks: INVARIANT.droppedAfterNotice,
   },
+  'dropping a scheduled event does not check its owner': {
+    settings: {
+      ...DROPS,
+      events: [{ aggregate: 0, kind: 'good', scheduled: true }],
+      log: [],
+      transitions: withoutClause('shard', 'dropScheduled'),
+    },
+    breaks: INVARIANT.droppedUnsent,
+  },
   'no write checks the fence': {
     settings: {
       ...TWO_SWEEPERS,

@@ -59,6 +59,15 @@ export const BOUNDED_RUNS: Readonly<Record<string, Settings>> = {
     faults: 2,
     kinds: ALL_FAULTS,
   },
+  'a scheduled event that an operator drops': {
+    ...ONE_EVENT,
+    events: [{ ...GOOD, scheduled: true }],
+    log: [],
+    drops: true,
+    sweepers: 2,
+    faults: 3,
+    kinds: ALL_FAULTS,
+  },
   'an event that always fails and one that is always rejected': {
     ...TWO_EVENTS,
     events: [

@@ -19,6 +19,7 @@ export const INVARIANT = {
   // Only the model checks these.
   droppedAsSeen: 'A drop deleted a row that is not the dead letter that the operator saw',
   droppedAfterNotice: 'A dead letter was dropped before its notice was sent',
+  droppedUnsent: 'A scheduled event was dropped although a sweeper had begun to send it',
 
   // Only the interleaving tests check these.
   unchanged: "An event's content changed after it was committed",

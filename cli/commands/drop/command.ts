@@ -5,19 +5,29 @@ import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 
 export interface DropOptions extends DeadSelection {
+  readonly scheduled?: true
   readonly history?: true
   readonly dryRun?: true
   readonly yes?: true
 }
 
-/** `outbox drop`: discards dead letters, and records who did it. */
+/** `outbox drop`: discards dead letters or scheduled events, and records who did it. */
 export function dropCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
   const command = new Command('drop')
     .description(
-      "Discards the outbox's or a consumer's dead letters, and records who did it. This cannot be undone.",
+      "Discards the outbox's or a consumer's dead letters, or a scheduled event, and records who did it. This cannot be undone.",
     )
     .argument('[eventId...]', 'the dead letters to drop')
   withConsumerOptions(withDeadSelection(command))
+    .addOption(
+      new Option('--scheduled', 'the IDs name scheduled events instead of dead letters').conflicts([
+        'all',
+        'type',
+        'error',
+        'consumer',
+        'history',
+      ]),
+    )
     .addOption(
       new Option('--history', 'list what was dropped, and by whom').conflicts([
         'all',
@@ -37,6 +47,10 @@ export function dropCommand(terminal: Terminal, ended: (code: ExitCode) => void)
 }
 
 function usageError(eventIds: readonly string[], options: DropOptions): string | undefined {
+  if (options.scheduled === true)
+    return eventIds.length === 0
+      ? '--scheduled needs event IDs: find them with `outbox list --status scheduled`'
+      : undefined
   if (options.history !== true) return selectionError(eventIds, options)
   return eventIds.length > 0 ? '--history cannot be combined with event IDs' : undefined
 }
@@ -63,15 +77,18 @@ async function runDrop(
   const { withOutbox } = await import('../shared/aws/with-outbox.js')
   const { readRecords } = await import('../shared/events/drop-records.js')
   const { dropRows } = await import('./drop-rows.js')
-  const { DROP_PRINTER, dropHistoryReport } = await import('./report.js')
-  return withOutbox(options, terminal, (clients, outbox, resolved) =>
-    options.history === true
-      ? runQuery(
-          { select: () => readRecords(clients, outbox) },
-          (records) => dropHistoryReport(outbox.name, records),
-          options,
-          terminal,
-        )
-      : runChange(dropRows(clients, outbox, eventIds, resolved), DROP_PRINTER, options, terminal),
-  )
+  const { dropScheduled } = await import('./drop-scheduled.js')
+  const { DROP_PRINTER, SCHEDULED_PRINTER, dropHistoryReport } = await import('./report.js')
+  return withOutbox(options, terminal, (clients, outbox, resolved) => {
+    if (options.history === true)
+      return runQuery(
+        { select: () => readRecords(clients, outbox) },
+        (records) => dropHistoryReport(outbox.name, records),
+        options,
+        terminal,
+      )
+    return options.scheduled === true
+      ? runChange(dropScheduled(clients, outbox, eventIds, resolved), SCHEDULED_PRINTER, options, terminal)
+      : runChange(dropRows(clients, outbox, eventIds, resolved), DROP_PRINTER, options, terminal)
+  })
 }

@@ -4,7 +4,8 @@ import type { DropRecord, Records } from '../shared/events/drop-records.js'
 import { type ChosenDead, missingLine, previewLines } from '../shared/rows/dead-rows.js'
 import { rowLines, shownRow } from '../shared/rows/row-summary.js'
 import { plural, printable, textTable } from '../text.js'
-import type { Dropped } from './drop-rows.js'
+import type { DropOutcome, Dropped } from './delete-row.js'
+import type { ChosenScheduled } from './drop-scheduled.js'
 
 export const DROP_PRINTER: Printer<ChosenDead, Dropped> = {
   dryRun: ({ outbox, rows, missing }) => ({
@@ -26,27 +27,79 @@ export const DROP_PRINTER: Printer<ChosenDead, Dropped> = {
           ],
           question: `Drop ${plural(rows.length, 'event')} of ${outbox} for good`,
         },
-  result: ({ outcomes, noticesError }, { outbox, rows, missing }) => {
-    const count = (wanted: string): number => outcomes.filter(({ outcome }) => outcome === wanted).length
-    const [dropped, skipped, failed] = [count('dropped'), count('skipped'), count('failed')]
-    const left = rows.length - outcomes.length
-    const events = outcomes.map(({ row, outcome, why = null }) => ({ ...row.identity, outcome, why }))
-    return {
-      json: { outbox, missing, dropped, skipped, failed, left, noticesError, events },
-      lines: [
-        ...missing.map(missingLine),
-        ...events.flatMap(({ outcome, eventId, why }) =>
-          why === null ? [] : printable(`${outcome}  ${eventId}  ${why}`),
-        ),
-        `${dropped} dropped, ${skipped} skipped, ${failed} failed, ${missing.length} missing${left > 0 ? `, ${left} left: run it again` : ''}`,
-      ],
-      warnings:
-        noticesError === null
-          ? []
-          : [`Their notices may be left. Delete them with \`outbox orphans drop\`. ${noticesError}`],
-      isFailed: dropped < rows.length || missing.length > 0 || noticesError !== null,
-    }
-  },
+  result: (dropped, chosen) => resultReport(dropped, chosen, missingLine),
+}
+
+export const SCHEDULED_PRINTER: Printer<ChosenScheduled, Dropped> = {
+  dryRun: ({ outbox, rows, refused, missing }) => ({
+    json: { outbox, missing, dryRun: true, events: rows.map(shownRow), refused: refused.map(shownOutcome) },
+    lines: [
+      ...missing.map(notScheduledLine),
+      ...refused.flatMap(outcomeLine),
+      ...(rows.length === 0 ? [] : rowLines(rows, systemClock.now())),
+      `Dry run: ${rows.length} would be dropped, ${refused.length} skipped, ${missing.length} missing`,
+    ],
+    isFailed: refused.length + missing.length > 0,
+  }),
+  preview: ({ outbox, rows }) =>
+    rows.length === 0
+      ? undefined
+      : {
+          lines: [...previewLines(rows, systemClock.now()), 'No consumer will get them.'],
+          question: `Drop ${plural(rows.length, 'scheduled event')} of ${outbox} for good`,
+        },
+  result: (dropped, { outbox, rows, refused, missing }) =>
+    resultReport(
+      { ...dropped, outcomes: [...refused, ...dropped.outcomes] },
+      { outbox, missing, rows: [...refused.map(({ row }) => row), ...rows] },
+      notScheduledLine,
+    ),
+}
+
+function notScheduledLine(eventId: string): string {
+  return printable(
+    `missing  ${eventId}  was not found. It may already be sent or dropped: see \`outbox history <Type/id>\`. If that shows it as scheduled, name its aggregate with --aggregate`,
+  )
+}
+
+function resultReport(
+  { outcomes, noticesError }: Dropped,
+  { outbox, rows, missing }: Pick<ChosenDead, 'outbox' | 'rows' | 'missing'>,
+  lineOfMissing: (eventId: string) => string,
+): Report {
+  const count = (wanted: string): number => outcomes.filter(({ outcome }) => outcome === wanted).length
+  const [dropped, skipped, failed] = [count('dropped'), count('skipped'), count('failed')]
+  const left = rows.length - outcomes.length
+  return {
+    json: {
+      outbox,
+      missing,
+      dropped,
+      skipped,
+      failed,
+      left,
+      noticesError,
+      events: outcomes.map(shownOutcome),
+    },
+    lines: [
+      ...missing.map(lineOfMissing),
+      ...outcomes.flatMap(outcomeLine),
+      `${dropped} dropped, ${skipped} skipped, ${failed} failed, ${missing.length} missing${left > 0 ? `, ${left} left: run it again` : ''}`,
+    ],
+    warnings:
+      noticesError === null
+        ? []
+        : [`Their notices may be left. Delete them with \`outbox orphans drop\`. ${noticesError}`],
+    isFailed: dropped < rows.length || missing.length > 0 || noticesError !== null,
+  }
+}
+
+function shownOutcome({ row, outcome, why }: DropOutcome): object {
+  return { ...row.identity, outcome, why: why ?? null }
+}
+
+function outcomeLine({ row, outcome, why }: DropOutcome): string[] {
+  return why === undefined ? [] : [printable(`${outcome}  ${row.identity.eventId}  ${why}`)]
 }
 
 export function dropHistoryReport(outbox: string, { drops }: Records): Report {

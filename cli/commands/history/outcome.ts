@@ -2,7 +2,7 @@ import { missingBefore } from '../../../lib/consumer/order.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import type { ConsumerEvidence, InboxRecord, Progress } from '../shared/consumers/evidence.js'
 import type { ShownLetter } from '../shared/consumers/letter.js'
-import type { DropRecord } from '../shared/events/drop-records.js'
+import { type DropRecord, WHILE_SCHEDULED } from '../shared/events/drop-records.js'
 import type { EventStatus } from '../shared/events/event-status.js'
 import type { FoundEvent } from '../shared/events/find-events.js'
 import { matchPatterns } from '../shared/events/pattern-match.js'
@@ -69,8 +69,9 @@ function reasonText({ reason, missing, attempts }: ShownLetter): string {
   return `${reason}${gap}${attempts === null ? '' : `, after ${plural(attempts, 'attempt')}`}`
 }
 
-export function dropText({ droppedAt, droppedBy }: DropRecord): string {
-  return `at ${droppedAt} by ${droppedBy}`
+export function dropText({ droppedAt, droppedBy, consumer, reason }: DropRecord): string {
+  const wasScheduled = consumer === null && reason === WHILE_SCHEDULED
+  return `at ${droppedAt} by ${droppedBy}${wasScheduled ? ', while it was scheduled' : ''}`
 }
 
 const IN_OUTBOX: Readonly<Partial<Record<EventStatus, Outcome>>> = {

@@ -7,10 +7,12 @@ import { S3Client } from '@aws-sdk/client-s3'
 import { DeleteCommand, GetCommand, PutCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { archivedLine } from '../../../lib/archive/archived-event.js'
 import { S3Archive } from '../../../lib/archive/s3-archive.js'
 import { storeDocumentClient } from '../../../lib/aws/clients.js'
+import { OutboxStore } from '../../../lib/store/outbox-store.js'
+import { newFence } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../test/support/cli/run-cli.js'
@@ -30,6 +32,9 @@ const setup = await setUpCliCloud(
     outbox
       .addConsumer('Shipping', { events: [thingHappened], handler: addFunction(stack, 'Handler') })
       .grantReplay(operator)
+    const dropper = addFunction(stack, 'Dropper')
+    outbox.grantOperate(dropper)
+    outbox.grantDrop(dropper)
     // The operator may not read this function's configuration, and the commands must still work.
     addFunction(stack, 'Unrelated')
   },
@@ -150,4 +155,122 @@ it('a role with only `grantOperate` cannot read business data, create, edit or d
   expect(Entries).toMatchObject([{ ErrorCode: 'NotAuthorizedForSourceException' }])
   for (const Item of [keys, { pk: 'OUTBOX#Thing#1', sk: 'e' }])
     await expect(client.send(new PutCommand({ TableName, Item }))).rejects.toMatchObject(denied)
+})
+
+describe('drop --scheduled', () => {
+  const MINUTE = 60_000
+  const schedule = (id: string, minutes: number) => write(id, new Date(cloud.clock.now() + minutes * MINUTE))
+  const rowOf = async (eventId: string) => (await readRows(setup)).find(({ sk }) => sk === eventId)
+  const records = async () => JSON.parse((await runCli(['drop', '--history', '--json', ...flags])).out).drops
+  /** @param meanwhile runs after the command has read the row, and before it writes */
+  const drop = (args: readonly string[], meanwhile: () => Promise<unknown> = async () => undefined) =>
+    runCli(['drop', '--scheduled', ...args, ...flags], () => meanwhile().then(() => 'yes'))
+
+  /** Reads the row as a sweeper does. The result makes the sweeper's claim. */
+  async function sweeperReads(eventId: string) {
+    const { pk, obShard, obDue } = (await rowOf(eventId)) ?? {}
+    const keys = { partitionKey: 'pk', sortKey: 'sk' }
+    const store = new OutboxStore(setup.documents, {
+      tableName: setup.tableName,
+      keys,
+      ttlAttribute: 'expiresAt',
+    })
+    const newShard = String(obShard).replace('S#', 'R#')
+    const values = {
+      seenDue: String(obDue),
+      newShard,
+      newDue: newFence(cloud.clock.now() + 60 * MINUTE),
+      claims: 1,
+    }
+    return () => store.apply([{ key: { partition: String(pk), sort: eventId }, transition: 'claim', values }])
+  }
+
+  beforeEach(() => signIn(cloud, 'Shop/Dropper'))
+
+  it('needs `grantDrop`', async () => {
+    const { eventId } = await schedule('denied', 600)
+    await signIn(cloud, 'Shop/Operator')
+    expect(await drop([eventId])).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('`outbox.grantDrop(role)`'),
+    })
+    expect(await rowOf(eventId)).toBeDefined()
+  })
+
+  it('takes back only the named event, which a sweeper then cannot claim, and history explains it', async () => {
+    const [{ eventId }, kept] = [await schedule('wrong', 600), await schedule('wrong', 600)]
+    expect(await runCli(['drop', eventId, '--yes', ...flags])).toMatchObject({
+      code: 1,
+      error: expect.stringContaining(`${eventId} is scheduled. To take it back, add --scheduled.`),
+    })
+    expect((await drop([eventId, '--dry-run'])).out).toContain('Dry run: 1 would be dropped')
+    const claim = await sweeperReads(eventId)
+
+    expect(await drop([eventId])).toMatchObject({
+      code: 0,
+      out: '1 dropped, 0 skipped, 0 failed, 0 missing\n',
+    })
+    await claim()
+    expect(await rowOf(eventId)).toBeUndefined()
+    expect(await rowOf(kept.eventId)).toMatchObject({ obStatus: 'PENDING' })
+    expect(await records()).toEqual([
+      {
+        droppedAt: expect.any(String),
+        droppedBy: expect.stringContaining('Dropper'),
+        consumer: null,
+        messageId: null,
+        eventId,
+        eventType: 'ThingHappened',
+        aggregateType: 'Thing',
+        aggregateId: 'wrong',
+        reason: 'Scheduled',
+      },
+    ])
+    const history = await runCli(['history', 'Thing/wrong', ...flags])
+    expect(history.out).toMatch(/the outbox +dropped +at .+Dropper.*, while it was scheduled\n/)
+    expect(await drop([eventId])).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(`missing  ${eventId}`),
+    })
+  })
+
+  it("loses against a sweeper's claim, and leaves no record", async () => {
+    const { eventId } = await schedule('claimed', 600)
+    const why = `skipped  ${eventId}  a sweeper has already claimed it`
+    expect(await drop([eventId], await sweeperReads(eventId))).toMatchObject({
+      code: 1,
+      out: expect.stringContaining(why),
+    })
+    expect(await drop([eventId, '--dry-run'])).toMatchObject({ code: 1, out: expect.stringContaining(why) })
+    expect(await rowOf(eventId)).toMatchObject({ obStatus: 'PENDING', obClaims: 1 })
+    expect(await records()).not.toContainEqual(expect.objectContaining({ eventId }))
+  })
+
+  it('says that the event was sent, if a sweep came first', async () => {
+    const { eventId } = await schedule('sent', 2)
+    const { code, out } = await drop([eventId, '--aggregate', 'Thing/sent', '--json'], () =>
+      cloud.clock.advance('4m'),
+    )
+    expect({ code, ...JSON.parse(out) }).toMatchObject({
+      code: 1,
+      dropped: 0,
+      events: [{ eventId, outcome: 'skipped', why: expect.stringMatching(/^it was already sent, at 20/) }],
+    })
+    expect(await rowOf(eventId)).toMatchObject({ obStatus: 'PUBLISHED' })
+  })
+
+  it("leaves another Region's event, because that Region's claim would arrive too late to stop it", async () => {
+    const { eventId } = await schedule('abroad', 600)
+    const Item = { ...(await rowOf(eventId)), obShard: 'S#eu-west-1#00' }
+    await setup.documents.send(new PutCommand({ TableName: setup.tableName, Item }))
+    expect((await drop([eventId, '--aggregate', 'Thing/abroad'])).out).toContain('--region eu-west-1')
+    expect(await rowOf(eventId)).toBeDefined()
+  })
+
+  it.each([[[]], [['--aggregate', 'Thing/1']], [['--all']], [['id', '--consumer', 'Shipping']]])(
+    'takes only event IDs, and refuses %j',
+    async (args) => {
+      expect(await drop(args)).toMatchObject({ code: 2, error: expect.stringContaining('--scheduled') })
+    },
+  )
 })

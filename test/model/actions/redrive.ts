@@ -1,10 +1,10 @@
 import { INVARIANT } from '../../support/invariants.js'
 import type { Emit, Model } from '../model.js'
-import { at, GLOBAL, OWNER, PRESENCE, ROW, STATUS, type State, TROUBLE } from '../state.js'
+import { at, GLOBAL, OWNER, PRESENCE, ROW, STAGE, STATUS, type State, TASK, TROUBLE } from '../state.js'
 
 /**
  * Operators list dead letters and send redrive messages, which SQS delivers to the redrive function at least once. They
- * can also drop a dead letter that they have seen, however long ago.
+ * can also drop a dead letter that they have seen, however long ago, and try to drop a scheduled event at any time.
  */
 export function redriveActions(model: Model, state: State, emit: Emit): void {
   for (let row = 0; row < model.layout.rows; row += 1) {
@@ -18,6 +18,8 @@ export function redriveActions(model: Model, state: State, emit: Emit): void {
       next[offset + ROW.messages] = messages | death
       emit({ verb: 'an operator sees the dead letter of', row }, next, true)
     }
+    if (model.config.drops && model.config.events[row]?.scheduled === true)
+      dropScheduled(model, state, row, emit)
     for (let message = 1; message <= messages; message <<= 1) {
       if ((messages & message) === 0) continue
       handleMessage(model, state, row, message, false, emit)
@@ -69,4 +71,16 @@ function drop(model: Model, state: State, row: number, death: number, emit: Emit
     model.violate(INVARIANT.droppedAsSeen)
   if ((at(state, offset + ROW.notified) & death) === 0) model.violate(INVARIANT.droppedAfterNotice)
   emit({ verb: 'an operator drops', row }, next, true)
+}
+
+function dropScheduled(model: Model, state: State, row: number, emit: Emit): void {
+  const { layout } = model
+  const next = model.next(state)
+  if (!model.write(next, row, 'dropScheduled', { seenOwner: OWNER.schedule })) return
+  // A sweeper that has only read the row will lose its claim.
+  const isBeingSent = Array.from({ length: layout.workers }, (_, worker) =>
+    at(state, layout.task(worker, row) + TASK.stage),
+  ).some((stage) => stage !== STAGE.idle && stage !== STAGE.read)
+  if (isBeingSent || at(state, layout.row(row) + ROW.publications) > 0) model.violate(INVARIANT.droppedUnsent)
+  emit({ verb: 'an operator drops the scheduled', row }, next, true)
 }

@@ -9,17 +9,21 @@ import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 
-/** Who dropped which dead letter. It has no payload, and never expires. Unknown values are null. */
+/** The `reason` of an event that was taken back with `--scheduled`. */
+export const WHILE_SCHEDULED = 'Scheduled'
+
+/** Who dropped which event. It has no payload, and never expires. Unknown values are null. */
 export interface DropRecord {
   readonly droppedAt: string
   readonly droppedBy: string
-  /** Null for a dead letter of the outbox. So is `messageId`. */
+  /** Null for a row of the outbox. So is `messageId`. */
   readonly consumer: string | null
   readonly messageId: string | null
   readonly eventId: string | null
   readonly eventType: string | null
   readonly aggregateType: string | null
   readonly aggregateId: string | null
+  /** Why it was dead, or `WHILE_SCHEDULED`. */
   readonly reason: string | null
 }
 

@@ -1,14 +1,12 @@
 import { DEAD_OWNERS } from '../../../../lib/store/layout.js'
 import { OutboxStore } from '../../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../../lib/store/owner-index.js'
-import { keyText, type RowKey, rowKey } from '../../../../lib/store/row.js'
 import type { DeadSelection } from '../../filter-options.js'
 import { printable } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { meantIds, possibleIds } from '../selection/event-ids.js'
-import { findEntries, readRows } from './read-rows.js'
-import { rowLines, type SelectedRow, selectedRow } from './row-summary.js'
+import { namedRows } from './named-rows.js'
+import { rowLines, type SelectedRow } from './row-summary.js'
 import { selectRows } from './select-rows.js'
 
 export interface ChosenDead {
@@ -27,21 +25,20 @@ export async function chooseDead(
   eventIds: readonly string[],
   { type, aggregate, error }: DeadSelection,
 ): Promise<ChosenDead> {
-  const store = new OutboxStore(clients.documents, outbox)
   if (eventIds.length > 0) {
-    const ids = possibleIds(eventIds)
-    const keys =
-      aggregate === undefined
-        ? [...(await findEntries(clients, outbox, ids, DEAD_OWNERS)).keys.values()]
-        : ids.map((eventId) => rowKey({ ...aggregate, eventId }, outbox.keys))
-    return { outbox: outbox.name, isNamed: true, ...(await named(store, eventIds, keys)) }
+    const named = await namedRows(clients, outbox, eventIds, {
+      owners: DEAD_OWNERS,
+      aggregate,
+      status: 'DEAD',
+    })
+    return { outbox: outbox.name, isNamed: true, ...named }
   }
   const rows: SelectedRow[] = []
   const selected = selectRows(
     { owners: DEAD_OWNERS, type, aggregate, error },
     {
       index: new OwnerIndex(clients.documents, outbox),
-      store,
+      store: new OutboxStore(clients.documents, outbox),
       region: await clients.region(),
       maxLookedAt: Number.POSITIVE_INFINITY,
       // Never called here, because there is no limit and only retrying rows can otherwise be cut short.
@@ -50,23 +47,6 @@ export async function chooseDead(
   )
   for await (const row of selected) rows.push(row)
   return { outbox: outbox.name, isNamed: false, rows, missing: [] }
-}
-
-async function named(
-  store: OutboxStore,
-  typed: readonly string[],
-  keys: readonly RowKey[],
-): Promise<Pick<ChosenDead, 'rows' | 'missing'>> {
-  const items = await readRows(store, keys)
-  const found = keys.flatMap((key) => {
-    const item = items.get(keyText(key))
-    return (item && selectedRow(key, item)) ?? []
-  })
-  const existing = new Set(found.map(({ identity }) => identity.eventId))
-  const meant = new Set(meantIds(typed, (id) => existing.has(id)))
-  const rows = found.filter(({ status, identity }) => status === 'DEAD' && meant.has(identity.eventId))
-  const dead = new Set(rows.map(({ identity }) => identity.eventId))
-  return { rows, missing: [...meant].filter((id) => !dead.has(id)) }
 }
 
 /** The output line for a requested ID that has no dead row. */
