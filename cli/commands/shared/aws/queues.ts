@@ -4,15 +4,22 @@ import { errorName, isNotFound } from '../../../../lib/errors.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
 
+/** SQS's approximate counts. They can lag, so they are a hint and never proof. */
+export interface QueueCounts {
+  /** This includes the messages of a FIFO group that wait behind one in flight. */
+  readonly waiting: number
+  readonly inFlight: number
+}
+
 /**
- * Counts waiting and in-flight messages. Null if the queue is unknown or gone.
+ * Null if the queue is unknown or gone.
  *
  * @throws the SDK's error
  */
-export async function queueDepth(
+export async function queueCounts(
   { sqs }: AwsClients,
   url: Promise<string | undefined>,
-): Promise<number | null> {
+): Promise<QueueCounts | null> {
   try {
     const QueueUrl = await url
     if (QueueUrl === undefined) return null
@@ -22,11 +29,23 @@ export async function queueDepth(
         AttributeNames: ['ApproximateNumberOfMessages', 'ApproximateNumberOfMessagesNotVisible'],
       }),
     )
-    return Object.values(Attributes).reduce((sum, count) => sum + Number(count), 0)
+    return {
+      waiting: Number(Attributes.ApproximateNumberOfMessages ?? 0),
+      inFlight: Number(Attributes.ApproximateNumberOfMessagesNotVisible ?? 0),
+    }
   } catch (error) {
     if (isNoQueue(error)) return null
     throw error
   }
+}
+
+/** Waiting and in-flight messages together. Null if the queue is unknown or gone. @throws the SDK's error */
+export async function queueDepth(
+  clients: AwsClients,
+  url: Promise<string | undefined>,
+): Promise<number | null> {
+  const counts = await queueCounts(clients, url)
+  return counts && counts.waiting + counts.inFlight
 }
 
 /** SQS has two error names for a missing queue. */

@@ -1,11 +1,11 @@
 import { keptLetter } from '../../../../lib/dead-letter/kept-letter.js'
 import type { Clock } from '../../../../lib/util/clock.js'
-import { mapConcurrently, sortWithinGroups } from '../../../../lib/util/collections.js'
+import { groupBy, mapConcurrently, sortWithinGroups } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'
 import { plural } from '../../text.js'
 import { browseQueue, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
 import type { AwsClients } from '../aws/clients.js'
-import { queueDepth } from '../aws/queues.js'
+import { compareWithCount } from '../aws/unseen-messages.js'
 import { inVersionOrder } from './choose-letters.js'
 import { type Consumer, whyUnseen } from './consumer.js'
 import { type Letter, letterOf } from './letter.js'
@@ -17,13 +17,24 @@ export interface Survey {
   readonly letters: readonly Letter[]
   /** About how many messages of the queue were not seen. */
   readonly unseen: number
+  /** How many messages the queue has, according to SQS. */
+  readonly counted: number
+  /** The FIFO groups that may go on behind the letters that were seen, whatever SQS counts. */
+  readonly cutGroups: ReadonlySet<string | undefined>
   /** Why the bucket was not read completely. */
   readonly bucketGap?: string
   /** All reasons why there may be more dead letters. */
   readonly gaps: readonly string[]
 }
 
+type QueueSurvey = Pick<Survey, 'unseen' | 'counted' | 'cutGroups'> & {
+  readonly queued: Map<string, Letter>
+  readonly gap?: string
+}
+
 const CONCURRENT_OBJECTS = 16
+/** One receive returns at most this many. While they are in flight, SQS shows no more of their FIFO groups. */
+const SHOWN_AT_ONCE = 10
 
 /** Reads a consumer's dead letters from its dead-letter queue and its bucket, and leaves them there. */
 export class DeadLetters {
@@ -46,11 +57,11 @@ export class DeadLetters {
   /** It never throws. What it could not read is in `gaps`. */
   async survey(): Promise<Survey> {
     // The queue comes first, so a letter that moves to the bucket meanwhile is seen at least once.
-    const { queued, unseen, gap } = await this.#readQueue()
+    const { queued, gap, ...counts } = await this.#readQueue()
     const { kept, bucketGap } = await this.#readBucket()
     const both = kept.map((letter) => ({ ...letter, isQueued: queued.delete(letter.shown.messageId) }))
     const letters = this.#sorted(both, [...queued.values()])
-    return { letters, unseen, bucketGap, gaps: [gap, bucketGap].filter((one) => one !== undefined) }
+    return { letters, ...counts, bucketGap, gaps: [gap, bucketGap].filter((one) => one !== undefined) }
   }
 
   /** Undefined if the letter has moved or is hidden since the survey. @throws the SDK's error */
@@ -74,7 +85,7 @@ export class DeadLetters {
     this.bucket?.close()
   }
 
-  async #readQueue(): Promise<{ queued: Map<string, Letter>; unseen: number; gap?: string }> {
+  async #readQueue(): Promise<QueueSurvey> {
     const { deadLetterQueueUrl: url, isFifo } = this.consumer
     const queued = new Map<string, Letter>()
     try {
@@ -89,17 +100,21 @@ export class DeadLetters {
         },
         isDone: () => false,
       })
-      // An empty response does not mean that the queue has nothing more, so compare with its count. That count can
-      // lag by a minute.
-      const depth = (await queueDepth(this.clients, Promise.resolve(url))) ?? 0
-      const unseen = Math.max(isComplete ? 0 : 1, depth - queued.size)
-      if (unseen === 0) return { queued, unseen }
+      const { counted, unseen: hidden } = await compareWithCount(this.clients, { url, isFifo, seen: queued.size })
+      // A full response can end in the middle of any group, and a count that is too low cannot rule that out.
+      const isInDoubt = isFifo && queued.size >= SHOWN_AT_ONCE && counted < queued.size
+      const groups = isFifo ? [...groupBy(queued.values(), ({ groupId }) => groupId)] : []
+      const cut = groups.filter(([, group]) => isInDoubt || group.length >= SHOWN_AT_ONCE)
+      const unseen = Math.max(hidden, isComplete && !isInDoubt ? 0 : 1)
+      const found = { queued, unseen, counted, cutGroups: new Set(cut.map(([groupId]) => groupId)) }
+      if (unseen === 0) return found
       const why = !isComplete
         ? 'there are too many to read at once'
         : `${isFifo ? 'SQS shows only the first ten of a FIFO group, or ' : ''}someone else is reading them`
-      return { queued, unseen, gap: `did not see about ${plural(unseen, 'message')} of the queue: ${why}` }
+      return { ...found, gap: `did not see about ${plural(unseen, 'message')} of the queue: ${why}` }
     } catch (error) {
-      return { queued, unseen: 0, gap: `cannot read the queue: ${whyUnseen(error, this.#options)}` }
+      const gap = `cannot read the queue: ${whyUnseen(error, this.#options)}`
+      return { queued, unseen: 0, counted: 0, cutGroups: new Set(), gap }
     }
   }
 

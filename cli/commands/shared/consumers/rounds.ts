@@ -1,5 +1,6 @@
 import { errorLine } from '../../errors.js'
 import type { OperateOptions } from '../../options.js'
+import { awaitCount } from '../aws/unseen-messages.js'
 import type { DeadLetters, Survey } from './dead-letters.js'
 import type { Letter } from './letter.js'
 import type { Removal } from './remove-letters.js'
@@ -16,11 +17,13 @@ interface Rounds {
   readonly isNew: (letter: Letter) => boolean
   /** Why such a letter stays. */
   readonly whyNew: string
+  /** Whether to end with another look, even if nothing suggests that there are more. */
+  readonly looksAgain?: true
 }
 
 /**
- * Removing letters uncovers the ones behind them, so this looks again for as long as it makes progress. It adds no more
- * letters than the first survey could not see. Otherwise it would never end while the handler still fails.
+ * Removing letters uncovers the ones behind them, so this looks again for as long as it makes progress. It adds only
+ * letters that the first survey could not see. Otherwise it would never end while the handler still fails.
  *
  * @returns the last round's plan. It never throws: an error becomes a gap.
  */
@@ -31,36 +34,55 @@ export async function removeInRounds(
   options: OperateOptions,
 ): Promise<Plan> {
   const replan = planner(source, removal, rounds)
-  let last = rounds.plan
+  let { survey, plan } = rounds
   try {
-    for (let before = -1; removal.removed.size > before && last.chosen.length > 0; ) {
+    for (let before = -1; removal.removed.size > before && plan.chosen.length > 0; ) {
       before = removal.removed.size
-      await removal.remove(last.chosen)
-      const isDone = last.gaps.length === 0 && removal.removed.size - before === last.chosen.length
-      if (isDone || removal.isStopped) break
-      last = await replan()
+      await removal.remove(plan.chosen)
+      const mayBeMore = plan.gaps.length + survey.cutGroups.size > 0 || rounds.looksAgain
+      if (removal.isStopped || (!mayBeMore && removal.removed.size - before === plan.chosen.length)) return plan
+      survey = await source.survey()
+      plan = await replan(survey)
     }
-    return last
+    if (!mayCountRemoved(survey, removal, rounds)) return plan
+    const { deadLetterQueueUrl: url, isFifo } = source.consumer
+    const seen = survey.letters.filter(({ isQueued }) => isQueued).length
+    await awaitCount(source.clients, { url, isFifo, seen }, source.clock, () => removal.isStopped)
+    return await replan(await source.survey())
   } catch (error) {
-    return { ...last, gaps: [...last.gaps, errorLine(error, options)] }
+    return { ...plan, gaps: [...plan.gaps, errorLine(error, options)] }
   }
 }
 
+/** Whether the messages that the last survey missed may be the removed ones, which SQS still counts. */
+function mayCountRemoved(last: Survey, { removed }: Removal, { survey: first, plan }: Rounds): boolean {
+  const hasAllIds = plan.unseen < first.unseen
+  if (hasAllIds || last.unseen === 0 || last.cutGroups.size > 0) return false
+  const deleted = [...removed.values()].filter(({ isQueued }) => isQueued).length
+  return deleted > 0 && last.counted > first.counted - deleted
+}
+
 function planner(
-  source: DeadLetters,
+  { clock }: DeadLetters,
   { failures }: Removal,
   { survey: first, select, planOf, isNew, whyNew }: Rounds,
-): () => Promise<Plan> {
+): (survey: Survey) => Promise<Plan> {
+  const startedAt = clock.now()
   const admitted = new Set(first.letters.map(({ shown }) => shown.messageId))
   const most = admitted.size + first.unseen
   const isAdmitted = ({ shown }: Letter): boolean => admitted.has(shown.messageId)
-  return async () => {
-    const survey = await source.survey()
+  const wasHidden = (letter: Letter): boolean =>
+    !isNew(letter) && first.cutGroups.has(letter.groupId) && Date.parse(letter.sentAt) <= startedAt
+  // The count may have been too low. But the user has only agreed to more letters if the plan spoke of some.
+  const mayAdmit = (letter: Letter): boolean =>
+    wasHidden(letter) ? first.unseen > 0 : admitted.size < most && !isNew(letter)
+  const whyLate = (letter: Letter): string =>
+    wasHidden(letter) ? 'SQS had not counted it when the plan was made: run it again' : whyNew
+  return async (survey) => {
     const found = select(survey.letters).filter(({ shown }) => !failures.has(shown.messageId))
-    for (const letter of found)
-      if (admitted.size < most && !isNew(letter)) admitted.add(letter.shown.messageId)
+    for (const letter of found) if (mayAdmit(letter)) admitted.add(letter.shown.messageId)
     const plan = await planOf(survey, found.filter(isAdmitted))
-    const late = found.filter((letter) => !isAdmitted(letter)).map((letter) => ({ letter, why: whyNew }))
-    return { ...plan, skipped: [...plan.skipped, ...late] }
+    const late = found.filter((letter) => !isAdmitted(letter))
+    return { ...plan, skipped: [...plan.skipped, ...late.map((letter) => ({ letter, why: whyLate(letter) }))] }
   }
 }

@@ -141,6 +141,46 @@ describe("redriving a consumer's dead letters", () => {
   })
 })
 
+describe("a redrive while SQS's count lags", () => {
+  const ALL = { code: 0, out: '25 redriven, 0 skipped, 0 failed, 0 missing' }
+  const setUp = (isFifo = true) => setUpDeadLetters(group(25).map((id) => dead(id)), [], { isFifo })
+
+  it.each([true, false])('succeeds twice without waiting if the count stays high (FIFO: %s)', async (isFifo) => {
+    const { redrive, lagCount, clock } = setUp(isFifo)
+    lagCount(25)
+    expect(await redrive()).toEqual(ALL)
+    expect((await redrive()).code).toBe(0)
+    expect(clock.now() - START).toBeLessThan(1_000)
+  })
+
+  it('waits for a count that shows deleted letters as in flight', async () => {
+    const { redrive, lagCount, hooks } = setUp()
+    hooks.onSend = () => lagCount(15, 10)
+    expect(await redrive()).toEqual(ALL)
+  })
+
+  it.each([0, 12])('sends a whole FIFO group if the count is only %i', async (count) => {
+    const { redrive, lagCount, sent } = setUp()
+    lagCount(count)
+    expect(await redrive()).toEqual(ALL)
+    expect(sent).toEqual(group(25))
+  })
+
+  it('reports the letters that its question left out', async () => {
+    const { redrive, lagCount, sent } = setUp()
+    lagCount(10)
+    expect(await redrive()).toMatchObject({ code: 1, out: expect.stringContaining('SQS had not counted it') })
+    expect(sent).toEqual(group(10))
+  })
+
+  it('still reports a letter that someone else begins to read', async () => {
+    const { redrive, hooks, queued, hidden } = setUp()
+    const other = dead('b1')
+    hooks.onSend = (id) => id === 'a1' && queued.push(other) && hidden.add(other)
+    expect((await redrive()).code).toBe(1)
+  })
+})
+
 describe('a FIFO group whose first ten letters died again', () => {
   const rotated = (count: number) => [...group(count).slice(10), ...group(10)]
 

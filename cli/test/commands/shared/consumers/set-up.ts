@@ -108,9 +108,18 @@ export function setUpDeadLetters(queued: Message[], kept: Message[] = [], settin
     }
     return { Successful: Entries }
   })
-  sqs
-    .on(GetQueueAttributesCommand)
-    .callsFake(() => ({ Attributes: { ApproximateNumberOfMessages: queued.length } }))
+  let stale = { waiting: 0, inFlight: 0, until: 0 }
+  /** Makes SQS report these counts for a minute. */
+  const lagCount = (waiting: number, inFlight = 0) => {
+    stale = { waiting, inFlight, until: clock.now() + 60_000 }
+  }
+  sqs.on(GetQueueAttributesCommand).callsFake(() => {
+    const { waiting, inFlight } =
+      clock.now() < stale.until ? stale : { waiting: queued.length - hidden.size, inFlight: hidden.size }
+    return {
+      Attributes: { ApproximateNumberOfMessages: waiting, ApproximateNumberOfMessagesNotVisible: inFlight },
+    }
+  })
   sqs.on(SendMessageCommand, { QueueUrl: 'live' }).callsFake(async ({ MessageBody }) => {
     await hooks.onSend(idOf(MessageBody))
     sent.push(idOf(MessageBody))
@@ -166,6 +175,7 @@ export function setUpDeadLetters(queued: Message[], kept: Message[] = [], settin
     sent,
     stillDead,
     hooks,
+    lagCount,
     hidden,
     queued,
     objects,
