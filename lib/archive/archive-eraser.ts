@@ -1,22 +1,29 @@
 import { hash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { DeleteObjectCommand, PutObjectCommand, type S3Client } from '@aws-sdk/client-s3'
+import { DeleteObjectCommand, PutObjectCommand, type PutObjectCommandInput, type S3Client } from '@aws-sdk/client-s3'
 import { errorName } from '../errors.js'
+import { eventTime } from '../event/event-time.js'
 import { archivePrefix } from '../store/layout.js'
 import type { RowIdentity } from '../store/row.js'
+import { type Clock, systemClock } from '../util/clock.js'
 import { isPlainObject } from '../util/json.js'
 import { hourPrefix, parseKey } from './archived-event.js'
+import { ageTag } from './object-age.js'
 import { type VersionedObject, versionedObjects } from './object-versions.js'
 import {
   type Download,
   download,
   ERASURE_METADATA,
   erasedLines,
+  isBlankLine,
   isDamage,
   parseLine,
   unpackedLines,
 } from './read-archive.js'
+
+/** A line of the archive. It may have been edited, so its other members can be anything. */
+export type Line = Omit<RowIdentity, 'eventId'> & Readonly<Record<string, unknown>>
 
 interface ArchiveEraserOptions {
   readonly client: S3Client
@@ -29,6 +36,11 @@ interface ArchiveEraserOptions {
   readonly since?: string
   /** Called with each object's key before it is read. */
   readonly onObject?: (key: string) => void
+  /** Called with each line that names an aggregate, whichever that is. */
+  readonly onEvent?: (event: Line) => void
+  /** Whether to leave one of the aggregate's lines, as if it were another's. */
+  readonly isLeft?: (event: Line) => boolean
+  readonly clock?: Clock
 }
 
 /** The outcome of one pass over the archive. */
@@ -58,6 +70,9 @@ const CONCURRENT_OBJECTS = 4
 const MAX_TRIES = 5
 const CONFLICTS: ReadonlySet<string> = new Set(['PreconditionFailed', 'ConditionalRequestConflict'])
 const GONE: ReadonlySet<string> = new Set(['NoSuchKey', 'NoSuchVersion'])
+const DAY = 86_400_000
+/** S3 accepts requests from a clock that is this far off. Milliseconds. */
+const MAX_SKEW = 15 * 60_000
 const NEWLINE = Buffer.from('\n')
 const compress = promisify(gzip)
 
@@ -68,6 +83,8 @@ const compress = promisify(gzip)
  * https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html
  */
 export class ArchiveEraser {
+  /** The keys of rewritten objects whose days start again, because the role may not tag them. */
+  readonly untagged: Set<string> = new Set()
   readonly #options: ArchiveEraserOptions
   /** The objects that hold nothing of the aggregate, with their ETags. A later pass skips them if they are unchanged. */
   readonly #clean: Map<string, string | undefined> = new Map()
@@ -137,7 +154,7 @@ export class ArchiveEraser {
 
   /** @returns the current version, which has no line of the aggregate. Undefined if the object is gone. */
   async #eraseCurrent(key: string, pass: ArchivePass): Promise<Current | undefined> {
-    const { client, bucket, bucketOwner } = this.#options
+    const { bucket, bucketOwner } = this.#options
     for (let tries = 1; ; tries += 1) {
       const content = await this.#read(key, undefined, pass)
       if (content === undefined) return undefined
@@ -145,8 +162,7 @@ export class ArchiveEraser {
       const origin = originOf(object)
       if (eventIds.length === 0) return { etag: object.etag, origin }
       try {
-        const { ETag: etag } = await client.send(
-          new PutObjectCommand({
+        const etag = await this.#rewrite(key, {
             Bucket: bucket,
             ExpectedBucketOwner: bucketOwner,
             Key: key,
@@ -158,13 +174,29 @@ export class ArchiveEraser {
               [ERASURE_METADATA.lines]: String(erasedLines(object) + eventIds.length),
               [ERASURE_METADATA.origin]: origin,
             },
-          }),
-        )
+        })
         for (const id of eventIds) pass.eventIds.add(id)
         return { etag, origin }
       } catch (error) {
         if (!CONFLICTS.has(errorName(error)) || tries === MAX_TRIES) throw error
       }
+    }
+  }
+
+  /** @returns the new ETag */
+  async #rewrite(key: string, input: PutObjectCommandInput): Promise<string | undefined> {
+    const { client, clock = systemClock } = this.#options
+    // The SDK has learnt from S3 how far this machine's clock is off.
+    const now = clock.now() + client.config.systemClockOffset - MAX_SKEW
+    const archivedAt = eventTime(key.slice(key.lastIndexOf('/') + 1)) ?? now
+    const Tagging = ageTag((now - archivedAt) / DAY)
+    try {
+      return (await client.send(new PutObjectCommand({ ...input, Tagging }))).ETag
+    } catch (error) {
+      if (Tagging === undefined || errorName(error) !== 'AccessDenied') throw error
+      const { ETag } = await client.send(new PutObjectCommand(input))
+      this.untagged.add(key)
+      return ETag
     }
   }
 
@@ -203,7 +235,7 @@ export class ArchiveEraser {
 
   /** Undefined if the version is gone. @throws zlib's error if it is damaged, the SDK's error */
   async #read(key: string, version: string | undefined, pass: ArchivePass): Promise<Content | undefined> {
-    const { client, bucket, aggregate } = this.#options
+    const { client, bucket, aggregate, onEvent, isLeft } = this.#options
     const object = await download(client, { Bucket: bucket, Key: key, VersionId: version }).catch(
       (error: unknown) => {
         if (!GONE.has(errorName(error))) throw error
@@ -212,22 +244,39 @@ export class ArchiveEraser {
     if (object === undefined) return undefined
     const eventIds: string[] = []
     const others: Buffer[] = []
-    let isInDoubt = false
+    let doubt: string | undefined
     for await (const line of unpackedLines(object.bytes)) {
       const parsed = parseLine(line)
-      const { aggregateType, aggregateId, eventId } = isPlainObject(parsed) ? parsed : NO_MEMBERS
-      if (aggregateType === aggregate.aggregateType && aggregateId === aggregate.aggregateId)
-        eventIds.push(String(eventId))
+      if (!namesAggregate(parsed)) {
+        doubt ??= doubtAbout(line, parsed, aggregate.aggregateId)
+        others.push(line)
+        continue
+      }
+      onEvent?.(parsed)
+      const isOurs =
+        parsed.aggregateType === aggregate.aggregateType && parsed.aggregateId === aggregate.aggregateId
+      if (isOurs && isLeft?.(parsed) !== true) eventIds.push(String(parsed['eventId']))
       else others.push(line)
-      if (typeof aggregateType !== 'string' || typeof aggregateId !== 'string')
-        isInDoubt ||= line.includes(JSON.stringify(aggregate.aggregateId).slice(1, -1))
     }
-    if (isInDoubt) pass.problems.push({ key, why: "a line that is not an event contains the aggregate's ID" })
+    if (doubt !== undefined) pass.problems.push({ key, why: doubt })
     return { object, eventIds, others }
   }
 }
 
-const NO_MEMBERS: Readonly<Record<string, unknown>> = {}
+function namesAggregate(value: unknown): value is Line {
+  return (
+    isPlainObject(value) && typeof value['aggregateType'] === 'string' && typeof value['aggregateId'] === 'string'
+  )
+}
+
+/** Why a line that names no aggregate may still be one of its events. */
+function doubtAbout(line: Buffer, parsed: unknown, aggregateId: string): string | undefined {
+  if (line.includes(JSON.stringify(aggregateId).slice(1, -1)))
+    return "a line that is not an event contains the aggregate's ID"
+  return parsed === undefined && !isBlankLine(line)
+    ? 'a line was not searched, because it is not JSON in UTF-8. Repair the object, and upload it as gzipped UTF-8'
+    : undefined
+}
 
 /** Two versions with the same origin differ only by lines that were erased. */
 function originOf({ metadata, bytes }: Download): string {

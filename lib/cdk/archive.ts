@@ -5,6 +5,7 @@ import { Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-c
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { Bucket, type IBucket, type LifecycleRule, StorageClass } from 'aws-cdk-lib/aws-s3'
 import type { Construct, IConstruct } from 'constructs'
+import { AGE_STEPS, AGE_TAG } from '../archive/object-age.js'
 import { archivePrefix } from '../store/layout.js'
 import { privateBucket } from './bucket.js'
 import { finalBusName, noOutboxReplay } from './bus.js'
@@ -52,7 +53,14 @@ function lifecycleRules(expiration: Duration | undefined): LifecycleRule[] {
   // If someone turns versioning on, an expired object only becomes an old version.
   const expiry = { id: 'keep-archive-for', expiration, noncurrentVersionExpiration: Duration.days(1) }
   const isWorthMoving = expiration.toDays() >= INFREQUENT_ACCESS_AFTER.toDays() + MIN_GLACIER_DAYS
-  return isWorthMoving ? [cheaper, expiry] : [expiry]
+  // For objects that an erasure has rewritten. If several rules match, S3 takes the earliest expiry.
+  // https://docs.aws.amazon.com/AmazonS3/latest/userguide/lifecycle-conflicts.html
+  const rewritten = AGE_STEPS.filter((age) => age < expiration.toDays()).map((age) => ({
+    id: `rewritten-after-${age}-days`,
+    tagFilters: { [AGE_TAG]: String(age) },
+    expiration: Duration.days(expiration.toDays() - age),
+  }))
+  return [...(isWorthMoving ? [cheaper] : []), expiry, ...rewritten]
 }
 
 export function validateArchive(scope: IConstruct, { archive, keepArchiveFor }: ArchiveProps): string[] {

@@ -76,6 +76,8 @@ function onArchive({ archiveBucket, outboxName }: OperatedOutbox): Statement[] {
       actions: ['s3:DeleteObjectVersion', 's3:GetObject', 's3:GetObjectVersion', 's3:PutObject'],
       resourceArns: [archiveBucket.arnForObjects(ours)],
     },
+    // A rewritten object keeps its age in a tag.
+    { actions: ['s3:PutObjectTagging'], resourceArns: [archiveBucket.arnForObjects(ours)] },
   ]
 }
 

@@ -12,7 +12,7 @@ import {
 } from '@aws-sdk/client-s3'
 import { sdkStreamMixin } from '@smithy/core/serde'
 import { mockClient } from 'aws-sdk-client-mock'
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { ArchiveSource } from '../../cli/replay/archive-source.js'
 import { ArchiveEraser } from '../../lib/archive/archive-eraser.js'
 import { archived, packed } from '../support/archive/objects.js'
@@ -174,6 +174,57 @@ it('reports what it cannot read, and does not rewrite a damaged object', async (
   expect(bucket.versions).toContain(damaged)
 })
 
+it.each([
+  ['in UTF-16', Buffer.from(`\ufeff${text('ann-1')}`, 'utf16le')],
+  ['in UTF-16 without a BOM', Buffer.from(text('ann-1'), 'utf16le').swap16()],
+  ['in Latin-1', Buffer.from(text('änn-1'), 'latin1')],
+])('reports an object that was saved %s', async (_, bytes) => {
+  const bucket = new VersionedBucket()
+  bucket.put(FIRST, gzipSync(bytes))
+  bucket.put(SECOND, gzipSync(`\ufeff${line('bob-1')}\r\n\r\n`))
+  expect((await erase(bucket, 'änn')).problems).toEqual([
+    { key: FIRST, why: expect.stringContaining('not JSON in UTF-8') },
+  ])
+})
+
+describe('the age of a rewritten object', () => {
+  const DAY = 24 * HOUR
+  function setUp(days: number) {
+    const bucket = new VersionedBucket()
+    const time = (Date.now() - Math.round(days * DAY)).toString(16).padStart(12, '0')
+    const name = key(`${time.slice(0, 8)}-${time.slice(8)}-7000-8000-000000000000`)
+    bucket.put(name, object('ann-1', 'bob-1', 'cy-1'))
+    return { bucket, name }
+  }
+
+  it.each([
+    [1, undefined],
+    [29.9, 'outbox-age-days=21'],
+    [360.5, 'outbox-age-days=360'],
+  ])('is rounded down in its tag after %d days, however often it is rewritten', async (days, Tagging) => {
+    const { bucket } = setUp(days)
+    await erase(bucket, 'ann')
+    await erase(bucket, 'bob')
+    expect(bucket.versions.map((version) => version.Tagging)).toEqual([Tagging])
+  })
+
+  it("follows S3's clock if this machine's is ahead", async () => {
+    const { bucket } = setUp(360.5)
+    bucket.client.config.systemClockOffset = -300 * DAY
+    await erase(bucket, 'ann')
+    expect(bucket.versions).toMatchObject([{ Tagging: 'outbox-age-days=60' }])
+  })
+
+  it('starts again if the role may not tag, and the events are still erased', async () => {
+    const { bucket, name } = setUp(100)
+    bucket.allowsTags = false
+    const annEraser = eraser(bucket, 'ann')
+    expect((await annEraser.erase(() => false)).problems).toEqual([])
+    expect(bucket.texts(name)).toEqual([text('bob-1', 'cy-1')])
+    expect(annEraser.untagged).toEqual(new Set([name]))
+  })
+})
+
 it('lets a replay resume in a rewritten object without skipping an event', async () => {
   const bucket = filledBucket()
   await erase(bucket, 'ann')
@@ -208,6 +259,7 @@ interface Version {
   /** Absent in a delete marker. */
   readonly bytes?: Uint8Array
   readonly Metadata?: Record<string, string>
+  readonly Tagging?: string
 }
 
 const failure = (name: string): Error => Object.assign(new Error(name), { name })
@@ -219,6 +271,7 @@ class VersionedBucket {
   versions: Version[] = []
   /** Runs before each call, and may throw or wait. */
   before: (call: string) => unknown = () => undefined
+  allowsTags = true
   #count = 0
 
   constructor() {
@@ -241,9 +294,10 @@ class VersionedBucket {
       }),
     )
     stub.on(PutObjectCommand).callsFake(
-      after('put', ({ Key, Body, IfMatch, Metadata }) => {
+      after('put', ({ Key, Body, IfMatch, Metadata, Tagging }) => {
+        if (Tagging !== undefined && !this.allowsTags) throw failure('AccessDenied')
         if (IfMatch !== undefined && IfMatch !== this.#latest(Key)?.ETag) throw failure('PreconditionFailed')
-        return this.put(Key, Body, Metadata)
+        return this.put(Key, Body, Metadata, Tagging)
       }),
     )
     stub.on(DeleteObjectCommand).callsFake(
@@ -255,10 +309,10 @@ class VersionedBucket {
   }
 
   /** Without bytes, it adds a delete marker. */
-  put(Key: string, bytes?: Uint8Array, Metadata?: Record<string, string>): Version {
+  put(Key: string, bytes?: Uint8Array, Metadata?: Record<string, string>, Tagging?: string): Version {
     this.#count += 1
     const VersionId = `v${String(this.#count).padStart(3, '0')}`
-    const version = { Key, VersionId, ETag: `"${VersionId}"`, bytes, Metadata }
+    const version = { Key, VersionId, ETag: `"${VersionId}"`, bytes, Metadata, Tagging }
     this.versions.unshift(version)
     return version
   }

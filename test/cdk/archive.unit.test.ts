@@ -6,6 +6,7 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
+import { ageTag } from '../../lib/archive/object-age.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { compilePattern } from '../../local/cloud/events/pattern/event-pattern.js'
@@ -203,9 +204,15 @@ describe('`eventArchive`', () => {
 })
 
 describe('`keepArchiveFor`', () => {
-  const rules = (days: number) => {
+  interface Rule {
+    readonly ExpirationInDays?: number
+    readonly TagFilters?: { readonly Key: string; readonly Value: string }[]
+  }
+  const isForAll = ({ TagFilters }: Rule) => TagFilters === undefined
+  const rules = (days: number): Rule[] => {
     const template = setUpOutboxStack({ archive: true, keepArchiveFor: Duration.days(days) }).template()
-    return resource(template, 'AWS::S3::Bucket', 'OutboxArchive').Properties['LifecycleConfiguration']
+    const { Properties } = resource(template, 'AWS::S3::Bucket', 'OutboxArchive')
+    return (Properties['LifecycleConfiguration'] as { Rules: Rule[] }).Rules
   }
   const expiry = (ExpirationInDays: number) => ({
     ExpirationInDays,
@@ -213,8 +220,22 @@ describe('`keepArchiveFor`', () => {
   })
 
   it('expires objects and their old versions, and uses Glacier only if they stay for its minimum', () => {
-    expect(rules(179)).toMatchObject({ Rules: [expiry(179)] })
-    expect(rules(180)).toMatchObject({ Rules: [{ Id: 'cheaper-when-hardly-read' }, expiry(180)] })
+    expect(rules(179).filter(isForAll)).toMatchObject([expiry(179)])
+    expect(rules(180).filter(isForAll)).toMatchObject([{ Id: 'cheaper-when-hardly-read' }, expiry(180)])
+  })
+
+  it.each([1, 30, 365, 3_650])('keeps a rewritten object for %i days in all, and not much longer', (days) => {
+    const all = rules(days)
+    for (let age = 0; age < days; age += 1) {
+      const [Key, Value] = ageTag(age + 0.5)?.split('=') ?? []
+      const applying = all.filter(({ TagFilters = [] }) =>
+        TagFilters.every((tag) => tag.Key === Key && tag.Value === Value),
+      )
+      // S3 takes the earliest expiry.
+      const extra = age + Math.min(...applying.flatMap((rule) => rule.ExpirationInDays ?? [])) - days
+      expect(extra).toBeGreaterThanOrEqual(0)
+      expect(extra).toBeLessThan(age < 30 ? 10 : age < 360 ? 30 : 90)
+    }
   })
 
   it('needs whole days, and a bucket that the outbox creates', () => {
