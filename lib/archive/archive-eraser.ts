@@ -1,7 +1,12 @@
 import { hash } from 'node:crypto'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { DeleteObjectCommand, PutObjectCommand, type PutObjectCommandInput, type S3Client } from '@aws-sdk/client-s3'
+import {
+  DeleteObjectCommand,
+  PutObjectCommand,
+  type PutObjectCommandInput,
+  type S3Client,
+} from '@aws-sdk/client-s3'
 import { errorName } from '../errors.js'
 import { eventTime } from '../event/event-time.js'
 import { archivePrefix } from '../store/layout.js'
@@ -163,17 +168,17 @@ export class ArchiveEraser {
       if (eventIds.length === 0) return { etag: object.etag, origin }
       try {
         const etag = await this.#rewrite(key, {
-            Bucket: bucket,
-            ExpectedBucketOwner: bucketOwner,
-            Key: key,
-            IfMatch: object.etag,
-            Body: await compress(Buffer.concat(others.flatMap((line) => [line, NEWLINE]))),
-            ContentType: 'application/gzip',
-            Metadata: {
-              ...object.metadata,
-              [ERASURE_METADATA.lines]: String(erasedLines(object) + eventIds.length),
-              [ERASURE_METADATA.origin]: origin,
-            },
+          Bucket: bucket,
+          ExpectedBucketOwner: bucketOwner,
+          Key: key,
+          IfMatch: object.etag,
+          Body: await compress(Buffer.concat(others.flatMap((line) => [line, NEWLINE]))),
+          ContentType: 'application/gzip',
+          Metadata: {
+            ...object.metadata,
+            [ERASURE_METADATA.lines]: String(erasedLines(object) + eventIds.length),
+            [ERASURE_METADATA.origin]: origin,
+          },
         })
         for (const id of eventIds) pass.eventIds.add(id)
         return { etag, origin }
@@ -265,7 +270,9 @@ export class ArchiveEraser {
 
 function namesAggregate(value: unknown): value is Line {
   return (
-    isPlainObject(value) && typeof value['aggregateType'] === 'string' && typeof value['aggregateId'] === 'string'
+    isPlainObject(value) &&
+    typeof value['aggregateType'] === 'string' &&
+    typeof value['aggregateId'] === 'string'
   )
 }
 

@@ -2,7 +2,7 @@
 
 import { Stack } from 'aws-cdk-lib'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
-import { archivePrefix, OWNER_INDEX } from '../store/layout.js'
+import { archivePrefix, DROP_PREFIX, INBOX_PREFIX, OWNER_INDEX } from '../store/layout.js'
 import { classicBus } from './bus.js'
 import { markOperator } from './guards/guarded-roles.js'
 import { grantAll, type Statement } from './operator-policy.js'
@@ -14,7 +14,10 @@ import {
   toFindConsumer,
   toRemoveLetters,
 } from './operators.js'
-import { grantTableKey, ONLY_OUTBOX_KEYS } from './table/access.js'
+import { grantTableKey, ONLY_OUTBOX_KEYS, onlyKeys } from './table/access.js'
+
+/** The attribute of a held copy that has the event. */
+const HELD_BODY = 'obHeldBody'
 
 /** @throws when the grantee has no policy to add to */
 export function grantErase(grantee: IGrantable, outbox: OperatedOutbox): Grant {
@@ -42,14 +45,16 @@ function onRows({ table, keys }: OperatedOutbox): Statement[] {
     resourceArns: [table.tableArn],
     conditions: ONLY_OUTBOX_KEYS,
   })
-  if (keys.sortKey !== undefined) return [on('dynamodb:DeleteItem', 'dynamodb:Query')]
+  // The records of drops show that a consumer no longer waits for an event. They have only IDs.
+  const drops = { ...on('dynamodb:Query'), conditions: onlyKeys([`${DROP_PREFIX}*`]) }
+  if (keys.sortKey !== undefined) return [on('dynamodb:DeleteItem', 'dynamodb:Query'), drops]
   return [
     on('dynamodb:BatchGetItem', 'dynamodb:DeleteItem', 'dynamodb:GetItem'),
     { actions: ['dynamodb:Query'], resourceArns: [`${table.tableArn}/index/${OWNER_INDEX}`] },
   ]
 }
 
-/** Allows finding the consumers, and how long the bus keeps events. The list actions support no resources. */
+/** Allows finding the consumers and other targets, and how long the bus keeps events. The list actions support no resources. */
 function onBuses(outbox: OperatedOutbox): Statement[] {
   const { customEventBus } = outbox
   const lists = [
@@ -58,6 +63,10 @@ function onBuses(outbox: OperatedOutbox): Statement[] {
     ...(customEventBus === undefined ? [] : ['events:ListSubscribers']),
   ]
   const statements = [{ actions: lists, resourceArns: ['*'] }]
+  // Naming the bus would need another export for a role in another stack.
+  const rules = Stack.of(outbox).formatArn({ service: 'events', resource: 'rule', resourceName: '*' })
+  if (classicBus(outbox) !== undefined)
+    statements.push({ actions: ['events:ListTargetsByRule'], resourceArns: [rules] })
   if (customEventBus === undefined) return statements
   return [...statements, { actions: ['events:DescribeEventBus'], resourceArns: [customEventBus.eventBusArn] }]
 }
@@ -76,6 +85,12 @@ function onArchive({ archiveBucket, outboxName }: OperatedOutbox): Statement[] {
       actions: ['s3:DeleteObjectVersion', 's3:GetObject', 's3:GetObjectVersion', 's3:PutObject'],
       resourceArns: [archiveBucket.arnForObjects(ours)],
     },
+    // Only the names at the top of the bucket, which show the folder of a renamed outbox.
+    {
+      actions: ['s3:ListBucket'],
+      resourceArns: [archiveBucket.bucketArn],
+      conditions: { StringEquals: { 's3:prefix': '', 's3:delimiter': '/' } },
+    },
     // A rewritten object keeps its age in a tag.
     { actions: ['s3:PutObjectTagging'], resourceArns: [archiveBucket.arnForObjects(ours)] },
   ]
@@ -84,10 +99,31 @@ function onArchive({ archiveBucket, outboxName }: OperatedOutbox): Statement[] {
 /** @throws when the grantee has no policy to add to */
 export function grantEraseConsumer(grantee: IGrantable, consumer: OperatedConsumer): Grant {
   const { deadLetterQueue, deadLetterBucket } = consumer
-  return combined(grantAll(grantee, [...toFindConsumer(consumer), ...toRemoveLetters(consumer)]), [
+  const statements = [...toFindConsumer(consumer), ...toRemoveLetters(consumer), ...onInbox(consumer)]
+  return combined(grantAll(grantee, statements), [
+    consumer.inboxTable?.encryptionKey?.grantDecrypt(grantee),
     deadLetterQueue.encryptionMasterKey?.grantDecrypt(grantee),
     deadLetterBucket?.encryptionKey?.grantDecrypt(grantee),
   ])
+}
+
+/** Allows asking whether an event is handled or held. A held copy's payload is in another attribute. */
+function onInbox({ consumerName, inboxTable }: OperatedConsumer): Statement[] {
+  if (inboxTable === undefined) return []
+  const keys = onlyKeys([`${INBOX_PREFIX}${consumerName}#*`])
+  return [
+    {
+      actions: ['dynamodb:BatchGetItem'],
+      resourceArns: [inboxTable.tableArn],
+      conditions: {
+        ...keys,
+        // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html
+        'ForAllValues:StringNotEquals': { 'dynamodb:Attributes': [HELD_BODY] },
+        Null: { ...keys['Null'], 'dynamodb:Attributes': 'false' },
+        StringEqualsIfExists: { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' },
+      },
+    },
+  ]
 }
 
 function combined(grant: Grant, others: readonly (Grant | undefined)[]): Grant {

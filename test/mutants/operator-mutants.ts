@@ -52,6 +52,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/erase/outbox-places.unit.test.ts',
   },
   {
+    without: 'keeping the row of an event that a consumer may still handle',
+    file: 'cli/commands/erase/outbox-places.ts',
+    text: 'if (notes.awaited.has(eventId)) continue',
+    instead: '',
+    killedBy: 'cli/test/commands/erase/leftovers.int.test.ts',
+  },
+  {
     without: "the check of a dead letter's source before it is erased",
     file: 'cli/commands/erase/whose-letters.ts',
     text: 'from !== undefined && from === source',

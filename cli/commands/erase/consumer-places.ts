@@ -2,42 +2,47 @@ import { ENVIRONMENT } from '../../../lib/environment.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import { type Consumer, describeConsumer } from '../shared/consumers/consumer.js'
 import { DeadLetters, type Survey } from '../shared/consumers/dead-letters.js'
-import { type ConsumerRoute, findConsumers } from '../shared/consumers/find-consumers.js'
 import type { Letter } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import { plural } from '../text.js'
+import { type FullRoute, findListeners } from './listeners.js'
 import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
+import { queuePlace } from './queue-place.js'
 import { whoseLetters } from './whose-letters.js'
 
 interface ConsumerPlaces {
-  readonly places: readonly Place[]
+  readonly letters: readonly Place[]
+  readonly queues: readonly Place[]
   /** Those that could be read. */
   readonly consumers: readonly Consumer[]
 }
 
-/** One place for each consumer's dead letters. It never throws: what cannot be read is a place with a gap. */
+/** Each consumer's dead letters and queue. It never throws: what cannot be read is a place with a gap. */
 export async function consumerPlaces(erasure: Erasure): Promise<ConsumerPlaces> {
-  const { clients, outbox } = erasure
-  const places: Place[] = []
+  const { clients, notes } = erasure
+  const letters: Place[] = []
+  const queues: Place[] = []
   const consumers: Consumer[] = []
   const addUnread = (name: string, error: unknown): void =>
-    void places.push(unreadPlace(`consumer ${name}`, whyFailed(error, erasure, 'consumer')))
-  const { routes, unread } = await findConsumers(clients, outbox).catch((error: unknown) => {
-    places.push(unreadPlace('consumers', whyFailed(error, erasure)))
-    return { routes: [], unread: [] }
+    void letters.push(unreadPlace(`consumer ${name}`, whyFailed(error, erasure, 'consumer')))
+  const { routes, unread, copies } = await findListeners(erasure).catch((error: unknown) => {
+    letters.push(unreadPlace('consumers', whyFailed(error, erasure)))
+    return { routes: [], unread: [], copies: [] }
   })
+  notes.copies.push(...copies)
   for (const route of routes)
     try {
       const consumer = await describeConsumer(clients, route)
       consumers.push(consumer)
-      places.push(lettersPlace(erasure, route, consumer))
+      letters.push(lettersPlace(erasure, route, consumer))
+      queues.push(queuePlace(erasure, route.patterns, consumer))
     } catch (error) {
       addUnread(route.name, error)
     }
   for (const { name, error } of unread) addUnread(name, error)
-  return { places, consumers }
+  return { letters, queues, consumers }
 }
 
 /** What was not seen may be the aggregate's dead letter, so it counts as not delivered. */
@@ -48,8 +53,10 @@ function unreadPlace(name: string, why: string): Place {
   return { name, find: outcome, erase: outcome }
 }
 
-function lettersPlace(erasure: Erasure, route: ConsumerRoute, consumer: Consumer): Place {
-  const { clients, options, clock } = erasure
+type LettersRoute = Pick<FullRoute, 'undeliveredArns' | 'unsourced'>
+
+export function lettersPlace(erasure: Erasure, route: LettersRoute, consumer: Consumer): Place {
+  const { clients, options, clock, notes } = erasure
   const source = new DeadLetters(clients, consumer, options, clock)
   const choice = chooser(erasure, route, consumer)
   /** These messages may be the aggregate's. On a custom bus, `outbox recover` needs the event's row to deliver them. */
@@ -63,7 +70,11 @@ function lettersPlace(erasure: Erasure, route: ConsumerRoute, consumer: Consumer
   return {
     name: `consumer ${consumer.name}`,
     find: async () => {
-      const { chosen, gaps } = choice.planOf(await source.survey())
+      const survey = await source.survey()
+      const { chosen, gaps } = choice.planOf(survey)
+      for (const { writtenFor } of survey.letters)
+        if (writtenFor !== undefined) notes.similar.note(writtenFor)
+      notes.dead.set(consumer.queueUrl, new Set(survey.letters.map(({ shown }) => shown.eventId)))
       const dead =
         chosen.length > 0 ? [plural(chosen.length, 'dead letter')] : gaps.length > 0 ? [UNKNOWN] : []
       const messages = await stuck()
@@ -86,17 +97,27 @@ interface Chooser {
   readonly planOf: (survey: Survey, chosen?: readonly Letter[]) => Plan
 }
 
-function chooser({ aggregate, outbox }: Erasure, { patterns }: ConsumerRoute, consumer: Consumer): Chooser {
-  const wanted = { aggregate, patterns, source: outbox.environment[ENVIRONMENT.source] }
+function chooser({ aggregate, outbox, notes }: Erasure, route: LettersRoute, consumer: Consumer): Chooser {
+  const wanted = { aggregate, patterns: route.unsourced, source: outbox.environment[ENVIRONMENT.source] }
   const orWait = consumer.bucket === undefined ? '' : ', or wait until they have moved to the bucket'
   const remedy = `Run it again. If they are still hidden, redrive or drop the dead letters in front of them${orWait}`
+  const select = (letters: readonly Letter[]): Letter[] =>
+    whoseLetters(letters, wanted).ours.filter(({ shown }) => !notes.awaited.has(shown.eventId ?? ''))
   return {
-    select: (letters) => [...whoseLetters(letters, wanted).ours],
-    planOf: ({ letters, gaps, unseen }, chosen) => {
-      const { ours, doubts } = whoseLetters(letters, wanted)
+    select,
+    planOf: ({ letters, gaps, unseen, cutGroups }, chosen = select(letters)) => {
       // The queue's gap comes first.
       const explained = gaps.map((gap, at) => (at === 0 && unseen > 0 ? `${gap}. ${remedy}` : gap))
-      return { chosen: chosen ?? ours, skipped: [], unseen, gaps: [...explained, ...doubts] }
+      // SQS's count may be too low, so it does not prove that such a group ends there.
+      if (unseen === 0 && cutGroups.size > 0)
+        explained.push(`SQS shows only the first ten of a FIFO group, so there may be more. ${remedy}`)
+      const { doubts } = whoseLetters(letters, wanted)
+      return {
+        chosen,
+        skipped: [],
+        unseen: Math.max(unseen, cutGroups.size),
+        gaps: [...explained, ...doubts],
+      }
     },
   }
 }
@@ -117,13 +138,15 @@ async function eraseLetters(
   })
   const survey = await source.survey()
   const rounds = {
-    survey,
+    // A cut group may hide any number of letters, and the user has agreed to erase them all.
+    survey: { ...survey, unseen: Math.max(survey.unseen, survey.cutGroups.size) },
     plan: planOf(survey),
+    looksAgain: true,
     select,
     planOf,
     isNew: () => false,
     whyNew: 'it died during this run',
-  }
+  } as const
   const last = options.undelivered ? await removeInRounds(source, removal, rounds, options) : rounds.plan
   const { removed, failures } = removal
   const left = [...last.chosen, ...last.skipped.map(({ letter }) => letter)].filter(

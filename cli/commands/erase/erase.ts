@@ -1,9 +1,11 @@
 import type { AggregateName } from '../arguments.js'
 import type { Feedback, Operation } from '../operation.js'
 import { hasArchive } from '../shared/aws/archive.js'
+import { archivePlace, otherFoldersPlace } from './archive-places.js'
 import { consumerPlaces } from './consumer-places.js'
-import { type OtherCopy, otherCopies } from './other-copies.js'
-import { archivePlace, noticesPlace, tablePlace } from './outbox-places.js'
+import { type NotChecked, Notes, type OtherCopy } from './notes.js'
+import { otherCopies } from './other-copies.js'
+import { noticesPlace, tablePlace } from './outbox-places.js'
 import { type Erasure, type Finding, type Outcome, type Place, whyFailed } from './place.js'
 
 export type Named<Result> = Result & { readonly place: string }
@@ -13,6 +15,9 @@ export interface ErasePlan {
   readonly aggregate: AggregateName
   readonly found: readonly Named<Finding>[]
   readonly copies: readonly OtherCopy[]
+  readonly notChecked: readonly NotChecked[]
+  /** If the name has no events: the aggregates that it may mean. Nothing is erased then. */
+  readonly similar: readonly AggregateName[]
   /** Whether events that may not be delivered were found, and if so, whether `--undelivered` allows erasing them. */
   readonly undelivered: 'none' | 'allowed' | 'refused'
 }
@@ -22,28 +27,43 @@ export interface ErasePlan {
  * one that moves on meanwhile is still found. It stores nothing, so a second run finishes the first. Only a table that
  * cannot be read is an error.
  */
-export function erase(erasure: Erasure): Operation<ErasePlan, readonly Named<Outcome>[]> {
-  const { outbox, aggregate, options } = erasure
+export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, readonly Named<Outcome>[]> {
+  const { clients, outbox, aggregate, options } = request
+  const notes = new Notes(aggregate)
+  const erasure = { ...request, notes }
   const places: Place[] = []
   return {
     select: async (feedback) => {
-      const { places: ofConsumers, consumers } = await consumerPlaces(erasure)
+      const { letters, queues, consumers } = await consumerPlaces(erasure)
       const table = tablePlace(erasure)
+      const archives = hasArchive(outbox) ? [archivePlace, otherFoldersPlace] : []
       const others = [
         noticesPlace(erasure),
-        ...ofConsumers,
-        ...(hasArchive(outbox) ? [archivePlace(erasure, feedback)] : []),
+        ...letters,
+        ...archives.map((place) => place(erasure, feedback)),
+        ...queues,
       ]
       places.push(table, ...others)
       const found: Named<Finding>[] = [{ place: table.name, ...(await table.find()) }]
-      for (const place of others)
-        found.push({ place: place.name, undelivered: [], ...(await orGap(erasure, place.find())) })
-      const copies = await otherCopies(erasure, consumers)
+      for (const place of others) {
+        const finding = await orGap(erasure, place.find())
+        if (isWorthListing(place, finding)) found.push({ place: place.name, undelivered: [], ...finding })
+      }
+      const isUnknown = found.every(({ events }) => events === 0)
+      if (isUnknown) await notes.similar.searchTable(clients, outbox)
       const verdict = options.undelivered === true ? 'allowed' : 'refused'
-      const undelivered = found.some((one) => one.undelivered.length > 0) ? verdict : 'none'
-      return { outbox: outbox.name, aggregate, found, copies, undelivered }
+      return {
+        outbox: outbox.name,
+        aggregate,
+        found,
+        copies: await otherCopies(erasure, consumers),
+        notChecked: notes.notChecked,
+        similar: isUnknown ? notes.similar.found : [],
+        undelivered: found.some((one) => one.undelivered.length > 0) ? verdict : 'none',
+      }
     },
-    apply: (_, feedback) => eraseAll(erasure, places, feedback),
+    apply: async ({ found, similar }, feedback) =>
+      similar.length > 0 ? found : eraseAll(erasure, places, feedback),
     close: () => {
       for (const place of places) place.close?.()
     },
@@ -53,6 +73,10 @@ export function erase(erasure: Erasure): Operation<ErasePlan, readonly Named<Out
 /** A place that fails must not keep the others from being erased. */
 function orGap(erasure: Erasure, work: Promise<Outcome>): Promise<Outcome> {
   return work.catch((error: unknown) => ({ events: 0, gaps: [whyFailed(error, erasure)] }))
+}
+
+function isWorthListing({ isOnlyChecked }: Place, { gaps }: Outcome): boolean {
+  return isOnlyChecked !== true || gaps.length > 0
 }
 
 async function eraseAll(
@@ -66,6 +90,7 @@ async function eraseAll(
     const { events, gaps } = isInterrupted()
       ? { events: 0, gaps: [] }
       : await orGap(erasure, place.erase(feedback))
+    if (!isWorthListing(place, { events, gaps })) continue
     outcomes.push({ place: place.name, events, gaps: isInterrupted() ? ['interrupted: run it again'] : gaps })
   }
   return outcomes

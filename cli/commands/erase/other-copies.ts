@@ -6,14 +6,8 @@ import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueAttributes } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { plural } from '../text.js'
+import type { OtherCopy } from './notes.js'
 import { type Erasure, whyFailed } from './place.js'
-
-export interface OtherCopy {
-  readonly place: string
-  readonly holds: 'events' | 'IDs' | 'results'
-  /** For the user, counted from now. */
-  readonly expires: string
-}
 
 const HOUR = 3_600
 const DAY = 24 * HOUR
@@ -46,6 +40,7 @@ export async function otherCopies(erasure: Erasure, consumers: readonly Consumer
     ...(archiveSince === undefined ? [] : [events(`archive before ${archiveSince}`, 'not searched')]),
     events("redrive queue, bus's dead-letter queue", within(14 * DAY)),
     ...read.flat(),
+    ...erasure.notes.copies,
     { place: 'idempotency records', holds: 'results', expires: `after their ttlSeconds${BY_TTL}` },
     { place: 'logs', holds: 'IDs', expires: "after each log group's retention" },
     { place: 'positions in inboxes', holds: 'IDs', expires: 'never' },

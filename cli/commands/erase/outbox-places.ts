@@ -1,22 +1,25 @@
-// The outbox's own places: its table, its dead-letter queue and its archive.
+// The outbox's table and its dead-letter queue.
 
-import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
-import { ArchiveEraser, type ArchivePass } from '../../../lib/archive/archive-eraser.js'
-import { ENVIRONMENT } from '../../../lib/environment.js'
+import { DeleteCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { paginate } from '../../../lib/aws/paginate.js'
 import { errorName } from '../../../lib/errors.js'
-import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER, ownerOf } from '../../../lib/store/layout.js'
+import type { StoredRow } from '../../../lib/store/outbox-store.js'
 import { dueBy, keyAttributes, rowKey } from '../../../lib/store/row.js'
 import { groupBy } from '../../../lib/util/collections.js'
-import type { Feedback } from '../operation.js'
-import { archiveBucket, archiveClient, hasArchive } from '../shared/aws/archive.js'
+import { hasArchive } from '../shared/aws/archive.js'
 import { browseQueue, MAX_BROWSED_MESSAGES } from '../shared/aws/browse-queue.js'
 import { requireResource } from '../shared/aws/find-outbox.js'
+import { getItems, projection } from '../shared/aws/get-items.js'
 import { deathInMessage } from '../shared/aws/notices.js'
-import { queueDepth } from '../shared/aws/queues.js'
+import { awaitCount, compareWithCount } from '../shared/aws/unseen-messages.js'
 import { eventsInTable, type FoundEvents } from '../shared/events/find-events.js'
 import { isOfAggregate } from '../shared/rows/select-rows.js'
 import { plural } from '../text.js'
-import { type Erasure, type Finding, type Outcome, type Place, whyFailed } from './place.js'
+import type { Erasure, Outcome, Place } from './place.js'
+
+const BEING_COPIED =
+  'the sweeper may be copying them to the archive or into a notice. That can take about an hour. Then run it again'
 
 /** Without a sort key only the index finds rows, and nothing records whether every published row got there. */
 const NOT_INDEXED =
@@ -25,7 +28,7 @@ const NOT_INDEXED =
 
 /** Erases only the rows that `find` saw. */
 export function tablePlace(erasure: Erasure): Place {
-  const { clients, outbox, aggregate, options } = erasure
+  const { clients, outbox, aggregate, options, notes } = erasure
   const unindexed = outbox.keys.sortKey === undefined && hasArchive(outbox) ? [NOT_INDEXED] : []
   const read = async (): Promise<FoundEvents> => {
     const { events, gaps } = await eventsInTable(clients, outbox, {
@@ -44,7 +47,14 @@ export function tablePlace(erasure: Erasure): Place {
       const undelivered = [...groupBy(waiting, ({ status }) => status)].map(([status, some]) =>
         plural(some.length, `${status} event`),
       )
-      return { events: events.length, undelivered, gaps }
+      const states = await rowStates(erasure, events)
+      for (const [at, event] of events.entries()) {
+        const publishedAt = Date.parse(String(states[at]?.[ATTRIBUTE.publishedAt]))
+        if (event.status === 'published') notes.published.set(event.eventId, { ...event, publishedAt })
+      }
+      const copied = states.filter((state) => isBeingCopied(state, erasure)).length
+      const late = copied === 0 ? [] : [`${plural(copied, 'event')} would be left: ${BEING_COPIED}`]
+      return { events: events.length, undelivered, gaps: [...gaps, ...late] }
     },
     erase: async ({ isInterrupted }) => {
       let events = 0
@@ -52,13 +62,12 @@ export function tablePlace(erasure: Erasure): Place {
       for (const { eventId, status } of shown) {
         if (isInterrupted()) break
         if (status !== 'published' && options.undelivered !== true) continue
+        if (notes.awaited.has(eventId)) continue
         if (await deleteUnlessCopied(erasure, eventId)) events += 1
         else mayBeCopied = true
       }
       const left = await read()
-      const remedy = mayBeCopied
-        ? 'the sweeper may be copying them to the archive or into a notice. That can take about an hour. Then run it again'
-        : 'run it again'
+      const remedy = mayBeCopied ? BEING_COPIED : 'run it again'
       const late = left.events.length === 0 ? [] : [`${plural(left.events.length, 'event')} left: ${remedy}`]
       return { events, gaps: [...left.gaps, ...late] }
     },
@@ -67,6 +76,44 @@ export function tablePlace(erasure: Erasure): Place {
 
 /** How far this machine's clock may be behind. Milliseconds. */
 const CLOCK_SLACK = 5 * 60_000
+
+/** The delivery state of each event's row. With a sort key, `grantErase` can only query. */
+async function rowStates(
+  { clients, outbox, aggregate }: Erasure,
+  events: FoundEvents['events'],
+): Promise<(StoredRow | undefined)[]> {
+  const attributes = [ATTRIBUTE.shard, ATTRIBUTE.due, ATTRIBUTE.publishedAt]
+  const { partitionKey, sortKey } = outbox.keys
+  const keys = events.map(({ eventId }) =>
+    keyAttributes(rowKey({ ...aggregate, eventId }, outbox.keys), outbox.keys),
+  )
+  const [first] = keys
+  if (sortKey === undefined || first === undefined) return getItems(clients, outbox, keys, attributes)
+  const { ProjectionExpression, ExpressionAttributeNames } = projection([sortKey, ...attributes])
+  const pages = paginate('LastEvaluatedKey', (ExclusiveStartKey?: Record<string, unknown>) =>
+    clients.documents.send(
+      new QueryCommand({
+        TableName: outbox.tableName,
+        KeyConditionExpression: '#partition = :partition',
+        ProjectionExpression,
+        ExpressionAttributeNames: { ...ExpressionAttributeNames, '#partition': partitionKey },
+        ExpressionAttributeValues: { ':partition': first[partitionKey] },
+        ConsistentRead: true,
+        ExclusiveStartKey,
+      }),
+    ),
+  )
+  const states = new Map<unknown, StoredRow>()
+  for await (const { Items = [] } of pages) for (const item of Items) states.set(item[sortKey], item)
+  return keys.map((key) => states.get(key[sortKey]))
+}
+
+/** Predicts the condition of `deleteUnlessCopied`, for the plan. */
+function isBeingCopied(row: StoredRow | undefined, { clock }: Erasure): boolean {
+  const owner = ownerOf(String(row?.[ATTRIBUTE.shard]))
+  const isDue = String(row?.[ATTRIBUTE.due]) < dueBy(clock.now() + CLOCK_SLACK)
+  return owner === OWNER.notice || (owner === OWNER.archive && isDue)
+}
 
 /**
  * Leaves a row that a worker may have read for the archive or a notice. The copy could be written after this run, and
@@ -108,8 +155,6 @@ export function noticesPlace(erasure: Erasure): Place {
     isDone: () => boolean,
   ): Promise<Outcome & { readonly deleted: number }> => {
     const url = requireResource(outbox, 'deadLetterQueueUrl')
-    // Counted first, because SQS's count is slow to notice deletions.
-    const depth = (await queueDepth(clients, Promise.resolve(url))) ?? 0
     const seen = new Set<string | undefined>()
     let events = 0
     const { deleted, isComplete } = await browseQueue(clients, {
@@ -125,7 +170,11 @@ export function noticesPlace(erasure: Erasure): Place {
         return ours
       },
     })
-    const isWhole = isComplete && seen.size >= depth
+    const queue = { url, isFifo: false, seen: seen.size - deleted }
+    const { unseen } = await (deleted > 0 && isComplete
+      ? awaitCount(clients, queue, clock, isDone)
+      : compareWithCount(clients, queue))
+    const isWhole = isComplete && unseen === 0
     const gap = 'did not see every message: there are too many, or someone else is reading them'
     return { events, deleted, gaps: isWhole ? [] : [gap] }
   }
@@ -143,37 +192,5 @@ export function noticesPlace(erasure: Erasure): Place {
       const left = events > deleted ? [`${plural(events - deleted, 'notice')} left: run it again`] : []
       return { events: deleted, gaps: [...gaps, ...left] }
     },
-  }
-}
-
-/** Keeps one cause, such as a missing permission, from flooding the terminal. */
-const MAX_NAMED_OBJECTS = 20
-
-export function archivePlace(erasure: Erasure, { progress }: Feedback): Place {
-  const { clients, outbox, aggregate, options } = erasure
-  const client = archiveClient(clients)
-  const eraser = new ArchiveEraser({
-    client,
-    bucket: archiveBucket(outbox),
-    bucketOwner: outbox.environment[ENVIRONMENT.archiveBucketOwner],
-    outboxName: outbox.name,
-    aggregate,
-    since: options.archiveSince,
-    onObject: (key) => progress(() => `Reading ${key}`),
-  })
-  const findingOf = ({ eventIds, problems }: ArchivePass): Finding => {
-    const all = [
-      ...new Set(
-        problems.map(({ key, why }) => `${key}: ${typeof why === 'string' ? why : whyFailed(why, erasure)}`),
-      ),
-    ].sort()
-    const more = all.length > MAX_NAMED_OBJECTS ? [`and ${all.length - MAX_NAMED_OBJECTS} more`] : []
-    return { events: eventIds.size, undelivered: [], gaps: [...all.slice(0, MAX_NAMED_OBJECTS), ...more] }
-  }
-  return {
-    name: 'archive',
-    find: async () => findingOf(await eraser.search()),
-    erase: async ({ isInterrupted }) => findingOf(await eraser.erase(isInterrupted)),
-    close: () => client.destroy(),
   }
 }

@@ -5,6 +5,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
 import type { EraseOptions } from './command.js'
+import type { Notes } from './notes.js'
 
 /** What every part of an erasure works with. */
 export interface Erasure {
@@ -13,6 +14,7 @@ export interface Erasure {
   readonly aggregate: AggregateName
   readonly options: EraseOptions
   readonly clock: Clock
+  readonly notes: Notes
 }
 
 export interface Outcome {
@@ -30,6 +32,8 @@ export interface Finding extends Outcome {
 /** A place from which events can be erased. */
 export interface Place {
   readonly name: string
+  /** Nothing is erased there, so the report lists it only if it has a gap. */
+  readonly isOnlyChecked?: true
   /** Changes nothing. */
   readonly find: () => Promise<Finding>
   /** Follows `find`. Without `--undelivered`, it leaves what is not delivered, and reports that as a gap. */

@@ -1,12 +1,14 @@
 import type { Printer, Report } from '../operation.js'
-import { printable, textTable } from '../text.js'
+import { printable, shellWord, textTable } from '../text.js'
 import type { ErasePlan, Named } from './erase.js'
 import type { Finding, Outcome } from './place.js'
 
 export const ERASE_PRINTER: Printer<ErasePlan, readonly Named<Outcome>[]> = {
   dryRun: (plan) => report(plan, plan.found, true),
-  preview: ({ outbox, aggregate, found, undelivered }) => {
-    const lines = placeLines('FOUND', found)
+  preview: (plan) => {
+    const { outbox, aggregate, found, undelivered, similar } = plan
+    if (similar.length > 0) return undefined
+    const lines = [...placeLines('FOUND', found), ...notCheckedLines(plan)]
     if (undelivered === 'refused')
       return {
         lines,
@@ -21,21 +23,30 @@ export const ERASE_PRINTER: Printer<ErasePlan, readonly Named<Outcome>[]> = {
   result: (places, plan) => report(plan, places, false),
 }
 
-function report(
-  { outbox, aggregate, copies }: ErasePlan,
-  places: readonly Named<Outcome>[],
-  dryRun: boolean,
-): Report {
-  const complete = places.every(({ gaps }) => gaps.length === 0)
+function report(plan: ErasePlan, places: readonly Named<Outcome>[], dryRun: boolean): Report {
+  const { outbox, aggregate, found, copies, notChecked, similar } = plan
+  const complete = similar.length === 0 && places.every(({ gaps }) => gaps.length === 0)
+  const nothingFound = [...found, ...places].every(({ events }) => events === 0)
   const rows = copies.map(({ place, holds, expires }) => [place, holds, expires])
   return {
-    json: { outbox, ...aggregate, dryRun, complete, places, otherCopies: copies },
+    json: {
+      outbox,
+      ...aggregate,
+      dryRun,
+      complete,
+      nothingFound,
+      similar,
+      places,
+      notChecked,
+      otherCopies: copies,
+    },
     lines: [
       ...placeLines(dryRun ? 'FOUND' : 'ERASED', places),
+      ...notCheckedLines(plan),
       '',
       ...textTable(['NOT ERASED', 'MAY HOLD', 'EXPIRES'], rows),
       '',
-      printable(summary(`${aggregate.aggregateType}/${aggregate.aggregateId}`, places, { dryRun, complete })),
+      printable(summary(plan, places, { dryRun, complete })),
     ],
     isFailed: !complete,
   }
@@ -54,11 +65,21 @@ function placeLines(heading: string, places: readonly Named<Outcome & Partial<Fi
   ]
 }
 
+function notCheckedLines({ notChecked }: ErasePlan): string[] {
+  return notChecked.map(({ place, why }) => printable(`not checked  ${place}: ${why}`))
+}
+
 function summary(
-  name: string,
+  { aggregate, similar }: ErasePlan,
   places: readonly Outcome[],
   { dryRun, complete }: { readonly dryRun: boolean; readonly complete: boolean },
 ): string {
+  const name = `${aggregate.aggregateType}/${aggregate.aggregateId}`
+  const meant = similar.map((one) =>
+    shellWord(`${one.aggregateType.replaceAll('/', '%2F')}/${one.aggregateId}`),
+  )
+  if (meant.length > 0)
+    return `Found no events of ${shellWord(name)}, so nothing was erased. Did you mean ${meant.join(' or ')}?`
   if (!complete)
     return `${dryRun ? 'Dry run: the search for' : 'The erasure of'} ${name} is not complete. See what was not reached.`
   if (places.every(({ events }) => events === 0))

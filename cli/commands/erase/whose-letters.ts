@@ -7,7 +7,7 @@ interface Wanted {
   readonly aggregate: AggregateName
   /** The outbox's source. */
   readonly source: string | undefined
-  /** The event patterns that fill the consumer's queue. */
+  /** The patterns of the rules that may put an event without its source into the consumer's queue. */
   readonly patterns: readonly unknown[]
 }
 

@@ -100,7 +100,11 @@ export class DeadLetters {
         },
         isDone: () => false,
       })
-      const { counted, unseen: hidden } = await compareWithCount(this.clients, { url, isFifo, seen: queued.size })
+      const { counted, unseen: hidden } = await compareWithCount(this.clients, {
+        url,
+        isFifo,
+        seen: queued.size,
+      })
       // A full response can end in the middle of any group, and a count that is too low cannot rule that out.
       const isInDoubt = isFifo && queued.size >= SHOWN_AT_ONCE && counted < queued.size
       const groups = isFifo ? [...groupBy(queued.values(), ({ groupId }) => groupId)] : []

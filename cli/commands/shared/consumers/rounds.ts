@@ -40,7 +40,8 @@ export async function removeInRounds(
       before = removal.removed.size
       await removal.remove(plan.chosen)
       const mayBeMore = plan.gaps.length + survey.cutGroups.size > 0 || rounds.looksAgain
-      if (removal.isStopped || (!mayBeMore && removal.removed.size - before === plan.chosen.length)) return plan
+      if (removal.isStopped || (!mayBeMore && removal.removed.size - before === plan.chosen.length))
+        return plan
       survey = await source.survey()
       plan = await replan(survey)
     }
@@ -83,6 +84,9 @@ function planner(
     for (const letter of found) if (mayAdmit(letter)) admitted.add(letter.shown.messageId)
     const plan = await planOf(survey, found.filter(isAdmitted))
     const late = found.filter((letter) => !isAdmitted(letter))
-    return { ...plan, skipped: [...plan.skipped, ...late.map((letter) => ({ letter, why: whyLate(letter) }))] }
+    return {
+      ...plan,
+      skipped: [...plan.skipped, ...late.map((letter) => ({ letter, why: whyLate(letter) }))],
+    }
   }
 }

@@ -257,6 +257,10 @@ it.each([
   }
   const command = `erase Customer/${owner} --stack Shop --undelivered --yes`
   await put(60_000)
+  expect(await outbox(`${command} --dry-run`)).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('may be copying'),
+  })
   expect(await outbox(command)).toMatchObject({ code: 1, out: expect.stringContaining('may be copying') })
   expect(await copiesOf(owner)).toEqual([{ Table: 1 }])
 

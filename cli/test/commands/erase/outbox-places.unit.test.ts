@@ -3,6 +3,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
+import { Notes } from '../../../commands/erase/notes.js'
 import { tablePlace } from '../../../commands/erase/outbox-places.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
@@ -22,6 +23,7 @@ function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } 
   const stub = mockClient(clients.documents)
   stub.on(QueryCommand).callsFake(() => ({ Items: [...rows.values()] }))
   stub.on(DeleteCommand).callsFake(({ Key }) => void rows.delete(Key.sk))
+  const aggregate = { aggregateType: 'Order', aggregateId: '1' }
   const place = tablePlace({
     clients,
     outbox: {
@@ -31,7 +33,8 @@ function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } 
       ttlAttribute: 'expiresAt',
       environment: {},
     },
-    aggregate: { aggregateType: 'Order', aggregateId: '1' },
+    aggregate,
+    notes: new Notes(aggregate),
     options,
     clock: new FakeClock(),
   })

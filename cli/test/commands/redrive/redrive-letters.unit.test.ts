@@ -143,15 +143,23 @@ describe("redriving a consumer's dead letters", () => {
 
 describe("a redrive while SQS's count lags", () => {
   const ALL = { code: 0, out: '25 redriven, 0 skipped, 0 failed, 0 missing' }
-  const setUp = (isFifo = true) => setUpDeadLetters(group(25).map((id) => dead(id)), [], { isFifo })
+  const setUp = (isFifo = true) =>
+    setUpDeadLetters(
+      group(25).map((id) => dead(id)),
+      [],
+      { isFifo },
+    )
 
-  it.each([true, false])('succeeds twice without waiting if the count stays high (FIFO: %s)', async (isFifo) => {
-    const { redrive, lagCount, clock } = setUp(isFifo)
-    lagCount(25)
-    expect(await redrive()).toEqual(ALL)
-    expect((await redrive()).code).toBe(0)
-    expect(clock.now() - START).toBeLessThan(1_000)
-  })
+  it.each([true, false])(
+    'succeeds twice without waiting if the count stays high (FIFO: %s)',
+    async (isFifo) => {
+      const { redrive, lagCount, clock } = setUp(isFifo)
+      lagCount(25)
+      expect(await redrive()).toEqual(ALL)
+      expect((await redrive()).code).toBe(0)
+      expect(clock.now() - START).toBeLessThan(1_000)
+    },
+  )
 
   it('waits for a count that shows deleted letters as in flight', async () => {
     const { redrive, lagCount, hooks } = setUp()

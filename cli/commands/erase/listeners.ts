@@ -1,0 +1,179 @@
+// Finds everyone who gets the outbox's events: its consumers, and the user's own rules and subscribers.
+
+import type { Rule, Target } from '@aws-sdk/client-eventbridge'
+import { ENVIRONMENT } from '../../../lib/environment.js'
+import { isNotFound } from '../../../lib/errors.js'
+import { HEARTBEAT } from '../../../lib/telemetry/names.js'
+import { mapConcurrently } from '../../../lib/util/collections.js'
+import { isPlainObject, parseJson } from '../../../lib/util/json.js'
+import { isDenied } from '../errors.js'
+import { outboxBuses } from '../shared/aws/outbox-buses.js'
+import { queueAttributes, queueUrl } from '../shared/aws/queues.js'
+import { rulesOf, targetsOf } from '../shared/aws/rules.js'
+import {
+  CONCURRENT_CONSUMERS,
+  type ConsumerRoute,
+  findConsumers,
+} from '../shared/consumers/find-consumers.js'
+import { matchPatterns } from '../shared/events/pattern-match.js'
+import type { OtherCopy } from './notes.js'
+import { type Erasure, whyFailed } from './place.js'
+
+/** A consumer's route, with every rule that fills its queue. */
+export interface FullRoute extends ConsumerRoute {
+  /** The patterns whose events may arrive without their source. One that is not known is undefined. */
+  readonly unsourced: readonly unknown[]
+}
+
+interface Listeners {
+  readonly routes: readonly FullRoute[]
+  readonly unread: readonly { readonly name: string; readonly error: unknown }[]
+  /** What the other rules and subscribers deliver. */
+  readonly copies: readonly OtherCopy[]
+}
+
+interface BusRule {
+  readonly name: string
+  readonly arn?: string
+  readonly pattern: unknown
+  readonly isOfConsumer: boolean
+  readonly getsOurEvents: boolean
+  /** Those that the user added. Undefined if the role may not list them. */
+  readonly targets?: readonly Target[]
+}
+
+/** @throws the SDK's error when the bus's rules or subscribers cannot be listed */
+export async function findListeners(erasure: Erasure): Promise<Listeners> {
+  const { routes: direct, unread } = await findConsumers(erasure.clients, erasure.outbox)
+  const rules = await readRules(erasure)
+  const ours = rules.filter(({ getsOurEvents }) => getsOurEvents)
+  const routes = [...direct, ...(await sharedConsumers(erasure, ours, direct))]
+  const queues = new Set(routes.map(({ queueArn }) => queueArn))
+  return {
+    routes: await mapConcurrently(routes, (route) => withOtherRules(erasure, route, rules), {
+      concurrency: CONCURRENT_CONSUMERS,
+    }),
+    unread,
+    copies: [...ours.flatMap((rule) => copiesOf(rule, queues)), ...(await ofSubscribers(erasure, queues))],
+  }
+}
+
+async function readRules(erasure: Erasure): Promise<BusRule[]> {
+  const { clients, outbox, notes } = erasure
+  const { classic } = outboxBuses(outbox)
+  if (classic === undefined) return []
+  const source = outbox.environment[ENVIRONMENT.source]
+  const denied = new Map<string, unknown>()
+  const read = async (rule: Rule): Promise<BusRule> => {
+    const { Name: name = '', Arn: arn, Description = '', EventPattern } = rule
+    const pattern = parseJson(EventPattern)
+    const isOfConsumer = Description.startsWith('Events for the consumer ')
+    const targets = await targetsOf(clients, classic, rule).catch((error: unknown) => {
+      if (isNotFound(error)) return []
+      if (!isDenied(error)) throw error
+      if (!isOfConsumer) denied.set(name, error)
+      return undefined
+    })
+    return {
+      name,
+      arn,
+      pattern,
+      isOfConsumer,
+      getsOurEvents: matchPatterns([pattern], { source }) !== 'no',
+      targets: targets?.filter(({ Id }) => !isOfConsumer || Id !== 'Target0'),
+    }
+  }
+  const rules = await rulesOf(clients, classic).catch((error: unknown) => {
+    if (isNotFound(error)) return []
+    throw error
+  })
+  const found = await mapConcurrently(rules.filter(mayCarryEvents), read, {
+    concurrency: CONCURRENT_CONSUMERS,
+  })
+  const [error] = denied.values()
+  const place = `targets of ${[...denied.keys()].sort().join(', ')}`
+  if (denied.size > 0) notes.notChecked.push({ place, why: whyFailed(error, erasure) })
+  return found
+}
+
+/** False for a schedule, for an outbox's heartbeat, and for the rule of an archive, which is reported by itself. */
+function mayCarryEvents({ Name, EventPattern, ManagedBy }: Rule): boolean {
+  const pattern = parseJson(EventPattern)
+  const isOfArchive = ManagedBy !== undefined && Name?.startsWith('Events-Archive-') === true
+  return isPlainObject(pattern) && String(pattern['source']) !== HEARTBEAT.source && !isOfArchive
+}
+
+/** Other sources' consumers that also get this source's events, through a second rule. */
+async function sharedConsumers(
+  { clients, outbox }: Erasure,
+  rules: readonly BusRule[],
+  known: readonly ConsumerRoute[],
+): Promise<ConsumerRoute[]> {
+  const queues = new Set(rules.flatMap(({ targets = [] }) => targets.map(({ Arn }) => Arn)))
+  for (const { queueArn } of known) queues.delete(queueArn)
+  if (![...queues].some((arn) => arn?.split(':')[2] === 'sqs')) return []
+  const environment = { ...outbox.environment, [ENVIRONMENT.source]: undefined }
+  const { routes } = await findConsumers(clients, { ...outbox, environment })
+  return routes.filter(({ queueArn }) => queues.has(queueArn))
+}
+
+/** The queue's policy also shows the rules whose targets cannot be listed, and those of other buses. */
+async function withOtherRules(
+  { clients }: Erasure,
+  route: ConsumerRoute,
+  rules: readonly BusRule[],
+): Promise<FullRoute> {
+  // A queue that cannot be read is reported with its consumer.
+  const attributes = await queueAttributes(clients, queueUrl(clients, route.queueArn)).catch(() => undefined)
+  const allowed = rulesInPolicy(attributes?.['Policy'])
+  const toQueue = ({ targets = [] }: BusRule): Target[] => targets.filter(({ Arn }) => Arn === route.queueArn)
+  const listed = rules.filter((rule) => toQueue(rule).length > 0)
+  const unlisted = rules.filter(({ arn = '', targets }) => targets === undefined && allowed.includes(arn))
+  const cutting = listed.filter((rule) =>
+    toQueue(rule).some(({ Input, InputPath, InputTransformer }) => Input ?? InputPath ?? InputTransformer),
+  )
+  const elsewhere = allowed.filter((arn) => !rules.some((rule) => rule.arn === arn)).map(() => undefined)
+  const withOwn = (more: readonly BusRule[]): unknown[] => [
+    ...route.patterns,
+    ...more.map(({ pattern }) => pattern),
+  ]
+  return {
+    ...route,
+    patterns: withOwn([...listed, ...unlisted]),
+    unsourced: [...withOwn([...cutting, ...unlisted]), ...elsewhere],
+  }
+}
+
+const RULE_ARN = /(?<=")arn:[\w-]+:events:[\w-]+:\d+:rule\/[^"*?]+(?=")/g
+
+function rulesInPolicy(text: string | undefined): string[] {
+  const policy = parseJson(text)
+  return [isPlainObject(policy) ? policy['Statement'] : []]
+    .flat()
+    .filter((statement) => isPlainObject(statement) && statement['Effect'] === 'Allow')
+    .flatMap((statement) => JSON.stringify(statement).match(RULE_ARN) ?? [])
+}
+
+function copiesOf({ name, targets, isOfConsumer }: BusRule, queues: ReadonlySet<string>): OtherCopy[] {
+  const place = `targets of the rule ${name}`
+  if (targets === undefined) return isOfConsumer ? [] : [copy(place, 'each target')]
+  const others = targets
+    .filter(({ Arn = '' }) => !queues.has(Arn))
+    .flatMap(({ Arn = '', DeadLetterConfig }) => [Arn, DeadLetterConfig?.Arn ?? []].flat())
+  return others.length === 0 ? [] : [copy(place, others.join(', '))]
+}
+
+async function ofSubscribers(
+  { clients, outbox }: Erasure,
+  queues: ReadonlySet<string>,
+): Promise<OtherCopy[]> {
+  const { custom } = outboxBuses(outbox)
+  if (custom === undefined) return []
+  return (await (await clients.customBus()).subscribers())
+    .filter(({ eventBusArn, targetArn }) => eventBusArn === custom && !queues.has(targetArn))
+    .map(({ name, targetArn }) => copy(`target of the subscriber ${name}`, targetArn))
+}
+
+function copy(place: string, targets: string): OtherCopy {
+  return { place, holds: 'events', expires: `unknown: look in ${targets}` }
+}

@@ -1,0 +1,40 @@
+import type { AggregateName } from '../arguments.js'
+import type { FoundEvent } from '../shared/events/find-events.js'
+import { SimilarNames } from './similar-names.js'
+
+export interface PublishedEvent
+  extends Pick<FoundEvent, 'eventId' | 'source' | 'type' | 'detail' | 'position'> {
+  /** Milliseconds since the epoch. */
+  readonly publishedAt: number
+}
+
+export interface OtherCopy {
+  readonly place: string
+  readonly holds: 'events' | 'IDs' | 'results'
+  /** For the user, counted from now. */
+  readonly expires: string
+}
+
+export interface NotChecked {
+  readonly place: string
+  readonly why: string
+}
+
+/** What one place learns during an erasure, for the other places and for the report. */
+export class Notes {
+  /** The aggregate's published events in the table and the archive, by ID. */
+  readonly published: Map<string, PublishedEvent> = new Map()
+  /** The IDs of the aggregate's dead letters, by the URL of their consumer's queue. */
+  readonly dead: Map<string, ReadonlySet<string | null>> = new Map()
+  /** The IDs of events that a consumer may still handle. They are not erased, or the next run would not know of them. */
+  readonly awaited: Set<string> = new Set()
+  /** What the command could not check. Unlike a gap, this is no sign that anything is there. */
+  readonly notChecked: NotChecked[] = []
+  /** Places with copies that the command came across, and does not erase. */
+  readonly copies: OtherCopy[] = []
+  readonly similar: SimilarNames
+
+  constructor(aggregate: AggregateName) {
+    this.similar = new SimilarNames(aggregate)
+  }
+}

@@ -1,0 +1,101 @@
+// Finds the aggregate that a name without events may mean. The command only names it, and never erases it.
+
+import { mapConcurrently } from '../../../lib/util/collections.js'
+import { type AggregateName, isUuid, tidy } from '../arguments.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { eventsInTable } from '../shared/events/find-events.js'
+
+const CONCURRENT_QUERIES = 10
+
+/** Collects names that differ only by what was pasted around them, the place of the slash, or the case of the type or of a UUID. */
+export class SimilarNames {
+  readonly #given: AggregateName
+  readonly #readings: readonly AggregateName[]
+  readonly #wanted: ReadonlySet<string>
+  readonly #found: Map<string, AggregateName> = new Map()
+
+  constructor(given: AggregateName) {
+    this.#given = given
+    this.#readings = readingsOf(given)
+    this.#wanted = new Set(this.#readings.map(looseKey))
+  }
+
+  get found(): AggregateName[] {
+    return [...this.#found.values()]
+  }
+
+  /** Call this for any aggregate that has an event. */
+  note({ aggregateType, aggregateId }: AggregateName): void {
+    const name = { aggregateType, aggregateId }
+    if (this.#wanted.has(looseKey(name)) && exactKey(name) !== exactKey(this.#given))
+      this.#found.set(exactKey(name), name)
+  }
+
+  /** Rows can only be found by their exact name, so this tries the likely spellings. @throws the SDK's error */
+  async searchTable(clients: AwsClients, outbox: OutboxResources): Promise<void> {
+    // Without a sort key, each try is a search of the index.
+    const typesOf = outbox.keys.sortKey === undefined ? plainCases : camelCases
+    const tries = this.#readings.flatMap(({ aggregateType, aggregateId: id }) =>
+      typesOf(aggregateType).flatMap((type) =>
+        (isUuid(id) ? [id, id.toLowerCase(), id.toUpperCase()] : [id]).map((aggregateId) => ({
+          aggregateType: type,
+          aggregateId,
+        })),
+      ),
+    )
+    const distinct = new Map(tries.map((name) => [exactKey(name), name]))
+    distinct.delete(exactKey(this.#given))
+    await mapConcurrently(
+      [...distinct.values()],
+      async (aggregate) => {
+        const { events } = await eventsInTable(clients, outbox, { aggregate, limit: 0 })
+        if (events.length > 0) this.note(aggregate)
+      },
+      { concurrency: CONCURRENT_QUERIES },
+    )
+  }
+}
+
+function readingsOf(given: AggregateName): AggregateName[] {
+  const text = `${given.aggregateType}/${given.aggregateId}`
+  // A slash in the type was written as %2F, so its place is certain.
+  const slashes = given.aggregateType.includes('/')
+    ? [given.aggregateType.length]
+    : Array.from(text.matchAll(/\//g), ({ index }) => index)
+  const forms = (part: string): string[] => [
+    ...new Set([part, tidy(part), tidy(part).normalize('NFC'), tidy(part).normalize('NFD')]),
+  ]
+  return slashes
+    .flatMap((at) =>
+      forms(text.slice(0, at)).flatMap((aggregateType) =>
+        forms(text.slice(at + 1)).map((aggregateId) => ({ aggregateType, aggregateId })),
+      ),
+    )
+    .filter(({ aggregateType, aggregateId }) => /^[^#]+$/.test(aggregateType) && aggregateId !== '')
+}
+
+function exactKey({ aggregateType, aggregateId }: AggregateName): string {
+  return JSON.stringify([aggregateType, aggregateId])
+}
+
+/** Other IDs keep their case, because `a4` and `A4` can be two people. */
+function looseKey({ aggregateType, aggregateId }: AggregateName): string {
+  return `${aggregateType.toLowerCase()}#${isUuid(aggregateId) ? aggregateId.toLowerCase() : aggregateId}`
+}
+
+function capital(text: string, at: number): string {
+  return text.slice(0, at) + text.charAt(at).toUpperCase() + text.slice(at + 1)
+}
+
+function plainCases(type: string): string[] {
+  const lower = type.toLowerCase()
+  return [type, capital(type, 0), lower, capital(lower, 0), type.toUpperCase()]
+}
+
+/** Also tries a capital at each place, as in `OrderLine` and `crm/Member`. */
+function camelCases(type: string): string[] {
+  const lower = type.toLowerCase()
+  const inner = Array.from(lower, (_, at) => capital(lower, at))
+  return [...plainCases(type), ...inner, ...inner.map((one) => capital(one, 0))]
+}

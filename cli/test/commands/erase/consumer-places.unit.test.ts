@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest'
+import { lettersPlace } from '../../../commands/erase/consumer-places.js'
+import { Notes } from '../../../commands/erase/notes.js'
+import { UNATTENDED } from '../../../commands/operation.js'
+import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'
+
+const letter = (id: string, aggregateId: string) =>
+  dead(id, { more: { eventType: 'Paid', eventIndex: 0, eventCount: 1, aggregateType: 'Order', aggregateId } })
+
+/** All letters are in one FIFO group. */
+function setUp(owners: readonly string[]) {
+  const setup = setUpDeadLetters(group(owners.length).map((id, at) => letter(id, String(owners[at]))))
+  const { source, outbox, clock } = setup
+  const aggregate = { aggregateType: 'Order', aggregateId: 'ours' }
+  const erase = async () => {
+    const erasure = {
+      clients: source.clients,
+      outbox: { ...outbox, environment: { OUTBOX_SOURCE: 'shop' } },
+      aggregate,
+      options: { undelivered: true } as const,
+      clock,
+      notes: new Notes(aggregate),
+    }
+    const place = lettersPlace(
+      erasure,
+      { undeliveredArns: [], unsourced: [{ source: ['shop'] }] },
+      source.consumer,
+    )
+    await place.find()
+    return place.erase(UNATTENDED)
+  }
+  return { ...setup, erase }
+}
+
+it.each([0, 10, 25])('erases a whole FIFO group, twice without a gap, while SQS counts %i', async (count) => {
+  const { erase, lagCount, stillDead } = setUp([...Array(25).fill('ours'), 'other'])
+  lagCount(count)
+  expect(await erase()).toEqual({ events: 25, gaps: [] })
+  expect(await erase()).toEqual({ events: 0, gaps: [] })
+  expect(stillDead()).toEqual(['a26'])
+})
+
+it.each([0, 10])('reports that ten letters may hide more, while SQS counts %i', async (count) => {
+  const { erase, lagCount } = setUp([...Array(10).fill('other'), 'ours'])
+  lagCount(count)
+  expect(await erase()).toEqual({ events: 0, gaps: [expect.stringContaining('first ten')] })
+})

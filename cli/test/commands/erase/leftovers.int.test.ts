@@ -1,0 +1,249 @@
+import { randomUUID } from 'node:crypto'
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
+import { PurgeQueueCommand, SendMessageCommand, SetQueueAttributesCommand } from '@aws-sdk/client-sqs'
+import { BatchGetCommand, DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb'
+import { Stack } from 'aws-cdk-lib'
+import { Rule, RuleTargetInput } from 'aws-cdk-lib/aws-events'
+import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
+import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
+import type { CfnEventSourceMapping } from 'aws-cdk-lib/aws-lambda'
+import { Queue } from 'aws-cdk-lib/aws-sqs'
+import { defineEvent, Outbox } from 'serverless-outbox'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { eventBridgeEvent } from 'serverless-outbox/testing'
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
+import { z } from 'zod'
+import { objectKey } from '../../../../lib/archive/archived-event.js'
+import { HELD_ATTRIBUTE, heldKey } from '../../../../lib/consumer/held-copies.js'
+import { inboxKey } from '../../../../lib/consumer/inbox-store.js'
+import { archived, packed } from '../../../../test/support/archive/objects.js'
+import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
+import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
+import { addFunction, signIn } from '../set-up.js'
+import { useShortPolls } from './short-polls.js'
+
+useShortPolls()
+
+const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
+  const { eventBus } = outbox
+  const ledger = outbox.addConsumer('Ledger', {
+    allEventsOf: 'Account',
+    handler: addFunction(shop, 'LedgerHandler'),
+    inbox: { table: outbox.table },
+    hold: {},
+  })
+  // Its events stay in its queue.
+  ;(ledger.mapping.node.defaultChild as CfnEventSourceMapping).enabled = false
+  const mail = outbox.addConsumer('Mail', { events: ['Other'], handler: addFunction(shop, 'MailHandler') })
+  new Rule(shop, 'Billing', {
+    eventBus,
+    ruleName: 'billing',
+    eventPattern: { source: ['shop'] },
+    targets: [new SqsQueue(new Queue(shop, 'Invoices', { queueName: 'invoices' }))],
+  })
+  new Rule(shop, 'FromBank', {
+    eventBus,
+    ruleName: 'from-bank',
+    eventPattern: { source: ['bank'] },
+    targets: [new SqsQueue(mail.queue, { message: RuleTargetInput.fromEventPath('$.detail') })],
+  })
+  new TransactionalOutbox(new Stack(shop.node.root, 'Bank'), 'Outbox', { source: 'bank', eventBus })
+  const [eraser, earlier] = [addFunction(shop, 'Eraser'), addFunction(shop, 'EarlierEraser')]
+  for (const role of [eraser, earlier]) for (const owner of [outbox, ledger, mail]) owner.grantErase(role)
+  // What `grantErase` of 0.3.0 did not allow.
+  const effect = Effect.DENY
+  earlier.addToRolePolicy(
+    new PolicyStatement({ effect, actions: ['dynamodb:BatchGetItem', 's3:ListBucket'], resources: ['*'] }),
+  )
+  earlier.addToRolePolicy(
+    new PolicyStatement({
+      effect,
+      actions: ['events:ListTargetsByRule'],
+      notResources: [ledger.rule.ruleArn, mail.rule.ruleArn],
+    }),
+  )
+})
+const { cloud, queues, documents, tableName } = setup
+const id = (path: string): string => cloud.physicalId(`Shop/Outbox/${path}`)
+const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
+afterAll(() => s3.destroy())
+const writer = new Outbox({ tableName, source: 'shop', client: documents })
+
+const eventOf = (aggregateType: string, aggregateId: string) =>
+  defineEvent('Changed', { aggregateType, version: 1, schema: z.object({}) }).create({
+    aggregateId,
+    aggregateVersion: 2,
+    data: {},
+  })
+
+async function publish(...events: ReturnType<typeof eventOf>[]): Promise<void> {
+  await writer.transact((tx) => tx.publish(...events))
+  await untilSettled(cloud, async () =>
+    (await readRows(setup)).every(({ obStatus }) => obStatus !== 'PENDING'),
+  )
+}
+
+const hasRow = async ({ eventId }: { eventId: string }) =>
+  (await readRows(setup)).some(({ sk }) => sk === eventId)
+
+const archive = (outboxName: string, change: Parameters<typeof archived>[1]) =>
+  s3.send(
+    new PutObjectCommand({
+      Bucket: id('Archive'),
+      Key: objectKey(outboxName, '2026-11-30T09'),
+      Body: packed(archived(randomUUID(), change)),
+    }),
+  )
+
+async function erase(name: string, flags = '', role = 'Eraser') {
+  await signIn(cloud, role === 'admin' ? undefined : `Shop/${role}`)
+  const stack = flags.includes('--stack') ? '' : '--stack Shop'
+  const words = `${flags} ${stack} --yes --json --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
+  const { code, out, error } = await runCli(['erase', name, ...words.split(' ').filter(Boolean)])
+  return { code, out, error, ...JSON.parse(out || '{}') }
+}
+
+describe('a name without events', () => {
+  const uuid = randomUUID()
+
+  it('names the aggregate that may be meant, and erases nothing', async () => {
+    const events = [eventOf('OrderLine', uuid), eventOf('crm/Member', '42')]
+    await publish(...events)
+    await archive(setup.outboxName, { aggregateType: 'VATReturn', aggregateId: '7' })
+    for (const [typed, aggregateType, aggregateId] of [
+      [` "orderline/${uuid.toUpperCase()}"\r`, 'OrderLine', uuid],
+      ['crm/Member/42', 'crm/Member', '42'],
+      ['vatreturn/7', 'VATReturn', '7'],
+    ])
+      expect(await erase(String(typed))).toMatchObject({
+        code: 1,
+        complete: false,
+        nothingFound: true,
+        similar: [{ aggregateType, aggregateId }],
+      })
+    expect(await Promise.all(events.map(hasRow))).toEqual([true, true])
+  })
+
+  it('succeeds twice, even if an ID in another case has events', async () => {
+    const [lower, upper] = [eventOf('Seat', 'a4'), eventOf('Seat', 'A4')]
+    await publish(lower, upper)
+    expect(await erase('Seat/a4')).toMatchObject({ code: 0, nothingFound: false })
+    expect(await erase('Seat/a4')).toMatchObject({ code: 0, complete: true, nothingFound: true, similar: [] })
+    expect(await hasRow(upper)).toBe(true)
+  })
+})
+
+describe('an event that a consumer has not handled', () => {
+  const keys = { partitionKey: 'pk', sortKey: 'sk' }
+  const put = (Item: object) => documents.send(new PutCommand({ TableName: tableName, Item }))
+
+  it('fails the erasure, and keeps its row for the next run', async () => {
+    const event = eventOf('Account', 'queued')
+    await publish(event)
+    expect(await erase('Account/queued')).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(/queue of Ledger.*1 unhandled event.*Nothing was done/s),
+    })
+    expect(await erase('Account/queued', '--undelivered')).toMatchObject({ code: 1, complete: false })
+    expect(await hasRow(event)).toBe(true)
+
+    await put(inboxKey('Ledger', event.eventId, keys))
+    expect((await erase('Account/queued')).code).toBe(0)
+    expect(await hasRow(event)).toBe(false)
+  })
+
+  it('is reported as held, by a role that cannot read the copy', async () => {
+    const event = eventOf('Account', 'held')
+    await publish(event)
+    const table = { tableName, keys, ttlAttribute: 'expiresAt', ttlSeconds: 1 }
+    const key = heldKey({ consumer: 'Ledger', table }, event, { version: 2, index: 0 })
+    await put({ ...key, obHeldEventId: event.eventId, obHeldUntil: Date.now() + 600_000, obHeldBody: '{}' })
+    expect(await erase('Account/held', '--undelivered')).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('1 held event'),
+    })
+
+    const client = new DynamoDBClient(await cloud.clientConfigAs('Shop/Eraser'))
+    onTestFinished(() => client.destroy())
+    for (const ProjectionExpression of [undefined, HELD_ATTRIBUTE.body])
+      await expect(
+        DynamoDBDocumentClient.from(client).send(
+          new BatchGetCommand({ RequestItems: { [tableName]: { Keys: [key], ProjectionExpression } } }),
+        ),
+      ).rejects.toThrow('not authorized')
+  })
+
+  it("is not checked without an inbox, or with an earlier release's role", async () => {
+    await publish(eventOf('Account', 'unchecked'))
+    const { code, notChecked } = await erase('Account/unchecked', '', 'EarlierEraser')
+    expect(notChecked).toEqual(
+      expect.arrayContaining([
+        { place: 'queue of Ledger', why: expect.stringContaining('consumer.grantErase(role)') },
+        { place: 'queue of Mail', why: expect.stringContaining('no inbox') },
+        { place: 'other folders of the archive bucket', why: expect.stringContaining('s3:ListBucket') },
+      ]),
+    )
+    expect(code).toBe(0)
+  })
+})
+
+describe('other rules', () => {
+  it('names those that get the events among the copies that are left', async () => {
+    const { code, otherCopies } = await erase('Seat/none')
+    expect(otherCopies.filter(({ place }: { place: string }) => place.includes('rule'))).toEqual([
+      { place: 'targets of the rule billing', holds: 'events', expires: expect.stringContaining('invoices') },
+    ])
+    expect(code).toBe(0)
+  })
+
+  async function addLetter(body: object) {
+    const QueueUrl = id('Mail/DeadLetterQueue')
+    await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(body) }))
+    onTestFinished(async () => void (await queues.send(new PurgeQueueCommand({ QueueUrl }))))
+  }
+
+  it("keeps a letter that may be another source's, and lets that source's outbox find the consumer", async () => {
+    await addLetter(eventBridgeEvent(eventOf('Client', '1')).detail)
+    // The earlier role learns of the rule from the queue's policy. The local cloud does not show a template's policy.
+    const rule = `arn:aws:events:${cloud.region}:${cloud.accountId}:rule/${id('EventBus')}/from-bank`
+    const statement = {
+      Effect: 'Allow',
+      Principal: { Service: 'events.amazonaws.com' },
+      Action: 'sqs:SendMessage',
+      Resource: '*',
+      Condition: { ArnEquals: { 'aws:SourceArn': rule } },
+    }
+    const Attributes = { Policy: JSON.stringify({ Version: '2012-10-17', Statement: [statement] }) }
+    await queues.send(new SetQueueAttributesCommand({ QueueUrl: id('Mail/Queue'), Attributes }))
+    for (const [flags, role] of [
+      ['', 'Eraser'],
+      ['', 'EarlierEraser'],
+      ['--stack Bank', 'admin'],
+    ])
+      expect(await erase('Client/1', `--undelivered ${flags}`, role)).toMatchObject({
+        code: 1,
+        out: expect.stringContaining('its source is unknown'),
+      })
+  })
+})
+
+it("reports this source's events under another outbox name, and leaves them", async () => {
+  await archive('Former', { aggregateType: 'Client', aggregateId: '2' })
+  await archive('Former', { aggregateType: 'Client', aggregateId: '3', source: 'bank' })
+  for (let run = 0; run < 2; run += 1)
+    expect(await erase('Client/2', '', 'admin')).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/Former\/.*1 event.*move/s),
+    })
+  expect(await erase('Client/3', '', 'admin')).toMatchObject({
+    code: 0,
+    otherCopies: expect.arrayContaining([expect.objectContaining({ place: 'archive folder Former/' })]),
+  })
+  // `grantErase` may not read another outbox's events.
+  expect(await erase('Client/2')).toMatchObject({
+    code: 0,
+    notChecked: expect.arrayContaining([expect.objectContaining({ place: 'archive folder Former/' })]),
+  })
+})
