@@ -1,4 +1,5 @@
 /** The JSON of a request with an idempotency key. Its input is only hashed, but its result has to be read back. */
+import { types } from 'node:util'
 import { OutboxError, type OutboxErrorCode } from '../errors.js'
 import { TRANSACTION_MAX_BYTES } from '../limits.js'
 import { isObject } from '../util/guards.js'
@@ -20,6 +21,9 @@ export function inputJson(input: unknown): string {
     code: 'INVALID_CONFIGURATION',
     sorted: true,
     standIn: comparable,
+    literal: literalOf,
+    advice:
+      'Copy the values that the request asks for into a plain object, or give the class a `toJSON` that returns them',
   })
 }
 
@@ -52,30 +56,38 @@ function tooLarge(actual: number, atLeast = ''): OutboxError {
   )
 }
 
+/** The text of a value that JSON lacks. It is no JSON, so no other input can have it. */
+function literalOf(value: unknown): string | undefined {
+  if (typeof value === 'bigint') return `${value}n`
+  return value === undefined || typeof value === 'number' ? String(value) : undefined
+}
+
 /**
- * Turns what frameworks pass to a route into JSON values, mostly as `JSON.stringify` does. A value that hides its
- * content, such as a Map, is returned as it is. It would look the same in every request.
+ * Turns what frameworks pass to a route into JSON values. A value that may hide some of its content, such as a Map, is
+ * returned as it is, and so refused. Two different requests could look the same.
  */
 function comparable(value: unknown): unknown {
-  if (value === undefined) return null
-  if (typeof value === 'number' || typeof value === 'bigint') return { [typeof value]: String(value) }
   if (!isObject(value)) return value
-  if ('toJSON' in value && typeof value.toJSON === 'function') return value.toJSON() ?? null
-  return showsItsContent(value) ? { ...value } : value
+  // Every invalid date has the JSON `null`.
+  if ('toJSON' in value && typeof value.toJSON === 'function') return value.toJSON() ?? value
+  const isVisible = Reflect.ownKeys(value).length === Object.keys(value).length && inheritsNothing(value)
+  return isVisible ? { ...value } : value
 }
 
-function showsItsContent(instance: object): boolean {
-  if (Object.prototype.toString.call(instance) !== '[object Object]') return false
-  return Object.keys(instance).length > 0 || !inheritsMembers(instance)
-}
-
-/** An instance that has getters or methods, but no properties, keeps its values in private fields. */
-function inheritsMembers(instance: object): boolean {
+/** Even a method counts, because a compiler can move private fields to a WeakMap that only the methods know. */
+function inheritsNothing(instance: object): boolean {
   const prototype: object | null = Object.getPrototypeOf(instance)
   // Only `Object.prototype` has this property, in any realm.
-  if (prototype === null || Object.hasOwn(prototype, 'hasOwnProperty')) return false
-  const names = Object.getOwnPropertyNames(prototype)
-  return names.some((name) => name !== 'constructor') || inheritsMembers(prototype)
+  if (prototype === null || Object.hasOwn(prototype, 'hasOwnProperty')) return true
+  const isEmpty = Reflect.ownKeys(prototype).every(
+    (name) => name === 'constructor' && !usesPrivateMembers(prototype.constructor),
+  )
+  return isEmpty && inheritsNothing(prototype)
+}
+
+/** Only a class's source text shows them. */
+function usesPrivateMembers(type: unknown): boolean {
+  return typeof type === 'function' && Function.prototype.toString.call(type).includes('.#')
 }
 
 interface JsonOptions {
@@ -86,6 +98,10 @@ interface JsonOptions {
   readonly sorted?: boolean
   /** Returns what to write instead of a value that is not JSON. @default - such a value is rejected */
   readonly standIn?: (value: unknown) => unknown
+  /** Returns the text of a value that is not JSON, if it has one. @default - such a value is rejected */
+  readonly literal?: (value: unknown) => string | undefined
+  /** A last sentence for an error. */
+  readonly advice?: string
   /** Gets the smallest length that each part can have, before that part is written. */
   readonly count?: (characters: number) => void
 }
@@ -95,7 +111,10 @@ interface JsonOptions {
  *
  * @throws OutboxError naming the path of the first value that is not JSON, never the value
  */
-function jsonOf(value: unknown, { path, code, sorted, standIn, count }: JsonOptions): string {
+function jsonOf(
+  value: unknown,
+  { path, code, sorted, standIn, literal, advice, count }: JsonOptions,
+): string {
   const ancestors = new Set<unknown>()
   return write(value, path)
 
@@ -103,7 +122,11 @@ function jsonOf(value: unknown, { path, code, sorted, standIn, count }: JsonOpti
     const current = standIn === undefined || isScalar(given) || isContainer(given) ? given : standIn(given)
     count?.(typeof current === 'string' ? current.length + 2 : 1)
     if (isScalar(current)) return JSON.stringify(current)
-    if (!isContainer(current)) throw refuse(at, describe(current))
+    if (!isContainer(current)) {
+      const text = literal?.(current)
+      if (text === undefined) throw refuse(at, describe(current))
+      return text
+    }
     if (ancestors.has(given)) throw refuse(at, 'a reference to an object that contains it')
     if (ancestors.size >= MAX_DEPTH) throw refuse(path, `something nested more than ${MAX_DEPTH} levels deep`)
     ancestors.add(given)
@@ -127,7 +150,7 @@ function jsonOf(value: unknown, { path, code, sorted, standIn, count }: JsonOpti
     return new OutboxError(
       code,
       `Expected \`${at}\` to be a JSON value, got ${found}. With \`idempotency\`, use only plain objects, arrays, ` +
-        'strings, finite numbers, booleans and null',
+        `strings, finite numbers, booleans and null${advice === undefined ? '' : `. ${advice}`}`,
       { path: at },
     )
   }
@@ -144,5 +167,6 @@ function isContainer(value: unknown): value is unknown[] | Record<string, unknow
 function describe(value: unknown): string {
   if (value === undefined || typeof value === 'number') return `\`${value}\``
   if (typeof value !== 'object') return `a ${typeof value}`
+  if (types.isDate(value) && Number.isNaN(value.getTime())) return 'an invalid Date'
   return `an instance of ${Object.getPrototypeOf(value)?.constructor?.name || 'a class'}`
 }

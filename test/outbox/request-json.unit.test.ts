@@ -19,17 +19,34 @@ class Payment {
   constructor(amount: number) {
     this.amount = amount
   }
-
-  get cents(): number {
-    return this.amount * 100
-  }
 }
 
-class HiddenPayment {
+class Transfer {
+  readonly kind = 'transfer'
   readonly #amount = 5
 
   get amount(): number {
     return this.#amount
+  }
+}
+
+class Refund {
+  readonly kind = 'refund'
+  readonly #amount = 5
+
+  static amountOf(refund: Refund): number {
+    return refund.#amount
+  }
+}
+
+/** Compilers turn a private field into a WeakMap for older targets. */
+const amounts = new WeakMap<object, number>()
+
+class CompiledTransfer {
+  readonly kind = 'transfer'
+
+  amount(): number | undefined {
+    return amounts.get(this)
   }
 }
 
@@ -68,8 +85,14 @@ describe('the idempotency input', () => {
   it.each<[string, unknown, unknown]>([
     ["a router's parameters", routeParameters({ id: '1' }), { id: '1' }],
     ['an empty query', routeParameters({}), {}],
-    ['a missing body', undefined, null],
     ['an instance of a class', new Payment(5), { amount: 5 }],
+    [
+      'an instance of a subclass',
+      new (class extends Payment {
+        pk = 'PAY#1'
+      })(5),
+      { amount: 5, pk: 'PAY#1' },
+    ],
     ['an instance of a class without members', new (class NoArguments {})(), {}],
     ['a Date', { due: new Date(0) }, { due: '1970-01-01T00:00:00.000Z' }],
     ['a Buffer', Buffer.from('a'), { type: 'Buffer', data: [97] }],
@@ -77,8 +100,10 @@ describe('the idempotency input', () => {
     expect(await storedHash(['pay', value])).toBe(await storedHash(['pay', json]))
   })
 
-  it('can have the numbers that JSON lacks, and tells them apart', async () => {
-    const values = [Number.NaN, JSON.parse('1e999'), JSON.parse('-1e999'), null, 'NaN', 1n, 2n, '1']
+  it('can have the values that JSON lacks, and tells them from all others', async () => {
+    const lacking = [undefined, Number.NaN, JSON.parse('1e999'), JSON.parse('-1e999'), 1n, 2n]
+    const similar = [null, 'undefined', 'NaN', { number: 'NaN' }, 1, '1', '1n', { bigint: '1' }]
+    const values = [...lacking, ...similar].map((value) => ['pay', value])
     expect(new Set(await Promise.all(values.map(storedHash))).size).toBe(values.length)
   })
 
@@ -86,12 +111,20 @@ describe('the idempotency input', () => {
     ['a Set', new Set([1])],
     ['a promise', Promise.resolve({ amount: 5 })],
     ['URLSearchParams', new URLSearchParams('amount=5')],
-    ['an instance with only private fields', new HiddenPayment()],
+    ['a private field beside a public one', new Transfer()],
+    ['a private field that only the class reads', new Refund()],
+    ["a parent class's private field", new (class extends Refund {})()],
+    ['a method, which can read hidden values', new CompiledTransfer()],
+    ['a property that is not enumerable', Object.defineProperty(new Payment(5), 'to', { value: 'ada' })],
+    ['a symbol key', Object.assign(new Payment(5), { [Symbol('to')]: 'ada' })],
+    ['an inherited value beside its own', Object.assign(Object.create({ amount: 5 }), { to: 'ada' })],
+    ['an invalid Date', new Date('31/12/2026')],
     ['an object that only inherits its values', Object.create(Object.create({ amount: 5 }))],
     ['a function', () => 5],
-  ])('cannot have %s, because all requests would look alike', async (_, value) => {
+  ])('cannot have %s, because different requests would look alike', async (_, value) => {
     await expect(storedHash(['pay', value])).rejects.toMatchObject({
       code: 'INVALID_CONFIGURATION',
+      message: expect.stringContaining('Copy the values'),
       details: { path: 'idempotency.input[1]' },
     })
   })
