@@ -42,17 +42,16 @@ export async function runWork<Result>(
   fill: () => Promise<Filled<Result>>,
   { record, attempts, clock, random }: RunWorkOptions,
 ): Promise<Outcome<Result>> {
-  const calledAt = Date.now()
   // Without this read, every repeat would run `work`.
   const earlier = record && (await record.read())
   if (earlier !== undefined) return { result: parsed(earlier.json), isRepeat: true }
-  let previous: Transaction | undefined
+  let hadEvents = false
   for (let tries = 1; ; tries += 1) {
     let filled: Filled<Result> | undefined
     try {
       filled = await fill()
-      if (previous !== undefined) warnOfLostEvents(previous, filled.transaction, calledAt)
-      previous = filled.transaction
+      if (hadEvents) warnOfLostEvents(filled.transaction)
+      hadEvents ||= filled.transaction.events.length > 0
       return { result: await commitWith(filled, record), isRepeat: false }
     } catch (error) {
       // An error from `work` is its decision, even if it comes from a transaction of its own.

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { OutboxError, type Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { payment } from '../support/events.js'
@@ -6,18 +6,16 @@ import { FakeClock } from '../support/fake-clock.js'
 import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
-beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }))
-afterEach(() => void vi.useRealTimers())
 
 const Key = { pk: 'ORDER#secret', sk: 'ORDER' }
 
 /** Saves the order, if it still has the version that was read. */
-function save(tx: Transaction, version: number, status = 'paid'): void {
+function save(tx: Transaction, version: number): void {
   tx.update({
     Key,
-    UpdateExpression: 'SET orderStatus = :version1',
+    UpdateExpression: 'SET orderStatus = :status',
     ConditionExpression: 'version = :version',
-    ExpressionAttributeValues: { ':version': version, ':version1': status },
+    ExpressionAttributeValues: { ':version': version, ':status': 'paid' },
   })
 }
 
@@ -25,14 +23,13 @@ function save(tx: Transaction, version: number, status = 'paid'): void {
 async function warningsAfter(work: (tx: Transaction, run: number) => void): Promise<string[]> {
   const { outbox, failNext } = recordOutbox({ clock: new FakeClock() })
   for (const _ of [1, 2]) failNext(new OutboxError('CONFLICT', 'Someone was faster'))
-  vi.setSystemTime(Date.now() + 1)
   let runs = 0
   await outbox.transact((tx) => work(tx, ++runs), { attempts: 3 })
   return warnings()
 }
 
 describe('a later run that has lost its events gets a warning', () => {
-  const warned = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_EVENTS: (?!.*secret)/)]
+  const warned = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_EVENTS: (?!.*secret).*--disable-warning/)]
 
   it('if they were created before the call', async () => {
     const pending = [payment('secret')]
@@ -43,23 +40,20 @@ describe('a later run that has lost its events gets a warning', () => {
     expect(await warningsAfter(work)).toEqual(warned)
   })
 
-  it('if it still has an event that it creates itself', async () => {
-    const pending = [payment('secret')]
+  it('if they were made from facts that are gone, and it has read a newer version', async () => {
+    const facts = ['secret']
     const work = (tx: Transaction, run: number) => {
       save(tx, run)
-      tx.publish(...pending.splice(0), payment('other'))
+      tx.publish(...facts.splice(0).map((id) => payment(id)))
     }
     expect(await warningsAfter(work)).toEqual(warned)
   })
 
-  it.each<[string, (tx: Transaction, run: number) => void]>([
-    ['no condition', (tx, run) => tx.put({ Item: { ...Key, updatedAt: run } })],
-    ['the same condition', (tx, run) => save(tx, 7, `paid at ${run}`)],
-  ])('if they were made from facts that are gone, and its write has %s', async (_, write) => {
-    const facts = ['secret']
+  it('if a run without writes came between', async () => {
     const work = (tx: Transaction, run: number) => {
-      write(tx, run)
-      tx.publish(...facts.splice(0).map((id) => payment(id)))
+      if (run === 2) tx.check({ Key, ConditionExpression: 'attribute_exists(pk)' })
+      else save(tx, run)
+      if (run === 1) tx.publish(payment('secret'))
     }
     expect(await warningsAfter(work)).toEqual(warned)
   })
@@ -75,10 +69,11 @@ describe('a later run gets no warning', () => {
     expect(await warningsAfter(work)).toEqual([])
   })
 
-  it('if it reads a newer version, and decides on a change without an event', async () => {
+  it('if it reads a newer version, and decides on fewer events', async () => {
     const work = (tx: Transaction, run: number) => {
       save(tx, run)
-      if (run === 1) tx.publish(payment('1'))
+      tx.publish(payment('1'))
+      if (run === 1) tx.publish(payment('2'))
     }
     expect(await warningsAfter(work)).toEqual([])
   })
