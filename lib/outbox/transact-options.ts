@@ -46,6 +46,8 @@ const OPTIONS: readonly string[] = ['idempotency', 'attempts', 'onRepeat']
 const IDEMPOTENCY_OPTIONS: readonly string[] = ['key', 'input', 'ttlSeconds']
 /** What a template or `JSON.stringify([…])` makes of a missing header. A random key can end in the four letters of `null`. */
 const ENDS_IN_MISSING_VALUE = /(?:undefined|(?<![A-Za-z])null)\]?$/
+/** The same between separators, as in `${key}:${step}`, and what an empty header leaves at the end. */
+const HAS_MISSING_PART = /(?:^|[:#|])(?:undefined|null)[:#|]|[:#|]$/
 
 /**
  * A program may pass a second argument by accident, as `jobs.map(transact)` does. So a number is ignored, and
@@ -86,11 +88,12 @@ function assertIdempotency(idempotency: Idempotency): void {
       'idempotency.key',
       'be a non-empty string. If the request has no key, leave out `idempotency`',
     )
-  if (ENDS_IN_MISSING_VALUE.test(key))
+  if (ENDS_IN_MISSING_VALUE.test(key) || HAS_MISSING_PART.test(key))
     warnOnce(
       'OUTBOX_KEY_WITHOUT_VALUE',
-      'An idempotency key ends in `undefined` or `null`, so it was probably built from a missing header. All such ' +
-        'requests share one key, and a new one counts as a repeat. If the request has no key, leave out `idempotency`',
+      'A part of an idempotency key is `undefined`, `null` or empty, so it was probably built from a missing header. ' +
+        'All such requests share one key, and a new one counts as a repeat. If the request has no key, leave out ' +
+        '`idempotency`',
     )
   if (input === undefined)
     throw invalidOption('idempotency.input', 'say what the request asks for: the operation and its arguments')

@@ -125,21 +125,33 @@ describe('one `idempotency` object', () => {
 describe('a key', () => {
   const call = (key: string) => recordOutbox().outbox.transact(paying('a'), { idempotency: request(key) })
 
-  it.each(['secret:undefined', 'secret null', 'secretundefined', 'null', '["secret",null]'])(
-    'that ends in a missing value gets a warning: %s',
-    async (key) => {
-      expect(await call(key)).toBe('a')
-      expectOneWarning('OUTBOX_KEY_WITHOUT_VALUE')
-    },
-  )
+  it.each([
+    'secret:undefined',
+    'secret null',
+    'secretundefined',
+    'null',
+    '["secret",null]',
+    'secret:undefined:1',
+    'secret#null#1',
+    'undefined:secret:1',
+    'secret:ada:',
+  ])('that has a missing value gets a warning: %s', async (key) => {
+    expect(await call(key)).toBe('a')
+    expectOneWarning('OUTBOX_KEY_WITHOUT_VALUE')
+  })
 
-  it.each(['undefined-behaviour:1', 'ada:nullable', 'ada:Xq3Rnull', '[null,"ada","1"]'])(
-    'that only contains such a word gets none: %s',
-    async (key) => {
-      await call(key)
-      expect(warnings()).toEqual([])
-    },
-  )
+  it.each([
+    'undefined-behaviour:1',
+    'ada:nullable',
+    'ada:Xq3Rnull',
+    '[null,"ada","1"]',
+    'ada:a-null-b:1',
+    'ada:Xq3/',
+    'arn:aws:iam::1:user/ada:1',
+  ])('that only contains such a word gets none: %s', async (key) => {
+    await call(key)
+    expect(warnings()).toEqual([])
+  })
 })
 
 describe('a repeat with another context', () => {
