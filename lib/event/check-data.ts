@@ -191,7 +191,7 @@ export function validateData<Schema extends StandardSchemaV1>(
   )
 }
 
-function pathOf(keys: readonly PropertyKey[]): string {
+export function pathOf(keys: readonly PropertyKey[]): string {
   return `data${keys.map((key) => (typeof key === 'number' ? `[${key}]` : `.${String(key)}`)).join('')}`
 }
 

@@ -7,6 +7,7 @@ import { assertDefinition, assertEventInput, assertFitsShape } from './check-inp
 import { escapeNoncharacters } from './detail.js'
 import { recordSecondRun } from './second-run.js'
 import { wellFormedTraceparent } from './trace.js'
+import { assertNoRequiredUndefined } from './undefined-fields.js'
 import { warnOfMissingAggregateId, warnOfOneWaySchema } from './unreadable-event.js'
 import { markValidated } from './validated-event.js'
 
@@ -64,9 +65,13 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
       if (bytes > TRANSACTION_MAX_BYTES) return oversizedEvent(fields, denyFields, bytes)
       const dataText = serialise(fields, denyFields)
       const { eventId, hashes, isRejected } = recordSecondRun(schema, dataText, fields)
-      if (isRejected) warnOfOneWaySchema(type)
-      if (shape === 'bare' && aggregateIdPath !== undefined)
-        warnOfMissingAggregateId(type, data, aggregateIdPath)
+      if (isRejected) {
+        assertNoRequiredUndefined(type, schema, data)
+        warnOfOneWaySchema(type)
+      }
+      // The path is for events without metadata, which count as version 1.
+      if (shape !== undefined && version === 1 && aggregateIdPath !== undefined)
+        warnOfMissingAggregateId(type, dataText, aggregateIdPath)
       return markValidated({ eventId, ...fields, dataText }, { hashes, shape })
     },
   }

@@ -20,7 +20,8 @@ export function textOf(instance: { readonly toJSON?: unknown }): string | undefi
 
 /**
  * Returns the first field that the schema does not leave open. A Standard Schema cannot be asked about a field, so this
- * runs it on the published data, and looks for text that it rejects or converts.
+ * runs it on the published data, and looks for text that it rejects or converts. A schema that rejects the data for
+ * any reason does not show what it converts, so then no field counts as open.
  */
 export function firstTypedField(
   fields: readonly TextField[],
@@ -33,11 +34,16 @@ export function firstTypedField(
   if (result.issues === undefined)
     return fields.find(({ keys, text }) => valueAt(result.value, keys) !== text)
   const rejected = Array.from(result.issues, keysOf)
-  return fields.find(({ keys }) => rejected.some((outer) => outer.every((key, depth) => key === keys[depth])))
+  const isRejected = ({ keys }: TextField): boolean =>
+    rejected.some((outer) => outer.every((key, depth) => key === keys[depth]))
+  return fields.find(isRejected) ?? fields[0]
 }
 
 /** Undefined if the schema throws. */
-function resultOf(schema: StandardSchemaV1, data: unknown): StandardSchemaV1.Result<unknown> | undefined {
+export function resultOf(
+  schema: StandardSchemaV1,
+  data: unknown,
+): StandardSchemaV1.Result<unknown> | undefined {
   try {
     const result = schema['~standard'].validate(data)
     // zod returns a rejected promise when a transform throws.

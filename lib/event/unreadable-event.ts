@@ -14,12 +14,13 @@ export function aggregateIdAt(data: unknown, aggregateIdPath: string): string | 
   return isId ? String(value) : undefined
 }
 
-export function warnOfMissingAggregateId(eventType: string, data: unknown, aggregateIdPath: string): void {
-  if (aggregateIdAt(data, aggregateIdPath) !== undefined) return
+export function warnOfMissingAggregateId(eventType: string, dataText: string, aggregateIdPath: string): void {
+  if (aggregateIdAt(JSON.parse(dataText), aggregateIdPath) !== undefined) return
   warnOnce(
     'OUTBOX_MISSING_AGGREGATE_ID',
     `The data of event \`${eventType}\` has no string or whole number at \`${aggregateIdPath}\`, so a consumer that ` +
-      "shares its definition refuses the event. Set `aggregateIdPath` to the field that has the aggregate's ID",
+      'shares its definition refuses such data if it is bare or sent with `PutEvents`. Set `aggregateIdPath` to the ' +
+      "field that has the aggregate's ID",
   )
 }
 

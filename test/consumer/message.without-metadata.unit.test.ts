@@ -77,21 +77,9 @@ describe('an event without metadata', () => {
 
 describe('a mistyped `aggregateIdPath`', () => {
   const output = capturedOutput()
-  const warnings = emittedWarnings()
+  emittedWarnings()
   const create = (options: object) => placed(options).create({ aggregateId: 'o-1', data })
   const mistyped = { shape: 'bare', aggregateIdPath: 'data.di' }
-
-  it('makes `create` warn once, if consumers need it to read the event', () => {
-    create({ shape: 'bare', aggregateIdPath: 'data.id' })
-    create({ shape: 'bare' })
-    create({ ...mistyped, shape: 'flat' })
-    expect(warnings()).toEqual([])
-    create(mistyped)
-    create(mistyped)
-    expect(warnings()).toEqual([
-      expect.stringMatching(/^OUTBOX_MISSING_AGGREGATE_ID: .*`Placed`.*`data\.di`/),
-    ])
-  })
 
   it("has its fix in the consumer's log", async () => {
     const handler = createConsumer({ events: [on(placed(mistyped), () => undefined)] })

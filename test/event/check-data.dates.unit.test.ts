@@ -34,14 +34,15 @@ describe('a Date in a field that the schema leaves open', () => {
     expect(published(z.any(), { value })).toBe(JSON.stringify({ value }))
   })
 
-  it('is published although the schema rejects its own result in another field', () => {
-    const schema = z.looseObject({
-      total: z
-        .number()
-        .max(10)
-        .transform((euros) => euros * 100),
+  it.each([
+    ['an open field', z.unknown()],
+    ['z.coerce.date', z.coerce.date()],
+  ])('is refused if the schema rejects its own result, which hides what the field is: %s', (_, field) => {
+    const schema = z.object({ total: z.string().transform(Number), at: field })
+    expect(thrownBy(() => published(schema, { total: '5', at }))).toMatchObject({
+      message: expect.stringContaining('toISOString'),
+      details: { path: 'data.at' },
     })
-    expect(published(schema, { total: 5, at })).toBe('{"total":500,"at":"1970-01-01T00:00:00.000Z"}')
   })
 
   it('is refused if it is invalid, because JSON would make it null', () => {
