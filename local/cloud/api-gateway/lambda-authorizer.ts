@@ -40,6 +40,7 @@ export async function runAuthorizer(
 
   const response = asRecord(result.payload)
   if (response['errorMessage'] === 'Unauthorized') return refusal('unauthorized')
+  if (!isRecord(response['context'] ?? {})) return malformed('an object as `context`')
   const refused = authorizer.hasSimpleResponses ? checkSimpleResponse(response) : checkPolicy(response, arn)
   return (
     refused ?? {
@@ -71,16 +72,18 @@ function eventOf(
 }
 
 function checkSimpleResponse({ isAuthorized }: JsonRecord): Refusal | undefined {
-  if (typeof isAuthorized !== 'boolean') return malformed('{ isAuthorized, context }')
+  if (typeof isAuthorized !== 'boolean') return malformed('`{ isAuthorized, context }`')
   return isAuthorized ? undefined : refusal('denied')
 }
 
 /** The statement members that `checkPolicy` understands. */
 const STATEMENT_MEMBERS = ['Sid', 'Effect', 'Action', 'Resource']
 
-function checkPolicy({ policyDocument }: JsonRecord, arn: string): Refusal | undefined {
+function checkPolicy({ principalId, policyDocument }: JsonRecord, arn: string): Refusal | undefined {
   const statements = [asRecord(policyDocument)['Statement']].flat()
-  if (!statements.every(isRecord)) return malformed('{ principalId, policyDocument, context }')
+  const hasPrincipal = typeof principalId === 'string' || typeof principalId === 'number'
+  if (!hasPrincipal || !statements.every(isRecord))
+    return malformed('`{ principalId, policyDocument, context }`')
   const unknown = statements.flatMap(Object.keys).find((name) => !STATEMENT_MEMBERS.includes(name))
   if (unknown !== undefined) return refusal('not-served', `its authorizer's policy has \`${unknown}\``)
   const covers = (patterns: unknown, text: string): boolean =>
@@ -95,5 +98,5 @@ function checkPolicy({ policyDocument }: JsonRecord, arn: string): Refusal | und
 }
 
 function malformed(form: string): Refusal {
-  return refusal('authorizer-failed', `its authorizer's result is malformed. Return \`${form}\`.`)
+  return refusal('authorizer-failed', `its authorizer's result is malformed. Return ${form}.`)
 }

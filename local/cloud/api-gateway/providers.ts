@@ -38,12 +38,14 @@ const SKIPPED: Readonly<Record<string, string>> = {
 
 /** How a route's `AuthorizationType` differs from AWS, if it does. */
 function skippedAuthorization(type: unknown, { runsLambdaAuthorizers }: ApiEnvironment): string | undefined {
-  const skips = 'skips its authorizers locally: every request passes'
+  const skipsAll = 'skips its authorizers locally: every request passes'
+  const skips = (what: string): string =>
+    runsLambdaAuthorizers ? `skips its ${what} locally: requests to their routes pass` : skipsAll
   if (type === 'JWT' || type === 'COGNITO_USER_POOLS')
-    return `${skips}, and a bearer token's claims reach the handler unverified`
-  if (type === 'AWS_IAM') return `${skips}, without the caller's IAM identity`
+    return `${skips('JWT and Cognito authorizers')}, and a bearer token's claims reach the handler unverified`
+  if (type === 'AWS_IAM') return `${skips('IAM authorizers')}, without the caller's IAM identity`
   if (type !== 'CUSTOM' || runsLambdaAuthorizers) return undefined
-  return `${skips}, without \`requestContext.authorizer\`. To run Lambda authorizers, pass \`--lambda-authorizers\` or \`lambdaAuthorizers: true\``
+  return `${skipsAll}, without \`requestContext.authorizer\`. To run Lambda authorizers, pass \`--lambda-authorizers\` or \`lambdaAuthorizers: true\``
 }
 
 /**

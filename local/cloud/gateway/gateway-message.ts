@@ -48,6 +48,20 @@ export type Interceptor = (
 ) => Promise<GatewayResponse>
 
 /**
+ * Checks what an interceptor returned. Plain JavaScript can leave out the headers, or have text as the body.
+ *
+ * @throws TypeError if it is not a response
+ */
+export function checkedResponse(response: GatewayResponse): GatewayResponse {
+  const { statusCode, headers, body } = asRecord(response)
+  if (!Number.isInteger(statusCode) || !(typeof body === 'string' || ArrayBuffer.isView(body)))
+    throw new TypeError(
+      'An interceptor must return a response. Return `next()` to pass the call on, or `jsonResponse(value)` to answer it.',
+    )
+  return headers ? response : { ...response, headers: {} }
+}
+
+/**
  * Throw this from an interceptor to drop the caller's connection. If you throw it after `next()`, the call has taken
  * effect.
  */

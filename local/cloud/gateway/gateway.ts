@@ -13,6 +13,7 @@ import { type Backend, unknownOperation } from './backend.js'
 import { asAwsError, errorCodeOf, errorResponse } from './error-response.js'
 import {
   ConnectionReset,
+  checkedResponse,
   type GatewayRequest,
   type GatewayResponse,
   type Interceptor,
@@ -243,7 +244,9 @@ export class Gateway {
       const inner = next
       next = (input) => {
         const [changedCall] = withInput(call, request, input)
-        return inWireForm(() => interceptor(changedCall, (own) => inner(own ?? input), request.signal))
+        return inWireForm(async () =>
+          checkedResponse(await interceptor(changedCall, (own) => inner(own ?? input), request.signal)),
+        )
       }
     }
     return next()

@@ -15,6 +15,7 @@ const GUARD = `
   exports.handler = async (event) => {
     const { error, ...result } = JSON.parse(event.authorizationToken ?? event.headers.authorization)
     if (error) throw new Error(error)
+    if (typeof result.context === 'string') return result
     return { ...result, context: { ...result.context, event: JSON.stringify(event) } }
   }`
 
@@ -120,7 +121,9 @@ describe("a token's claims", () => {
 
   it('are not verified, which the start says for each API', () => {
     expect(cloud.warnings().filter((warning) => warning.startsWith('API '))).toEqual(
-      Array(2).fill(expect.stringContaining("a bearer token's claims reach the handler unverified")),
+      Array(2).fill(
+        expect.stringMatching(/skips its JWT and Cognito authorizers .* their routes .* unverified/),
+      ),
     )
   })
 })
@@ -171,6 +174,9 @@ describe('a Lambda authorizer', () => {
     ['is allowed another path', 'Http policy', answering(policy({ ...ALLOW, Resource: '*/GET/x' })), 403],
     ['is allowed another action', 'Http policy', answering(policy({ ...ALLOW, Action: 's3:*' })), 403],
     ['gets no policy', 'Http policy', answering({ isAuthorized: true }), 500],
+    ['gets no principal', 'Rest token/7', answering({ policyDocument: { Statement: [ALLOW] } }), 500],
+    ['gets text as its context', 'Http policy', answering({ ...policy(ALLOW), context: 'a' }), 500],
+    ['gets text as its context', 'Http simple', answering({ isAuthorized: true, context: 'a' }), 500],
     ['gets no verdict', 'Http simple', answering(policy(ALLOW)), 500],
     ['gets a list in its context', 'Rest token/7', answering({ ...policy(ALLOW), context: { a: [] } }), 500],
     ['gets a condition', 'Rest token/7', answering(policy({ ...ALLOW, Condition: {} })), 501],

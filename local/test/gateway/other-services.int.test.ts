@@ -100,6 +100,17 @@ it.each([
   },
 )
 
+it.each([undefined, { Parameter: { Value: 'EUR' } }, { statusCode: 200 }])(
+  'an interceptor that returns %j fails the call with the fix',
+  async (result) => {
+    onTestFinished(cloud.intercept(async () => result as never))
+    const response = await post('ssm', '/', { 'x-amz-target': 'AmazonSSM.GetParameter' }, '{}')
+    const fix = /interceptor must return a response.*`jsonResponse/
+    expect([response.status, await response.text()]).toEqual([500, expect.stringMatching(fix)])
+    expect(cloud.warnings().at(-1)).toMatch(fix)
+  },
+)
+
 it("the variable is named after the SDK's client, not after the service's name in IAM", async () => {
   const headers = {
     'x-amz-target': 'secretsmanager.GetSecretValue',
