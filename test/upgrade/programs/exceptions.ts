@@ -155,7 +155,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: 'A transform that may have run twice was not logged. The values are the same.',
     releases: ['0.3.0'],
     edits: [
-      ['event/published-data.transforms.unit', /(toEqual\(\{ x \}\)\n.+)toBe\(0\)/, "$1toBe(_ === 'rounding to zero' ? 0 : 1)"],
+      ['event/published-data.transforms.unit', /(toEqual\(\{ x \}\)\n.+)toBe\(0\)/, '$1toBe(1)'],
       ['event/published-data.transforms.unit', /(`on \$\{NOON\}` \}\)\n.+)toBe\(0\)/, '$1toBe(1)'],
       ['event/published-data.transforms.unit', /(fee: 19\.99,\n.+\n.+\n.+)toBe\(0\)/, '$1toBe(1)'],
     ],
