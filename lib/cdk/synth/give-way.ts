@@ -1,13 +1,15 @@
 // A new version must not push a stack that fitted over CloudFormation's limit. So every resource that a version adds to
 // existing apps gives way: it is left out when the stack has no room for it.
 
-import { CfnResource, Stack } from 'aws-cdk-lib'
+import { attachCustomSynthesis, CfnResource, Stack } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
+import { OutboxError } from '../../errors.js'
 import { member } from './final-values.js'
-import { type Warning, warnAtSynth } from './validation.js'
+import { addWarnings, type Warning } from './validation.js'
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html */
 const MAX_RESOURCES = 500
+const LIMIT_KEY = '@aws-cdk/core:stackResourceLimit'
 
 /** What the app loses with each kind. The first kind goes first. */
 const LOSSES = {
@@ -33,7 +35,13 @@ interface Dispensable {
   readonly user?: User
 }
 
-const dispensableIn = new WeakMap<Stack, Dispensable[]>()
+interface Room {
+  readonly dispensable: Dispensable[]
+  /** How many resources the stack had when it was last checked. */
+  checked?: number
+}
+
+const rooms = new WeakMap<Stack, Room>()
 
 /**
  * Leaves the construct out, with a warning, if its stack would otherwise have too many resources. It stays if anything
@@ -41,39 +49,64 @@ const dispensableIn = new WeakMap<Stack, Dispensable[]>()
  */
 export function giveWay(construct: IConstruct, kind: Kind, user?: User): void {
   const stack = Stack.of(construct)
-  const known = dispensableIn.get(stack)
-  const all = known ?? []
+  const room = rooms.get(stack) ?? { dispensable: [] }
+  rooms.set(stack, room)
   // The newest goes first, so that a new consumer takes nothing from older ones while it has something to give.
-  all.unshift({ construct, kind, user })
-  if (known !== undefined) return
-  dispensableIn.set(stack, all)
-  // Only now is the count final: the app, its aspects and the CDK have all added their resources.
-  warnAtSynth(stack, () => makeRoom(stack, all))
+  room.dispensable.unshift({ construct, kind, user })
+  // This runs just before the template is written, when the count is final. Unlike a validation, it cannot be skipped.
+  attachCustomSynthesis(construct, {
+    onSynthesize: () => {
+      if (resourcesOf(stack).length === room.checked) return
+      makeRoom(stack, room.dispensable)
+      room.checked = resourcesOf(stack).length
+    },
+  })
 }
 
-function makeRoom(stack: Stack, all: readonly Dispensable[]): Warning[] {
+function makeRoom(stack: Stack, all: readonly Dispensable[]): void {
   const limit = resourceLimit(stack)
-  if (resourcesOf(stack).length <= limit) return []
+  if (resourcesOf(stack).length <= limit) return
   const template = render(stack)
-  const wanted = Object.keys(template.Resources).length
+  const count = (): number => Object.keys(template.Resources).length
+  const wanted = count()
   const leftOut: Dispensable[] = []
+  const pinned: Pinned[] = []
   const candidates = Object.keys(LOSSES).flatMap((kind) => all.filter((each) => each.kind === kind))
   for (const candidate of candidates) {
-    if (Object.keys(template.Resources).length <= limit) break
+    if (count() <= limit) break
     const ids = resourcesOf(candidate.construct).map((resource) => stack.resolve(resource.logicalId))
-    const userId = stack.resolve(candidate.user?.resource.logicalId)
-    if (!ids.some((id) => id in template.Resources) || isReferenced(template, ids, userId)) continue
+    if (!ids.some((id) => id in template.Resources)) continue
+    const usedBy = firstUser(template, ids, stack.resolve(candidate.user?.resource.logicalId))
+    if (usedBy !== undefined) {
+      pinned.push({ construct: candidate.construct, usedBy })
+      continue
+    }
     for (const id of ids) delete template.Resources[id]
     leftOut.push(candidate)
   }
-  if (leftOut.length === 0) return []
+  if (count() > limit && pinned.length > 0) refuse(stack, pinnedText(stack, count(), limit, pinned))
+  if (leftOut.length === 0) return
   remove(stack, leftOut)
-  return [leftOutWarning(wanted, limit, leftOut)]
+  addWarnings(stack, [leftOutWarning(wanted, limit, leftOut)])
+}
+
+/** It would give way, but the app refers to it. */
+interface Pinned {
+  readonly construct: IConstruct
+  /** A logical ID. */
+  readonly usedBy: string
+}
+
+/** The CDK is about to fail, without saying what would help. An app that has turned that off only gets a warning. */
+function refuse(stack: Stack, text: string): void {
+  if (String(stack.node.tryGetContext(LIMIT_KEY)) !== '0')
+    throw new OutboxError('INVALID_CONFIGURATION', text, { path: stack.node.path })
+  addWarnings(stack, [{ id: 'resourceLimit', text }])
 }
 
 /** The app can set the CDK's limit. 0 only turns the CDK's check off, and not CloudFormation's. */
 function resourceLimit(stack: Stack): number {
-  return Number(stack.node.tryGetContext('@aws-cdk/core:stackResourceLimit')) || MAX_RESOURCES
+  return Number(stack.node.tryGetContext(LIMIT_KEY)) || MAX_RESOURCES
 }
 
 /** Those of nested stacks don't count. */
@@ -87,6 +120,7 @@ function resourcesOf(scope: IConstruct): CfnResource[] {
 
 interface Template {
   readonly Resources: Record<string, object>
+  readonly Outputs?: Record<string, object>
 }
 
 /** The CDK has no public way to see which resources it will write, or what refers to them. */
@@ -94,17 +128,19 @@ function render(stack: Stack): Template {
   return Reflect.apply(member(stack, '_toCloudFormation') as () => Template, stack, [])
 }
 
-/** A dependency is no reference: it only sets the order of the deployment. */
-function isReferenced(
-  { Resources, ...sections }: Template,
+/** The logical ID of what refers to one of `ids`. A dependency is no reference: it only sets the order of the deployment. */
+function firstUser(
+  { Resources, Outputs, ...sections }: Template,
   ids: readonly string[],
   userId?: string,
-): boolean {
-  const others = Object.entries(Resources).flatMap(([id, resource]) =>
-    ids.includes(id) || id === userId ? [] : [{ ...resource, DependsOn: undefined }],
-  )
-  const text = JSON.stringify([others, sections])
-  return ids.some((id) => text.includes(id))
+): string | undefined {
+  return [Resources, Outputs ?? {}, sections]
+    .flatMap((section) => Object.entries<object>(section))
+    .filter(([id]) => !ids.includes(id) && id !== userId)
+    .find(([, element]) => {
+      const text = JSON.stringify({ ...element, DependsOn: undefined })
+      return ids.some((id) => text.includes(id))
+    })?.[0]
 }
 
 function remove(stack: Stack, leftOut: readonly Dispensable[]): void {
@@ -132,4 +168,12 @@ function leftOutWarning(wanted: number, limit: number, leftOut: readonly Dispens
     id: 'resourceLimit',
     text: `This stack would have ${wanted} resources, and the limit is ${limit}. These are left out: ${paths}. ${losses} To make room, move some of your other resources to another stack, and create new consumers there.`,
   }
+}
+
+function pinnedText(stack: Stack, count: number, limit: number, pinned: readonly Pinned[]): string {
+  const paths = pinned
+    .map(({ construct, usedBy }) => `'${construct.node.path}' (used by ${usedBy})`)
+    .join(', ')
+  const ids = [...new Set(pinned.map(({ construct }) => `'${construct.node.id}'`))].join(' or ')
+  return `Number of resources in stack '${stack.node.path}': ${count} is greater than allowed maximum of ${limit}. These would make room, but your app refers to them: ${paths}. If a loop or an aspect finds them, make it skip constructs whose \`node.id\` is ${ids}. They hold none of your data. Otherwise, move some of your other resources to another stack.`
 }

@@ -65,6 +65,20 @@ it('keeps a resource that the app refers to', () => {
   expect(idsOf(stack)).toEqual(['Alarm', 'Young', 'Own'])
 })
 
+it('says which reference to remove if the stack cannot fit with it', () => {
+  const { stack, young, own } = setUp(stackWithLimit(1))
+  own.addPropertyOverride('TopicName', young.ref)
+  expect(messageOf(() => idsOf(stack))).toMatch(
+    /2 is greater than allowed maximum of 1.*'Shop\/Young' \(used by Own\).*`node\.id` is 'Young'/s,
+  )
+})
+
+it('makes room without validation, too', () => {
+  const { stack } = setUp(stackWithLimit(3))
+  const { template } = (stack.node.root as App).synth({ skipValidation: true }).getStackByName('Shop')
+  expect(Object.keys(template.Resources)).toEqual(['Alarm', 'Old', 'Own'])
+})
+
 it('leaves no dependency on a resource that is gone', () => {
   const { stack, own, young } = setUp(stackWithLimit(3))
   own.node.addDependency(young, stack.node.findChild('Old'))
