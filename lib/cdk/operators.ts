@@ -326,6 +326,11 @@ export function toFindConsumer(consumer: OperatedConsumer): Statement[] {
   const queues = new Set([queue, deadLetterQueue, undeliveredQueue, subscriber?.undeliveredQueue ?? queue])
   // Reading `consumer.rule` throws if there is none.
   const rule = consumer.node.children.find((child) => child instanceof Rule)
+  const dispensableArns = [
+    rule?.ruleArn,
+    deadLetterQueue.queueArn,
+    subscriber ? undefined : undeliveredQueue.queueArn,
+  ].filter((arn) => arn !== undefined)
   const describe = (action: string, arn: string | undefined): Statement[] =>
     arn === undefined ? [] : [{ actions: [action], resourceArns: [arn], onlyDescribes: true }]
   return [
@@ -339,6 +344,7 @@ export function toFindConsumer(consumer: OperatedConsumer): Statement[] {
       actions: ['sqs:GetQueueAttributes', 'sqs:GetQueueUrl'],
       resourceArns: [...queues].map(({ queueArn }) => queueArn),
       onlyDescribes: true,
+      dispensableArns,
     },
     ...(deadLetterBucket === undefined
       ? []

@@ -1,13 +1,16 @@
-import { App, CfnOutput, Stack } from 'aws-cdk-lib'
+import { App, CfnOutput, NestedStack, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import {
   AccountRootPrincipal,
+  Group,
   type IGrantable,
   ManagedPolicy,
+  Policy,
+  PolicyDocument,
   PolicyStatement,
   Role,
 } from 'aws-cdk-lib/aws-iam'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { type OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { warningsOf } from '../support/cdk/outbox-stack.js'
@@ -17,21 +20,39 @@ const imported = (ops: Stack) => Role.fromRoleName(ops, 'OnCall', 'OnCall')
 const created = (ops: Stack) => new Role(ops, 'OnCall', { assumedBy: new AccountRootPrincipal() })
 const managed = (ops: Stack) => new ManagedPolicy(ops, 'OnCall')
 
+function statementOf(characters: number): PolicyStatement {
+  const resources = [`arn:aws:s3:::${'x'.repeat(characters + 1)}`]
+  return new PolicyStatement({ actions: ['s3:GetObject'], resources })
+}
+
+interface Options {
+  readonly characters?: number
+  readonly outputs?: number
+  readonly nested?: boolean
+  readonly customEventBus?: true
+  /** Adds to the app after the grants. */
+  readonly more?: (ops: Stack, consumers: OutboxConsumer[]) => unknown
+}
+
 /** Two consumers in the stack `Shop`, and their operator in `Ops`. The app then adds `characters` of its own. */
-function setUp(grantee: (ops: Stack) => IGrantable, { characters = 0, outputs = 0 } = {}) {
+function setUp(grantee: (ops: Stack) => IGrantable, options: Options = {}) {
+  const { characters = 0, outputs = 0, nested, customEventBus, more } = options
   const app = new App({ context: { '@aws-cdk/aws-iam:minimizePolicies': true } })
   const [shop, ops] = [new Stack(app, 'Shop', { env }), new Stack(app, 'Ops', { env })]
-  const outbox = new TransactionalOutbox(shop, 'Outbox', { monitoring: false })
+  const home = nested ? new NestedStack(shop, 'Nested') : shop
+  const outbox = new TransactionalOutbox(home, 'Outbox', { monitoring: false, customEventBus })
   const operator = grantee(ops)
   outbox.grantOperate(operator)
-  for (const id of ['Mail', 'Audit']) {
-    const consumer = outbox.addConsumer(id, { events: ['Paid'], handler: handlerFunction(shop, id) })
+  const consumers = ['Mail', 'Audit'].map((id) =>
+    outbox.addConsumer(id, { events: ['Paid'], handler: handlerFunction(home, id) }),
+  )
+  for (const consumer of consumers) {
     consumer.grantReplay(operator)
     consumer.grantOperate(operator)
   }
-  const resources = [`arn:aws:s3:::${'x'.repeat(characters + 1)}`]
-  operator.grantPrincipal.addToPrincipalPolicy(new PolicyStatement({ actions: ['s3:GetObject'], resources }))
+  operator.grantPrincipal.addToPrincipalPolicy(statementOf(characters))
   for (let n = 0; n < outputs; n += 1) new CfnOutput(shop, `Output${n}`, { value: 'own' })
+  more?.(ops, consumers)
 
   const statements = Object.values<{ Properties: { PolicyDocument?: { Statement: Rendered[] } } }>(
     Template.fromStack(ops).toJSON()['Resources'],
@@ -41,7 +62,9 @@ function setUp(grantee: (ops: Stack) => IGrantable, { characters = 0, outputs = 
     allowed: statements.flatMap(({ Action, Resource }) =>
       [Action].flat().flatMap((action) => [Resource].flat().map((arn) => `${action} ${JSON.stringify(arn)}`)),
     ),
-    outputs: Object.keys(Template.fromStack(shop).toJSON()['Outputs']).sort(),
+    outputs: Object.keys(Template.fromStack(shop).toJSON()['Outputs'])
+      .filter((id) => id.startsWith('Exports'))
+      .sort(),
     warnings: [...new Set(warningsOf(ops).flatMap((text) => /:(operator\w+)]/.exec(text)?.[1] ?? []))],
   }
 }
@@ -97,10 +120,81 @@ it('a role of the app is never full, because the CDK splits its policy', () => {
   expect(large.warnings).toEqual([])
 })
 
-it("uses wildcards only if the consumers' stack has no room for the exports", () => {
+describe('the inline policies of one identity share its limit', () => {
+  const inline = (ops: Stack, name: string, characters: number) =>
+    new Policy(ops, 'Other', {
+      roles: [Role.fromRoleName(ops, 'Again', name)],
+      statements: [statementOf(characters)],
+    })
+
+  it("a policy that is attached to a group has the group's limit", () => {
+    const ofGroup = (ops: Stack) =>
+      new Policy(ops, 'OnCall', { groups: [Group.fromGroupName(ops, 'G', 'G')] })
+    expect(wildcards(setUp(ofGroup, { characters: 600 }))).toEqual(DESCRIBING)
+  })
+
+  it('another policy of the role counts, even in another stack', () => {
+    const more = (ops: Stack) => inline(new Stack(ops.node.root as App, 'Logs', { env }), 'OnCall', 5_700)
+    const full = setUp(imported, { more })
+    expect(wildcards(full)).toEqual(DESCRIBING)
+    expect(full.outputs).toEqual(roomy.outputs)
+  })
+
+  it("another role's policy does not count", () => {
+    expect(setUp(imported, { more: (ops) => inline(ops, 'Auditor', 5_700) }).warnings).toEqual([])
+  })
+
+  it("the inline policies of the app's own role count", () => {
+    const inlinePolicies = { Own: new PolicyDocument({ statements: [statementOf(5_700)] }) }
+    const role = (ops: Stack) =>
+      new Role(ops, 'OnCall', { assumedBy: new AccountRootPrincipal(), inlinePolicies })
+    expect(wildcards(setUp(role))).toEqual(DESCRIBING)
+  })
+})
+
+describe("when the consumers' stack runs out of outputs", () => {
   const room = 200 - roomy.outputs.length
-  expect(wildcards(setUp(created, { outputs: room }))).toEqual([])
-  const crowded = setUp(created, { outputs: room + 1 })
-  expect(wildcards(crowded)).toEqual(DESCRIBING)
-  expect(crowded.outputs.length).toBeLessThanOrEqual(200)
+
+  it('nothing changes up to the last one, even if two stacks import the same', () => {
+    const more: Options['more'] = (ops, consumers) => {
+      const other = new Stack(ops.node.root as App, 'Other', { env })
+      for (const { queue, node } of consumers) {
+        new CfnOutput(other, node.id, { value: queue.queueArn })
+        Stack.of(queue).exportValue(queue.queueArn)
+      }
+    }
+    const full = setUp(created, { outputs: room, more })
+    expect(full.warnings).toEqual([])
+    expect(full.outputs).toEqual(roomy.outputs)
+  })
+
+  it('only the exports that 0.2.0 did not have go', () => {
+    const crowded = setUp(created, { outputs: room + 1 })
+    expect(wildcards(crowded)).toEqual(DESCRIBING)
+    expect(crowded.warnings).toEqual(['operatorWildcards'])
+    expect(crowded.outputs).toEqual(roomy.outputs.filter((id) => !/Rule|Undelivered/.test(id)))
+  })
+
+  it('a custom bus keeps the exports of its subscribers and their queues', () => {
+    const { outputs } = setUp(created, { customEventBus: true })
+    expect(setUp(created, { customEventBus: true, outputs: 200 }).outputs).toEqual(outputs)
+  })
+
+  it("other stacks' imports count", () => {
+    const more: Options['more'] = (ops, [mail]) =>
+      new CfnOutput(new Stack(ops.node.root as App, 'Monitoring', { env }), 'Name', {
+        value: String(mail?.queue.queueName),
+      })
+    expect(setUp(created, { outputs: room, more }).outputs.length + room).toBeLessThanOrEqual(200)
+  })
+
+  it('the parent of a nested stack counts', () => {
+    const outputs = 200 - setUp(created, { nested: true }).outputs.length
+    expect(setUp(created, { nested: true, outputs }).warnings).toEqual([])
+    expect(setUp(created, { nested: true, outputs: outputs + 1 }).warnings).toEqual(['operatorWildcards'])
+  })
+
+  it('synth warns if there are still too many', () => {
+    expect(setUp(created, { outputs: room + 5 }).warnings).toContain('operatorOutputs')
+  })
 })

@@ -15,6 +15,8 @@ import type { IConstruct } from 'constructs'
 import { finalProperty, member, referencedConstruct } from './final-values.js'
 
 export interface DeployedSize {
+  /** The value, with a stand-in for each reference. */
+  readonly resolved: unknown
   /** The length of the JSON, without white space. */
   readonly characters: number
   /** The resources that the value refers to. */
@@ -25,7 +27,7 @@ export interface DeployedSize {
 export function deployedSize(scope: IConstruct, value: object): DeployedSize {
   const resolver = new StandInResolver()
   const resolved: unknown = Tokenization.resolve(value, { scope, resolver, preparing: true })
-  return { characters: JSON.stringify(resolved ?? '').length, resources: resolver.resources }
+  return { resolved, characters: JSON.stringify(resolved ?? '').length, resources: resolver.resources }
 }
 
 /** Resolves each reference to a text that is as long as its value will be. */
@@ -81,6 +83,9 @@ const NAMINGS: Readonly<Record<string, Naming>> = {
   'AWS::Events::Rule': { arn: 'events:rule//', property: 'name', longest: LONGEST_NAME },
   'AWS::EventsV2::EventBus': { arn: `events:event-busv2/${ID}`, property: 'name', longest: 128 },
   'AWS::EventsV2::Subscriber': { arn: `events:subscriber/${ID}`, property: 'name', longest: LONGEST_NAME },
+  'AWS::IAM::Group': { arn: 'iam:group/', property: 'groupName', longest: 128 },
+  'AWS::IAM::Role': { arn: 'iam:role/', property: 'roleName', longest: LONGEST_NAME },
+  'AWS::IAM::User': { arn: 'iam:user/', property: 'userName', longest: LONGEST_NAME },
   'AWS::Lambda::Function': { arn: 'lambda:function:', property: 'functionName', longest: LONGEST_NAME },
   'AWS::SQS::Queue': { arn: 'sqs:', property: 'queueName', longest: 80 },
 }
@@ -93,20 +98,21 @@ const REF_IS_NO_NAME = /^AWS::(EventsV2|SNS|SQS)::/
 function standIn(resource: CfnResource, attribute: string): string {
   const { cfnResourceType: type, stack, node } = resource
   if (type === 'AWS::Lambda::EventSourceMapping' && attribute === 'Ref') return node.addr.slice(0, 36)
-  const name = node.addr.padEnd(nameLength(resource), 'x').slice(-nameLength(resource))
+  const name = nameOf(resource)
   if (attribute === 'Ref' && !REF_IS_NO_NAME.test(type)) return name
   const region = Token.isUnresolved(stack.region) ? PSEUDO_PARAMETERS['AWS::Region'] : stack.region
   return `arn:aws:${region}:111122223333:${(NAMINGS[type] ?? OTHER).arn}${busOf(resource)}${name}`
 }
 
 /** CloudFormation generates `<stack>-<logical ID>-<13 characters>`, and shortens it to what the service allows. */
-function nameLength(resource: CfnResource): number {
+function nameOf(resource: CfnResource): string {
   const { property, longest } = NAMINGS[resource.cfnResourceType] ?? OTHER
   const given = finalProperty(resource, property)
-  if (typeof given === 'string') return given.length
+  if (typeof given === 'string') return given
   const stack = Stack.of(resource)
   const stackName = Token.isUnresolved(stack.stackName) ? 'x'.repeat(LONGEST_NAME) : stack.stackName
-  return Math.min(longest, `${stackName}-${stack.resolve(resource.logicalId)}-`.length + 13)
+  const length = Math.min(longest, `${stackName}-${stack.resolve(resource.logicalId)}-`.length + 13)
+  return resource.node.addr.padEnd(length, 'x').slice(0, length)
 }
 
 /** A rule's ARN includes its bus's name. */
