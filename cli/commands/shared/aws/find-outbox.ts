@@ -245,7 +245,7 @@ export async function physicalIds(clients: AwsClients, stack: string, type: stri
 }
 
 /** All functions of a stack, with their environment. @throws the SDK's error */
-export async function stackFunctions(clients: AwsClients, stack: string): Promise<FunctionConfiguration[]> {
+async function stackFunctions(clients: AwsClients, stack: string): Promise<FunctionConfiguration[]> {
   const contents = await StackContents.list(clients, stack)
   const functions = await contents.functions()
   contents.assertReadable()

@@ -1,4 +1,4 @@
-import { GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
+import { type FunctionConfiguration, GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
@@ -6,8 +6,9 @@ import type { ReplayPlan } from '../../../replay/replay-plan.js'
 import { CliError, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
-import { functionVariable, type OutboxResources, physicalIds, stackFunctions } from '../aws/find-outbox.js'
+import { functionVariable, type OutboxResources } from '../aws/find-outbox.js'
 import { queueUrl } from '../aws/queues.js'
+import { StackContents } from '../aws/stack-contents.js'
 
 /** A consumer's queue and its limits. */
 export interface ConsumerQueue {
@@ -38,17 +39,7 @@ export async function findConsumer(
   clients: AwsClients,
   { name, stack, queueUrl: requested }: Wanted,
 ): Promise<ConsumerQueue> {
-  const consumers = (await stackFunctions(clients, stack)).flatMap((fn) => {
-    const consumer = functionVariable(fn, ENVIRONMENT.consumerName)
-    if (consumer === undefined) return []
-    return [
-      {
-        consumer,
-        arn: fn.FunctionArn ?? '',
-        ownQueueUrl: functionVariable(fn, ENVIRONMENT.consumerQueueUrl),
-      },
-    ]
-  })
+  const consumers = await searchConsumers(clients, stack, name)
   const [fn, other] = consumers.filter(({ consumer }) => consumer === name)
   const names = [...new Set(consumers.map(({ consumer }) => consumer))].sort().join(', ')
   if (fn === undefined)
@@ -60,11 +51,7 @@ export async function findConsumer(
     throw new CliError(
       `Stack ${stack} has two consumers named ${name}: give one of them another \`consumerName\``,
     )
-  const arns = (await mappingsOf(clients, stack)).flatMap(({ functionArn, sourceArn }) =>
-    (functionArn === fn.arn || functionArn.startsWith(`${fn.arn}:`)) && sourceArn.split(':')[2] === 'sqs'
-      ? [sourceArn]
-      : [],
-  )
+  const arns = fn.queueArns
   const wanted = requested ?? fn.ownQueueUrl
   const [arn, another] =
     wanted === undefined ? arns : arns.filter((each) => queueName(each) === queueName(wanted))
@@ -97,11 +84,55 @@ export function queueName(queue: string): string {
   return queue.split(/[:/]/).findLast((part) => part !== '') ?? queue
 }
 
+interface StackConsumer {
+  readonly consumer: string
+  readonly ownQueueUrl?: string
+  /** The queues that its function reads. */
+  readonly queueArns: readonly string[]
+}
+
+/**
+ * The consumers to choose from. A stack's own come before those of its nested stacks. Only if no function that reads a
+ * queue has the name does it read the others.
+ */
+async function searchConsumers(clients: AwsClients, stack: string, name: string): Promise<StackConsumer[]> {
+  const isNamed = ({ consumer }: StackConsumer): boolean => consumer === name
+  const root = await StackContents.list(clients, stack)
+  const own = await queueReaders(clients, root)
+  if (own.some(isNamed)) return own
+  const nested: StackConsumer[] = []
+  for (const one of (await root.nested()).stacks) nested.push(...(await queueReaders(clients, one)))
+  if (nested.some(isNamed)) return nested
+  const functions = await root.functions()
+  root.assertReadable()
+  return [...functions.flatMap((fn) => consumerOf(fn, [])), ...nested]
+}
+
+async function queueReaders(clients: AwsClients, stack: StackContents): Promise<StackConsumer[]> {
+  const mappings = (await mappingsOf(clients, stack)).filter(
+    ({ sourceArn }) => sourceArn.split(':')[2] === 'sqs',
+  )
+  // An alias or a version comes after the function's name.
+  const queuesOf = (arn = ''): string[] =>
+    mappings.flatMap(({ functionArn, sourceArn }) =>
+      `${functionArn}:`.startsWith(`${arn}:`) ? sourceArn : [],
+    )
+  const names = new Set(mappings.map(({ functionArn }) => functionArn.split(':')[6]))
+  const functions = await stack.functions(({ PhysicalResourceId }) => names.has(PhysicalResourceId))
+  return functions.flatMap((fn) => consumerOf(fn, queuesOf(fn.FunctionArn)))
+}
+
+function consumerOf(fn: FunctionConfiguration, queueArns: readonly string[]): StackConsumer[] {
+  const consumer = functionVariable(fn, ENVIRONMENT.consumerName)
+  const ownQueueUrl = functionVariable(fn, ENVIRONMENT.consumerQueueUrl)
+  return consumer === undefined ? [] : [{ consumer, ownQueueUrl, queueArns }]
+}
+
 async function mappingsOf(
   clients: AwsClients,
-  stack: string,
+  stack: StackContents,
 ): Promise<{ readonly functionArn: string; readonly sourceArn: string }[]> {
-  const ids = await physicalIds(clients, stack, 'AWS::Lambda::EventSourceMapping')
+  const ids = stack.physicalIds('AWS::Lambda::EventSourceMapping')
   const found = await mapConcurrently(
     ids,
     async (UUID) => {

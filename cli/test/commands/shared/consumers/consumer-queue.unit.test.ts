@@ -13,6 +13,8 @@ import { type ConsumerQueue, findConsumer } from '../../../../commands/shared/co
 const FUNCTION = 'arn:aws:lambda:eu-west-1:111122223333:function:f'
 const SHIPPING = { name: 'Shipping', stack: 'Shop' }
 const urlOf = (queue: string): string => `https://sqs.eu-west-1.amazonaws.com/111122223333/${queue}`
+/** The functions that the last call of `findIn` read. */
+let readFunctions: string[] = []
 
 /** Calls `findConsumer` on a stack whose consumer Shipping reads these queues and has these variables. */
 async function findIn(
@@ -20,6 +22,7 @@ async function findIn(
   wanted: Parameters<typeof findConsumer>[1] = SHIPPING,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<ConsumerQueue> {
+  readFunctions = []
   const cloudFormation = new CloudFormationClient({ region: 'eu-west-1' })
   const lambda = new LambdaClient({ region: 'eu-west-1' })
   const sqs = new SQSClient({ region: 'eu-west-1' })
@@ -32,17 +35,22 @@ async function findIn(
   })
   mockClient(cloudFormation)
     .on(ListStackResourcesCommand)
-    .resolves({
-      StackResourceSummaries: [
-        summary('AWS::Lambda::Function', 'f'),
-        ...queues.map((queue) => summary('AWS::Lambda::EventSourceMapping', queue)),
-      ],
-    })
+    .callsFake(({ StackName }) => ({
+      StackResourceSummaries:
+        StackName === 'Root'
+          ? [summary('AWS::CloudFormation::Stack', 'arn:aws:cloudformation:eu-west-1:1:stack/Shop/uuid')]
+          : [
+              summary('AWS::Lambda::Function', 'f'),
+              summary('AWS::Lambda::Function', 'route'),
+              ...queues.map((queue) => summary('AWS::Lambda::EventSourceMapping', queue)),
+            ],
+    }))
   mockClient(lambda)
     .on(GetFunctionConfigurationCommand)
-    .resolves({
-      FunctionArn: FUNCTION,
-      Environment: { Variables: { OUTBOX_CONSUMER_NAME: 'Shipping', ...variables } },
+    .callsFake(({ FunctionName }) => {
+      readFunctions.push(FunctionName)
+      const Variables = FunctionName === 'f' ? { OUTBOX_CONSUMER_NAME: 'Shipping', ...variables } : {}
+      return { FunctionArn: FUNCTION.replace(/f$/, FunctionName), Environment: { Variables } }
     })
     .on(GetEventSourceMappingCommand)
     .callsFake(({ UUID }) => ({
@@ -61,6 +69,16 @@ describe('findConsumer', () => {
   it('returns the only queue that the function reads', async () => {
     expect(await findIn(['ShippingQueue'])).toMatchObject({ queueUrl: urlOf('ShippingQueue') })
   })
+
+  it.each(['Shop', 'Root'])(
+    'finds it from the stack %s, and reads only functions that have a queue',
+    async (stack) => {
+      expect(await findIn(['ShippingQueue'], { ...SHIPPING, stack })).toMatchObject({
+        queueUrl: urlOf('ShippingQueue'),
+      })
+      expect(readFunctions).toEqual(['f'])
+    },
+  )
 
   it('picks the queue in OUTBOX_CONSUMER_QUEUE_URL among several', async () => {
     const variables = { OUTBOX_CONSUMER_QUEUE_URL: urlOf('ShippingQueue') }
