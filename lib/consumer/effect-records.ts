@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-dynamodb'
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb'
 import { isConditionFailure } from '../errors.js'
-import { type InboxTable, inboxKey } from './inbox-store.js'
+import { effectKey, INBOX_ATTRIBUTE, type InboxTable } from './inbox-store.js'
 
 /** The progress of one event's outside effect. The field names are Powertools'. */
 export interface EffectRecord {
@@ -23,13 +23,10 @@ export interface EffectRecord {
 type Deadlines = Omit<EffectRecord, 'status'>
 type Item = Record<string, AttributeValue>
 
-const STATUS = 'obInboxStatus'
-const IN_PROGRESS_UNTIL = 'obInProgressUntil'
+const STATUS: string = INBOX_ATTRIBUTE.effectStatus
+const IN_PROGRESS_UNTIL: string = INBOX_ATTRIBUTE.inProgressUntil
 /** Identifies the delivery that holds the record. It is removed when the effect is complete. */
 const TOKEN = 'obInProgressToken'
-
-/** Keeps the two kinds of inbox records apart, in case a consumer changes its `effects`. */
-const OUTSIDE = 'outside#'
 
 /** Reads and writes the inbox records of a consumer with `effects: 'outside'`. */
 export class EffectRecords {
@@ -134,7 +131,7 @@ export class EffectRecords {
 
   #address(eventId: string): { TableName: string; Key: Item } {
     const { tableName, keys } = this.#table
-    return { TableName: tableName, Key: marshall(inboxKey(this.#consumer, `${OUTSIDE}${eventId}`, keys)) }
+    return { TableName: tableName, Key: marshall(effectKey(this.#consumer, eventId, keys)) }
   }
 
   #recordOf(item: Item | undefined): EffectRecord | undefined {
