@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { instance } from '@viz-js/viz'
-import { DROP, TRANSITIONS, type Transition } from '../lib/store/transitions.js'
+import { DROP, DROP_SCHEDULED, TRANSITIONS, type Transition } from '../lib/store/transitions.js'
 
 /** Renders the docs' diagrams as SVG, by path. The output is the same on every machine, because no system fonts are used. */
 export async function drawPictures(): Promise<ReadonlyMap<string, string>> {
@@ -20,7 +20,11 @@ function rowStates(): string {
     ['start -> PENDING', ['your transaction']],
     ['PUBLISHED -> deleted', ['TTL']],
   ])
-  for (const [name, transition] of Object.entries({ ...TRANSITIONS, drop: DROP }))
+  for (const [name, transition] of Object.entries({
+    ...TRANSITIONS,
+    drop: DROP,
+    dropScheduled: DROP_SCHEDULED,
+  }))
     for (const from of statusesBefore(transition)) {
       const arrow = `${from} -> ${statusAfter(transition) ?? from}`
       arrows.set(arrow, [...(arrows.get(arrow) ?? []), name])
