@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { registerRunningCloud } from '../cli/commands/local/running-cloud.js'
+import { registerRunningCloud } from '../cli/commands/running-cloud.js'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))

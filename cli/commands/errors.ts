@@ -1,7 +1,7 @@
 import { errorName } from '../../lib/errors.js'
 import { EncodingError } from '../../lib/util/decode-text.js'
-import { localFolder, noCloud } from './local/running-cloud.js'
 import type { OperateOptions } from './options.js'
+import { localFolder, noCloud } from './running-cloud.js'
 
 /** An error that the user can fix. Only its message is printed. */
 export class CliError extends Error {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Command, Option } from 'commander'
-import { localFolder } from './local/running-cloud.js'
+import { localFolder } from './running-cloud.js'
 import { EXIT_CODE } from './terminal.js'
 import { shellWord } from './text.js'
 

@@ -9,7 +9,7 @@ import type { ResourceChange } from '../../local/cloud/assembly/deployment.js'
 import { selectStacks } from '../../local/cloud/assembly/select-stacks.js'
 import { LocalCloudError } from '../../local/cloud/core/errors.js'
 import type { LocalCloud } from '../../local/cloud/index.js'
-import { isAlive } from '../commands/local/running-cloud.js'
+import { isAlive } from '../commands/running-cloud.js'
 import { type Bundle, bundleIdIn } from './bundle.js'
 import { type Synthesis, Synthesiser, type SynthesiserOptions } from './synthesiser.js'
 

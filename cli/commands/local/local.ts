@@ -2,10 +2,10 @@ import { resolve } from 'node:path'
 import type { BusEvent, LocalCloud } from '../../../local/cloud/index.js'
 import type { RunningConsole } from '../../console/start-console.js'
 import { untilInterrupted } from '../interrupt.js'
+import { registerRunningCloud } from '../running-cloud.js'
 import type { Terminal } from '../terminal.js'
 import type { LocalOptions } from './command.js'
 import { newAddressLines, type Overview, overview, overviewLines, watchLines } from './overview.js'
-import { registerRunningCloud } from './running-cloud.js'
 
 export async function runUntilInterrupted(options: LocalOptions, terminal: Terminal): Promise<void> {
   // Listen before starting, so that a Ctrl-C during start-up also stops whatever has been started.

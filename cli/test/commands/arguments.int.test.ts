@@ -8,7 +8,7 @@ import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../test/support/cloud/rows.js'
 import { thingHappened } from '../../../test/support/events.js'
-import { registerRunningCloud } from '../../commands/local/running-cloud.js'
+import { registerRunningCloud } from '../../commands/running-cloud.js'
 import { signIn } from './set-up.js'
 
 const setup = await setUpCliCloud()

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../test/support/cloud/rows.js'
-import { registerRunningCloud } from '../../commands/local/running-cloud.js'
+import { registerRunningCloud } from '../../commands/running-cloud.js'
 import { findsAggregatesWithSlashes } from './aggregates-with-slashes.js'
 
 // Without a sort key, the event's ID is the last part of the partition key.

@@ -40,7 +40,7 @@ it('loads neither S3, the compilers nor the local cloud for status', () => {
     'cli/commands/status/status.ts',
   )
   expect(packages.filter((name) => /s3|jiti|json-schema|powertools|cdk/.test(name))).toEqual([])
-  expect(files.filter((file) => /^(local|lib\/(sweeper|replay|contracts))\//.test(file))).toEqual([])
+  expect(files.filter((file) => /^(local|lib\/sweeper|cli\/(replay|contracts))\//.test(file))).toEqual([])
 })
 
 it("loads the custom event bus's client only for an outbox that has one", () => {

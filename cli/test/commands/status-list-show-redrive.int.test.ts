@@ -5,7 +5,7 @@ import { newFence, shardOf } from '../../../lib/store/row.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { type CliResult, runCli, runCliProcess } from '../../../test/support/cli/run-cli.js'
 import { editRow, readRows, untilSettled } from '../../../test/support/cloud/rows.js'
-import { registerRunningCloud } from '../../commands/local/running-cloud.js'
+import { registerRunningCloud } from '../../commands/running-cloud.js'
 import { masked, signIn } from './set-up.js'
 
 const DAY = 24 * 60 * 60_000

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { isRunning } from '../../../local/test/support/processes.js'
 import { Project } from '../../../test/support/source-project.js'
-import { readRunningCloud } from '../../commands/local/running-cloud.js'
+import { readRunningCloud } from '../../commands/running-cloud.js'
 import type { ConsoleState } from '../../console/console-state.js'
 
 const PATIENCE = { timeout: 50_000, interval: 20 }

@@ -1,7 +1,7 @@
 import { GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { describe, expect, it, vi } from 'vitest'
-import { registerRunningCloud } from '../../../cli/commands/local/running-cloud.js'
+import { registerRunningCloud } from '../../../cli/commands/running-cloud.js'
 import { isInvalidLine, readArchivedEvent } from '../../../lib/archive/read-archive.js'
 import { METRIC } from '../../../lib/telemetry/names.js'
 import {

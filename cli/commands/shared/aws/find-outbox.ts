@@ -10,8 +10,8 @@ import {
 } from '../../../../lib/environment.js'
 import { tidy } from '../../arguments.js'
 import { CliError, errorLine, isDenied } from '../../errors.js'
-import { localFolder } from '../../local/running-cloud.js'
 import type { ConsumerOptions, OperateOptions } from '../../options.js'
+import { localFolder } from '../../running-cloud.js'
 import type { AwsClients } from './clients.js'
 import { StackContents } from './stack-contents.js'
 

@@ -6,8 +6,8 @@ import { newFence } from '../../../../lib/store/row.js'
 import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
-import { registerRunningCloud } from '../../../commands/local/running-cloud.js'
 import { run } from '../../../commands/run.js'
+import { registerRunningCloud } from '../../../commands/running-cloud.js'
 import { signIn } from '../set-up.js'
 
 const HOUR = 60 * 60_000

@@ -11,7 +11,7 @@ import { afterAll, expect, it } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli, runCliProcess } from '../../../../test/support/cli/run-cli.js'
-import { registerRunningCloud } from '../../../commands/local/running-cloud.js'
+import { registerRunningCloud } from '../../../commands/running-cloud.js'
 import { masked } from '../set-up.js'
 
 const HOUR = 60 * 60_000

@@ -6,7 +6,7 @@ import { enginesOf, isRunning } from '../../../../local/test/support/processes.j
 import { QUEUES, TABLE } from '../../../../local/test/support/templates.js'
 import { writeAssembly } from '../../../../local/test/support/write-assembly.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
-import { readRunningCloud } from '../../../commands/local/running-cloud.js'
+import { readRunningCloud } from '../../../commands/running-cloud.js'
 
 interface Started {
   readonly child: ChildProcess

@@ -4,7 +4,7 @@ import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { afterAll, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
-import { registerRunningCloud } from '../../../commands/local/running-cloud.js'
+import { registerRunningCloud } from '../../../commands/running-cloud.js'
 
 const EVENTS = 10
 

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { readRunningCloud, registerRunningCloud } from '../../../commands/local/running-cloud.js'
+import { readRunningCloud, registerRunningCloud } from '../../commands/running-cloud.js'
 
 const FILE = 'outbox-local.json'
 

@@ -1,8 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isPlainObject, parseJson } from '../../../lib/util/json.js'
-import type { LocalCloud } from '../../../local/cloud/index.js'
-import { shellWord } from '../text.js'
+import { isPlainObject, parseJson } from '../../lib/util/json.js'
+import { shellWord } from './text.js'
 
 /** How other commands reach the local cloud that runs a cloud assembly. */
 interface RunningCloud {
@@ -26,7 +25,9 @@ const LOOPBACK = /^http:\/\/127\.0\.0\.1:\d+\/?$/
  */
 export async function registerRunningCloud(
   assembly: string,
-  cloud: Pick<LocalCloud, 'endpoint' | 'region' | 'clientConfig'>,
+  cloud: Pick<RunningCloud, 'endpoint' | 'region'> & {
+    readonly clientConfig: Pick<RunningCloud, 'credentials'>
+  },
 ): Promise<() => Promise<void>> {
   const path = join(assembly, FILE)
   const { endpoint, region, clientConfig } = cloud
