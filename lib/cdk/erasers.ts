@@ -2,7 +2,7 @@
 
 import { Stack } from 'aws-cdk-lib'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
-import { archivePrefix, DROP_PREFIX, INBOX_PREFIX, OWNER_INDEX } from '../store/layout.js'
+import { archivePrefix, OWNER_INDEX } from '../store/layout.js'
 import { classicBus } from './bus.js'
 import { markOperator } from './guards/guarded-roles.js'
 import { grantAll, type Statement } from './operator-policy.js'
@@ -14,10 +14,7 @@ import {
   toFindConsumer,
   toRemoveLetters,
 } from './operators.js'
-import { grantTableKey, ONLY_OUTBOX_KEYS, onlyKeys } from './table/access.js'
-
-/** The attribute of a held copy that has the event. */
-const HELD_BODY = 'obHeldBody'
+import { grantTableKey, ONLY_OUTBOX_KEYS } from './table/access.js'
 
 /** @throws when the grantee has no policy to add to */
 export function grantErase(grantee: IGrantable, outbox: OperatedOutbox): Grant {
@@ -45,9 +42,7 @@ function onRows({ table, keys }: OperatedOutbox): Statement[] {
     resourceArns: [table.tableArn],
     conditions: ONLY_OUTBOX_KEYS,
   })
-  // The records of drops show that a consumer no longer waits for an event. They have only IDs.
-  const drops = { ...on('dynamodb:Query'), conditions: onlyKeys([`${DROP_PREFIX}*`]) }
-  if (keys.sortKey !== undefined) return [on('dynamodb:DeleteItem', 'dynamodb:Query'), drops]
+  if (keys.sortKey !== undefined) return [on('dynamodb:DeleteItem', 'dynamodb:Query')]
   return [
     on('dynamodb:BatchGetItem', 'dynamodb:DeleteItem', 'dynamodb:GetItem'),
     { actions: ['dynamodb:Query'], resourceArns: [`${table.tableArn}/index/${OWNER_INDEX}`] },
@@ -99,31 +94,10 @@ function onArchive({ archiveBucket, outboxName }: OperatedOutbox): Statement[] {
 /** @throws when the grantee has no policy to add to */
 export function grantEraseConsumer(grantee: IGrantable, consumer: OperatedConsumer): Grant {
   const { deadLetterQueue, deadLetterBucket } = consumer
-  const statements = [...toFindConsumer(consumer), ...toRemoveLetters(consumer), ...onInbox(consumer)]
-  return combined(grantAll(grantee, statements), [
-    consumer.inboxTable?.encryptionKey?.grantDecrypt(grantee),
+  return combined(grantAll(grantee, [...toFindConsumer(consumer), ...toRemoveLetters(consumer)]), [
     deadLetterQueue.encryptionMasterKey?.grantDecrypt(grantee),
     deadLetterBucket?.encryptionKey?.grantDecrypt(grantee),
   ])
-}
-
-/** Allows asking whether an event is handled or held. A held copy's payload is in another attribute. */
-function onInbox({ consumerName, inboxTable }: OperatedConsumer): Statement[] {
-  if (inboxTable === undefined) return []
-  const keys = onlyKeys([`${INBOX_PREFIX}${consumerName}#*`])
-  return [
-    {
-      actions: ['dynamodb:BatchGetItem'],
-      resourceArns: [inboxTable.tableArn],
-      conditions: {
-        ...keys,
-        // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/specifying-conditions.html
-        'ForAllValues:StringNotEquals': { 'dynamodb:Attributes': [HELD_BODY] },
-        Null: { ...keys['Null'], 'dynamodb:Attributes': 'false' },
-        StringEqualsIfExists: { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' },
-      },
-    },
-  ]
 }
 
 function combined(grant: Grant, others: readonly (Grant | undefined)[]): Grant {

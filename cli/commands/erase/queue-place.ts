@@ -6,7 +6,7 @@ import { isDenied } from '../errors.js'
 import { getItems } from '../shared/aws/get-items.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
-import type { Consumer } from '../shared/consumers/consumer.js'
+import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
 import { findHeld } from '../shared/consumers/held-events.js'
 import { readRecords } from '../shared/events/drop-records.js'
 import { matchPatterns } from '../shared/events/pattern-match.js'
@@ -39,7 +39,7 @@ export function queuePlace(erasure: Erasure, patterns: readonly unknown[], consu
       return events.length === 0 ? NOTHING : await findAwaited(erasure, consumer, inbox, events)
     } catch (error) {
       if (!isDenied(error)) throw error
-      return notChecked(whyFailed(error, erasure, 'consumer'))
+      return notChecked(whyUnseen(error, erasure.options))
     }
   }
   let found = NOTHING
@@ -99,7 +99,6 @@ async function queueTest(
   return ({ publishedAt }) => publishedAt >= since && (depth !== 0 || Math.abs(now - publishedAt) < COUNT_LAG)
 }
 
-/** It asks for one attribute, because `grantErase` may not read whole items of the inbox. */
 async function notHandled(
   { clients }: Erasure,
   { name }: Consumer,

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { PurgeQueueCommand, SendMessageCommand, SetQueueAttributesCommand } from '@aws-sdk/client-sqs'
-import { BatchGetCommand, DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb'
+import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Stack } from 'aws-cdk-lib'
 import { Rule, RuleTargetInput } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
@@ -15,7 +14,7 @@ import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { objectKey } from '../../../../lib/archive/archived-event.js'
-import { HELD_ATTRIBUTE, heldKey } from '../../../../lib/consumer/held-copies.js'
+import { heldKey } from '../../../../lib/consumer/held-copies.js'
 import { inboxKey } from '../../../../lib/consumer/inbox-store.js'
 import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
@@ -52,11 +51,10 @@ const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
   new TransactionalOutbox(new Stack(shop.node.root, 'Bank'), 'Outbox', { source: 'bank', eventBus })
   const [eraser, earlier] = [addFunction(shop, 'Eraser'), addFunction(shop, 'EarlierEraser')]
   for (const role of [eraser, earlier]) for (const owner of [outbox, ledger, mail]) owner.grantErase(role)
+  for (const owner of [outbox, ledger]) owner.grantOperate(eraser)
   // What `grantErase` of 0.3.0 did not allow.
   const effect = Effect.DENY
-  earlier.addToRolePolicy(
-    new PolicyStatement({ effect, actions: ['dynamodb:BatchGetItem', 's3:ListBucket'], resources: ['*'] }),
-  )
+  earlier.addToRolePolicy(new PolicyStatement({ effect, actions: ['s3:ListBucket'], resources: ['*'] }))
   earlier.addToRolePolicy(
     new PolicyStatement({
       effect,
@@ -154,7 +152,7 @@ describe('an event that a consumer has not handled', () => {
     expect(await hasRow(event)).toBe(false)
   })
 
-  it('is reported as held, by a role that cannot read the copy', async () => {
+  it('is reported as held', async () => {
     const event = eventOf('Account', 'held')
     await publish(event)
     const table = { tableName, keys, ttlAttribute: 'expiresAt', ttlSeconds: 1 }
@@ -164,15 +162,6 @@ describe('an event that a consumer has not handled', () => {
       code: 1,
       out: expect.stringContaining('1 held event'),
     })
-
-    const client = new DynamoDBClient(await cloud.clientConfigAs('Shop/Eraser'))
-    onTestFinished(() => client.destroy())
-    for (const ProjectionExpression of [undefined, HELD_ATTRIBUTE.body])
-      await expect(
-        DynamoDBDocumentClient.from(client).send(
-          new BatchGetCommand({ RequestItems: { [tableName]: { Keys: [key], ProjectionExpression } } }),
-        ),
-      ).rejects.toThrow('not authorized')
   })
 
   it("is not checked without an inbox, or with an earlier release's role", async () => {
@@ -180,7 +169,7 @@ describe('an event that a consumer has not handled', () => {
     const { code, notChecked } = await erase('Account/unchecked', '', 'EarlierEraser')
     expect(notChecked).toEqual(
       expect.arrayContaining([
-        { place: 'queue of Ledger', why: expect.stringContaining('consumer.grantErase(role)') },
+        { place: 'queue of Ledger', why: expect.stringContaining('consumer.grantOperate(role)') },
         { place: 'queue of Mail', why: expect.stringContaining('no inbox') },
         { place: 'other folders of the archive bucket', why: expect.stringContaining('s3:ListBucket') },
       ]),
