@@ -5,7 +5,7 @@ import { Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-c
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { Bucket, type IBucket, type LifecycleRule, StorageClass } from 'aws-cdk-lib/aws-s3'
 import type { Construct, IConstruct } from 'constructs'
-import { archivePrefix } from '../store/layout.js'
+import { AGE_TAG, ageSteps, archivePrefix } from '../store/layout.js'
 import { privateBucket } from './bucket.js'
 import { finalBusName, noOutboxReplay } from './bus.js'
 import { allowDescribeKey } from './encryption-key.js'
@@ -21,12 +21,6 @@ const INFREQUENT_ACCESS_AFTER: Duration = Duration.days(90)
  * https://docs.aws.amazon.com/AmazonS3/latest/userguide/lifecycle-transition-general-considerations.html
  */
 const MIN_GLACIER_DAYS = 90
-
-/** The tag and the values in days that lib/archive/object-age.ts writes. A test keeps the two files in step. */
-const AGE_TAG = 'outbox-age-days'
-const AGE_STEPS: readonly number[] = Array.from({ length: 3_600 }, (_, index) => index + 1).filter(
-  (days) => [2, 7, 14, 21].includes(days) || days % (days <= 360 ? 30 : 90) === 0,
-)
 
 interface ArchiveProps {
   readonly archive?: boolean | IBucket
@@ -60,11 +54,13 @@ function lifecycleRules(expiration: Duration | undefined): LifecycleRule[] {
   const isWorthMoving = expiration.toDays() >= INFREQUENT_ACCESS_AFTER.toDays() + MIN_GLACIER_DAYS
   // For objects that an erasure has rewritten. If several rules match, S3 takes the earliest expiry.
   // https://docs.aws.amazon.com/AmazonS3/latest/userguide/lifecycle-conflicts.html
-  const rewritten = AGE_STEPS.filter((age) => age < expiration.toDays()).map((age) => ({
-    id: `rewritten-after-${age}-days`,
-    tagFilters: { [AGE_TAG]: String(age) },
-    expiration: Duration.days(expiration.toDays() - age),
-  }))
+  const rewritten = ageSteps()
+    .filter((age) => age < expiration.toDays())
+    .map((age) => ({
+      id: `rewritten-after-${age}-days`,
+      tagFilters: { [AGE_TAG]: String(age) },
+      expiration: Duration.days(expiration.toDays() - age),
+    }))
   return [...(isWorthMoving ? [cheaper] : []), expiry, ...rewritten]
 }
 

@@ -94,5 +94,15 @@ export function archivePrefix(outboxName: string): string {
   return `${outboxName}/`
 }
 
+/** The tag with the age of an archive object that an erasure has rewritten. lib/archive/object-age.ts explains it. */
+export const AGE_TAG = 'outbox-age-days'
+
+/** The tag's values, in days. Stored objects have them, and the bucket has a lifecycle rule for each. */
+export function ageSteps(): number[] {
+  const multiples = (step: number, from: number, to: number): number[] =>
+    Array.from({ length: (to - from) / step + 1 }, (_, index) => from + index * step)
+  return [2, 7, 14, 21, ...multiples(30, 30, 360), ...multiples(90, 450, 3_600)]
+}
+
 /** Where a consumer's dead letters are in its bucket. Each consumer has its own, so the keys don't contain its name. */
 export const KEPT_PREFIX = 'dead-letters/'

@@ -1,4 +1,4 @@
-import { Lazy, Stack } from 'aws-cdk-lib'
+import { type Duration, Lazy, Stack } from 'aws-cdk-lib'
 import { CfnGlobalTable, type ITable, type TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import { AnyPrincipal, Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
@@ -6,6 +6,7 @@ import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
+import { AGE_TAG } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
 import type { OperatedOutbox } from '../operators.js'
 import { member } from '../synth/final-values.js'
@@ -22,6 +23,7 @@ interface GivenResources {
   readonly eventBus?: IEventBus
   readonly customEventBus?: boolean | object
   readonly archive?: boolean | IBucket
+  readonly keepArchiveFor?: Duration
 }
 
 /**
@@ -40,8 +42,10 @@ export function guardOutbox(outbox: OperatedOutbox, props: GivenResources): void
     guardBus(outbox, { ...outbox, publishers })
     denyOnBus(outbox, 'DenyUnencrypted', outbox.eventBus, { Bool: { 'aws:SecureTransport': 'false' } })
   }
-  if (props.archive === true && outbox.archiveBucket !== undefined)
+  if (props.archive === true && outbox.archiveBucket !== undefined) {
     guardBucket(outbox.archiveBucket, sweeperFunction)
+    if (props.keepArchiveFor !== undefined) guardAgeTag(outbox.archiveBucket, sweeperFunction)
+  }
   if (props.table === undefined)
     guardTable(outbox, outbox.table, [relayFunction, sweeperFunction, redriveFunction])
 }
@@ -74,6 +78,22 @@ function guardBucket(bucket: IBucket, writer: IFunction): void {
         [writer],
         [Lazy.uncachedString({ produce: () => emptyingRole(bucket) })],
       ),
+    }),
+  )
+}
+
+/** This tag makes an object expire sooner, so it is as good as a deletion. Other roles may still set other tags. */
+function guardAgeTag(bucket: IBucket, writer: IFunction): void {
+  bucket.addToResourcePolicy(
+    new PolicyStatement({
+      sid: 'DenyForgedAges',
+      effect: Effect.DENY,
+      principals: [new AnyPrincipal()],
+      actions: ['s3:PutObjectTagging', 's3:PutObjectVersionTagging'],
+      resources: [bucket.arnForObjects('*')],
+      conditions: both(fromOtherRoles(bucket, [writer]), {
+        'ForAnyValue:StringEquals': { 's3:RequestObjectTagKeys': [AGE_TAG] },
+      }),
     }),
   )
 }

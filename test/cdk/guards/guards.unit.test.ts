@@ -1,4 +1,4 @@
-import { App, Stack } from 'aws-cdk-lib'
+import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Match, Template } from 'aws-cdk-lib/assertions'
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
@@ -101,4 +101,19 @@ it("the outbox's bus denies requests without TLS", () => {
         Condition: { Bool: { 'aws:SecureTransport': 'false' } },
       }),
     })
+})
+
+it('with `keepArchiveFor`, other roles may not tag an archive object as older than it is', () => {
+  const { template } = setUpOutboxStack({ archive: true, keepArchiveFor: Duration.days(365) })
+  const denial = Match.objectLike({
+    Effect: 'Deny',
+    Action: ['s3:PutObjectTagging', 's3:PutObjectVersionTagging'],
+    Condition: Match.objectLike({
+      ArnNotLike: Match.anyValue(),
+      'ForAnyValue:StringEquals': { 's3:RequestObjectTagKeys': ['outbox-age-days'] },
+    }),
+  })
+  template().hasResourceProperties('AWS::S3::BucketPolicy', {
+    PolicyDocument: { Statement: Match.arrayWith([denial]) },
+  })
 })
