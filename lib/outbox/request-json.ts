@@ -71,7 +71,10 @@ function comparable(value: unknown): unknown {
   // Every invalid date has the JSON `null`.
   if ('toJSON' in value && typeof value.toJSON === 'function') return value.toJSON() ?? value
   const isVisible = Reflect.ownKeys(value).length === Object.keys(value).length && inheritsNothing(value)
-  return isVisible ? { ...value } : value
+  if (!isVisible) return value
+  // The class can be all that tells two operations apart, as with `ApproveOrder` and `CancelOrder`.
+  const className: string | undefined = Object.getPrototypeOf(value).constructor?.name
+  return className === undefined || className === 'Object' ? { ...value } : { [className]: { ...value } }
 }
 
 /** Even a method counts, because a compiler can move private fields to a WeakMap that only the methods know. */

@@ -85,19 +85,24 @@ describe('the idempotency input', () => {
   it.each<[string, unknown, unknown]>([
     ["a router's parameters", routeParameters({ id: '1' }), { id: '1' }],
     ['an empty query', routeParameters({}), {}],
-    ['an instance of a class', new Payment(5), { amount: 5 }],
+    ['an instance of a class', new Payment(5), { Payment: { amount: 5 } }],
     [
       'an instance of a subclass',
-      new (class extends Payment {
+      new (class KeyedPayment extends Payment {
         pk = 'PAY#1'
       })(5),
-      { amount: 5, pk: 'PAY#1' },
+      { KeyedPayment: { amount: 5, pk: 'PAY#1' } },
     ],
-    ['an instance of a class without members', new (class NoArguments {})(), {}],
+    ['an instance of a class without members', new (class NoArguments {})(), { NoArguments: {} }],
     ['a Date', { due: new Date(0) }, { due: '1970-01-01T00:00:00.000Z' }],
     ['a Buffer', Buffer.from('a'), { type: 'Buffer', data: [97] }],
   ])('can have %s, which counts as its JSON', async (_, value, json) => {
     expect(await storedHash(['pay', value])).toBe(await storedHash(['pay', json]))
+  })
+
+  it('tells two classes with the same fields apart, because the class can be the operation', async () => {
+    class Repayment extends Payment {}
+    expect(await storedHash(new Repayment(5))).not.toBe(await storedHash(new Payment(5)))
   })
 
   it('can have the values that JSON lacks, and tells them from all others', async () => {
