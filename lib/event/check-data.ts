@@ -131,11 +131,12 @@ export function assertNoDeniedField(
   visit(value, path)
 
   function visit(current: unknown, at: string): void {
-    if (!isObject(current)) return
     if (Array.isArray(current)) {
       for (const [index, child] of current.entries()) visit(child, `${at}[${index}]`)
       return
     }
+    // An instance is published as text.
+    if (!isPlainObject(current)) return
     for (const [name, child] of Object.entries(current)) {
       const childPath = `${at}.${name}`
       if (denied.has(name.toLowerCase()))

@@ -14,16 +14,16 @@ import { keysOf, resultOf } from './text-fields.js'
  * @throws OutboxError INVALID_EVENT naming an `undefined` property that the schema misses in the published data
  */
 export function assertNoRequiredUndefined(eventType: string, schema: StandardSchemaV1, data: unknown): void {
-  if (undefinedPaths(data).next().done) return
+  const paths = [...undefinedPaths(data)]
+  if (paths.length === 0) return
   const rejected = Array.from(resultOf(schema, JSON.parse(JSON.stringify(data)))?.issues ?? [], keysOf)
-  // A union reports a missing key at the object that lacks it. So does a check that fails for another reason.
-  const onlyLacksKeys = accepts(schema, copyOf(data))
-  for (const keys of undefinedPaths(data)) {
-    const isMissed = rejected.some(
-      (at) => (onlyLacksKeys || at.length === keys.length) && at.every((key, depth) => key === keys[depth]),
-    )
-    if (isMissed) throw expected(pathOf(keys), 'be a JSON value', undefined, eventType, FOUND)
-  }
+  const isWithin = (keys: readonly PropertyKey[], at: readonly PropertyKey[]): boolean =>
+    at.every((key, depth) => key === keys[depth])
+  // If the schema accepts the data with these properties, one of them is the cause. A union or a check may blame another field.
+  const missed = accepts(schema, copyOf(data))
+    ? (paths.find((keys) => rejected.some((at) => isWithin(keys, at))) ?? paths[0])
+    : paths.find((keys) => rejected.some((at) => at.length === keys.length && isWithin(keys, at)))
+  if (missed !== undefined) throw expected(pathOf(missed), 'be a JSON value', undefined, eventType, FOUND)
 }
 
 const FOUND =

@@ -72,3 +72,13 @@ it.each<[string, StandardSchemaV1]>([
     details: { path: 'data.lines[0].at' },
   })
 })
+
+it('`denyFields` does not look inside a value that is published as text', () => {
+  class OrderId {
+    self = this
+    toJSON = () => 'order-1'
+  }
+  const options = { version: 1, aggregateType: 'Order', schema: z.any(), denyFields: ['self'] }
+  const event = defineEvent('Placed', options).create({ aggregateId: '1', data: { id: new OrderId() } })
+  expect(event.dataText).toBe('{"id":"order-1"}')
+})

@@ -36,6 +36,15 @@ it('`undefined` is refused if a transform returns it for a required key', () => 
   expect(thrownBy(() => published(schema, { note: '' }))).toMatchObject({ details: { path: 'data.note' } })
 })
 
+it('`undefined` is refused if a check that needs the key blames another field', () => {
+  const schema = z
+    .object({ note: z.string().optional(), gift: z.string().optional() })
+    .refine((changes) => Object.keys(changes).length > 0, { path: ['gift'] })
+  expect(thrownBy(() => published(schema, { note: undefined }))).toMatchObject({
+    details: { path: 'data.note' },
+  })
+})
+
 const inCents = (euros: z.ZodNumber) =>
   z.object({ note: z.string().optional(), total: euros.transform((total) => total * 100) })
 
