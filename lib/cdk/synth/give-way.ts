@@ -2,7 +2,7 @@
 // existing apps gives way: it is left out when the stack has no room for it.
 
 import { attachCustomSynthesis, CfnResource, Stack } from 'aws-cdk-lib'
-import type { IConstruct } from 'constructs'
+import { Construct, type IConstruct } from 'constructs'
 import { OutboxError } from '../../errors.js'
 import { member } from './final-values.js'
 import { addWarnings, type Warning } from './validation.js'
@@ -54,7 +54,8 @@ export function giveWay(construct: IConstruct, kind: Kind, user?: User): void {
   // The newest goes first, so that a new consumer takes nothing from older ones while it has something to give.
   room.dispensable.unshift({ construct, kind, user })
   // This runs just before the template is written, when the count is final. Unlike a validation, it cannot be skipped.
-  attachCustomSynthesis(construct, {
+  // A construct can have only one such hook, and the app may want the resource's own.
+  attachCustomSynthesis(new Construct(construct, 'GiveWay'), {
     onSynthesize: () => {
       if (resourcesOf(stack).length === room.checked) return
       makeRoom(stack, room.dispensable)

@@ -1,4 +1,4 @@
-import { App, Aspects, CfnOutput, CfnResource, NestedStack, Stack } from 'aws-cdk-lib'
+import { App, Aspects, attachCustomSynthesis, CfnOutput, CfnResource, NestedStack, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { Policy } from 'aws-cdk-lib/aws-iam'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -77,6 +77,15 @@ it('makes room without validation, too', () => {
   const { stack } = setUp(stackWithLimit(3))
   const { template } = (stack.node.root as App).synth({ skipValidation: true }).getStackByName('Shop')
   expect(Object.keys(template.Resources)).toEqual(['Alarm', 'Old', 'Own'])
+})
+
+it("leaves each resource's custom synthesis to the app", () => {
+  const { stack } = setUp(stackWithLimit(3))
+  const seen: string[] = []
+  for (const resource of stack.node.findAll().filter(CfnResource.isCfnResource))
+    attachCustomSynthesis(resource, { onSynthesize: () => seen.push(resource.node.id) })
+  expect(idsOf(stack)).toEqual(['Alarm', 'Old', 'Own'])
+  expect(seen).toEqual(expect.arrayContaining(['Alarm', 'Old', 'Own']))
 })
 
 it('leaves no dependency on a resource that is gone', () => {
