@@ -5,8 +5,8 @@ import { Grant, type IGrantable, Role } from 'aws-cdk-lib/aws-iam'
 import { Dependable } from 'constructs'
 import { deployedSize } from './synth/deployed-size.js'
 import { member } from './synth/final-values.js'
-import { expectedOutputs, exportingStacks, MAX_OUTPUTS, outputsOf } from './synth/outputs.js'
-import { policyUsage, ROLE_POLICY } from './synth/policy-room.js'
+import { crossesFullStack, exportingStacks, MAX_OUTPUTS, outputsOf } from './synth/outputs.js'
+import { maybeSameAccount, policyUsage, ROLE_POLICY, surelySameAccount } from './synth/policy-room.js'
 import { type Warning, warnAtSynth } from './synth/validation.js'
 import type { Condition } from './table/access.js'
 
@@ -70,20 +70,14 @@ const NEARLY_FULL = 0.9
 interface Shortage {
   /** The start of a sentence. */
   readonly reason: string
-  /** The ARNs whose stacks have no room to export them. */
+  /** The ARNs whose stacks have no room to pass them on. */
   readonly unexported: readonly string[]
 }
 
 /** While one policy is measured, all of them name every ARN. So their order does not matter. */
 let isMeasuring = false
 
-const crowded = new WeakMap<Stack, boolean>()
-
-function isCrowded(stack: Stack): boolean {
-  const answer = crowded.get(stack) ?? expectedOutputs(stack) > MAX_OUTPUTS
-  crowded.set(stack, answer)
-  return answer
-}
+const IMPORTS_KEY = 'serverless-outbox:imports'
 
 class OperatorPolicy {
   readonly #resource: CfnResource
@@ -96,10 +90,12 @@ class OperatorPolicy {
 
   constructor(resource: CfnResource) {
     this.#resource = resource
-    resource.addMetadata(
-      'serverless-outbox:imports',
-      Lazy.uncachedAny({ produce: ({ preparing }) => this.#keptImports(this.#shortage(preparing)) }),
-    )
+    const imports = Lazy.uncachedAny({
+      produce: ({ preparing }) => this.#keptImports(this.#shortage(preparing)),
+    })
+    // An app can replace the metadata in either way, and the other one survives.
+    resource.addMetadata(IMPORTS_KEY, imports)
+    resource.addOverride(`Metadata.${IMPORTS_KEY}`, imports)
     warnAtSynth(resource.node.scope ?? resource, () => [
       ...this.#wildcardWarnings(),
       ...this.#sizeWarnings(),
@@ -137,17 +133,18 @@ class OperatorPolicy {
   }
 
   #measure(): Shortage | undefined {
-    const unexported = [...this.#dispensable].filter((arn) => this.#exporters([arn]).some(isCrowded))
+    const unexported = [...this.#dispensable].filter((arn) =>
+      this.#targets([arn]).some((target) => crossesFullStack(target, this.#resource)),
+    )
     if (unexported.length > 0)
-      return { reason: `The consumers' stack would need more than ${MAX_OUTPUTS} outputs`, unexported }
-    const usage = policyUsage(this.#resource)
+      return { reason: `A stack would need more than ${MAX_OUTPUTS} outputs or parameters`, unexported }
+    const usage = policyUsage(this.#resource, surelySameAccount)
     if (usage === undefined || usage.characters <= usage.max) return undefined
     return { reason: `This policy would pass IAM's limit of ${usage.max} characters`, unexported }
   }
 
-  #exporters(arns: readonly string[]): Stack[] {
-    const { resources } = deployedSize(this.#resource, arns)
-    return [...new Set([...resources].flatMap((target) => exportingStacks(target, this.#resource)))]
+  #targets(arns: readonly string[]): CfnResource[] {
+    return [...deployedSize(this.#resource, arns).resources]
   }
 
   /**
@@ -159,7 +156,7 @@ class OperatorPolicy {
     const here = Stack.of(this.#resource)
     const imported = [...this.#tokens.keys()]
       .filter((arn) => !shortage.unexported.includes(arn))
-      .filter((arn) => [...deployedSize(here, [arn]).resources].some(({ stack }) => stack !== here))
+      .filter((arn) => this.#targets([arn]).some(({ stack }) => stack !== here))
     return imported.length === 0 ? undefined : imported
   }
 
@@ -175,18 +172,21 @@ class OperatorPolicy {
   }
 
   #sizeWarnings(): Warning[] {
-    const usage = policyUsage(this.#resource)
+    const usage = policyUsage(this.#resource, maybeSameAccount)
     if (usage === undefined || usage.characters <= usage.max * NEARLY_FULL) return []
     return [
       {
         id: 'operatorPolicySize',
-        text: `This policy will use about ${usage.characters} characters, and the deployment fails above ${usage.max}. For an inline policy, that includes the others that this app gives the same role, group or user. Grant some consumers to another \`ManagedPolicy\`, and attach it to the operator.`,
+        text: `This policy will use about ${usage.characters} characters, and the deployment fails above ${usage.max}. For an inline policy, that includes the others that this app gives a role, group or user of the same name, unless their stack's \`env\` names another account. Grant some consumers to another \`ManagedPolicy\`, and attach it to the operator.`,
       },
     ]
   }
 
   #outputWarnings(): Warning[] {
-    return this.#exporters([...this.#arns])
+    const exporters = this.#targets([...this.#arns]).flatMap((target) =>
+      exportingStacks(target, this.#resource),
+    )
+    return [...new Set(exporters)]
       .filter((stack) => outputsOf(stack).length > MAX_OUTPUTS)
       .map((stack) => ({
         id: 'operatorOutputs',

@@ -1,4 +1,13 @@
-import { App, CfnOutput, NestedStack, Stack } from 'aws-cdk-lib'
+import {
+  App,
+  CfnOutput,
+  CfnParameter,
+  type CfnResource,
+  type Environment,
+  Lazy,
+  NestedStack,
+  Stack,
+} from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import {
   AccountRootPrincipal,
@@ -26,6 +35,7 @@ function statementOf(characters: number): PolicyStatement {
 }
 
 interface Options {
+  readonly env?: Environment
   readonly characters?: number
   readonly outputs?: number
   readonly nested?: boolean
@@ -38,7 +48,8 @@ interface Options {
 function setUp(grantee: (ops: Stack) => IGrantable, options: Options = {}) {
   const { characters = 0, outputs = 0, nested, customEventBus, more } = options
   const app = new App({ context: { '@aws-cdk/aws-iam:minimizePolicies': true } })
-  const [shop, ops] = [new Stack(app, 'Shop', { env }), new Stack(app, 'Ops', { env })]
+  const props = { env: options.env ?? env }
+  const [shop, ops] = [new Stack(app, 'Shop', props), new Stack(app, 'Ops', props)]
   const home = nested ? new NestedStack(shop, 'Nested') : shop
   const outbox = new TransactionalOutbox(home, 'Outbox', { monitoring: false, customEventBus })
   const operator = grantee(ops)
@@ -114,6 +125,58 @@ it('a managed policy is full sooner', () => {
   expect(wildcards(setUp(managed, { characters: 1_600 }))).toEqual(DESCRIBING)
 })
 
+it.each<[string, (policy: CfnResource) => unknown]>([
+  ['assigns', (policy) => Object.assign(policy.cfnOptions, { metadata: { reviewed: true } })],
+  ['overrides', (policy) => policy.addOverride('Metadata', { reviewed: true })],
+])('a full policy keeps its exports if the app %s its metadata', (_, replace) => {
+  const more = (ops: Stack) => replace(ops.node.findChild('OnCall').node.defaultChild as CfnResource)
+  expect(setUp(managed, { characters: 1_600, more }).outputs).toEqual(roomy.outputs)
+})
+
+it('a policy with room has no metadata', () => {
+  const stack = new Stack()
+  const operator = managed(stack)
+  const outbox = new TransactionalOutbox(stack, 'Outbox', { monitoring: false })
+  outbox.addConsumer('Mail', { events: ['Paid'], handler: handlerFunction(stack) }).grantReplay(operator)
+  const policies = Template.fromStack(stack).findResources('AWS::IAM::ManagedPolicy')
+  expect(Object.values(policies).map(Object.keys)).toEqual([['Type', 'Properties']])
+})
+
+it('synth resolves the rest of the app no more often for more operators and stacks', () => {
+  const resolutions = (teams: number): number => {
+    let count = 0
+    const app = new App()
+    const [shop, ops] = [new Stack(app, 'Shop'), new Stack(app, 'Ops')]
+    const outbox = new TransactionalOutbox(shop, 'Outbox', { monitoring: false })
+    const name = Lazy.uncachedString({ produce: () => String(Math.sign(++count)) })
+    new Policy(ops, 'Own', { roles: [Role.fromRoleName(ops, 'Other', name)], statements: [statementOf(1)] })
+    for (let n = 0; n < teams; n += 1) {
+      const scope = new Stack(app, `Team${n}`)
+      outbox
+        .addConsumer(`Mail${n}`, { events: ['Paid'], handler: handlerFunction(scope), scope })
+        .grantReplay(Role.fromRoleName(ops, `OnCall${n}`, `OnCall${n}`))
+    }
+    app.synth()
+    return count
+  }
+  expect(resolutions(3)).toBe(resolutions(1))
+})
+
+it('a nested stack of operators does without the newer ARNs when it runs out of parameters', () => {
+  const synth = (own: number) => {
+    const shop = new Stack()
+    const [team, ops] = [new NestedStack(shop, 'Team'), new NestedStack(shop, 'Ops')]
+    new TransactionalOutbox(shop, 'Outbox', { monitoring: false })
+      .addConsumer('Mail', { events: ['Paid'], handler: handlerFunction(team), scope: team })
+      .grantReplay(created(ops))
+    for (let n = 0; n < own; n += 1) new CfnParameter(ops, `Own${n}`, { default: 'own' })
+    return Object.keys(Template.fromStack(ops).toJSON()['Parameters']).length
+  }
+  const room = 200 - synth(0)
+  expect(synth(room)).toBe(200)
+  expect(synth(room + 1)).toBeLessThanOrEqual(200)
+})
+
 it('a role of the app is never full, because the CDK splits its policy', () => {
   const large = setUp(created, { characters: 5_700 })
   expect(wildcards(large)).toEqual([])
@@ -138,6 +201,21 @@ describe('the inline policies of one identity share its limit', () => {
     const full = setUp(imported, { more })
     expect(wildcards(full)).toEqual(DESCRIBING)
     expect(full.outputs).toEqual(roomy.outputs)
+  })
+
+  it.each<[string, Environment, string[]]>([
+    ['in another Region counts', { ...env, region: 'us-east-1' }, ['operatorWildcards']],
+    ['in another account does not count', { ...env, account: '444455556666' }, []],
+    ['in an unknown account gets only a warning', {}, ['operatorPolicySize']],
+  ])('a policy %s', (_, env, warnings) => {
+    const more = (ops: Stack) => inline(new Stack(ops.node.root as App, 'Logs', { env }), 'OnCall', 5_700)
+    expect(setUp(imported, { more }).warnings.slice(0, 1)).toEqual(warnings)
+  })
+
+  it('two stacks without an account may be meant for different ones', () => {
+    const more = (ops: Stack) => inline(new Stack(ops.node.root as App, 'Logs'), 'OnCall', 5_700)
+    expect(setUp(imported, { env: {}, more }).warnings).toEqual(['operatorPolicySize'])
+    expect(wildcards(setUp(imported, { env: {}, characters: 5_700 }))).toEqual(DESCRIBING)
   })
 
   it("another role's policy does not count", () => {
@@ -192,6 +270,13 @@ describe("when the consumers' stack runs out of outputs", () => {
     const outputs = 200 - setUp(created, { nested: true }).outputs.length
     expect(setUp(created, { nested: true, outputs }).warnings).toEqual([])
     expect(setUp(created, { nested: true, outputs: outputs + 1 }).warnings).toEqual(['operatorWildcards'])
+  })
+
+  it("a nested stack's value counts once if the parent also exports it", () => {
+    const more: Options['more'] = (_, consumers) =>
+      consumers.map(({ queue }) => Stack.of(queue).nestedStackParent?.exportValue(queue.queueArn))
+    const { outputs } = setUp(created, { nested: true, more })
+    expect(setUp(created, { nested: true, more, outputs: 200 - outputs.length }).outputs).toEqual(outputs)
   })
 
   it('synth warns if there are still too many', () => {

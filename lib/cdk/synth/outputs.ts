@@ -1,28 +1,37 @@
-// The CDK gives a stack an output for each value that another stack uses. This counts them before it does.
+// A value that another stack uses takes an output, and a parameter if it goes into a nested stack. This counts them before
+// the CDK adds them. It must never count too many, or a stack that was deployed would seem too full.
 
 import {
   CfnElement,
   CfnOutput,
+  CfnParameter,
   DefaultTokenResolver,
   type IPostProcessor,
   type IResolvable,
   type IResolveContext,
+  Names,
   Reference,
   Stack,
-  Stage,
   StringConcat,
   Tokenization,
 } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { member } from './final-values.js'
+import { once, oncePerStage } from './finished-app.js'
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html */
 export const MAX_OUTPUTS = 200
+const MAX_PARAMETERS = 200
 
-/** Every construct that the CDK synthesises together with this one. */
-export function constructsBeside(construct: IConstruct): IConstruct[] {
-  const stage = Stage.of(construct)
-  return (stage ?? construct.node.root).node.findAll().filter((each) => Stage.of(each) === stage)
+/**
+ * Whether a reference from `user` to `target` passes through a stack that will have too many outputs or parameters.
+ * This resolves the other stacks, so call it only once the CDK does that, too, and before it adds its outputs.
+ */
+export function crossesFullStack(target: IConstruct, user: IConstruct): boolean {
+  return (
+    exportingStacks(target, user).some((stack) => expectedOutputs(stack) > MAX_OUTPUTS) ||
+    receivingStacks(target, user).some((stack) => expectedParameters(stack) > MAX_PARAMETERS)
+  )
 }
 
 /** The stacks that need an output if `user` refers to `target`: its own, and those that it is nested in. */
@@ -32,34 +41,68 @@ export function exportingStacks(target: IConstruct, user: IConstruct): Stack[] {
   return stacksAround(Stack.of(target)).filter((stack) => !aroundUser.includes(stack))
 }
 
+/** The nested stacks that need a parameter. They need none to import from another top-level stack. */
+function receivingStacks(target: IConstruct, user: IConstruct): Stack[] {
+  const aroundUser = stacksAround(Stack.of(user))
+  const aroundTarget = stacksAround(Stack.of(target))
+  if (aroundUser.at(-1) !== aroundTarget.at(-1)) return []
+  return aroundUser.filter((stack) => !aroundTarget.includes(stack))
+}
+
 function stacksAround(stack: Stack | undefined): Stack[] {
   return stack === undefined ? [] : [stack, ...stacksAround(stack.nestedStackParent)]
 }
 
 export function outputsOf(stack: Stack): CfnOutput[] {
-  return stack.node
-    .findAll()
-    .filter((construct) => construct instanceof CfnOutput)
-    .filter((output) => output.stack === stack)
+  return elementsOf(stack).filter((element) => element instanceof CfnOutput)
 }
 
-/**
- * How many outputs the stack will have. It never counts too many, so a stack that was deployed is never too full.
- * This resolves the other stacks, so call it only once the CDK does that, too, and before it adds its outputs.
- */
-export function expectedOutputs(stack: Stack): number {
-  const outputs = outputsOf(stack)
-  // `exportValue` creates the same output as an import does.
-  const exported = outputs.filter((output) => output.node.scope?.node.id === 'Exports')
-  const imported = constructsBeside(stack)
+/** Those of nested stacks don't count. */
+function elementsOf(stack: Stack): CfnElement[] {
+  return stack.node
+    .findAll()
     .filter((construct) => CfnElement.isCfnElement(construct))
-    .filter((element) => exportingStacks(stack, element).includes(stack))
-    .flatMap((element) => referencesOf(element))
-    .filter(({ target }) => stacksAround(Stack.of(target)).includes(stack))
-  const values = [...exported.flatMap((output) => referencesOf(output)), ...imported].map(
-    ({ target, displayName }) => `${target.node.path} ${displayName}`,
-  )
-  return outputs.length - exported.length + new Set(values).size
+    .filter((element) => element.stack === stack)
+}
+
+const expectedOutputs = once((stack: Stack): number => {
+  const needed = valuesThrough(stack, exportingStacks)
+  for (const output of stack.node.findAll().filter((construct) => construct instanceof CfnOutput))
+    for (const reference of referencesOf(output))
+      if (isFromExportValue(output, reference)) needed.delete(keyOf(reference))
+  return outputsOf(stack).length + needed.size
+})
+
+/** `exportValue` creates the same outputs as an import does: an export, and one in each nested stack on the way. */
+function isFromExportValue({ node, stack }: CfnOutput, { target }: Reference): boolean {
+  if (node.scope?.node.id === 'Exports') return true
+  return stack.nested && Stack.of(target) === stack && node.id.startsWith(Names.nodeUniqueId(target.node))
+}
+
+const expectedParameters = once((stack: Stack): number => {
+  const own = elementsOf(stack).filter((element) => element instanceof CfnParameter)
+  return own.length + valuesThrough(stack, receivingStacks).size
+})
+
+/** The values whose `route` from one stack to another includes this one. */
+function valuesThrough(stack: Stack, route: (target: IConstruct, user: IConstruct) => Stack[]): Set<string> {
+  const references = stacksBeside(stack)
+    // This spares resolving a stack that cannot matter.
+    .filter(
+      (user) => route(stack, user).includes(stack) || (stack.nested && stacksAround(user).includes(stack)),
+    )
+    .flatMap((user) => foreignReferences(user).filter(({ target }) => route(target, user).includes(stack)))
+  return new Set(references.map(keyOf))
+}
+
+const stacksBeside = oncePerStage((all) => all.filter((construct) => Stack.isStack(construct)))
+
+const foreignReferences = once((stack: Stack): Reference[] =>
+  [...new Set(elementsOf(stack).flatMap(referencesOf))].filter(({ target }) => Stack.of(target) !== stack),
+)
+
+function keyOf({ target, displayName }: Reference): string {
+  return `${target.node.path} ${displayName}`
 }
 
 /** The CDK has no public way to see what an element refers to. */

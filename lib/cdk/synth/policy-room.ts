@@ -1,10 +1,10 @@
 // IAM limits a managed policy by itself, but the inline policies of a role, group or user together.
 
-import { CfnResource, Stack } from 'aws-cdk-lib'
+import { CfnResource, Stack, Token } from 'aws-cdk-lib'
 import { Role } from 'aws-cdk-lib/aws-iam'
 import { deployedSize } from './deployed-size.js'
 import { member } from './final-values.js'
-import { constructsBeside } from './outputs.js'
+import { oncePerStage } from './finished-app.js'
 
 /** https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html */
 const MAX_INLINE = { role: 10_240, group: 5_120, user: 2_048 } as const
@@ -21,17 +21,22 @@ export interface Usage {
   readonly max: number
 }
 
-/** The limit that the policy comes closest to. `undefined` if it cannot reach any. */
-export function policyUsage(policy: CfnResource): Usage | undefined {
+/**
+ * The limit that the policy comes closest to. `undefined` if it cannot reach any.
+ *
+ * @param sharesAccount says which stacks' policies count. IAM is global, so the Region does not matter.
+ */
+export function policyUsage(
+  policy: CfnResource,
+  sharesAccount: (a: Stack, b: Stack) => boolean,
+): Usage | undefined {
   if (policy.cfnResourceType === 'AWS::IAM::ManagedPolicy')
     return { characters: charactersOf(policy), max: MAX_MANAGED }
-  const { environment } = policy.stack
-  const resources = constructsBeside(policy)
-    .filter((construct) => CfnResource.isCfnResource(construct))
-    .filter((resource) => resource.stack.environment === environment)
   const usages = KINDS.flatMap((kind) =>
     holdersOf(policy, kind).flatMap((holder) => {
-      const sharing = resources.filter((resource) => holdersOf(resource, kind).includes(holder))
+      const sharing = (policiesByHolder(policy).get(holder) ?? []).filter(({ stack }) =>
+        sharesAccount(stack, policy.stack),
+      )
       const sizes = sharing.map(charactersOf).filter((size) => size > 0)
       if (sizes.length === 1 && isSplitByCdk(policy)) return []
       return [{ characters: sizes.reduce((sum, size) => sum + size, 0), max: MAX_INLINE[kind] }]
@@ -40,17 +45,38 @@ export function policyUsage(policy: CfnResource): Usage | undefined {
   return usages.sort((a, b) => b.characters / b.max - a.characters / a.max)[0]
 }
 
+export function surelySameAccount(a: Stack, b: Stack): boolean {
+  return Token.isUnresolved(a.account) ? topOf(a) === topOf(b) : a.account === b.account
+}
+
+/** A stack without an account can be deployed to any. */
+export function maybeSameAccount(a: Stack, b: Stack): boolean {
+  return Token.isUnresolved(a.account) || Token.isUnresolved(b.account) || a.account === b.account
+}
+
+function topOf(stack: Stack): Stack {
+  return stack.nestedStackParent === undefined ? stack : topOf(stack.nestedStackParent)
+}
+
+const policiesByHolder = oncePerStage((all) => {
+  const policies = new Map<string, CfnResource[]>()
+  for (const resource of all.filter((construct) => CfnResource.isCfnResource(construct)))
+    for (const holder of new Set(KINDS.flatMap((kind) => holdersOf(resource, kind))))
+      policies.set(holder, [...(policies.get(holder) ?? []), resource])
+  return policies
+})
+
 /** The CDK keeps the policy of a role that it creates within the limit, but disregards the role's other policies. */
 function isSplitByCdk({ node: { scope } }: CfnResource): boolean {
   return scope?.node.id === ROLE_POLICY && Role.isRole(scope.node.scope)
 }
 
-/** The names of the roles, groups or users that get inline policies from this resource. */
+/** The roles, groups or users that get inline policies from this resource. */
 function holdersOf(resource: CfnResource, kind: Kind): string[] {
   const names = namesOn(resource, kind)
   if (names === undefined) return []
   const { resolved } = deployedSize(Stack.of(resource), { names })
-  return [member(resolved, 'names') ?? []].flat().map((name) => JSON.stringify(name))
+  return [member(resolved, 'names') ?? []].flat().map((name) => `${kind} ${JSON.stringify(name)}`)
 }
 
 function namesOn(resource: CfnResource, kind: Kind): unknown {
