@@ -73,6 +73,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/erase/whose-letters.unit.test.ts',
   },
   {
+    without: 'leaving a letter without a source that no known rule can have sent',
+    file: 'cli/commands/erase/whose-letters.ts',
+    text: 'patterns.length > 0 && ',
+    instead: '',
+    killedBy: 'cli/test/commands/erase/whose-letters.unit.test.ts',
+  },
+  {
     without: "the consumer's check of an orphan before its notice is deleted",
     file: 'cli/commands/orphans/orphan-event.ts',
     text: "readMessage({ 'detail-type': type, detail })",

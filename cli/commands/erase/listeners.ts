@@ -123,9 +123,10 @@ async function withOtherRules(
   route: ConsumerRoute,
   rules: readonly BusRule[],
 ): Promise<FullRoute> {
-  // A queue that cannot be read is reported with its consumer.
-  const attributes = await queueAttributes(clients, queueUrl(clients, route.queueArn)).catch(() => undefined)
-  const allowed = rulesInPolicy(attributes?.['Policy'])
+  const allowed = await queueAttributes(clients, queueUrl(clients, route.queueArn)).then(
+    (attributes) => sendersInPolicy(attributes?.['Policy']),
+    () => [UNKNOWN_SENDER],
+  )
   const toQueue = ({ targets = [] }: BusRule): Target[] => targets.filter(({ Arn }) => Arn === route.queueArn)
   const listed = rules.filter((rule) => toQueue(rule).length > 0)
   const unlisted = rules.filter(({ arn = '', targets }) => targets === undefined && allowed.includes(arn))
@@ -133,25 +134,27 @@ async function withOtherRules(
     toQueue(rule).some(({ Input, InputPath, InputTransformer }) => Input ?? InputPath ?? InputTransformer),
   )
   const elsewhere = allowed.filter((arn) => !rules.some((rule) => rule.arn === arn)).map(() => undefined)
-  const withOwn = (more: readonly BusRule[]): unknown[] => [
-    ...route.patterns,
-    ...more.map(({ pattern }) => pattern),
-  ]
+  const patternsOf = (some: readonly BusRule[]): unknown[] => some.map(({ pattern }) => pattern)
+  const others = [...patternsOf([...cutting, ...unlisted]), ...elsewhere]
+  // The construct passes the whole event, except to a FIFO queue.
+  const losesSources = route.queueArn.endsWith('.fifo') || others.length > 0
   return {
     ...route,
-    patterns: withOwn([...listed, ...unlisted]),
-    unsourced: [...withOwn([...cutting, ...unlisted]), ...elsewhere],
+    patterns: [...route.patterns, ...patternsOf([...listed, ...unlisted])],
+    unsourced: losesSources ? [...route.patterns, ...others] : [],
   }
 }
 
 const RULE_ARN = /(?<=")arn:[\w-]+:events:[\w-]+:\d+:rule\/[^"*?]+(?=")/g
+const UNKNOWN_SENDER = '*'
 
-function rulesInPolicy(text: string | undefined): string[] {
+/** The ARNs of the allowed rules. For a queue with a key, the CDK's target allows every rule and names none. */
+function sendersInPolicy(text: string | undefined): string[] {
   const policy = parseJson(text)
   return [isPlainObject(policy) ? policy['Statement'] : []]
     .flat()
     .filter((statement) => isPlainObject(statement) && statement['Effect'] === 'Allow')
-    .flatMap((statement) => JSON.stringify(statement).match(RULE_ARN) ?? [])
+    .flatMap((statement) => JSON.stringify(statement).match(RULE_ARN) ?? [UNKNOWN_SENDER])
 }
 
 function copiesOf({ name, targets, isOfConsumer }: BusRule, queues: ReadonlySet<string>): OtherCopy[] {

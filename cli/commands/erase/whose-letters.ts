@@ -22,11 +22,12 @@ const MAX_NAMED_LETTERS = 5
 
 /**
  * Never guesses. A consumer's own rule can match several sources, and another service may have an aggregate of the same
- * name. So a letter without a source, from a rule that passes only `$.detail`, is ours only if the rule matches no other
- * source. `aggregateIdPath` is not used, because it may name another ID.
+ * name. So a letter without a source, from a rule that passes only `$.detail`, is ours only if such a rule is known, and none
+ * matches another source. `aggregateIdPath` is not used, because it may name another ID.
  */
 export function whoseLetters(letters: readonly Letter[], { aggregate, source, patterns }: Wanted): Verdict {
-  const onlySource = patterns.every((pattern) => matchesOnly(pattern, source)) ? source : undefined
+  const isCertain = patterns.length > 0 && patterns.every((pattern) => matchesOnly(pattern, source))
+  const onlySource = isCertain ? source : undefined
   const ours: Letter[] = []
   const doubtful: { readonly id: string; readonly why: string }[] = []
   for (const letter of letters) {

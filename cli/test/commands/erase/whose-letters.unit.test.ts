@@ -39,7 +39,7 @@ it("erases a letter only if its envelope has this outbox's source", () => {
 it("erases a letter without an envelope only if the consumer gets no other source's events", () => {
   const { detail } = visit('7', 'vet')
   expect(classify(detail, ONE)).toEqual(ERASED)
-  for (const patterns of [[TWO], [ONE, TWO], [{ source: [{ prefix: 'clinic' }] }], [{}]])
+  for (const patterns of [[], [TWO], [ONE, TWO], [{ source: [{ prefix: 'clinic' }] }], [{}]])
     expect(classify(detail, ...patterns)).toEqual(left('its source is unknown'))
 })
 
