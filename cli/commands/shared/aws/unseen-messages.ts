@@ -22,11 +22,13 @@ export interface Comparison {
   readonly counted: number
   /** About how many of them may be hidden. */
   readonly unseen: number
+  /** Whether the counts show nothing that could hide them. The counts are behind then, so waiting settles it. */
+  readonly isLagging: boolean
 }
 
 /**
  * A message can only hide from a long poll if it is in flight, or behind one of its FIFO group. Without either, a higher
- * count is an old one.
+ * count is an old one. But that proves nothing: the message may have been deleted since, or received by someone else.
  *
  * @throws the SDK's error
  */
@@ -37,11 +39,11 @@ export async function compareWithCount(
   const { waiting = 0, inFlight = 0 } = (await queueCounts(clients, Promise.resolve(url))) ?? {}
   const counted = waiting + inFlight
   const canHide = inFlight > 0 || (isFifo && seen > 0)
-  return { counted, unseen: canHide ? Math.max(0, counted - seen) : 0 }
+  return { counted, unseen: Math.max(0, counted - seen), isLagging: counted > seen && !canHide }
 }
 
 /**
- * After a deletion: waits until the counts show nothing hidden, or have had the time to catch up.
+ * Waits until the counts show nothing hidden, or have had the time to catch up.
  *
  * @throws the SDK's error
  */

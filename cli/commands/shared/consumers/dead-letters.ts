@@ -19,6 +19,8 @@ export interface Survey {
   readonly unseen: number
   /** How many messages the queue has, according to SQS. */
   readonly counted: number
+  /** Whether that count is certainly an old one. */
+  readonly isLagging: boolean
   /** The FIFO groups that may go on behind the letters that were seen, whatever SQS counts. */
   readonly cutGroups: ReadonlySet<string | undefined>
   /** Why the bucket was not read completely. */
@@ -27,7 +29,7 @@ export interface Survey {
   readonly gaps: readonly string[]
 }
 
-type QueueSurvey = Pick<Survey, 'unseen' | 'counted' | 'cutGroups'> & {
+type QueueSurvey = Pick<Survey, 'unseen' | 'counted' | 'isLagging' | 'cutGroups'> & {
   readonly queued: Map<string, Letter>
   readonly gap?: string
 }
@@ -100,25 +102,30 @@ export class DeadLetters {
         },
         isDone: () => false,
       })
-      const { counted, unseen: hidden } = await compareWithCount(this.clients, {
-        url,
-        isFifo,
-        seen: queued.size,
-      })
+      const comparison = await compareWithCount(this.clients, { url, isFifo, seen: queued.size })
+      const { counted, unseen: hidden } = comparison
       // A full response can end in the middle of any group, and a count that is too low cannot rule that out.
       const isInDoubt = isFifo && queued.size >= SHOWN_AT_ONCE && counted < queued.size
       const groups = isFifo ? [...groupBy(queued.values(), ({ groupId }) => groupId)] : []
       const cut = groups.filter(([, group]) => isInDoubt || group.length >= SHOWN_AT_ONCE)
       const unseen = Math.max(hidden, isComplete && !isInDoubt ? 0 : 1)
-      const found = { queued, unseen, counted, cutGroups: new Set(cut.map(([groupId]) => groupId)) }
+      const isLagging = isComplete && comparison.isLagging
+      const found = {
+        queued,
+        unseen,
+        counted,
+        isLagging,
+        cutGroups: new Set(cut.map(([groupId]) => groupId)),
+      }
       if (unseen === 0) return found
       const why = !isComplete
         ? 'there are too many to read at once'
         : `${isFifo ? 'SQS shows only the first ten of a FIFO group, or ' : ''}someone else is reading them`
-      return { ...found, gap: `did not see about ${plural(unseen, 'message')} of the queue: ${why}` }
+      const orOld = isLagging ? ", or SQS's count is behind" : ''
+      return { ...found, gap: `did not see about ${plural(unseen, 'message')} of the queue: ${why}${orOld}` }
     } catch (error) {
       const gap = `cannot read the queue: ${whyUnseen(error, this.#options)}`
-      return { queued, unseen: 0, counted: 0, cutGroups: new Set(), gap }
+      return { queued, unseen: 0, counted: 0, isLagging: false, cutGroups: new Set(), gap }
     }
   }
 

@@ -55,12 +55,12 @@ export async function removeInRounds(
   }
 }
 
-/** Whether the messages that the last survey missed may be the removed ones, which SQS still counts. */
+/** Whether the messages that the last survey missed may be removed ones, of this run or another, which SQS still counts. */
 function mayCountRemoved(last: Survey, { removed }: Removal, { survey: first, plan }: Rounds): boolean {
   const hasAllIds = plan.unseen < first.unseen
   if (hasAllIds || last.unseen === 0 || last.cutGroups.size > 0) return false
   const deleted = [...removed.values()].filter(({ isQueued }) => isQueued).length
-  return deleted > 0 && last.counted > first.counted - deleted
+  return last.isLagging || (deleted > 0 && last.counted > first.counted - deleted)
 }
 
 function planner(

@@ -45,3 +45,10 @@ it.each([0, 10])('reports that ten letters may hide more, while SQS counts %i', 
   lagCount(count)
   expect(await erase()).toEqual({ events: 0, gaps: [expect.stringContaining('first ten')] })
 })
+
+it('reports a letter in flight that SQS still counts as waiting', async () => {
+  const { erase, lagCount, hidden, queued } = setUp(['ours'])
+  for (const message of queued) hidden.add(message)
+  lagCount(1)
+  expect(await erase()).toEqual({ events: 0, gaps: [expect.stringContaining('someone else')] })
+})

@@ -150,16 +150,20 @@ describe("a redrive while SQS's count lags", () => {
       { isFifo },
     )
 
-  it.each([true, false])(
-    'succeeds twice without waiting if the count stays high (FIFO: %s)',
-    async (isFifo) => {
-      const { redrive, lagCount, clock } = setUp(isFifo)
-      lagCount(25)
-      expect(await redrive()).toEqual(ALL)
-      expect((await redrive()).code).toBe(0)
-      expect(clock.now() - START).toBeLessThan(1_000)
-    },
-  )
+  it.each([true, false])('succeeds twice if the count stays high (FIFO: %s)', async (isFifo) => {
+    const { redrive, lagCount } = setUp(isFifo)
+    lagCount(25)
+    expect(await redrive()).toEqual(ALL)
+    expect((await redrive()).code).toBe(0)
+  })
+
+  it.each([true, false])('fails if a letter in flight still counts as waiting (FIFO: %s)', async (isFifo) => {
+    const letter = dead('a1')
+    const { redrive, lagCount, hidden } = setUpDeadLetters([letter], [], { isFifo })
+    hidden.add(letter)
+    lagCount(1)
+    expect((await redrive()).code).toBe(1)
+  })
 
   it('waits for a count that shows deleted letters as in flight', async () => {
     const { redrive, lagCount, hooks } = setUp()
