@@ -1,4 +1,5 @@
 import { ENVIRONMENT } from '../../../lib/environment.js'
+import type { Feedback } from '../operation.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import { type Consumer, describeConsumer } from '../shared/consumers/consumer.js'
 import { DeadLetters, type Survey } from '../shared/consumers/dead-letters.js'
@@ -20,7 +21,7 @@ interface ConsumerPlaces {
 }
 
 /** Each consumer's dead letters and queue. It never throws: what cannot be read is a place with a gap. */
-export async function consumerPlaces(erasure: Erasure): Promise<ConsumerPlaces> {
+export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Promise<ConsumerPlaces> {
   const { clients, notes } = erasure
   const letters: Place[] = []
   const queues: Place[] = []
@@ -37,7 +38,7 @@ export async function consumerPlaces(erasure: Erasure): Promise<ConsumerPlaces> 
       const consumer = await describeConsumer(clients, route)
       consumers.push(consumer)
       letters.push(lettersPlace(erasure, route, consumer))
-      queues.push(queuePlace(erasure, route.patterns, consumer))
+      queues.push(queuePlace(erasure, route.patterns, consumer, feedback))
     } catch (error) {
       addUnread(route.name, error)
     }
@@ -75,6 +76,7 @@ export function lettersPlace(erasure: Erasure, route: LettersRoute, consumer: Co
       for (const { writtenFor } of survey.letters)
         if (writtenFor !== undefined) notes.similar.note(writtenFor)
       notes.dead.set(consumer.queueUrl, new Set(survey.letters.map(({ shown }) => shown.eventId)))
+      notes.deadReadAt = clock.now()
       const dead =
         chosen.length > 0 ? [plural(chosen.length, 'dead letter')] : gaps.length > 0 ? [UNKNOWN] : []
       const messages = await stuck()

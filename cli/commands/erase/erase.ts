@@ -32,9 +32,11 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
   const notes = new Notes(aggregate)
   const erasure = { ...request, notes }
   const places: Place[] = []
+  const ofConsumers: Place[] = []
   return {
     select: async (feedback) => {
-      const { letters, queues, consumers } = await consumerPlaces(erasure)
+      const { letters, queues, consumers } = await consumerPlaces(erasure, feedback)
+      ofConsumers.push(...letters, ...queues)
       const table = tablePlace(erasure)
       const archives = hasArchive(outbox) ? [archivePlace, otherFoldersPlace] : []
       const others = [
@@ -62,8 +64,12 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         undelivered: found.some((one) => one.undelivered.length > 0) ? verdict : 'none',
       }
     },
-    apply: async ({ found, similar }, feedback) =>
-      similar.length > 0 ? found : eraseAll(erasure, places, feedback),
+    apply: async ({ found, similar, undelivered }, feedback) => {
+      if (similar.length > 0) return found
+      // A dead letter of the plan may have been redriven since, and then its row must stay.
+      if (undelivered === 'allowed') for (const place of ofConsumers) await orGap(erasure, place.find())
+      return eraseAll(erasure, places, feedback)
+    },
     close: () => {
       for (const place of places) place.close?.()
     },

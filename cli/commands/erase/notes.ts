@@ -26,6 +26,8 @@ export class Notes {
   readonly published: Map<string, PublishedEvent> = new Map()
   /** The IDs of the aggregate's dead letters, by the URL of their consumer's queue. */
   readonly dead: Map<string, ReadonlySet<string | null>> = new Map()
+  /** When the dead letters were last read. Milliseconds since the epoch. */
+  deadReadAt?: number
   /** The IDs of events that a consumer may still handle. They are not erased, or the next run would not know of them. */
   readonly awaited: Set<string> = new Set()
   /** What the command could not check. Unlike a gap, this is no sign that anything is there. */

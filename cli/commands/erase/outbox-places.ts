@@ -26,7 +26,7 @@ const NOT_INDEXED =
   'The table has no sort key, so events that were published before the archive was switched on cannot be found. ' +
   'They expire by TTL. Look for them with `outbox list --status published --scan`.'
 
-/** Erases only the rows that `find` saw. */
+/** Erases only the rows that `find` saw, and none that was published since: the consumers were not checked for it. */
 export function tablePlace(erasure: Erasure): Place {
   const { clients, outbox, aggregate, options, notes } = erasure
   const unindexed = outbox.keys.sortKey === undefined && hasArchive(outbox) ? [NOT_INDEXED] : []
@@ -58,15 +58,16 @@ export function tablePlace(erasure: Erasure): Place {
     },
     erase: async ({ isInterrupted }) => {
       let events = 0
-      let mayBeCopied = false
+      const refused = new Map<string, string>()
       for (const { eventId, status } of shown) {
         if (isInterrupted()) break
         if (status !== 'published' && options.undelivered !== true) continue
         if (notes.awaited.has(eventId)) continue
-        if (await deleteUnlessCopied(erasure, eventId)) events += 1
-        else mayBeCopied = true
+        if (await deleteUnlessCopied(erasure, eventId, status === 'published')) events += 1
+        else refused.set(eventId, status)
       }
       const left = await read()
+      const mayBeCopied = left.events.some(({ eventId, status }) => refused.get(eventId) === status)
       const remedy = mayBeCopied ? BEING_COPIED : 'run it again'
       const late = left.events.length === 0 ? [] : [`${plural(left.events.length, 'event')} left: ${remedy}`]
       return { events, gaps: [...left.gaps, ...late] }
@@ -117,23 +118,29 @@ function isBeingCopied(row: StoredRow | undefined, { clock }: Erasure): boolean 
 
 /**
  * Leaves a row that a worker may have read for the archive or a notice. The copy could be written after this run, and
- * the row is the only sign of that for the next one.
+ * the row is the only sign of that for the next one. For the same reason, it leaves one that has just been published.
  *
  * @returns whether the row is gone
  */
 async function deleteUnlessCopied(
   { clients, outbox, aggregate, clock }: Erasure,
   eventId: string,
+  wasPublished: boolean,
 ): Promise<boolean> {
+  const copied = 'begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND #due < :soon)'
   try {
     await clients.documents.send(
       new DeleteCommand({
         TableName: outbox.tableName,
         Key: keyAttributes(rowKey({ ...aggregate, eventId }, outbox.keys), outbox.keys),
-        ConditionExpression:
-          'NOT (begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND #due < :soon))',
-        ExpressionAttributeNames: { '#shard': ATTRIBUTE.shard, '#due': ATTRIBUTE.due },
+        ConditionExpression: `NOT (${copied} OR (attribute_exists(#status) AND #status ${wasPublished ? '<>' : '='} :published))`,
+        ExpressionAttributeNames: {
+          '#shard': ATTRIBUTE.shard,
+          '#due': ATTRIBUTE.due,
+          '#status': ATTRIBUTE.status,
+        },
         ExpressionAttributeValues: {
+          ':published': 'PUBLISHED',
           ':notice': `${OWNER.notice}#`,
           ':archive': `${OWNER.archive}#`,
           ':soon': dueBy(clock.now() + CLOCK_SLACK),

@@ -1,7 +1,8 @@
-// Compares an event with a consumer's pattern. It only decides exact values, `exists` and `anything-but`, which covers
-// what the construct writes. For a filter's other operators the answer is `maybe`, because a wrong guess would mislead.
+// Compares an event with a consumer's pattern. It only decides exact values, `exists`, `anything-but` and `numeric`.
+// For a filter's other operators the answer is `maybe`, because a wrong guess would mislead.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-event-patterns.html
 
+import { chunk } from '../../../../lib/util/collections.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
 
 export type Match = 'yes' | 'no' | 'maybe'
@@ -45,11 +46,28 @@ function matchValue(pattern: unknown, value: unknown): Match {
 
 function matchAllowed(allowed: unknown, value: unknown): Match {
   if (!isPlainObject(allowed)) return allowed === value ? 'yes' : 'no'
+  if (Array.isArray(allowed['numeric'])) return matchRange(allowed['numeric'], value)
   const excluded = [allowed['anything-but']].flat()
   if ([value, ...excluded].every((text) => typeof text === 'string'))
     return excluded.includes(value) ? 'no' : 'yes'
   if (typeof allowed['exists'] !== 'boolean' || isPlainObject(value)) return 'maybe'
   return allowed['exists'] === (value !== undefined) ? 'yes' : 'no'
+}
+
+/** @param range pairs of an operator and a limit, such as `['>', 0, '<=', 5]` */
+function matchRange(range: readonly unknown[], value: unknown): Match {
+  return every(
+    chunk(range, 2).map(([operator, limit]) => {
+      if (!isComparable(value) || !isComparable(limit)) return 'maybe'
+      const relation = value === limit ? '=' : value < limit ? '<' : '>'
+      return String(operator).includes(relation) ? 'yes' : 'no'
+    }),
+  )
+}
+
+/** EventBridge compares numbers only within five billion, and to six decimal places. */
+function isComparable(value: unknown): value is number {
+  return typeof value === 'number' && Math.abs(value) <= 5e9 && Number(value.toFixed(6)) === value
 }
 
 function some(matches: readonly Match[]): Match {

@@ -31,7 +31,7 @@ function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } 
       tableName: 'table',
       keys: { partitionKey: 'pk', sortKey: 'sk' },
       ttlAttribute: 'expiresAt',
-      environment: {},
+      environment: { OUTBOX_SOURCE: 'shop' },
     },
     aggregate,
     notes: new Notes(aggregate),
@@ -58,4 +58,11 @@ it('leaves a row that was written after the user saw the plan, even with --undel
   rows.set('new', row('new', 'PENDING', 'P'))
   expect(await place.erase(UNATTENDED)).toEqual({ events: 1, gaps: ['1 event left: run it again'] })
   expect([...rows.keys()]).toEqual(['new'])
+})
+
+it('erases a row that was written under a former source', async () => {
+  const former = { ...row('a', 'PUBLISHED', 'A'), obSource: 'former' }
+  const { place } = setUp([former])
+  await place.find()
+  expect(await place.erase(UNATTENDED)).toEqual({ events: 1, gaps: [] })
 })
