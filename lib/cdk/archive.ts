@@ -54,13 +54,12 @@ function lifecycleRules(expiration: Duration | undefined): LifecycleRule[] {
   const isWorthMoving = expiration.toDays() >= INFREQUENT_ACCESS_AFTER.toDays() + MIN_GLACIER_DAYS
   // For objects that an erasure has rewritten. If several rules match, S3 takes the earliest expiry.
   // https://docs.aws.amazon.com/AmazonS3/latest/userguide/lifecycle-conflicts.html
-  const rewritten = ageSteps()
-    .filter((age) => age < expiration.toDays())
-    .map((age) => ({
-      id: `rewritten-after-${age}-days`,
-      tagFilters: { [AGE_TAG]: String(age) },
-      expiration: Duration.days(expiration.toDays() - age),
-    }))
+  const rewritten = ageSteps().map((age) => ({
+    id: `rewritten-after-${age}-days`,
+    tagFilters: { [AGE_TAG]: String(age) },
+    // An object can be older than the limit, because S3 was late or the limit was lowered.
+    expiration: Duration.days(Math.max(1, expiration.toDays() - age)),
+  }))
   return [...(isWorthMoving ? [cheaper] : []), expiry, ...rewritten]
 }
 

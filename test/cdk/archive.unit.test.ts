@@ -238,6 +238,16 @@ describe('`keepArchiveFor`', () => {
     }
   })
 
+  it('expires a rewritten object in a day if its tag has reached the limit', () => {
+    const all = rules(180)
+    for (const age of [180.5, 400, 5_000]) {
+      const tagged = all.filter(({ TagFilters = [] }) =>
+        TagFilters.some(({ Key, Value }) => `${Key}=${Value}` === ageTag(age)),
+      )
+      expect(tagged).toMatchObject([{ ExpirationInDays: 1 }])
+    }
+  })
+
   it('needs whole days, and a bucket that the outbox creates', () => {
     const keepArchiveFor = Duration.hours(36)
     expect(() => setUpOutboxStack({ archive: true, keepArchiveFor })).toThrow(
