@@ -70,6 +70,9 @@ interface Current {
   readonly origin: string
 }
 
+/** The one problem that is a sign of the aggregate's data. The others only say what was not searched. */
+export const HAS_THE_ID = "a line that is not an event contains the aggregate's ID"
+
 const CONCURRENT_OBJECTS = 4
 /** Each conflict means that another erasure has succeeded, so a few tries are enough. */
 const MAX_TRIES = 5
@@ -253,7 +256,7 @@ export class ArchiveEraser {
     for await (const line of unpackedLines(object.bytes)) {
       const parsed = parseLine(line)
       if (!namesAggregate(parsed)) {
-        doubt ??= doubtAbout(line, parsed, aggregate.aggregateId)
+        if (doubt !== HAS_THE_ID) doubt = doubtAbout(line, parsed, aggregate.aggregateId) ?? doubt
         others.push(line)
         continue
       }
@@ -278,8 +281,7 @@ function namesAggregate(value: unknown): value is Line {
 
 /** Why a line that names no aggregate may still be one of its events. */
 function doubtAbout(line: Buffer, parsed: unknown, aggregateId: string): string | undefined {
-  if (line.includes(JSON.stringify(aggregateId).slice(1, -1)))
-    return "a line that is not an event contains the aggregate's ID"
+  if (line.includes(JSON.stringify(aggregateId).slice(1, -1))) return HAS_THE_ID
   return parsed === undefined && !isBlankLine(line)
     ? 'a line was not searched, because it is not JSON in UTF-8. Repair the object, and upload it as gzipped UTF-8'
     : undefined

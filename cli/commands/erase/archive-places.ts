@@ -1,7 +1,12 @@
 // The archive, and the other folders of its bucket. Those have the archive of a renamed outbox, or of another one.
 
 import { ListObjectsV2Command, type S3Client } from '@aws-sdk/client-s3'
-import { ArchiveEraser, type ArchivePass, type Line } from '../../../lib/archive/archive-eraser.js'
+import {
+  ArchiveEraser,
+  type ArchivePass,
+  HAS_THE_ID,
+  type Line,
+} from '../../../lib/archive/archive-eraser.js'
 import { paginate } from '../../../lib/aws/paginate.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { metadataIn } from '../../../lib/event/detail.js'
@@ -40,7 +45,7 @@ export function archivePlace(erasure: Erasure, { progress }: Feedback): Place {
   const findingOf = (pass: ArchivePass): Finding => ({
     events: pass.eventIds.size,
     undelivered: [],
-    gaps: problemLines(erasure, pass),
+    gaps: problemLines(erasure, pass.problems),
   })
   return {
     name: 'archive',
@@ -69,7 +74,7 @@ function eventOfLine({ eventId, eventType, source, detail: text, publishedAt }: 
   }
 }
 
-function problemLines(erasure: Erasure, { problems }: ArchivePass): string[] {
+function problemLines(erasure: Erasure, problems: ArchivePass['problems']): string[] {
   const lines = problems.map(
     ({ key, why }) => `${key}: ${typeof why === 'string' ? why : whyFailed(why, erasure)}`,
   )
@@ -117,7 +122,7 @@ async function foldersOf(client: S3Client, Bucket: string): Promise<string[]> {
   return folders
 }
 
-/** @returns a gap if the folder is an archive with this source's events of the aggregate */
+/** @returns gaps if the folder is an archive with this source's events of the aggregate, or with what may be their remains */
 async function searchFolder(
   erasure: Erasure,
   client: S3Client,
@@ -132,19 +137,29 @@ async function searchFolder(
   if (Contents.length === 0) return []
   const place = `archive folder ${folder}`
   notes.copies.push({ place, holds: 'events', expires: 'when you or a lifecycle rule delete them' })
-  const pass = await new ArchiveEraser({
+  const isOfSource = (line: Line): boolean => line['source'] === outbox.environment[ENVIRONMENT.source]
+  const { eventIds, problems } = await new ArchiveEraser({
     client,
     bucket,
     outboxName: folder.slice(0, -1),
     aggregate,
     since: options.archiveSince,
     onObject: (key) => progress(() => `Reading ${key}`),
-    isLeft: (line) => line['source'] !== outbox.environment[ENVIRONMENT.source],
+    onEvent: (line) => {
+      if (isOfSource(line)) notes.similar.note(line)
+    },
+    isLeft: (line) => !isOfSource(line),
   }).search()
-  for (const why of problemLines(erasure, pass)) notes.notChecked.push({ place, why })
-  if (pass.eventIds.size === 0) return []
+  const unread = problems.filter(({ why }) => why !== HAS_THE_ID)
+  for (const why of problemLines(erasure, unread)) notes.notChecked.push({ place, why })
+  const remains = problemLines(
+    erasure,
+    problems.filter(({ why }) => why === HAS_THE_ID),
+  )
+  if (eventIds.size === 0) return remains
   return [
-    `${folder} has ${plural(pass.eventIds.size, 'event')} of this source. If an outbox still has that name, erase them there. ` +
+    ...remains,
+    `${folder} has ${plural(eventIds.size, 'event')} of this source. If an outbox still has that name, erase them there. ` +
       `Otherwise move the objects from s3://${bucket}/${folder} to s3://${bucket}/${archivePrefix(outbox.name)}, delete their old versions, and run it again`,
   ]
 }

@@ -78,8 +78,9 @@ function summary(
   const meant = similar.map((one) =>
     shellWord(`${one.aggregateType.replaceAll('/', '%2F')}/${one.aggregateId}`),
   )
+  const orDone = places.every(({ gaps }) => gaps.length === 0) ? ' If not, you are done.' : ''
   if (meant.length > 0)
-    return `Found no events of ${shellWord(name)}, so nothing was erased. Did you mean ${meant.join(' or ')}?`
+    return `Found no events of ${shellWord(name)}, so nothing was erased. Did you mean ${meant.join(' or ')}?${orDone}`
   if (!complete)
     return `${dryRun ? 'Dry run: the search for' : 'The erasure of'} ${name} is not complete. See what was not reached.`
   if (places.every(({ events }) => events === 0))

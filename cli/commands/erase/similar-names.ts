@@ -1,14 +1,19 @@
 // Finds the aggregate that a name without events may mean. The command only names it, and never erases it.
 
 import { mapConcurrently } from '../../../lib/util/collections.js'
-import { type AggregateName, isUuid, tidy } from '../arguments.js'
+import { type AggregateName, isUuid, tidy, uuidArgument } from '../arguments.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { eventsInTable } from '../shared/events/find-events.js'
 
 const CONCURRENT_QUERIES = 10
+/** What a stored ID may end with, although the ID that someone read or pasted does not. */
+const LOST_ENDINGS: readonly string[] = [' ', '\u00a0', '\r', '\n']
 
-/** Collects names that differ only by what was pasted around them, the place of the slash, or the case of the type or of a UUID. */
+/**
+ * Collects names that differ only by what is around them, the escapes that the commands print, the place of the slash,
+ * or the case of the type or of a UUID.
+ */
 export class SimilarNames {
   readonly #given: AggregateName
   readonly #readings: readonly AggregateName[]
@@ -44,7 +49,10 @@ export class SimilarNames {
         })),
       ),
     )
-    const distinct = new Map(tries.map((name) => [exactKey(name), name]))
+    const padded = this.#readings.flatMap(({ aggregateType, aggregateId }) =>
+      LOST_ENDINGS.map((ending) => ({ aggregateType, aggregateId: aggregateId + ending })),
+    )
+    const distinct = new Map([...tries, ...padded].map((name) => [exactKey(name), name]))
     distinct.delete(exactKey(this.#given))
     await mapConcurrently(
       [...distinct.values()],
@@ -64,7 +72,13 @@ function readingsOf(given: AggregateName): AggregateName[] {
     ? [given.aggregateType.length]
     : Array.from(text.matchAll(/\//g), ({ index }) => index)
   const forms = (part: string): string[] => [
-    ...new Set([part, tidy(part), tidy(part).normalize('NFC'), tidy(part).normalize('NFD')]),
+    ...new Set([
+      part,
+      unescaped(tidy(part)),
+      tidy(part),
+      tidy(part).normalize('NFC'),
+      tidy(part).normalize('NFD'),
+    ]),
   ]
   return slashes
     .flatMap((at) =>
@@ -75,13 +89,20 @@ function readingsOf(given: AggregateName): AggregateName[] {
     .filter(({ aggregateType, aggregateId }) => /^[^#]+$/.test(aggregateType) && aggregateId !== '')
 }
 
+/** Undoes `printable`. */
+function unescaped(text: string): string {
+  return text.replace(/\\u([0-9a-f]{4})/g, (_, code: string) =>
+    String.fromCharCode(Number.parseInt(code, 16)),
+  )
+}
+
 function exactKey({ aggregateType, aggregateId }: AggregateName): string {
   return JSON.stringify([aggregateType, aggregateId])
 }
 
 /** Other IDs keep their case, because `a4` and `A4` can be two people. */
 function looseKey({ aggregateType, aggregateId }: AggregateName): string {
-  return `${aggregateType.toLowerCase()}#${isUuid(aggregateId) ? aggregateId.toLowerCase() : aggregateId}`
+  return `${tidy(aggregateType).toLowerCase()}#${uuidArgument(aggregateId)}`
 }
 
 function capital(text: string, at: number): string {

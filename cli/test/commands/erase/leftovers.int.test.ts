@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { gzipSync } from 'node:zlib'
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { PurgeQueueCommand, SendMessageCommand, SetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
@@ -95,11 +96,11 @@ const archive = (outboxName: string, change: Parameters<typeof archived>[1]) =>
     }),
   )
 
-async function erase(name: string, flags = '', role = 'Eraser') {
+async function erase(name: string, flags = '', role = 'Eraser', ask?: () => Promise<string>) {
   await signIn(cloud, role === 'admin' ? undefined : `Shop/${role}`)
   const stack = flags.includes('--stack') ? '' : '--stack Shop'
-  const words = `${flags} ${stack} --yes --json --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
-  const { code, out, error } = await runCli(['erase', name, ...words.split(' ').filter(Boolean)])
+  const words = `${flags} ${stack} ${ask ? '' : '--yes'} --json --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
+  const { code, out, error } = await runCli(['erase', name, ...words.split(' ').filter(Boolean)], ask)
   return { code, out, error, ...JSON.parse(out || '{}') }
 }
 
@@ -150,6 +151,32 @@ describe('an event that a consumer has not handled', () => {
     await put(inboxKey('Ledger', event.eventId, keys))
     expect((await erase('Account/queued')).code).toBe(0)
     expect(await hasRow(event)).toBe(false)
+  })
+
+  it('keeps its row if it is published while the question waits', async () => {
+    const event = eventOf('Account', 'late')
+    const [item] = await writer.batch().add(event).items()
+    // Another Region's shard, so that this cloud leaves it.
+    const row = { ...item?.Put?.Item, obShard: 'D#eu-north-1#00' }
+    await put({ ...row, obStatus: 'DEAD' })
+    const { code } = await erase('Account/late', '--undelivered', 'Eraser', async () => {
+      await put({ ...row, obStatus: 'PUBLISHED', obPublishedAt: new Date().toISOString() })
+      return 'y'
+    })
+    expect([code, await hasRow(event)]).toEqual([1, true])
+  })
+
+  it('keeps its row if it is redriven while the question waits', async () => {
+    const event = eventOf('Account', 'redriven')
+    await publish(event)
+    const QueueUrl = id('Ledger/DeadLetterQueue')
+    const MessageBody = JSON.stringify(eventBridgeEvent(event, { source: 'shop' }))
+    await queues.send(new SendMessageCommand({ QueueUrl, MessageBody }))
+    const { code } = await erase('Account/redriven', '--undelivered', 'Eraser', async () => {
+      await queues.send(new PurgeQueueCommand({ QueueUrl }))
+      return 'y'
+    })
+    expect([code, await hasRow(event)]).toEqual([1, true])
   })
 
   it('is reported as held', async () => {
@@ -235,4 +262,16 @@ it("reports this source's events under another outbox name, and leaves them", as
     code: 0,
     notChecked: expect.arrayContaining([expect.objectContaining({ place: 'archive folder Former/' })]),
   })
+})
+
+it('reports a similar name and a cut line under another outbox name', async () => {
+  await archive('Former', { aggregateType: 'Client', aggregateId: 'untidy' })
+  const Body = gzipSync('not JSON\n{"aggregateType":"Client","aggregateId":"cut-off","det')
+  await s3.send(
+    new PutObjectCommand({ Bucket: id('Archive'), Key: objectKey('Former', '2026-11-30T09'), Body }),
+  )
+  const codes: number[] = []
+  for (const name of ['untidy\r', 'cut-off', 'unrelated'])
+    codes.push((await erase(`Client/${name}`, '', 'admin')).code)
+  expect(codes).toEqual([1, 1, 0])
 })
