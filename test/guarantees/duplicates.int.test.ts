@@ -107,19 +107,21 @@ it('an event that the relay and the sweeper hold at the same time arrives at mos
   await mapping.delete()
   await cloud.clock.advance('3m')
   await mapping.create()
-  for (let round = 0; round < 3; round += 1) {
-    const endOutage = cloud.faults.inject({ service: 'events', caller: relay, kind: 'unavailable' })
-    await writer.commit(...Array.from({ length: 20 }, () => writer.event()))
+  const endOutage = cloud.faults.inject({ service: 'events', caller: relay, kind: 'unavailable' })
+  await writer.commit(...Array.from({ length: 20 }, () => writer.event()))
+  // The sweeper takes a row after two minutes.
+  await cloud.clock.advance('2m')
+  let hasRelayStarted = false
+  cloud.intercept(async (call, next) => {
+    const isSweeper = call.caller.name === cloud.logicalId(sweeper)
+    if (call.operation === 'BatchGetItem' && call.caller.name === cloud.logicalId(relay))
+      hasRelayStarted = true
     // The relay's outage ends just as a sweep sends the events.
-    const stop = cloud.intercept(async (call, next) => {
-      if (call.operation !== 'PutEvents' || call.caller.name !== cloud.logicalId(sweeper)) return next()
-      if (sentEventIds(call).length > 0) endOutage()
-      return next()
-    })
-    await cloud.clock.advance('4m')
-    stop()
-    endOutage()
-  }
+    if (call.operation === 'PutEvents' && isSweeper && sentEventIds(call).length > 0) endOutage()
+    return next()
+  })
+  for (let second = 0; second < 60 && !hasRelayStarted; second += 1) await cloud.clock.advance(SECOND)
+  await Promise.all([cloud.invoke(sweeper, {}), cloud.clock.advance('30s')])
   await cloud.clock.advance('5m')
   await expectDuplicatesExplained(setup)
   const twoWorkers = writer.written.filter(({ eventId }) => tracker.causes(eventId).twoWorkers > 0)
