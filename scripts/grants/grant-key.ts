@@ -18,6 +18,9 @@ const KEEPER_PART = /^.+\/(Keeper(Role|ScheduleRole|Logs)?|DeadLetterBucket|Dead
 /** What a handler needs for `hold` and `retry`. The same code grants it to every handler. */
 const RETRY_GRANT = /^sqs:(ChangeMessageVisibility on .+\/Queue|SendMessage on .+\/DeadLetterQueue)$/
 
+/** A second outbox may share the bus of another stack's. The same code creates its grants. */
+const SHARED_BUS = /^[^/]+\/Outbox\/EventBus$/
+
 const MAPPING = /^arn:[^:]+:lambda:[^:]+:\d+:event-source-mapping:/
 
 /**
@@ -29,6 +32,7 @@ export function grantKey({ stackName, holder, principal, action, resource }: Gra
   const named = MAPPING.test(resource) ? 'the event source mapping' : resource
   const normalise = (path: string): string =>
     (path.startsWith(`${stackName}/`) ? path.slice(stackName.length + 1) : path)
+      .replace(SHARED_BUS, 'Outbox/EventBus')
       .replace(SUBSCRIBER, 'Outbox/Consumer/Subscriber/')
       .replace('UndeliveredFifoQueue', 'UndeliveredQueue')
       .replace(CONSUMER_QUEUE, 'Outbox/Consumer/$1')

@@ -7,6 +7,8 @@ const IN_MEMORY = 'The local cloud keeps function logs in memory, so no function
 const NO_NETWORK =
   "Lambda uses the function's role to create network interfaces, and the local cloud has no network."
 const BY_CLI = 'The two-Region test redrives with the CLI. The single-Region tests use the redrive function.'
+const BY_CDK_TARGET =
+  "The CDK's `SqsQueue` target grants it, when a test adds a rule of its own to a consumer's queue."
 const EVERY_WRITE = 'grantWrite allows every kind of write, and test/security/writers.int.test.ts tries each.'
 
 /** Grants that no test uses, each with its reason. An entry that is not needed is an error. */
@@ -28,6 +30,10 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   'OrdersApi/ServiceRole: dynamodb:DeleteItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:UpdateItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:GetItem on Outbox/Table/index/*': BY_CDK,
+  'events.amazonaws.com by the policy of Outbox/Consumer/Queue: sqs:GetQueueAttributes on Outbox/Consumer/Queue':
+    BY_CDK_TARGET,
+  'events.amazonaws.com by the policy of Outbox/Consumer/Queue: sqs:GetQueueUrl on Outbox/Consumer/Queue':
+    BY_CDK_TARGET,
   'Outbox/RelayRole: logs:CreateLogStream on Outbox/RelayLogs': IN_MEMORY,
   'Outbox/RelayRole: logs:PutLogEvents on Outbox/RelayLogs': IN_MEMORY,
   'Outbox/SweeperRole: logs:CreateLogStream on Outbox/SweeperLogs': IN_MEMORY,
