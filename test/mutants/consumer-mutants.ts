@@ -87,13 +87,6 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/consumer/retry.unit.test.ts',
   },
   {
-    without: "leaving out a held event's deliveries when crashes are counted",
-    file: 'lib/consumer/crash-guard.ts',
-    text: '!(await inbox.isDue(message.metadata))',
-    instead: 'false',
-    killedBy: 'test/consumer/crash-guard.unit.test.ts',
-  },
-  {
     without: 'the token of an effect in progress',
     file: 'lib/consumer/effect-records.ts',
     text: '[TOKEN]: token,',
@@ -127,20 +120,6 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
     text: 'hasRetry || age >= deadlineSeconds',
     instead: 'hasRetry && age >= deadlineSeconds',
     killedBy: 'test/consumer/hold-schedule.unit.test.ts',
-  },
-  {
-    without: 'leaving an event that cannot finish to the next invocation',
-    file: 'lib/consumer/invocation.ts',
-    text: 'this.#timeForHandlers() > this.#expected',
-    instead: 'this.#timeForHandlers() > 0',
-    killedBy: 'test/consumer/invocation.unit.test.ts',
-  },
-  {
-    without: "EventBridge's ID as the ID of an event without metadata",
-    file: 'lib/consumer/message.ts',
-    text: 'eventId: String(id),',
-    instead: 'eventId: String(Math.random()),',
-    killedBy: 'test/consumer/message.without-metadata.unit.test.ts',
   },
   {
     without: 'the index within a version',

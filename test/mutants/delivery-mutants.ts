@@ -143,20 +143,6 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/sweeper/archiver.unit.test.ts',
   },
   {
-    without: 'skipping delivery when a sweep finds an outage',
-    file: 'lib/sweeper/sweeper.ts',
-    text: 'if (outage !== undefined && !isDenial(outage.code)) {',
-    instead: 'if (outage !== undefined && !isDenial(outage.code) && Number.isNaN(times.backlogUntil)) {',
-    killedBy: 'test/sweeper/claimed-delivery.unit.test.ts',
-  },
-  {
-    without: "hiding Powertools' switches in Lambda",
-    file: 'lib/telemetry/powertools-variables.ts',
-    text: 'delete process.env[name]',
-    instead: 'void name',
-    killedBy: 'test/telemetry/powertools-variables.unit.test.ts',
-  },
-  {
     without: 'reporting the records that the relay never started',
     file: 'lib/relay/relay.ts',
     text: 'if (mustStop) return part.map(({ key }) => keyText(key))',

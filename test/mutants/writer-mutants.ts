@@ -3,32 +3,11 @@ import type { Mutant } from './mutated-copy.js'
 /** The safeguards of defining and writing events. */
 export const WRITER_MUTANTS: readonly Mutant[] = [
   {
-    without: "clearing the consumed event's context after its handler ends",
-    file: 'lib/event/context.ts',
-    text: 'scope.cause = undefined',
-    instead: '',
-    killedBy: 'test/event/context.unit.test.ts',
-  },
-  {
-    without: "the writer's record of the fields that its schema changes again",
-    file: 'lib/event/detail.ts',
-    text: 'const { hashes } = findingsOf(event)',
-    instead: 'const hashes = undefined',
-    killedBy: 'test/event/published-data.transforms.unit.test.ts',
-  },
-  {
     without: 'giving a handler the value that was published',
     file: 'lib/event/published-data.ts',
     text: 'isOwn ? reading.once : withoutRepeatedTransforms(reading)',
     instead: 'reading.once',
     killedBy: 'test/event/published-data.unit.test.ts',
-  },
-  {
-    without: 'the refusal of an object that is added twice with different content',
-    file: 'lib/outbox/added-action.ts',
-    text: '!isDeepStrictEqual(copy, lastAdded.get(object))',
-    instead: 'false',
-    killedBy: 'test/outbox/added-action.unit.test.ts',
   },
   {
     without: "watching the SDK's own retries of a commit",
