@@ -1,5 +1,5 @@
 // Runs the examples and the public API's tests of every recorded release against today's build: `npm run test:releases`.
-import { rmSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from 'vitest/config'
@@ -14,10 +14,22 @@ const PUBLIC_TEST =
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
+/**
+ * Whether today's suite has this integration test unchanged, apart from its imports. It then runs there, and a second run
+ * would only take time. Tests of examples always run, because the release's own examples are what they try.
+ */
+function isStillInSuite(root: string, path: string): boolean {
+  const today = here(`../../../${path}`)
+  if (!path.endsWith('.int.test.ts') || /^test\/(examples|recipes)\//.test(path) || !existsSync(today))
+    return false
+  const body = (file: string): string => readFileSync(file, 'utf8').replaceAll(/^import [^']+'.+'\n/gm, '')
+  return body(today) === body(join(root, path))
+}
+
 function projects(version: string): TestProjectInlineConfiguration[] {
   const root = checkOutPrograms(version)
   process.once('exit', () => rmSync(root, { recursive: true, force: true }))
-  const tests = testFiles(root).filter((path) => PUBLIC_TEST.test(path))
+  const tests = testFiles(root).filter((path) => PUBLIC_TEST.test(path) && !isStillInSuite(root, path))
   const mocking = tests.filter((path) => needsOwnProcess(join(root, path)))
   const settings = {
     root,
