@@ -41,16 +41,15 @@ export function queuePlace(
       return notChecked(
         'a held copy can be found only through its event, and the table and the archive have none',
       )
-    const dead = notes.dead.get(consumer.queueUrl)
-    const meant = [...notes.published.values()].filter(
-      (event) => matchPatterns(patterns, event) !== 'no' && dead?.has(event.eventId) !== true,
-    )
+    const meant = [...notes.published.values()].filter((event) => matchPatterns(patterns, event) !== 'no')
     const events = meant.filter(({ detail }) => metadataIn(detail)['eventId'] !== undefined)
     if (events.length < meant.length) notChecked('its inbox knows an event without metadata by another ID')
     if (events.length === 0) return NOTHING
     try {
       const awaited = await findAwaited(erasure, consumer, inbox, events, feedback)
       for (const { eventId } of [...awaited.held, ...awaited.queued]) notes.awaited.add(eventId)
+      if (awaited.mayBeReplayed)
+        notChecked('it has messages. If you have replayed a dead or dropped event, it may be one of them')
       return findingOf(awaited, patterns)
     } catch (error) {
       if (!isDenied(error)) throw error
@@ -78,6 +77,8 @@ interface Awaited {
   readonly queued: readonly PublishedEvent[]
   /** For how long after its publication an event can be in the queue. Milliseconds. */
   readonly lifetime: number
+  /** An event is dead or dropped, but nothing shows whether the queue has another copy. */
+  readonly mayBeReplayed: boolean
 }
 
 /**
@@ -102,16 +103,20 @@ async function findAwaited(
   // The bus may try for a day before the queue's retention begins. The inbox forgets an event after its TTL.
   const lifetime = Math.min(retention + DAY, table.ttlSeconds * 1_000)
   const since = Math.max(Number(attributes?.['CreatedTimestamp'] ?? 0) * 1_000, clock.now() - lifetime)
-  let open = events.filter((event) => isHeld(event) || event.publishedAt >= since)
+  const dead = notes.dead.get(consumer.queueUrl)
+  let unhandled = events.filter((event) => isHeld(event) || event.publishedAt >= since)
   for (;;) {
     const now = clock.now()
     const isEmpty = (await queueDepth(clients, url)) === 0
-    open = await notDropped(erasure, consumer, await notHandled(erasure, consumer, table, open))
+    unhandled = await notHandled(erasure, consumer, table, unhandled)
+    const alive = unhandled.filter(({ eventId }) => dead?.has(eventId) !== true)
+    const open = await notDropped(erasure, consumer, alive)
     const held = open.filter(isHeld)
     const queued = open.filter(
       (event) => !isHeld(event) && (!isEmpty || Math.abs(now - event.publishedAt) < COUNT_LAG),
     )
-    if (held.length + queued.length === open.length || now >= until) return { held, queued, lifetime }
+    if (held.length + queued.length === open.length || now >= until)
+      return { held, queued, lifetime, mayBeReplayed: !isEmpty && open.length < unhandled.length }
     progress(() => `Waiting up to a minute for SQS to count the queue of ${consumer.name}`)
     await clock.sleep(POLL_INTERVAL)
   }

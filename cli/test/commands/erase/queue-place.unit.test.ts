@@ -95,3 +95,13 @@ it('says that it cannot find held copies once the events are erased', async () =
   ])
   expect((await check({ effect: 'COMPLETED' })).notes.notChecked).toEqual([])
 })
+
+it.each([
+  ['dead', { isDead: true }],
+  ['dropped', { droppedBy: 'Mail' }],
+])('says that a replay may have put a %s event into a queue that has messages', async (_, facts) => {
+  expect((await check(facts)).notes.notChecked).toEqual([
+    { place: 'queue of Mail', why: expect.stringContaining('replayed') },
+  ])
+  expect((await check({ ...facts, count: 0 })).notes.notChecked).toEqual([])
+})
