@@ -27,6 +27,24 @@ jobs:
           node-version: 22
       - run: bash .ci/run
 
+  # What `.ci/run` leaves out to save time.
+  slow:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+          # test/upgrade runs the code of an earlier commit.
+          fetch-depth: 0
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with:
+          node-version: 22
+      - run: npm ci --no-audit --no-fund
+      - run: npm run synth
+      - run: npx vitest run test/mutants
+      - run: npm run demo -- --orders 20 --bus custom
+
   # The README's commands, on every system that the DynamoDB engine is built for. `check` runs them on Linux x64.
   systems:
     runs-on: ${{ matrix.system }}

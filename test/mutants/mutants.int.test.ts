@@ -1,21 +1,9 @@
 import { expect, it } from 'vitest'
-import { CONSTRUCT_MUTANTS } from './construct-mutants.js'
-import { CONSUMER_MUTANTS } from './consumer-mutants.js'
-import { DELIVERY_MUTANTS } from './delivery-mutants.js'
+import { MUTANTS } from './mutants.js'
 import { copyCheckout, mutate } from './mutated-copy.js'
-import { OPERATOR_MUTANTS } from './operator-mutants.js'
 import { startVitest, type TestCase } from './run-tests.js'
-import { WRITER_MUTANTS } from './writer-mutants.js'
 
 // Removing any safeguard makes a test fail. The same test passes in the unchanged copy, so the removal is the cause.
-
-const MUTANTS = [
-  ...WRITER_MUTANTS,
-  ...DELIVERY_MUTANTS,
-  ...CONSUMER_MUTANTS,
-  ...CONSTRUCT_MUTANTS,
-  ...OPERATOR_MUTANTS,
-]
 
 const copy = await copyCheckout()
 const runTests = await startVitest(copy, [...new Set(MUTANTS.map(({ file }) => file))])
