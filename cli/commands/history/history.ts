@@ -1,6 +1,6 @@
 // The answer of `outbox history`, as `--json` prints it. The console's page imports this file, so it imports only types.
 
-import type { EventStatus } from '../shared/events/event-status.js'
+import type { EventStatus } from '../shared/events/find-events.js'
 
 export interface History {
   readonly outbox: string

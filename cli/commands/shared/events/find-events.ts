@@ -22,9 +22,15 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { getItems } from '../aws/get-items.js'
 import { type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { selectRows } from '../rows/select-rows.js'
-import type { EventStatus } from './event-status.js'
 import type { MatchedEvent } from './pattern-match.js'
 import { positionIn } from './places.js'
+
+/**
+ * Where the event is in the outbox. It is `gone` if only a consumer's dead letter or the record of a drop tells of it,
+ * and `unknown` if its row was edited.
+ */
+export type EventStatus =
+  'pending' | 'retrying' | 'scheduled' | 'dead' | 'dropped' | 'published' | 'archived' | 'gone' | 'unknown'
 
 /** An event of the aggregate, from any of the places that know of it. */
 export interface FoundEvent extends MatchedEvent {

@@ -3,7 +3,7 @@ import { type Facts, outcomeOf } from '../../../commands/history/outcome.js'
 import type { ConsumerEvidence } from '../../../commands/shared/consumers/evidence.js'
 import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import type { DropRecord } from '../../../commands/shared/events/drop-records.js'
-import type { EventStatus } from '../../../commands/shared/events/event-status.js'
+import type { EventStatus } from '../../../commands/shared/events/find-events.js'
 
 const DAY = 86_400_000
 const inbox = {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { expiryGaps } from '../../../commands/history/read-history.js'
-import type { EventStatus } from '../../../commands/shared/events/event-status.js'
+import type { EventStatus } from '../../../commands/shared/events/find-events.js'
 
 /** The events are given as in `2:gone 3:published`. */
 function gaps(events: string, position: number): string[] {
