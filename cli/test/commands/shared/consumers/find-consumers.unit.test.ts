@@ -62,7 +62,7 @@ it('does not guess between two consumers with one name', async () => {
   )
 })
 
-it.each(['0.1.0', '0.2.0', '0.3.0'])('recognises the rules that %s deployed', async (release) => {
+it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0'])('recognises the rules that %s deployed', async (release) => {
   const { Resources } = JSON.parse(await readFile(`test/upgrade/releases/${release}/template.json`, 'utf8'))
   const Rules = Object.keys(Resources)
     .filter((id) => Resources[id].Type === 'AWS::Events::Rule')
