@@ -15,7 +15,7 @@ concurrency:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
@@ -26,24 +26,6 @@ jobs:
         with:
           node-version: 22
       - run: bash .ci/run
-
-  # What `.ci/run` leaves out to save time.
-  slow:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-        with:
-          persist-credentials: false
-          # test/upgrade runs the code of an earlier commit.
-          fetch-depth: 0
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
-        with:
-          node-version: 22
-      - run: npm ci --no-audit --no-fund
-      - run: npm run synth
-      - run: xargs npx vitest run < .ci/slow-tests
-      - run: npm run demo -- --orders 20 --bus custom
 
   # The README's commands, on every system that the DynamoDB engine is built for. `check` runs them on Linux x64.
   systems:

@@ -11,7 +11,7 @@ jobs:
   # Runs what the repository and its dependencies bring, so it is given nothing worth stealing.
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     outputs:
       sha256: ${{ steps.tarball.outputs.sha256 }}
     steps:
@@ -42,7 +42,6 @@ jobs:
           done
           test -z "$missing"
       - run: bash .ci/run
-      - run: xargs npx vitest run < .ci/slow-tests
       # npm holds the provenance against it, and a clone does not know where it will be hosted.
       - run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm run try-package -- --out release
