@@ -26,15 +26,16 @@ import {
 } from './custom-bus.js'
 import { describeImportedTable } from './describe-imported-table.js'
 import { grantLogsKey, importedKeyWarnings, validateEncryptionKey } from './encryption-key.js'
-import { grantErase } from './erasers.js'
 import { isolatedSubnetsWarnings, type NetworkProps, validateNetwork } from './function.js'
+import { grantErase } from './grants/erasers.js'
+import { grantRecover } from './grants/leftovers.js'
+import { grantDrop, grantOperate } from './grants/operators.js'
+import { grantPause } from './grants/pausers.js'
+import { grantReadOn, grantWriteOn, setWriterEnvironment, writerEnvironment } from './grants/writers.js'
 import { guardBus, guardCustomBus, validateGuardedSource } from './guards/bus-guard.js'
 import { guardOutbox, guardTable } from './guards/guards.js'
-import { grantRecover } from './leftovers.js'
 import { OutboxMetrics } from './monitoring/metrics.js'
 import { OutboxMonitoring } from './monitoring/outbox-monitoring.js'
-import { grantDrop, grantOperate } from './operators.js'
-import { grantPause } from './pausers.js'
 import { createRedrive, redriveQueues } from './redrive.js'
 import { createRelay, parallelizationWarnings, relayFailureQueue } from './relay.js'
 import { createSweeper, rescueDelay } from './sweeper.js'
@@ -57,7 +58,6 @@ import {
   validateFinalSettings,
   validateSettings,
 } from './transactional-outbox-props.js'
-import { grantReadOn, grantWriteOn, setWriterEnvironment, writerEnvironment } from './writers.js'
 
 const NAME_MAX_CHARACTERS = 128
 

@@ -49,7 +49,7 @@ const CHECKS: readonly PermissionCheck[] = [
     id: 'guard-identity-policy',
     assumption:
       "`LeadingKeys` and `EnclosingOperation` work in a role's policy, so `grantWrite` protects rows in a table without a guard.",
-    dependents: ['lib/cdk/writers.ts', 'lib/cdk/table/access.ts'],
+    dependents: ['lib/cdk/grants/writers.ts', 'lib/cdk/table/access.ts'],
     probe: 'Writer',
     table: 'BlockedTable',
     attempts: forgedRows,
@@ -77,7 +77,7 @@ const CHECKS: readonly PermissionCheck[] = [
   {
     id: 'role-writer',
     assumption: '`grantWrite` allows transactions, but no other writes, no reads and no publishing.',
-    dependents: ['lib/cdk/writers.ts'],
+    dependents: ['lib/cdk/grants/writers.ts'],
     probe: 'Writer',
     attempts: ({ row, aggregate, other }) => ({
       allowed: {
@@ -141,7 +141,7 @@ const CHECKS: readonly PermissionCheck[] = [
     id: 'role-operator',
     assumption:
       "An operator's tag gets it past the guards, and `dynamodb:Attributes` stops it from changing an event.",
-    dependents: ['lib/cdk/operators.ts', 'lib/cdk/guards/guarded-roles.ts'],
+    dependents: ['lib/cdk/grants/operators.ts', 'lib/cdk/guards/guarded-roles.ts'],
     probe: 'Operator',
     attempts: ({ row, aggregate, other }) => ({
       allowed: {

@@ -27,7 +27,7 @@ export const TABLE_CHECKS: readonly Check[] = [
     kind: 'requirement',
     assumption:
       "A role with `grantWrite` can update an aggregate and publish an event in one transaction, with the table's guard in place.",
-    dependents: ['lib/cdk/writers.ts', 'lib/cdk/table/access.ts', 'lib/outbox/commit.ts'],
+    dependents: ['lib/cdk/grants/writers.ts', 'lib/cdk/table/access.ts', 'lib/outbox/commit.ts'],
     expected: 'version 1, 1 row',
     run: async (context) => {
       const event = await orFailure(firstEvent(context))

@@ -5,6 +5,7 @@ import { EventSourceMapping, type IFunction, type Function as LambdaFunction } f
 import { DeduplicationScope, FifoThroughputLimit, type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
 import type { CustomEventBusAttributes } from '../custom-bus.js'
+import { giveWay } from '../limits/give-way.js'
 import {
   encryptedQueue,
   MAX_MAPPING_CONCURRENCY,
@@ -15,7 +16,6 @@ import {
   QUEUE_RETENTION,
 } from '../queue.js'
 import { finalDuration, finalProperty, lazyNumber } from '../synth/final-values.js'
-import { giveWay } from '../synth/give-way.js'
 import { HOUR, MINUTE, seconds, validateDuration, validateInteger } from '../synth/validation.js'
 import { allowedReceives, type TriesOptions, validateConsumerRetry } from './retry.js'
 

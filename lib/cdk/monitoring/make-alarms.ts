@@ -2,13 +2,13 @@ import type { CfnResource } from 'aws-cdk-lib'
 import { Alarm, ComparisonOperator, type IAlarmAction, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch'
 import type { ITopic } from 'aws-cdk-lib/aws-sns'
 import type { Construct } from 'constructs'
-import { giveWay } from '../synth/give-way.js'
+import { giveWay } from '../limits/give-way.js'
+import { referWithoutExport } from '../limits/without-export.js'
 import type { AlarmPlan } from './alarm-plan.js'
 import { type AlarmOwner, describeAlarm } from './description.js'
 import type { ConsumerMonitoringProps } from './monitoring-props.js'
 import { alarmTopicArn, allowAlarmsKey, keepTopicExport } from './topic.js'
 import { allowAlarms } from './topic-policy.js'
-import { referWithoutExport } from './without-export.js'
 
 /** Creates the alarms `<owner>-<name>`, so that a notification shows at once which outbox or consumer it is about. */
 export function makeAlarms<Name extends string>(

@@ -16,7 +16,7 @@ import {
   Tokenization,
 } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
-import { member } from './final-values.js'
+import { member } from '../synth/final-values.js'
 import { once, oncePerStage } from './finished-app.js'
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html */

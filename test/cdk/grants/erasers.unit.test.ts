@@ -2,8 +2,8 @@ import { App, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { Role } from 'aws-cdk-lib/aws-iam'
 import { expect, it } from 'vitest'
-import { TransactionalOutbox } from '../../lib/cdk/index.js'
-import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { TransactionalOutbox } from '../../../lib/cdk/index.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 
 function eraserTemplate(hasInbox: boolean): object {
   const app = new App()

@@ -10,7 +10,7 @@ import {
 import { Policy } from 'aws-cdk-lib/aws-iam'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { giveWay } from '../../../lib/cdk/synth/give-way.js'
+import { giveWay } from '../../../lib/cdk/limits/give-way.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 

@@ -6,7 +6,7 @@ import type { EventSourceMapping, IEventSourceMapping, IFunction, IVersion } fro
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
-import type { KeyNames } from '../environment.js'
+import type { KeyNames } from '../../environment.js'
 import {
   ATTRIBUTE,
   archivePrefix,
@@ -17,15 +17,15 @@ import {
   OWNER_INDEX,
   PARTITION_PREFIX,
   REPLAY_PREFIX,
-} from '../store/layout.js'
-import { HEARTBEAT } from '../telemetry/names.js'
-import { type Buses, classicBus } from './bus.js'
-import type { ConsumerSubscriber } from './consumer/subscriber.js'
-import { CustomEventBus } from './custom-bus.js'
-import { markOperator } from './guards/guarded-roles.js'
+} from '../../store/layout.js'
+import { HEARTBEAT } from '../../telemetry/names.js'
+import { type Buses, classicBus } from '../bus.js'
+import type { ConsumerSubscriber } from '../consumer/subscriber.js'
+import { CustomEventBus } from '../custom-bus.js'
+import { markOperator } from '../guards/guarded-roles.js'
+import { grantAll, type Statement } from '../limits/operator-policy.js'
+import { type Condition, grantTableKey, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from '../table/access.js'
 import { grantCountLeftovers, grantCountLetters } from './leftovers.js'
-import { grantAll, type Statement } from './operator-policy.js'
-import { type Condition, grantTableKey, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from './table/access.js'
 
 export interface OperatedOutbox extends Construct, Buses {
   readonly outboxName: string

@@ -4,7 +4,7 @@
 import { Stack } from 'aws-cdk-lib'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IConstruct } from 'constructs'
-import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE, type KeyNames } from '../environment.js'
+import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE, type KeyNames } from '../../environment.js'
 import {
   ATTRIBUTE,
   INBOX_PREFIX,
@@ -12,10 +12,10 @@ import {
   ORDER_PREFIX,
   OWNER_INDEX,
   RECOVERED_INBOX_ATTRIBUTES,
-} from '../store/layout.js'
-import { grantAll, grantIfRoom, type Statement } from './operator-policy.js'
-import { acknowledgePatterns } from './synth/cdk-nag.js'
-import { type Condition, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from './table/access.js'
+} from '../../store/layout.js'
+import { grantAll, grantIfRoom, type Statement } from '../limits/operator-policy.js'
+import { acknowledgePatterns } from '../synth/cdk-nag.js'
+import { type Condition, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from '../table/access.js'
 
 /** To fit a name's limit, CloudFormation shortens the stack's name. A bucket's keeps the least, a little more than this. */
 const KEPT_CHARACTERS = 20

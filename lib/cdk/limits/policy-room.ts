@@ -2,8 +2,8 @@
 
 import { CfnResource, Stack, Token } from 'aws-cdk-lib'
 import { Role } from 'aws-cdk-lib/aws-iam'
+import { member } from '../synth/final-values.js'
 import { deployedSize } from './deployed-size.js'
-import { member } from './final-values.js'
 import { oncePerStage } from './finished-app.js'
 
 /** https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html */

@@ -10,8 +10,8 @@ import {
   User,
 } from 'aws-cdk-lib/aws-iam'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction } from '../support/cdk/consumer-stack.js'
-import { messageOf, resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { messageOf, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 describe('grantOperate', () => {
   const warnings = (grantee: (stack: Stack) => IGrantable): string[] => {

@@ -13,7 +13,7 @@ import {
 } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isObject } from '../../util/guards.js'
-import { finalProperty, member, referencedConstruct } from './final-values.js'
+import { finalProperty, member, referencedConstruct } from '../synth/final-values.js'
 
 export interface DeployedSize {
   /** The value, with a stand-in for each reference. */

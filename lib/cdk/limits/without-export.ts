@@ -4,9 +4,9 @@
 import { ArnFormat, Lazy, Stack, Stage, Token } from 'aws-cdk-lib'
 import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch'
 import type { IConstruct } from 'constructs'
+import { rootStackOf } from '../monitoring/description.js'
 import { finalProperty, member } from '../synth/final-values.js'
-import { noteUserElsewhere, standInFor } from '../synth/give-way.js'
-import { rootStackOf } from './description.js'
+import { noteUserElsewhere, standInFor } from './give-way.js'
 
 /** Makes the alarm's name and ARN plain text in other stacks. In its own stack, they stay references. */
 export function referWithoutExport(alarm: Alarm): void {

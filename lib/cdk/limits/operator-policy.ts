@@ -3,13 +3,13 @@
 import { CfnResource, Lazy, Stack } from 'aws-cdk-lib'
 import { Grant, type IGrantable, type IPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Dependable } from 'constructs'
+import { member } from '../synth/final-values.js'
+import { type Warning, warnAtSynth } from '../synth/validation.js'
+import type { Condition } from '../table/access.js'
+import { deployedSize } from './deployed-size.js'
+import { crossesFullStack, exportingStacks, MAX_OUTPUTS, outputsOf } from './outputs.js'
+import { maybeSameAccount, policyUsage, ROLE_POLICY, surelySameAccount } from './policy-room.js'
 import { SpareStatements } from './spare-statements.js'
-import { deployedSize } from './synth/deployed-size.js'
-import { member } from './synth/final-values.js'
-import { crossesFullStack, exportingStacks, MAX_OUTPUTS, outputsOf } from './synth/outputs.js'
-import { maybeSameAccount, policyUsage, ROLE_POLICY, surelySameAccount } from './synth/policy-room.js'
-import { type Warning, warnAtSynth } from './synth/validation.js'
-import type { Condition } from './table/access.js'
 
 export interface Statement {
   readonly actions: string[]

@@ -21,8 +21,8 @@ import {
 } from 'aws-cdk-lib/aws-iam'
 import { type OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction } from '../support/cdk/consumer-stack.js'
-import { warningsOf } from '../support/cdk/outbox-stack.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const env = { account: '111122223333', region: 'eu-west-1' }
 const imported = (ops: Stack) => Role.fromRoleName(ops, 'OnCall', 'OnCall')

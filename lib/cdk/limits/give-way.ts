@@ -4,8 +4,8 @@
 import { attachCustomSynthesis, CfnElement, CfnResource, Stack } from 'aws-cdk-lib'
 import { Construct, ConstructOrder, type IConstruct } from 'constructs'
 import { OutboxError } from '../../errors.js'
-import { member } from './final-values.js'
-import { addWarnings, type Warning } from './validation.js'
+import { member } from '../synth/final-values.js'
+import { addWarnings, type Warning } from '../synth/validation.js'
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html */
 const MAX_RESOURCES = 500
