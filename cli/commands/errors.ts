@@ -1,6 +1,5 @@
 import { errorName } from '../../lib/errors.js'
 import { EncodingError } from '../../lib/util/decode-text.js'
-import type { OperateOptions } from './options.js'
 import { localFolder, noCloud } from './running-cloud.js'
 
 /** An error that the user can fix. Only its message is printed. */
@@ -28,7 +27,13 @@ export function deniedAction(error: unknown): string | undefined {
   return /perform: ([\w-]+:\w+)/.exec(error instanceof Error ? error.message : '')?.[1]
 }
 
-type Where = Pick<OperateOptions, 'stack' | 'region' | 'endpointUrl' | 'local'>
+/** The flags that say where a command looked. */
+interface Where {
+  readonly stack?: string
+  readonly region?: string
+  readonly endpointUrl?: string
+  readonly local?: string | true
+}
 
 const EXPIRED = /^(ExpiredToken(Exception)?|RequestExpired|TokenRefreshRequired)$/
 const UNKNOWN_KEY =

@@ -2,7 +2,7 @@ import { standardDetail } from '../../lib/event/detail.js'
 import { eventTime } from '../../lib/event/event-time.js'
 import type { RowIdentity } from '../../lib/store/row.js'
 import { isPlainObject } from '../../lib/util/json.js'
-import type { ReplayedEvent } from './source.js'
+import type { ReplayedEvent } from './replayed-event.js'
 
 /** Selects events. An absent field matches all. */
 export interface ReplayFilters {

@@ -3,7 +3,7 @@ import { mayPassSoon, type Outcome, outcomeOf } from '../../lib/delivery/outcome
 import { timeBudget } from '../../lib/delivery/time-budget.js'
 import type { SendError, SendResult } from '../../lib/destination/event-destination.js'
 import type { Clock } from '../../lib/util/clock.js'
-import type { ReplayedEvent } from './source.js'
+import type { ReplayedEvent } from './replayed-event.js'
 import { isThrottling } from './target-errors.js'
 import type { ReplayTarget } from './targets.js'
 

@@ -6,7 +6,8 @@ import { matchesFilters, type ReplayFilters } from './filters.js'
 import { ProgressTracker, STREAK_LIMIT } from './progress-tracker.js'
 import { replayCall, type SendOutcome } from './replay-call.js'
 import type { FailedEvent, ReplayProgress, RowCounts } from './replay-plan.js'
-import type { ReplayedEvent, ReplaySource, SourceItem } from './source.js'
+import type { ReplayedEvent } from './replayed-event.js'
+import type { ReplaySource, SourceItem } from './source.js'
 import type { ReplayTarget } from './targets.js'
 
 /** Save the position after this many events or milliseconds. Events sent after the last checkpoint may arrive twice. */

@@ -1,5 +1,5 @@
-import type { ArchivedEvent } from '../../lib/archive/archived-event.js'
 import { matchesFilters, type ReplayFilters } from './filters.js'
+import type { ReplayedEvent } from './replayed-event.js'
 
 /** A source of delivered events. It always yields them in the same order. */
 export interface ReplaySource {
@@ -27,22 +27,6 @@ export type SourceItem =
       readonly reason: string
       readonly position: string
     }
-
-/** A delivered event to send again: what EventBridge received, plus the event's identity. */
-export type ReplayedEvent = Pick<
-  ArchivedEvent,
-  | 'eventId'
-  | 'eventType'
-  | 'source'
-  | 'aggregateType'
-  | 'aggregateId'
-  | 'occurredAt'
-  | 'detail'
-  | 'traceHeader'
-> & {
-  /** Set when the event is recovered from a subscriber's record of a failed replay. It is that replay's ID. */
-  readonly replayId?: string
-}
 
 /** What a replay would send. */
 interface Tally {

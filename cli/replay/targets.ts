@@ -21,7 +21,7 @@ import { wellFormedTraceHeader } from '../../lib/event/trace.js'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { aggregateKey } from '../../lib/store/row.js'
 import type { Clock } from '../../lib/util/clock.js'
-import type { ReplayedEvent } from './source.js'
+import type { ReplayedEvent } from './replayed-event.js'
 import { classifyResult, isPolicyDenial, isTemporary } from './target-errors.js'
 
 /** Where replayed events go. Failures are returned, never thrown. */

@@ -3,7 +3,7 @@
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-custom-bus-retry.html
 import { isPlainObject, parseJson } from '../../lib/util/json.js'
 import { type ReplayCallOptions, replayCall } from './replay-call.js'
-import type { ReplayedEvent } from './source.js'
+import type { ReplayedEvent } from './replayed-event.js'
 import { readDeduplicationId } from './targets.js'
 
 /** The IDs by which a subscriber's record identifies an event. */

@@ -5,16 +5,7 @@ import { regionArgument } from '../arguments.js'
 import { CliError } from '../errors.js'
 import { interruptible } from '../interrupt.js'
 import type { ExitCode, Terminal } from '../terminal.js'
-
-export interface AcceptOptions {
-  readonly profile?: string
-  readonly region?: string
-  readonly local?: true
-  /** The folder for the reports. */
-  readonly out: string
-  readonly yes?: true
-  readonly dryRun?: true
-}
+import type { AcceptOptions } from './options.js'
 
 const CDK_PEERS = ['aws-cdk', 'aws-cdk-lib', 'constructs']
 const LOCAL_PEERS = ['fauxqs', '@cloud-copilot/iam-policy', '@cloud-copilot/iam-simulate']

@@ -8,7 +8,7 @@ import { MAX_ATTEMPTS } from '../../accept/checks/context.js'
 import { CliError, errorLine } from '../errors.js'
 import { assertEndpointVariable, withCallNames } from '../shared/aws/clients.js'
 import { type ConnectionSettings, connectionSettings } from '../shared/aws/connection.js'
-import type { AcceptOptions } from './command.js'
+import type { AcceptOptions } from './options.js'
 
 /** Where a run takes place: an AWS account or a local cloud. */
 export interface Target {

@@ -22,7 +22,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { filterHints, isFiltered, noMatchLine, unmatchedTypeHints } from '../shared/selection/no-match.js'
 import { plural } from '../text.js'
-import type { ArchiveOptions, CatOptions } from './command.js'
+import type { ArchiveOptions, CatOptions } from './options.js'
 
 export interface ArchiveListing {
   readonly outbox: string

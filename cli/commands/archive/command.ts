@@ -8,18 +8,10 @@ import {
   withRangeOptions,
 } from '../filter-options.js'
 import { runQuery } from '../frame.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
+import { withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 import { jsonText } from '../text.js'
-
-export interface ArchiveOptions extends OperateOptions {
-  /** The bucket's name. Defaults to the sweeper's bucket. */
-  readonly bucket?: string
-}
-
-export interface CatOptions extends ArchiveOptions, FilterOptions {
-  readonly skipMalformed?: true
-}
+import type { ArchiveOptions, CatOptions } from './options.js'
 
 type LsOptions = ArchiveOptions & Pick<FilterOptions, 'since' | 'until'>
 

@@ -1,15 +1,9 @@
 import { Command, Option } from 'commander'
-import { type DeadSelection, selectionError, withDeadSelection } from '../filter-options.js'
+import { selectionError, withDeadSelection } from '../filter-options.js'
 import { runChange, runQuery } from '../frame.js'
 import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface DropOptions extends DeadSelection {
-  readonly scheduled?: true
-  readonly history?: true
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { DropOptions } from './options.js'
 
 /** `outbox drop`: discards dead letters or scheduled events, and records who did it. */
 export function dropCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {

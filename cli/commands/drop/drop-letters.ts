@@ -14,8 +14,8 @@ import {
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
-import type { DropOptions } from './command.js'
 import { type NeededSkip, neededSkips, skipLines } from './needed-skips.js'
+import type { DropOptions } from './options.js'
 
 interface DroppedLetters extends RemovedLetters {
   readonly skips?: readonly NeededSkip[]

@@ -11,9 +11,9 @@ import { type ChosenDead, chooseDead } from '../shared/rows/dead-rows.js'
 import { findEntries } from '../shared/rows/read-rows.js'
 import type { SelectedRow } from '../shared/rows/row-summary.js'
 import { explainDead } from '../shared/selection/explain-rows.js'
-import type { DropOptions } from './command.js'
 import { type DropOutcome, type Dropped, deleteRow, dropEach } from './delete-row.js'
 import { waitingConsumers } from './needed-skips.js'
+import type { DropOptions } from './options.js'
 
 /** Discards the outbox's dead letters, and then their notices. It stops at the first failure. */
 export function dropRows(

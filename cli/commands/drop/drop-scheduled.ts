@@ -11,8 +11,8 @@ import { namedRows } from '../shared/rows/named-rows.js'
 import { readItem } from '../shared/rows/read-rows.js'
 import { type SelectedRow, selectedRow } from '../shared/rows/row-summary.js'
 import { filterHints } from '../shared/selection/no-match.js'
-import type { DropOptions } from './command.js'
 import { type DropOutcome, type Dropped, deleteRow, dropEach } from './delete-row.js'
+import type { DropOptions } from './options.js'
 
 export interface ChosenScheduled {
   readonly outbox: string

@@ -2,17 +2,10 @@ import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
 import { type AggregateName, aggregateArgument } from '../arguments.js'
 import { runChange } from '../frame.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
+import { withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { timeArgument } from '../time-argument.js'
-
-export interface EraseOptions extends OperateOptions {
-  readonly undelivered?: true
-  /** ISO 8601, UTC, milliseconds. */
-  readonly archiveSince?: string
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { EraseOptions } from './options.js'
 
 /** Only the stack knows the archive and the source, and a part from elsewhere may not belong to them. */
 const OVERRIDES: readonly string[] = [

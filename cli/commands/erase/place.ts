@@ -4,8 +4,8 @@ import type { Feedback } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
-import type { EraseOptions } from './command.js'
 import type { Notes } from './notes.js'
+import type { EraseOptions } from './options.js'
 
 /** What every part of an erasure works with. */
 export interface Erasure {

@@ -1,26 +1,13 @@
 import { Command } from 'commander'
 import { aggregateArgument, choiceOption, countArgument } from '../arguments.js'
-import type { EventFilters } from '../filter-options.js'
 import { runQuery } from '../frame.js'
-import {
-  type ConsumerOptions,
-  consumerUsageError,
-  withConsumerOptions,
-  withOperateOptions,
-} from '../options.js'
+import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
 import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import type { RowStatus } from '../shared/rows/list-rows.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import type { ListOptions } from './options.js'
 
 const LIST_STATUSES: readonly RowStatus[] = ['pending', 'retrying', 'scheduled', 'dead', 'published']
-
-export interface ListOptions extends ConsumerOptions, EventFilters {
-  readonly status: RowStatus
-  readonly limit: number
-  /** The most read units that `--scan` may use. */
-  readonly maxRcu?: number
-  readonly scan?: true
-}
 
 const DEFAULT_LIMIT = 100
 const MAX_LIMIT = 10_000

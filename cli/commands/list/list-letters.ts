@@ -5,7 +5,7 @@ import type { Consumer } from '../shared/consumers/consumer.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
-import type { ListOptions } from './command.js'
+import type { ListOptions } from './options.js'
 
 export interface LetterListing {
   readonly consumer: Consumer

@@ -11,7 +11,7 @@ import { type Listing, listOpen } from '../shared/rows/list-rows.js'
 import { type SelectedRow, selectedRow } from '../shared/rows/row-summary.js'
 import { isOfAggregate, isOneOf } from '../shared/rows/select-rows.js'
 import { explainRows } from '../shared/selection/explain-rows.js'
-import type { ListOptions } from './command.js'
+import type { ListOptions } from './options.js'
 
 /** Lists the events that have one status. */
 export function listRows(clients: AwsClients, outbox: OutboxResources, options: ListOptions): Query<Listing> {

@@ -7,8 +7,8 @@ import type { Listing } from '../shared/rows/list-rows.js'
 import { rowLines, shownRow } from '../shared/rows/row-summary.js'
 import { isFiltered } from '../shared/selection/no-match.js'
 import { vagueReasonWarnings } from '../shared/selection/vague-reasons.js'
-import type { ListOptions } from './command.js'
 import type { LetterListing } from './list-letters.js'
+import type { ListOptions } from './options.js'
 
 export function rowsReport(
   outbox: string,

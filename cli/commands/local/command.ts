@@ -3,26 +3,9 @@ import type { Fault } from '../../../local/cloud/index.js'
 import { countArgument, regionArgument, tidy } from '../arguments.js'
 import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import type { LocalOptions, Pairs } from './options.js'
 
 const MAX_PORT = 65_535
-
-type Pairs = Readonly<Record<string, string>>
-
-export interface LocalOptions {
-  readonly assembly: string
-  readonly stack?: readonly string[]
-  readonly region?: string
-  readonly fault: readonly Fault[]
-  readonly seed?: number
-  readonly consolePort: number
-  /** False with `--no-console`. */
-  readonly console: boolean
-  readonly json?: true
-  readonly watch?: true
-  readonly context?: Pairs
-  readonly standIn?: Pairs
-  readonly lambdaAuthorizers?: true
-}
 
 /**
  * `outbox local`: runs until ctrl-C.

@@ -4,7 +4,7 @@ import type { RunningConsole } from '../../console/start-console.js'
 import { untilInterrupted } from '../interrupt.js'
 import { registerRunningCloud } from '../running-cloud.js'
 import type { Terminal } from '../terminal.js'
-import type { LocalOptions } from './command.js'
+import type { LocalOptions } from './options.js'
 import { newAddressLines, type Overview, overview, overviewLines, watchLines } from './overview.js'
 
 export async function runUntilInterrupted(options: LocalOptions, terminal: Terminal): Promise<void> {

@@ -1,14 +1,8 @@
 import { Command } from 'commander'
 import { runChange, runQuery } from '../frame.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
+import { withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface OrphanOptions extends OperateOptions {
-  /** A file that replaces the notice's detail. */
-  readonly detail?: string
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { OrphanOptions } from './options.js'
 
 type OrphanAction = 'list' | 'show' | 'send' | 'drop'
 

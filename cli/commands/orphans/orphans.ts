@@ -8,8 +8,8 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
 import { meantIds, possibleIds } from '../shared/selection/event-ids.js'
 import { plural } from '../text.js'
-import type { OrphanOptions } from './command.js'
 import { deleteOrphans, findOrphans, type Orphan } from './find-orphans.js'
+import type { OrphanOptions } from './options.js'
 import { orphanEvent } from './orphan-event.js'
 
 export interface OrphanRun {

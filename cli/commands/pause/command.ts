@@ -2,13 +2,9 @@ import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
 import { tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
-import { type ConsumerOptions, consumerUsageError, withOperateOptions } from '../options.js'
+import { consumerUsageError, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface PauseOptions extends ConsumerOptions {
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { PauseOptions } from './options.js'
 
 /** `outbox pause`: stops delivery, or one consumer, without costing any event a try. */
 export function pauseCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {

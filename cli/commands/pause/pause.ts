@@ -7,7 +7,7 @@ import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
 import { namedConsumer } from '../shared/consumers/named-consumer.js'
 import { ageText } from '../text.js'
-import type { PauseOptions } from './command.js'
+import type { PauseOptions } from './options.js'
 import type { Goal, Switch, SwitchState } from './switches.js'
 import { consumerTarget, deliveryTarget, type Limits } from './targets.js'
 

@@ -2,18 +2,9 @@ import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
 import { tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
+import { withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface RecoverOptions extends OperateOptions {
-  readonly from?: string
-  readonly includeOld?: true
-  readonly consumerStack?: string
-  readonly toQueue?: string
-  readonly scan?: true
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { RecoverOptions } from './options.js'
 
 /** `outbox recover`: what a deployment left behind, or what a bus could not put into a consumer's queue. */
 export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {

@@ -18,10 +18,10 @@ import {
 } from '../shared/leftovers/find-leftovers.js'
 import { goesToConsumer, isRecoverable, type Leftover, recoverText } from '../shared/leftovers/leftover.js'
 import { shellWord } from '../text.js'
-import type { RecoverOptions } from './command.js'
 import { copyInbox } from './copy-inbox.js'
 import { moveFromBucket, moveFromQueue } from './move-letters.js'
 import { type FormerRows, findRows, moveRows } from './move-rows.js'
+import type { RecoverOptions } from './options.js'
 import { sendUndelivered } from './recover.js'
 import { Tally } from './tally.js'
 

@@ -16,8 +16,8 @@ import {
   queueName,
 } from '../shared/consumers/consumer-queue.js'
 import { plural } from '../text.js'
-import type { RecoverOptions } from './command.js'
 import { EventFinder } from './event-finder.js'
+import type { RecoverOptions } from './options.js'
 
 export interface RecoverRun {
   readonly clients: AwsClients

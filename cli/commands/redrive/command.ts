@@ -1,18 +1,10 @@
 import { Command } from 'commander'
 import { countArgument } from '../arguments.js'
-import { type DeadSelection, selectionError, withDeadSelection } from '../filter-options.js'
+import { selectionError, withDeadSelection } from '../filter-options.js'
 import { runChange } from '../frame.js'
 import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface RedriveOptions extends DeadSelection {
-  readonly includeOld?: true
-  readonly force?: true
-  /** Events per second. */
-  readonly rate: number
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { RedriveOptions } from './options.js'
 
 const DEFAULT_RATE = 50
 const MAX_RATE = 10_000

@@ -6,7 +6,7 @@ import { aggregateOf, asEvent, type Letter, letterId } from '../shared/consumers
 import type { Skipped } from '../shared/consumers/report.js'
 import { eventsInTable } from '../shared/events/find-events.js'
 import { restartsIn, type Timed } from '../shared/events/places.js'
-import type { RedriveOptions } from './command.js'
+import type { RedriveOptions } from './options.js'
 
 /** The newest rows that are read for each aggregate. */
 const MAX_ROWS = 1_000

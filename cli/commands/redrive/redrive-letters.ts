@@ -16,8 +16,8 @@ import { removeInRounds } from '../shared/consumers/rounds.js'
 import { sendLetter } from '../shared/consumers/send-letter.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
 import { ageText, plural } from '../text.js'
-import type { RedriveOptions } from './command.js'
 import { ofEarlierLives } from './earlier-lives.js'
+import type { RedriveOptions } from './options.js'
 
 interface RedrivePlan extends ChosenLetters {
   /** Whether events that the inbox may have forgotten are sent too. */

@@ -15,7 +15,7 @@ import { queueDepth } from '../shared/aws/queues.js'
 import { type ChosenDead, chooseDead } from '../shared/rows/dead-rows.js'
 import type { SelectedRow } from '../shared/rows/row-summary.js'
 import { explainDead } from '../shared/selection/explain-rows.js'
-import type { RedriveOptions } from './command.js'
+import type { RedriveOptions } from './options.js'
 
 export interface Redriven {
   readonly outcomes: readonly RedriveOutcome[]

@@ -11,11 +11,12 @@ import type { Feedback, Operation } from '../operation.js'
 import { archiveClient, explainArchiveError, malformedLine, warnOfUnread } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { type ConsumerQueue, findConsumer } from '../shared/consumers/consumer-queue.js'
+import { findConsumer } from '../shared/consumers/consumer-queue.js'
 import type { ReplayOptions } from './options.js'
 import { busArn, onCurrentBus, planOf, resumedPlan, sourceOf } from './plan.js'
-import { previewSource, type SourceSummary } from './preview.js'
+import { previewSource } from './preview.js'
 import { resumeCommand } from './report.js'
+import type { PlannedReplay, Replayed, ReplayHistory } from './results.js'
 import { runEventBridge, sendReplay } from './send.js'
 
 interface ReplayContext {
@@ -24,26 +25,6 @@ interface ReplayContext {
   /** Already checked by `usageError`. */
   readonly options: ReplayOptions
   readonly clock: Clock
-}
-
-export interface PlannedReplay {
-  readonly plan: ReplayPlan
-  /** Absent if EventBridge does the replay. */
-  readonly source?: ReplaySource
-  readonly consumer?: ConsumerQueue
-  readonly found: SourceSummary
-  /** The archive objects that are left out because of their names. */
-  readonly unreadObjects: number
-  /** The record of the run being resumed. */
-  readonly before?: ReplayRecord
-  /** What a dry run counted. Absent if it was interrupted. */
-  readonly tallied?: Awaited<ReturnType<typeof tally>>
-}
-
-export interface Replayed {
-  readonly record: ReplayRecord
-  /** The types of the events that this run selected. */
-  readonly types: ReadonlySet<string>
 }
 
 /** Starts or resumes a replay. */
@@ -60,8 +41,6 @@ export function replay(context: ReplayContext): Operation<PlannedReplay, Replaye
     close: () => s3.destroy(),
   }
 }
-
-export type ReplayHistory = Awaited<ReturnType<ReplayRecords['latest']>> & { readonly limit: number }
 
 /** The default number of replays that `--history` lists. */
 const DEFAULT_LIMIT = 50

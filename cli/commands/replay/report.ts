@@ -10,7 +10,7 @@ import { filterHints, unmatchedTypeHints } from '../shared/selection/no-match.js
 import { printable, shellWord, textTable } from '../text.js'
 import type { ReplayOptions } from './options.js'
 import { planLines } from './preview.js'
-import type { PlannedReplay, Replayed, ReplayHistory } from './replay.js'
+import type { PlannedReplay, Replayed, ReplayHistory } from './results.js'
 
 const ARCHIVE_NOTE =
   'Events that have moved to the archive are left out. To include them, use --from both --since <time>.'

@@ -1,19 +1,9 @@
 import { Command } from 'commander'
-import { type AggregateName, aggregateArgument } from '../arguments.js'
+import { aggregateArgument } from '../arguments.js'
 import { runQuery } from '../frame.js'
-import {
-  type ConsumerOptions,
-  consumerUsageError,
-  withConsumerOptions,
-  withOperateOptions,
-} from '../options.js'
+import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface ShowOptions extends ConsumerOptions {
-  readonly aggregate?: AggregateName
-  /** False with `--no-notice`, which skips the search of the dead-letter queue. */
-  readonly notice: boolean
-}
+import type { ShowOptions } from './options.js'
 
 /** `outbox show`: shows everything about one event. */
 export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {

@@ -3,7 +3,7 @@ import { matching } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
-import type { ShowOptions } from './command.js'
+import type { ShowOptions } from './options.js'
 
 export interface LetterWithBody {
   readonly consumer: string

@@ -14,7 +14,7 @@ import { isIdList, spellingsOf } from '../shared/selection/event-ids.js'
 import { likelyCause } from '../shared/selection/explain-rows.js'
 import { filterHints } from '../shared/selection/no-match.js'
 import { isoTime, shellWord } from '../text.js'
-import type { ShowOptions } from './command.js'
+import type { ShowOptions } from './options.js'
 
 export interface EventWithNotice {
   readonly event: ShownEvent

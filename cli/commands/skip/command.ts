@@ -2,17 +2,9 @@ import { Command, InvalidArgumentError } from 'commander'
 import type { Place } from '../../../lib/consumer/order.js'
 import { type AggregateName, aggregateArgument, tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
-import { type ConsumerOptions, consumerUsageError, withMaxRead, withOperateOptions } from '../options.js'
+import { consumerUsageError, withMaxRead, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
-
-export interface SkipOptions extends ConsumerOptions {
-  readonly consumer: string
-  readonly to: Place
-  readonly back?: true
-  readonly force?: true
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { SkipOptions } from './options.js'
 
 /** `outbox skip`: moves an aggregate past a gap, or back after its versions restarted, for one consumer. */
 export function skipCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {

@@ -12,7 +12,7 @@ import { findHeld } from '../shared/consumers/held-events.js'
 import { readRecords } from '../shared/events/drop-records.js'
 import { eventsInTable } from '../shared/events/find-events.js'
 import { comparePlaces } from '../shared/events/places.js'
-import type { SkipOptions } from './command.js'
+import type { SkipOptions } from './options.js'
 
 /** An event of the aggregate that has a version. */
 export interface KnownEvent {

@@ -13,8 +13,8 @@ import { gapLines } from '../shared/consumers/report.js'
 import { putSkipRecord } from '../shared/events/drop-records.js'
 import { positionText } from '../shared/events/places.js'
 import { aggregateHints } from '../shared/selection/no-match.js'
-import type { SkipOptions } from './command.js'
 import { knownEvents } from './known-events.js'
+import type { SkipOptions } from './options.js'
 import { checkDirection, type Plan, planBack, planForward } from './plan.js'
 
 export interface Move extends Plan {

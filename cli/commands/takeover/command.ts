@@ -1,15 +1,9 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { isAwsRegion, regionArgument } from '../arguments.js'
 import { runChange } from '../frame.js'
-import { type OperateOptions, withOperateOptions } from '../options.js'
+import { withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
-
-export interface TakeoverOptions extends OperateOptions {
-  /** The lost Region. */
-  readonly from: string
-  readonly dryRun?: true
-  readonly yes?: true
-}
+import type { TakeoverOptions } from './options.js'
 
 /** `outbox takeover`: reassigns a lost Region's rows to the Region that the command runs against. */
 export function takeoverCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {

@@ -6,7 +6,7 @@ import type { Operation } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { plural } from '../text.js'
-import type { TakeoverOptions } from './command.js'
+import type { TakeoverOptions } from './options.js'
 import { type TakenRows, takeOverRows } from './take-over-rows.js'
 
 const NOTHING: TakenRows = {

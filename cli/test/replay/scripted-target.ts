@@ -1,5 +1,5 @@
 import type { EntryResult, SendError, SendResult } from '../../../lib/destination/event-destination.js'
-import type { ReplayedEvent } from '../../replay/source.js'
+import type { ReplayedEvent } from '../../replay/replayed-event.js'
 import { classifyResult, isPolicyDenial, isTemporary } from '../../replay/target-errors.js'
 import type { ReplayTarget } from '../../replay/targets.js'
 

@@ -26,7 +26,7 @@ import { startEnforcedCloud } from '../../../../local/test/support/enforced-clou
 import type { Suite } from '../../../accept/app.js'
 import type { Check } from '../../../accept/check.js'
 import { accept } from '../../../commands/accept/accept.js'
-import type { AcceptOptions } from '../../../commands/accept/command.js'
+import type { AcceptOptions } from '../../../commands/accept/options.js'
 import { awsTarget, customBusObstacle } from '../../../commands/accept/target.js'
 import { interruptible } from '../../../commands/interrupt.js'
 import type { Terminal } from '../../../commands/terminal.js'

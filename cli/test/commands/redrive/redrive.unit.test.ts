@@ -8,7 +8,7 @@ import { OutboxStore } from '../../../../lib/store/outbox-store.js'
 import { found } from '../../../../test/support/delivery/rows.js'
 import { FakeClock } from '../../../../test/support/fake-clock.js'
 import { runChange } from '../../../commands/frame.js'
-import type { RedriveOptions } from '../../../commands/redrive/command.js'
+import type { RedriveOptions } from '../../../commands/redrive/options.js'
 import {
   type RedriveOutcome,
   redrive as redriveOperation,

@@ -14,7 +14,7 @@ import { keptKey, keptLetter, keptText } from '../../../../../lib/dead-letter/ke
 import { FakeClock, START } from '../../../../../test/support/fake-clock.js'
 import { dropLetters, droppedPrinter } from '../../../../commands/drop/drop-letters.js'
 import { runChange } from '../../../../commands/frame.js'
-import type { RedriveOptions } from '../../../../commands/redrive/command.js'
+import type { RedriveOptions } from '../../../../commands/redrive/options.js'
 import { redriveLetters } from '../../../../commands/redrive/redrive-letters.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { Consumer } from '../../../../commands/shared/consumers/consumer.js'

@@ -1,0 +1,10 @@
+import type { DeadSelection } from '../filter-options.js'
+
+export interface RedriveOptions extends DeadSelection {
+  readonly includeOld?: true
+  readonly force?: true
+  /** Events per second. */
+  readonly rate: number
+  readonly dryRun?: true
+  readonly yes?: true
+}

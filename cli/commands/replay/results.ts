@@ -1,0 +1,29 @@
+// What the operations of `outbox replay` return to its printers.
+
+import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
+import type { ReplayRecords } from '../../replay/replay-records.js'
+import type { ReplaySource, tally } from '../../replay/source.js'
+import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
+import type { SourceSummary } from './preview.js'
+
+export interface PlannedReplay {
+  readonly plan: ReplayPlan
+  /** Absent if EventBridge does the replay. */
+  readonly source?: ReplaySource
+  readonly consumer?: ConsumerQueue
+  readonly found: SourceSummary
+  /** The archive objects that are left out because of their names. */
+  readonly unreadObjects: number
+  /** The record of the run being resumed. */
+  readonly before?: ReplayRecord
+  /** What a dry run counted. Absent if it was interrupted. */
+  readonly tallied?: Awaited<ReturnType<typeof tally>>
+}
+
+export interface Replayed {
+  readonly record: ReplayRecord
+  /** The types of the events that this run selected. */
+  readonly types: ReadonlySet<string>
+}
+
+export type ReplayHistory = Awaited<ReturnType<ReplayRecords['latest']>> & { readonly limit: number }
