@@ -29,7 +29,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     id: 'consumer-order',
     kind: 'requirement',
     assumption: "A consumer with `hold` handles an aggregate's events once and in order.",
-    dependents: ['lib/consumer/unhandled.ts', 'docs/guarantees.md'],
+    dependents: ['lib/consumer/retries.ts', 'docs/guarantees.md'],
     expected: '20 handled in order',
     run: async (context) => {
       const events = await history(context)
@@ -88,7 +88,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     kind: 'requirement',
     assumption:
       'When an event overtakes one that is being retried, a consumer with `hold` waits for the earlier one.',
-    dependents: ['lib/consumer/unhandled.ts', 'lib/cdk/consumer/hold.ts'],
+    dependents: ['lib/consumer/hold.ts', 'lib/cdk/consumer/hold.ts'],
     expected: 'versions handled: 1, 2',
     run: overtaking,
   },
