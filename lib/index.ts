@@ -38,33 +38,32 @@ export { isOutboxKey, withoutOutboxItems } from './outbox/outbox-items.js'
 // Consuming
 
 export { createConsumerWithoutInbox } from './consumer/consumer-handler.js'
+export { type ConsumerHandler, createConsumer } from './consumer/create-consumer.js'
+export { type Delivery, deliveryOf, type LambdaContext } from './consumer/message/delivery.js'
+export { PermanentError, RetryLaterError } from './consumer/message/handler-errors.js'
+export type { EventOrder } from './consumer/message/order.js'
+export type { ConsumedEvent, Subscription } from './consumer/message/subscription.js'
+export { on } from './consumer/message/subscription.js'
 export type {
-  ConsumedEvent,
   ConsumerOptions,
   HoldSettings,
   OutsideEffectsSettings,
   PlainConsumerOptions,
-  Subscription,
   TransactionalConsumerOptions,
   TransactionalInboxSettings,
-} from './consumer/consumer-options.js'
-export { on } from './consumer/consumer-options.js'
-export { type ConsumerHandler, createConsumer } from './consumer/create-consumer.js'
+} from './consumer/setup/consumer-options.js'
 export {
   type ConsumerDefinition,
   type ConsumerDefinitionOptions,
   type ConsumerEffects,
   type ConsumerOrder,
   defineConsumer,
-} from './consumer/define-consumer.js'
+} from './consumer/setup/define-consumer.js'
 export type {
   ConsumerHandlerOptions,
   ConsumerHandlers,
   EventWithoutOrder,
-} from './consumer/definition-handlers.js'
-export { type Delivery, deliveryOf, type LambdaContext } from './consumer/delivery.js'
-export { PermanentError, RetryLaterError } from './consumer/handler-errors.js'
-export type { EventOrder } from './consumer/order.js'
+} from './consumer/setup/definition-handlers.js'
 
 // Errors
 

@@ -9,7 +9,7 @@ const ENTRIES = [
   'errors',
   // These stay apart from the SDK, so that users' bundlers can still trim it or leave it out.
   'consumer/consumer-handler',
-  'consumer/consumer-options',
+  'consumer/message/subscription',
   'environment',
   'event/context',
   'event/define-event',

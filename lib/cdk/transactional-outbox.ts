@@ -7,7 +7,7 @@ import type { IEventSourceMapping, Function as LambdaFunction } from 'aws-cdk-li
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
-import type { ConsumerDefinition } from '../consumer/define-consumer.js'
+import type { ConsumerDefinition } from '../consumer/setup/define-consumer.js'
 import type { KeyNames } from '../environment.js'
 import { archivePrefix } from '../store/layout.js'
 import { archiveBucket, eventArchive, validateArchive, validateEventArchive } from './archive.js'

@@ -2,11 +2,11 @@ import { isOutboxError, type OutboxError } from '../errors.js'
 import { SET_TRANSFORMS, TransformError } from '../event/transform-error.js'
 import { CONSUMER_METRIC } from '../telemetry/names.js'
 import type { LogFields, TelemetrySink } from '../telemetry/sink.js'
-import type { ConsumedEvent } from './consumer-options.js'
-import { errorText } from './error-text.js'
-import { reasonOf } from './handler-errors.js'
-import type { Metadata } from './message.js'
-import type { Handled } from './transactional-inbox.js'
+import type { Handled } from './inbox/transactional-inbox.js'
+import { errorText } from './message/error-text.js'
+import { reasonOf } from './message/handler-errors.js'
+import type { Metadata } from './message/message.js'
+import type { ConsumedEvent } from './message/subscription.js'
 
 /** What is known about the message that is being reported. */
 export interface About {

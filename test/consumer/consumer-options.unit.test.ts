@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
+import { type ConsumedEvent, on } from '../../lib/consumer/message/subscription.js'
 import { orderCancelled, orderPaid } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
 

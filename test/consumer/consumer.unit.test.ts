@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
+import { type ConsumedEvent, on } from '../../lib/consumer/message/subscription.js'
 import { defineEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { orderCancelled, orderPaid, payment } from '../support/events.js'

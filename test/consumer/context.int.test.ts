@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
+import { on } from '../../lib/consumer/message/subscription.js'
 import { hmacContextSigner } from '../../lib/event/context.js'
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { Outbox } from '../../lib/outbox/outbox.js'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { copyValidity, holdWait } from '../../lib/consumer/hold-schedule.js'
+import { copyValidity, holdWait } from '../../lib/consumer/settle/hold-schedule.js'
 import { DAY } from './set-up.js'
 
 const SCHEDULE = { deadlineSeconds: 91 * 60, retrySeconds: 10 }

@@ -1,6 +1,6 @@
 import type { BatchGetCommand, DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { InboxReader } from '../../lib/consumer/inbox-reader.js'
+import { InboxReader } from '../../lib/consumer/inbox/inbox-reader.js'
 
 /** Creates a reader for a table that has every key except `absent`, never reads `throttled`, and rejects `bad`. */
 function setUp() {

@@ -1,7 +1,7 @@
 import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type ConsumedEvent, on } from '../../lib/consumer/consumer-options.js'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
+import { type ConsumedEvent, on } from '../../lib/consumer/message/subscription.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { LAYOUTS, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderPaid, payment } from '../support/events.js'

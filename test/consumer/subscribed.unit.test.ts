@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { z } from 'zod'
-import { unreachableHandlerWarnings } from '../../lib/consumer/subscribed.js'
+import { unreachableHandlerWarnings } from '../../lib/consumer/setup/subscribed.js'
 import { defineEvent } from '../../lib/index.js'
 import { type Subscribed, subscribedText } from '../../lib/subscribed-variable.js'
 

@@ -29,7 +29,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     id: 'consumer-order',
     kind: 'requirement',
     assumption: "A consumer with `hold` handles an aggregate's events once and in order.",
-    dependents: ['lib/consumer/retries.ts', 'docs/guarantees.md'],
+    dependents: ['lib/consumer/settle/retries.ts', 'docs/guarantees.md'],
     expected: '20 handled in order',
     run: async (context) => {
       const events = await history(context)
@@ -46,7 +46,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     id: 'consumer-once',
     kind: 'requirement',
     assumption: 'A consumer with an inbox skips an event that is delivered a second time.',
-    dependents: ['lib/consumer/transactional-inbox.ts', 'lib/cdk/consumer/inbox.ts'],
+    dependents: ['lib/consumer/inbox/transactional-inbox.ts', 'lib/cdk/consumer/inbox.ts'],
     expected: 'effects: 1',
     run: async (context) => {
       await delivering(context)
@@ -88,7 +88,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     kind: 'requirement',
     assumption:
       'When an event overtakes one that is being retried, a consumer with `hold` waits for the earlier one.',
-    dependents: ['lib/consumer/hold.ts', 'lib/cdk/consumer/hold.ts'],
+    dependents: ['lib/consumer/settle/hold.ts', 'lib/cdk/consumer/hold.ts'],
     expected: 'versions handled: 1, 2',
     run: overtaking,
   },

@@ -64,7 +64,11 @@ function backoffCheck(id: string, consumer: AggregateType, queue: string): Check
     id,
     kind: 'requirement',
     assumption: `On a ${queue} queue, Lambda's poller leaves a changed visibility timeout alone, and a message keeps its first-receive time.`,
-    dependents: ['lib/consumer/retry.ts', 'lib/consumer/consumer-queue.ts', 'docs/retries.md'],
+    dependents: [
+      'lib/consumer/message/retry-schedule.ts',
+      'lib/consumer/message/consumer-queue.ts',
+      'docs/retries.md',
+    ],
     expected: '2 tries, the second on time',
     run: async (context) => {
       const { letter } = await FAILURES[consumer](context)
@@ -90,7 +94,7 @@ export const RETRY_CHECKS: readonly Check[] = [
     kind: 'requirement',
     assumption:
       'With new deduplication IDs, FIFO queues accept the same body twice in five minutes: as a redrive, and as its second dead letter.',
-    dependents: ['lib/consumer/consumer-queue.ts', 'docs/cli.md'],
+    dependents: ['lib/consumer/message/consumer-queue.ts', 'docs/cli.md'],
     expected: 'redriven, and a dead letter again',
     run: async (context) => {
       const { eventId, letter } = await FAILURES.Fifo(context)

@@ -1,5 +1,5 @@
-import { InboxStore } from '../../../lib/consumer/inbox-store.js'
-import { eventOrder, type Position, placesAfter } from '../../../lib/consumer/order.js'
+import { InboxStore } from '../../../lib/consumer/inbox/inbox-store.js'
+import { eventOrder, type Position, placesAfter } from '../../../lib/consumer/message/order.js'
 import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'

@@ -1,6 +1,11 @@
 // A consumer's own queue. Receiving from it would use up tries, so its inbox has to tell what is still on its way.
 
-import { effectKey, INBOX_ATTRIBUTE, type InboxTable, inboxKey } from '../../../lib/consumer/inbox-store.js'
+import {
+  effectKey,
+  INBOX_ATTRIBUTE,
+  type InboxTable,
+  inboxKey,
+} from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'

@@ -1,4 +1,4 @@
-import { missingBefore, type Place } from '../../../lib/consumer/order.js'
+import { missingBefore, type Place } from '../../../lib/consumer/message/order.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import type { ConsumerEvidence, InboxRecord, Progress } from '../shared/consumers/evidence.js'
 import type { ShownLetter } from '../shared/consumers/letter.js'

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { readMessage } from '../../../lib/consumer/message.js'
+import { readMessage } from '../../../lib/consumer/message/message.js'
 import type { OutgoingEvent } from '../../../lib/destination/event-destination.js'
 import { isOutboxError } from '../../../lib/errors.js'
 import { escapeNoncharacters } from '../../../lib/event/detail.js'

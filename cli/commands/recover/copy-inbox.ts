@@ -2,7 +2,7 @@
 
 import { PutCommand, type PutCommandInput, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../../lib/aws/paginate.js'
-import { INBOX_ATTRIBUTE } from '../../../lib/consumer/inbox-store.js'
+import { INBOX_ATTRIBUTE } from '../../../lib/consumer/inbox/inbox-store.js'
 import { isConditionFailure } from '../../../lib/errors.js'
 import { INBOX_PREFIX, ORDER_PREFIX, RECOVERED_INBOX_ATTRIBUTES } from '../../../lib/store/layout.js'
 import type { IndexCursor } from '../../../lib/store/owner-index.js'

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander'
-import type { Place } from '../../../lib/consumer/order.js'
+import type { Place } from '../../../lib/consumer/message/order.js'
 import { type AggregateName, aggregateArgument, tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
 import { consumerUsageError, withMaxRead, withOperateOptions } from '../options.js'

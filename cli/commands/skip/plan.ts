@@ -1,6 +1,6 @@
 // Decides whether a move makes sense. Each refusal says what to do instead.
 
-import { missingBefore, type Place, type Position, placesAfter } from '../../../lib/consumer/order.js'
+import { missingBefore, type Place, type Position, placesAfter } from '../../../lib/consumer/message/order.js'
 import { CliError } from '../errors.js'
 import { comparePlaces, compareTimes, livesOf, versionText } from '../shared/events/places.js'
 import type { KnownEvent } from './known-events.js'

@@ -2,7 +2,7 @@ import { DescribeEventBusCommand, EventBridgeClient, PutEventsCommand } from '@a
 import { GetQueueAttributesCommand, SendMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
-import { readMessage } from '../../../lib/consumer/message.js'
+import { readMessage } from '../../../lib/consumer/message/message.js'
 import { PublishPace } from '../../../lib/delivery/publish-pace.js'
 import { REPLAY_MARK } from '../../../lib/store/layout.js'
 import { HEARTBEAT } from '../../../lib/telemetry/names.js'

@@ -1,4 +1,4 @@
-import type { ConsumerEffects, ConsumerOrder } from '../../consumer/define-consumer.js'
+import type { ConsumerEffects, ConsumerOrder } from '../../consumer/setup/define-consumer.js'
 import type { ConsumerMonitoringProps } from '../monitoring/monitoring-props.js'
 import type {
   BusOriginProps,

@@ -6,7 +6,7 @@ import {
   type ConsumerDefinition,
   isConsumerDefinition,
   orderedAggregateType,
-} from '../../consumer/define-consumer.js'
+} from '../../consumer/setup/define-consumer.js'
 import { isObject } from '../../util/guards.js'
 import { isPlainObject } from '../../util/json.js'
 import { member } from '../synth/final-values.js'

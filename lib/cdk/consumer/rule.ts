@@ -10,7 +10,7 @@ import {
 } from 'aws-cdk-lib/aws-events'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
-import type { ConsumerDefinition } from '../../consumer/define-consumer.js'
+import type { ConsumerDefinition } from '../../consumer/setup/define-consumer.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../../limits.js'
 import { HEARTBEAT } from '../../telemetry/names.js'
 import { allowEventBridge, noReplay, validateClassicBus, validateSource } from '../bus.js'

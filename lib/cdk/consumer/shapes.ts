@@ -2,7 +2,7 @@
 // type can choose it.
 
 import type { IConstruct } from 'constructs'
-import { orderedAggregateType } from '../../consumer/define-consumer.js'
+import { orderedAggregateType } from '../../consumer/setup/define-consumer.js'
 import { member } from '../synth/final-values.js'
 import type { Warning } from '../synth/validation.js'
 import type { OriginOptions, Selection } from './rule.js'

@@ -11,7 +11,7 @@ import {
   TransactionalOutbox,
 } from 'serverless-outbox/cdk'
 import { describe, expectTypeOf, it } from 'vitest'
-import type { ConsumerDefinition } from '../../../lib/consumer/define-consumer.js'
+import type { ConsumerDefinition } from '../../../lib/consumer/setup/define-consumer.js'
 import { audit, ledger, shipping } from '../../support/cdk/defined-consumer.js'
 
 // The compiler does the checking here. The callbacks never run.

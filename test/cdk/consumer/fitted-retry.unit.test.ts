@@ -1,7 +1,7 @@
 import { Duration, type Stack } from 'aws-cdk-lib'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { describe, expect, it } from 'vitest'
-import type { ConsumerDefinition } from '../../../lib/consumer/define-consumer.js'
+import type { ConsumerDefinition } from '../../../lib/consumer/setup/define-consumer.js'
 import { handlerFunction, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'

@@ -12,13 +12,13 @@ import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { describe, expect, it } from 'vitest'
-import { assertAsDeployed } from '../../../lib/consumer/as-deployed.js'
+import { assertAsDeployed } from '../../../lib/consumer/setup/as-deployed.js'
 import {
   consumerName,
   holdSettings,
   inboxTable,
   reportsItemFailures,
-} from '../../../lib/consumer/read-environment.js'
+} from '../../../lib/consumer/setup/read-environment.js'
 import { parseSubscribed, subscribedText } from '../../../lib/subscribed-variable.js'
 import {
   type ConsumerStackSetup,

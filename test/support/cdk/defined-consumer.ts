@@ -1,7 +1,7 @@
 import { App, Stack } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
-import { type ConsumerDefinition, defineConsumer } from '../../../lib/consumer/define-consumer.js'
+import { type ConsumerDefinition, defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
 import { orderCancelled, orderPaid } from '../events.js'
 import { handlerFunction, type UntypedProps } from './consumer-stack.js'
 

@@ -1,6 +1,6 @@
 import { GetFunctionConfigurationCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
-import type { InboxTable } from '../../../../lib/consumer/inbox-store.js'
-import { inboxTable } from '../../../../lib/consumer/read-environment.js'
+import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
+import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'

@@ -7,8 +7,8 @@ import {
   InboxStore,
   type InboxTable,
   inboxKey,
-} from '../../../../lib/consumer/inbox-store.js'
-import type { Position } from '../../../../lib/consumer/order.js'
+} from '../../../../lib/consumer/inbox/inbox-store.js'
+import type { Position } from '../../../../lib/consumer/message/order.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { chunk } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'

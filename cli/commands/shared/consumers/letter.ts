@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import type { DeadLetterAttributes } from '../../../../lib/consumer/dead-letter.js'
-import type { Position } from '../../../../lib/consumer/order.js'
+import type { DeadLetterAttributes } from '../../../../lib/consumer/message/dead-letter.js'
+import type { Position } from '../../../../lib/consumer/message/order.js'
 import type { KeptLetter } from '../../../../lib/dead-letter/kept-letter.js'
 import { eventIn } from '../../../../lib/dead-letter/letter-event.js'
 import type { AggregateName } from '../../arguments.js'

@@ -1,5 +1,5 @@
 import { type MessageAttributeValue, SendMessageCommand } from '@aws-sdk/client-sqs'
-import { isOwnAttribute } from '../../../../lib/consumer/dead-letter.js'
+import { isOwnAttribute } from '../../../../lib/consumer/message/dead-letter.js'
 import type { KeptLetter } from '../../../../lib/dead-letter/kept-letter.js'
 import { isCustomBusArn, safeId } from '../../../../lib/destination/custom-bus-ids.js'
 import { aggregateKey } from '../../../../lib/store/row.js'

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { type PutCommandInput, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../../../lib/aws/paginate.js'
-import type { Place, Position } from '../../../../lib/consumer/order.js'
+import type { Place, Position } from '../../../../lib/consumer/message/order.js'
 import { DROP_PREFIX } from '../../../../lib/store/layout.js'
 import { keyAttributes } from '../../../../lib/store/row.js'
 import { isPlainObject } from '../../../../lib/util/json.js'

@@ -1,6 +1,6 @@
 // An event's place in its aggregate's history, as the commands read, compare and print it.
 
-import type { Place, Position } from '../../../../lib/consumer/order.js'
+import type { Place, Position } from '../../../../lib/consumer/message/order.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
 
 /** This is more lenient than a consumer, because a row or a dead letter may be broken. */

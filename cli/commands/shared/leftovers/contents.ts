@@ -2,7 +2,7 @@
 
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb'
 import { type EventSourceMappingConfiguration, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
-import { inboxKey } from '../../../../lib/consumer/inbox-store.js'
+import { inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { errorName, isNotFound } from '../../../../lib/errors.js'
 import { ATTRIBUTE, KEPT_PREFIX, OWNER } from '../../../../lib/store/layout.js'

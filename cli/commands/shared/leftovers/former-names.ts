@@ -1,7 +1,7 @@
 // A new consumer name, source or table of the user's retains no resource. It only shows in the functions' earlier variables.
 
-import type { InboxTable } from '../../../../lib/consumer/inbox-store.js'
-import { inboxTable } from '../../../../lib/consumer/read-environment.js'
+import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
+import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import type { Consumer } from '../consumers/consumer.js'

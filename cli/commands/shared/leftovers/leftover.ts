@@ -1,4 +1,4 @@
-import type { InboxTable } from '../../../../lib/consumer/inbox-store.js'
+import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { shellWord } from '../../text.js'
 
 /**

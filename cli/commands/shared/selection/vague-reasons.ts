@@ -1,4 +1,4 @@
-import { VAGUE_REASONS } from '../../../../lib/consumer/handler-errors.js'
+import { VAGUE_REASONS } from '../../../../lib/consumer/message/handler-errors.js'
 import type { EventFilters } from '../../filter-options.js'
 import { shellWord } from '../../text.js'
 import { matching } from '../consumers/choose-letters.js'

@@ -1,7 +1,7 @@
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { BatchGetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
-import { effectKey, INBOX_ATTRIBUTE } from '../../../../lib/consumer/inbox-store.js'
+import { effectKey, INBOX_ATTRIBUTE } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { START } from '../../../../test/support/fake-clock.js'
 import { Notes } from '../../../commands/erase/notes.js'
 import { queuePlace } from '../../../commands/erase/queue-place.js'

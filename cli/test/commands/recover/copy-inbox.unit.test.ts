@@ -1,7 +1,7 @@
 import { PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
-import { INBOX_ATTRIBUTE } from '../../../../lib/consumer/inbox-store.js'
+import { INBOX_ATTRIBUTE } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { RECOVERED_INBOX_ATTRIBUTES } from '../../../../lib/store/layout.js'
 import { copyInbox } from '../../../commands/recover/copy-inbox.js'
 import { Tally } from '../../../commands/recover/tally.js'

@@ -1,0 +1,111 @@
+import { BatchGetCommand, type DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import type { KeyNames } from '../../environment.js'
+import { BATCH_GET_MAX_KEYS } from '../../limits.js'
+
+export type Item = Readonly<Record<string, unknown>>
+
+type Key = Readonly<Record<string, string>>
+
+interface Table {
+  readonly tableName: string
+  readonly keys: KeyNames
+}
+
+/** What one call returned, by partition key. No two of an inbox's items have the same one. */
+interface Answer {
+  readonly items: ReadonlyMap<unknown, Item>
+  /** The keys that DynamoDB skipped. */
+  readonly unread: ReadonlySet<unknown>
+}
+
+interface SharedCall {
+  /** The keys of each read that has joined. */
+  readonly reads: (readonly Key[])[]
+  readonly answer: Promise<Answer | undefined>
+}
+
+/**
+ * How many turns of the promise queue a call waits for another read. The messages of a batch are only a few turns
+ * apart. A timer or `nextTick` would never fire in a test that uses fake timers.
+ */
+const TURNS_TO_JOIN = 25
+
+/**
+ * Reads an inbox's items consistently, to see what other workers have committed.
+ *
+ * Reads that start together share one BatchGetItem. It is sent after the last of them has started, and nothing is
+ * cached, so no read is staler than its own call would be. A read that gets no full answer from the shared call makes
+ * its own. So neither one bad key nor one throttled partition fails the other messages.
+ */
+export class InboxReader {
+  readonly #client: DynamoDBDocumentClient
+  readonly #table: Table
+  /** The call that reads can still join. */
+  #open: SharedCall | undefined
+
+  constructor(client: DynamoDBDocumentClient, table: Table) {
+    this.#client = client
+    this.#table = table
+  }
+
+  /**
+   * Returns the item of each key, in the keys' order.
+   *
+   * @throws the SDK's error, or UnprocessedKeys if DynamoDB skips a key, because guessing would be unsafe
+   */
+  async read(keys: readonly Key[]): Promise<(Item | undefined)[]> {
+    const ids = keys.map((key) => this.#idOf(key))
+    const covers = ({ unread }: Answer): boolean => !ids.some((id) => unread.has(id))
+    const shared = await this.#join(keys)
+    if (shared !== undefined && covers(shared)) return ids.map((id) => shared.items.get(id))
+    const { items, unread } = await this.#send(keys)
+    if (unread.size > 0)
+      throw Object.assign(new Error('DynamoDB did not read all requested inbox keys'), {
+        name: 'UnprocessedKeys',
+      })
+    return ids.map((id) => items.get(id))
+  }
+
+  #join(keys: readonly Key[]): Promise<Answer | undefined> {
+    if (this.#open !== undefined && this.#open.reads.flat().length + keys.length <= BATCH_GET_MAX_KEYS) {
+      this.#open.reads.push(keys)
+    } else {
+      const reads = [keys]
+      this.#open = { reads, answer: this.#share(reads) }
+    }
+    return this.#open.answer
+  }
+
+  /** Returns undefined if no other read joined, or if the call failed. A lasting error shows in each read's own call. */
+  async #share(reads: SharedCall['reads']): Promise<Answer | undefined> {
+    await untilSteady(reads)
+    if (this.#open?.reads === reads) this.#open = undefined
+    return reads.length === 1 ? undefined : this.#send(reads.flat()).catch(() => undefined)
+  }
+
+  async #send(keys: readonly Key[]): Promise<Answer> {
+    const { tableName } = this.#table
+    // DynamoDB rejects a call that has a key twice.
+    const Keys = [...new Map(keys.map((key) => [this.#idOf(key), key])).values()]
+    const { Responses, UnprocessedKeys } = await this.#client.send(
+      new BatchGetCommand({ RequestItems: { [tableName]: { ConsistentRead: true, Keys } } }),
+    )
+    return {
+      items: new Map(Responses?.[tableName]?.map((item) => [this.#idOf(item), item])),
+      unread: new Set(UnprocessedKeys?.[tableName]?.Keys?.map((key) => this.#idOf(key))),
+    }
+  }
+
+  #idOf(item: Item): unknown {
+    return item[this.#table.keys.partitionKey]
+  }
+}
+
+/** Resolves when the list has stopped growing. It never waits for I/O. */
+async function untilSteady(list: readonly unknown[]): Promise<void> {
+  let length: number
+  do {
+    length = list.length
+    for (let turn = 0; turn < TURNS_TO_JOIN; turn += 1) await Promise.resolve()
+  } while (list.length > length)
+}

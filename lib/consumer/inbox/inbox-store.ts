@@ -1,0 +1,209 @@
+import { createHash } from 'node:crypto'
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import type { KeyNames } from '../../environment.js'
+import { PARTITION_KEY_MAX_BYTES } from '../../limits.js'
+import type { PutAction } from '../../outbox/transaction.js'
+import { INBOX_PREFIX, ORDER_PREFIX } from '../../store/layout.js'
+import type { Metadata } from '../message/message.js'
+import type { Position } from '../message/order.js'
+import { InboxReader, type Item } from './inbox-reader.js'
+
+export interface InboxTable {
+  readonly tableName: string
+  readonly keys: KeyNames
+  readonly ttlAttribute: string
+  /** How long an event is remembered after it was handled. Seconds. */
+  readonly ttlSeconds: number
+}
+
+/** What the inbox has stored about an event and its aggregate. */
+export interface Remembered {
+  readonly isHandled: boolean
+  readonly highest?: Position
+  /** When `highest` last changed, in milliseconds since the epoch. Only recorded with `hold`. */
+  readonly movedAt?: number
+  /** When a consumer with `hold` stored `highest`, if that is known. It includes an aggregate's start, which is no move. */
+  readonly storedAt?: number
+  readonly mark?: PositionMark
+}
+
+/**
+ * - `unheld`: a consumer without `hold` stored the position. It may never have received the events that follow.
+ * - `unstarted`: nothing is handled yet. The position is just before an event that has failed.
+ */
+export type PositionMark = 'unheld' | 'unstarted'
+
+export type Aggregate = Pick<Metadata, 'aggregateType' | 'aggregateId'>
+
+/** Reads a consumer's inbox, and builds the inbox writes that go into the handler's transaction. */
+export class InboxStore {
+  readonly #reader: InboxReader
+  readonly #consumer: string
+  readonly #table: InboxTable
+
+  constructor(client: DynamoDBDocumentClient, consumer: string, table: InboxTable) {
+    this.#reader = new InboxReader(client, table)
+    this.#consumer = consumer
+    this.#table = table
+  }
+
+  /** Reads an event's record, and the position of `aggregate` if one is given. @throws as `InboxReader` does */
+  async read(eventId: string, aggregate?: Aggregate): Promise<Remembered> {
+    const { keys } = this.#table
+    const tracked = aggregate === undefined ? [] : [orderKey(this.#consumer, aggregate, keys)]
+    const wanted = [inboxKey(this.#consumer, eventId, keys), ...tracked]
+    const [handled, order] = await this.#reader.read(wanted)
+    const movedAt = readTime(order, INBOX_ATTRIBUTE.movedAt)
+    return {
+      isHandled: handled !== undefined,
+      highest: readPosition(order),
+      movedAt,
+      storedAt: movedAt ?? readTime(order, INBOX_ATTRIBUTE.startedAt),
+      mark: order?.[INBOX_ATTRIBUTE.mark] as PositionMark | undefined,
+    }
+  }
+
+  /** When the consumer last began to handle events without storing positions. @throws as `InboxReader` does */
+  async unorderedAt(): Promise<number | undefined> {
+    const [item] = await this.#reader.read([this.#unorderedKey()])
+    return readTime(item, INBOX_ATTRIBUTE.unorderedAt)
+  }
+
+  /** Builds the write that says so. All positions that are stored by now are then out of date. */
+  recordUnordered(now: number): PutAction {
+    const at = { [INBOX_ATTRIBUTE.unorderedAt]: new Date(now).toISOString() }
+    return {
+      TableName: this.#table.tableName,
+      Item: { ...this.#unorderedKey(), outboxItem: 'unordered', ...at },
+    }
+  }
+
+  #unorderedKey(): Record<string, string> {
+    return withSort(`${ORDER_PREFIX}${this.#consumer}#`, 'ORDER', this.#table.keys)
+  }
+
+  /** The highest position that was handled for an aggregate. @throws as `InboxReader` does */
+  async position(aggregate: Aggregate): Promise<Position | undefined> {
+    const key = orderKey(this.#consumer, aggregate, this.#table.keys)
+    const [order] = await this.#reader.read([key])
+    return readPosition(order)
+  }
+
+  /**
+   * Builds the write that records an event as handled. Its condition fails if the event was already handled, which
+   * cancels the whole transaction, including the handler's writes.
+   */
+  recordHandled({ eventId, eventType }: Metadata, now: number): PutAction {
+    const { tableName, keys, ttlAttribute, ttlSeconds } = this.#table
+    return {
+      TableName: tableName,
+      Item: {
+        ...inboxKey(this.#consumer, eventId, keys),
+        [INBOX_ATTRIBUTE.eventType]: eventType,
+        [INBOX_ATTRIBUTE.handledAt]: new Date(now).toISOString(),
+        [ttlAttribute]: Math.ceil(now / 1000) + ttlSeconds,
+      },
+      ConditionExpression: 'attribute_not_exists(#pk)',
+      ExpressionAttributeNames: { '#pk': keys.partitionKey },
+    }
+  }
+
+  /**
+   * Builds the write that advances the aggregate's position. Its condition fails if another worker has changed the
+   * position since it was read. The item has no TTL, because the aggregate's history would start over when it expired.
+   */
+  moveTo(
+    position: Position,
+    aggregate: Aggregate,
+    highest: Position | undefined,
+    movedAt?: number,
+    { startedAt, mark }: { readonly startedAt?: number; readonly mark?: PositionMark } = {},
+  ): PutAction {
+    const { tableName, keys } = this.#table
+    const Item = {
+      ...orderKey(this.#consumer, aggregate, keys),
+      [INBOX_ATTRIBUTE.version]: position.version,
+      [INBOX_ATTRIBUTE.index]: position.index,
+      [INBOX_ATTRIBUTE.count]: position.count,
+      ...(movedAt !== undefined && { [INBOX_ATTRIBUTE.movedAt]: new Date(movedAt).toISOString() }),
+      ...(startedAt !== undefined && { [INBOX_ATTRIBUTE.startedAt]: new Date(startedAt).toISOString() }),
+      ...(mark !== undefined && { [INBOX_ATTRIBUTE.mark]: mark }),
+    }
+    if (highest === undefined)
+      return {
+        TableName: tableName,
+        Item,
+        ConditionExpression: 'attribute_not_exists(#pk)',
+        ExpressionAttributeNames: { '#pk': keys.partitionKey },
+      }
+    return {
+      TableName: tableName,
+      Item,
+      ConditionExpression: '#version = :version AND #index = :index',
+      ExpressionAttributeNames: { '#version': INBOX_ATTRIBUTE.version, '#index': INBOX_ATTRIBUTE.index },
+      ExpressionAttributeValues: { ':version': highest.version, ':index': highest.index },
+    }
+  }
+}
+
+function readTime(item: Item | undefined, name: string): number | undefined {
+  return Date.parse(String(item?.[name])) || undefined
+}
+
+function readPosition(item: Item | undefined): Position | undefined {
+  if (item === undefined) return undefined
+  return {
+    version: Number(item[INBOX_ATTRIBUTE.version]),
+    index: Number(item[INBOX_ATTRIBUTE.index]),
+    count: Number(item[INBOX_ATTRIBUTE.count]),
+  }
+}
+
+/** These names start with `ob`, like the outbox's attributes, because a user's table may have an index on `version`. */
+export const INBOX_ATTRIBUTE = {
+  eventType: 'obEventType',
+  handledAt: 'obHandledAt',
+  version: 'obVersion',
+  index: 'obIndex',
+  count: 'obCount',
+  movedAt: 'obMovedAt',
+  startedAt: 'obStartedAt',
+  mark: 'obMark',
+  unorderedAt: 'obUnorderedAt',
+  effectStatus: 'obInboxStatus',
+  inProgressUntil: 'obInProgressUntil',
+} as const
+
+/** The key of a handled event's record. The partition key includes the event ID, so that no partition gets hot. */
+export function inboxKey(consumer: string, eventId: string, keys: KeyNames): Record<string, string> {
+  return withSort(`${INBOX_PREFIX}${consumer}#${eventId}`, 'INBOX', keys)
+}
+
+/** The key of an outside effect's record. It differs from `inboxKey`, in case a consumer changes its `effects`. */
+export function effectKey(consumer: string, eventId: string, keys: KeyNames): Record<string, string> {
+  return inboxKey(consumer, `outside#${eventId}`, keys)
+}
+
+/** The key of the item that stores the highest position that the consumer has handled for an aggregate. */
+function orderKey(consumer: string, aggregate: Aggregate, keys: KeyNames): Record<string, string> {
+  const prefix = `${ORDER_PREFIX}${consumer}#`
+  const id = `${aggregate.aggregateType}#${aggregate.aggregateId}`
+  const key = prefix + id
+  // Hash a key that is too long. The same aggregate ID can still fit in an outbox row, whose prefix is shorter.
+  const fits = Buffer.byteLength(key) <= PARTITION_KEY_MAX_BYTES
+  return withSort(
+    fits ? key : `${prefix}sha256:${createHash('sha256').update(id).digest('hex')}`,
+    'ORDER',
+    keys,
+  )
+}
+
+function withSort(
+  partition: string,
+  sort: string,
+  { partitionKey, sortKey }: KeyNames,
+): Record<string, string> {
+  return sortKey === undefined
+    ? { [partitionKey]: partition }
+    : { [partitionKey]: partition, [sortKey]: sort }
+}

@@ -1,0 +1,216 @@
+import { isOutboxError, OutboxError } from '../../errors.js'
+import type { OutboxEvent } from '../../event/define-event.js'
+import { type CommitOptions, commit } from '../../outbox/commit.js'
+import { fillTransaction } from '../../outbox/running-transactions.js'
+import { type PutAction, Transaction } from '../../outbox/transaction.js'
+import { backoff } from '../../util/backoff.js'
+import type { Clock } from '../../util/clock.js'
+import type { Metadata } from '../message/message.js'
+import {
+  type EventOrder,
+  eventOrder,
+  missingBefore,
+  type Position,
+  positionBefore,
+  positionOf,
+  type Start,
+} from '../message/order.js'
+import type { InboxStore, Remembered } from './inbox-store.js'
+
+export interface TransactionalInboxOptions {
+  readonly store: InboxStore
+  readonly transact: Transact
+  readonly clock: Clock
+  /** From 0 (inclusive) to 1 (exclusive). */
+  readonly random: () => number
+  /** If false, no aggregate's position is read or written, and the effect gets no `order`. `holdFrom` needs true. */
+  readonly keepsPositions: boolean
+  /** If true, an inbox without positions records that, in case it has stored some before. @default false */
+  readonly isDeployed?: boolean
+  /** Holds an event back while earlier ones are missing. @default - every event is handled when it arrives */
+  readonly holdFrom?: Start
+}
+
+/** Runs the handler. A transactional inbox passes the transaction and the event's order. */
+export type Effect = (tx?: Transaction, order?: EventOrder) => unknown
+
+export type Handled =
+  /** `breaksHold` means that the event was `old`, although the consumer has `hold`. */
+  | { readonly kind: 'handled'; readonly order?: EventOrder; readonly breaksHold?: boolean }
+  | { readonly kind: 'duplicate' }
+  /** `missing` is human-readable text. `movedAt` is when the aggregate last advanced, if that is known. */
+  | { readonly kind: 'early'; readonly missing: readonly string[]; readonly movedAt?: number }
+
+/** Where an event stands. It has no `position` and no `order` if it has no version, or if the inbox keeps none. */
+interface Standing extends Remembered {
+  readonly position?: Position
+  readonly order?: EventOrder
+  /** The events that it must wait for. */
+  readonly missing: readonly string[]
+}
+
+/** Workers compete to move a busy aggregate's position. In each round, one of them succeeds. */
+const MAX_TRIES = 10
+const BASE_DELAY = 25
+const MAX_DELAY = 1_000
+
+/**
+ * Runs an effect once per event. The effect's writes, the record that the event was handled, and the aggregate's
+ * position all commit in one transaction.
+ */
+export class TransactionalInbox {
+  readonly #options: TransactionalInboxOptions
+  #saidUnordered = false
+
+  constructor(options: TransactionalInboxOptions) {
+    this.#options = options
+  }
+
+  /**
+   * @throws any error from the effect or the transaction (OutboxError or the SDK's). Nothing was written, unless only
+   * the response was lost. The next delivery detects that case.
+   */
+  handle(metadata: Metadata, effect: Effect): Promise<Handled> {
+    return this.#commit(metadata, effect)
+  }
+
+  /** Moves the aggregate's position past an event without recording it, so that a replay can still handle it. */
+  pass(metadata: Metadata): Promise<Handled> {
+    return this.#commit(metadata, undefined)
+  }
+
+  /** Whether the effect would run now: the event is neither handled nor early. @throws the SDK's error */
+  async isDue(metadata: Metadata): Promise<boolean> {
+    const { isHandled, missing } = await this.#read(metadata)
+    return !isHandled && missing.length === 0
+  }
+
+  /**
+   * For an event that has failed. If it would have started its aggregate, this stores the position just before it, so
+   * that later events wait instead of starting the aggregate themselves.
+   *
+   * @throws the SDK's error, or OutboxError
+   */
+  async keepFirst(metadata: Metadata): Promise<void> {
+    const { store, transact, clock, holdFrom } = this.#options
+    if (holdFrom?.kind !== 'here' || metadata.eventIndex > 0) return
+    const standing = await this.#read(metadata)
+    const { isHandled, highest, position, order } = standing
+    if (isHandled || position === undefined || order === 'old') return
+    if (order !== 'first' && !(await this.#isOutOfDate(standing))) return
+    const marks = { startedAt: clock.now(), mark: order === 'first' ? 'unstarted' : undefined } as const
+    const put = store.moveTo(positionBefore(position), metadata, highest, undefined, marks)
+    await transact(async (tx) => void tx.put(put)).catch((error) => {
+      // Another event has started the aggregate meanwhile.
+      if (!isOutboxError(error, 'CONDITION_FAILED')) throw error
+    })
+  }
+
+  async #read(metadata: Metadata): Promise<Standing> {
+    const { store, keepsPositions, holdFrom } = this.#options
+    const position = keepsPositions ? positionOf(metadata) : undefined
+    const remembered = await store.read(metadata.eventId, position && metadata)
+    const { isHandled, highest, mark } = remembered
+    if (position === undefined || isHandled) return { ...remembered, missing: [] }
+    // An earlier event can still start the aggregate, as long as none is handled.
+    const from = mark === 'unstarted' && eventOrder(highest, position) !== 'gap' ? undefined : highest
+    let missing = holdFrom === undefined ? [] : missingBefore(from, position, holdFrom)
+    if (missing.length > 0 && holdFrom?.kind === 'here' && (await this.#isOutOfDate(remembered)))
+      missing = missingBefore(undefined, position, holdFrom)
+    return { ...remembered, position, order: eventOrder(from, position), missing }
+  }
+
+  /** Whether the consumer may have passed over the events after this position, at a time when it did not wait for them. */
+  async #isOutOfDate({ highest, mark, storedAt = 0 }: Remembered): Promise<boolean> {
+    if (highest === undefined) return false
+    return mark === 'unheld' || storedAt < ((await this.#options.store.unorderedAt()) ?? 0)
+  }
+
+  /** Once per process. If it fails, the next event tries again, and this one is handled all the same. */
+  async #recordUnordered(): Promise<void> {
+    const { store, transact, clock, keepsPositions, isDeployed } = this.#options
+    if (keepsPositions || !isDeployed || this.#saidUnordered) return
+    this.#saidUnordered = true
+    await transact(async (tx) => void tx.put(store.recordUnordered(clock.now()))).catch(() => {
+      this.#saidUnordered = false
+    })
+  }
+
+  async #commit(metadata: Metadata, effect: Effect | undefined): Promise<Handled> {
+    const { clock, random } = this.#options
+    if (metadata.aggregateVersion !== undefined) await this.#recordUnordered()
+    for (let tries = 1; ; tries += 1) {
+      const handled = await this.#try(metadata, effect)
+      if (handled.kind !== 'overtaken') return handled
+      if (tries >= MAX_TRIES) throw handled.error
+      await clock.sleep(backoff({ tries, base: BASE_DELAY, cap: MAX_DELAY, random }))
+    }
+  }
+
+  async #try(
+    metadata: Metadata,
+    effect: Effect | undefined,
+  ): Promise<Handled | { readonly kind: 'overtaken'; readonly error: unknown }> {
+    const { store, transact, clock, holdFrom } = this.#options
+    const { isHandled, highest, movedAt, position, order, missing } = await this.#read(metadata)
+    if (isHandled) return { kind: 'duplicate' }
+    if (missing.length > 0) return { kind: 'early', missing, movedAt }
+    // The inbox's own actions come first. DynamoDB reports failed conditions by position, so a duplicate is easy to tell
+    // from the handler's own conditions.
+    const actions: { readonly put: PutAction; readonly ifFailed: 'duplicate' | 'overtaken' }[] = []
+    if (effect !== undefined)
+      actions.push({ put: store.recordHandled(metadata, clock.now()), ifFailed: 'duplicate' })
+    if (position !== undefined && order !== 'old')
+      actions.push({ put: this.#move(position, metadata, highest), ifFailed: 'overtaken' })
+    if (actions.length === 0) return { kind: 'handled', order }
+    // A failed condition is identified by its index, but a transaction that the effect runs itself has the same
+    // indexes. This flag shows that the error comes from our commit.
+    let isOurs = false
+    try {
+      await transact(async (tx) => {
+        for (const { put } of actions) tx.put(put)
+        await effect?.(tx, order)
+        isOurs = true
+      })
+      return { kind: 'handled', order, breaksHold: holdFrom !== undefined && order === 'old' }
+    } catch (error) {
+      if (!isOurs || !isOutboxError(error, 'CONDITION_FAILED')) throw error
+      const kind = actions[error.details.action ?? -1]?.ifFailed
+      if (kind === 'duplicate') return { kind }
+      if (kind === 'overtaken') return { kind, error }
+      throw error
+    }
+  }
+
+  #move(position: Position, metadata: Metadata, highest: Position | undefined): PutAction {
+    const { store, clock, holdFrom } = this.#options
+    if (holdFrom === undefined)
+      return store.moveTo(position, metadata, highest, undefined, { mark: 'unheld' })
+    if (highest !== undefined) return store.moveTo(position, metadata, highest, clock.now())
+    // An aggregate's first event only starts it. That is no sign that the events after it are arriving.
+    return store.moveTo(position, metadata, highest, undefined, { startedAt: clock.now() })
+  }
+}
+
+type Transact = (work: (tx: Transaction) => Promise<void>) => Promise<void>
+
+/** Runs transactions for a consumer that has no outbox. `tx.publish` throws, because nothing would deliver the event. */
+export function effectTransactions(options: CommitOptions): Transact {
+  return async (work) => {
+    const tx = new EffectTransaction(options.tableName)
+    await fillTransaction(options, tx, work)
+    await commit(tx, [], options)
+  }
+}
+
+class EffectTransaction extends Transaction {
+  override publish(..._events: readonly OutboxEvent[]): void {
+    throw new OutboxError(
+      'NO_TRANSACTION',
+      'The consumer has no outbox to deliver the event: pass `{ outbox: Outbox.fromEnvironment() }` to `createConsumer` after ' +
+        'the handlers (in the older form, inside `inbox`), and give the function `outbox.grantWrite`. ' +
+        'In `recordConsumer`, also pass a function that returns the handlers',
+      { path: 'inbox.outbox' },
+    )
+  }
+}

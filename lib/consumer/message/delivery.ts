@@ -1,0 +1,66 @@
+import { OutboxError } from '../../errors.js'
+import type { InvocationContext } from '../../util/clock.js'
+import { sharedState } from '../../util/shared-state.js'
+import type { ConsumedEvent } from './subscription.js'
+
+/** The second argument that Lambda passes to a function. A test may leave out all but the remaining time. */
+export interface LambdaContext extends InvocationContext {
+  /** The ID of this invocation. */
+  readonly awsRequestId?: string
+  /** The function's name. */
+  readonly functionName?: string
+  /** The function's version, such as `$LATEST`. */
+  readonly functionVersion?: string
+  /** The ARN by which the function was invoked, with its alias if it has one. */
+  readonly invokedFunctionArn?: string
+}
+
+/** One try to handle an event. */
+export interface Delivery {
+  /** Aborts shortly before the function times out, if the handler is still running. Pass it to slow calls. */
+  readonly signal: AbortSignal
+  /**
+   * How often SQS has delivered the message, from 1. This includes deliveries that never reached the handler, such as
+   * those of a held event. It is always 1 without a queue.
+   */
+  readonly attempt: number
+  /**
+   * Whether the event becomes a dead letter if this try fails. Use it to compensate. It is undefined for a consumer of
+   * the older form without `retry`, and without a queue. An event can also become a dead letter without such a try, for
+   * example after crashes.
+   */
+  readonly isLastTry?: boolean
+  /** The context that Lambda passed to the function. It is undefined if a test passed none. */
+  readonly lambdaContext: LambdaContext | undefined
+}
+
+/**
+ * Kept outside the events, because programs spread, compare and store an event's members. A second parameter would mean
+ * that the handler wants `tx`, and asynchronous context would give a shared worker another event's signal.
+ */
+function deliveries(): WeakMap<object, Delivery> {
+  return sharedState('deliveries', () => new WeakMap())
+}
+
+/**
+ * Returns the abort signal, the attempt number, `isLastTry` and Lambda's context for the event that a handler is working on.
+ *
+ *     OrderPaid: (event) => fetch(url, { signal: deliveryOf(event).signal })
+ *
+ * @throws OutboxError INVALID_CONFIGURATION if `event` is not the object that the handler received
+ */
+export function deliveryOf(event: ConsumedEvent): Delivery {
+  const delivery = deliveries().get(event)
+  if (delivery !== undefined) return delivery
+  throw new OutboxError(
+    'INVALID_CONFIGURATION',
+    'Expected `event` to be the object that the handler received, not a copy. In a unit test, call the handler through `recordConsumer`',
+    { path: 'event' },
+  )
+}
+
+/** Returns the event, which `deliveryOf` now knows. */
+export function withDelivery(event: ConsumedEvent, delivery: Delivery): ConsumedEvent {
+  deliveries().set(event, delivery)
+  return event
+}

@@ -1,0 +1,154 @@
+import { inspect } from 'node:util'
+import { isOutboxError, OutboxError } from '../../errors.js'
+import { isObject } from '../../util/guards.js'
+
+/**
+ * Marks the two errors below. A registered symbol is the same in every copy of this package. Unlike a name, it survives
+ * subclassing, and another library's `PermanentError` does not have it.
+ */
+const KIND: symbol = Symbol.for('serverless-outbox.handlerError')
+
+/**
+ * Throw this from a handler if trying again cannot help. The event becomes a dead letter at once, which has the code
+ * but not the `cause`. For a consumer of the older form without `retry`, this is an ordinary failure.
+ *
+ *     throw new PermanentError('AddressRejected', { cause: error })
+ */
+export class PermanentError extends Error {
+  /** The dead letter's reason if `code` is not a valid code. */
+  override readonly name: string = 'PermanentError'
+  /** The reason that logs and the dead letter show. */
+  readonly code: string
+
+  /** @param code A letter, then up to 63 of `A-Z a-z 0-9 _ . -`. Any other text is not shown, because it could be data. */
+  constructor(code: string, options?: { readonly cause?: unknown }) {
+    super(code, options)
+    this.code = code
+    Object.defineProperty(this, KIND, { value: 'permanent' })
+  }
+}
+
+/**
+ * Throw this from a handler that knows how long to wait, such as from a `Retry-After` header. The next try waits
+ * at least that long, but not beyond `giveUpAfter` or for more than 11 hours. For a consumer of the older form without
+ * `retry`, this is an ordinary failure.
+ *
+ *     throw new RetryLaterError('RateLimited', { seconds: 120 })
+ */
+export class RetryLaterError extends Error {
+  /** The dead letter's reason if `code` is not a valid code. */
+  override readonly name: string = 'RetryLaterError'
+  /** The reason that logs and the dead letter show. */
+  readonly code: string
+  /** The shortest wait before the next try. */
+  readonly seconds: number
+
+  /**
+   * @param code A letter, then up to 63 of `A-Z a-z 0-9 _ . -`. Any other text is not shown, because it could be data.
+   * @throws OutboxError INVALID_CONFIGURATION naming `seconds`
+   */
+  constructor(code: string, options: { readonly seconds: number; readonly cause?: unknown }) {
+    super(code, options)
+    if (!Number.isFinite(options?.seconds))
+      throw new OutboxError(
+        'INVALID_CONFIGURATION',
+        "Expected `seconds` to be a finite number: write `new RetryLaterError('RateLimited', { seconds: 60 })`",
+        { path: 'seconds' },
+      )
+    this.code = code
+    this.seconds = options.seconds
+    Object.defineProperty(this, KIND, { value: 'later' })
+  }
+}
+
+function kindOf(error: unknown): unknown {
+  return isObject(error) ? Reflect.get(error, KIND) : undefined
+}
+
+export function isPermanent(error: unknown): error is PermanentError {
+  return kindOf(error) === 'permanent'
+}
+
+export function isRetryLater(error: unknown): error is RetryLaterError {
+  return kindOf(error) === 'later'
+}
+
+const CODE = /^[A-Za-z][\w.-]{0,63}$/
+/**
+ * Anyone can put anything into `code`, so it must look like a constant: `ECONNRESET`, `card_declined` or `NotSent`. Only
+ * Node's own codes may have digits.
+ */
+const CONSTANT = /^(?:ERR_[A-Z\d_]+|[A-Z][A-Z_]+|[a-z][a-z_]+|(?:[A-Z][a-z]+)+)$/
+/** A minifier leaves shorter names. */
+const CLASS_NAME = /^[A-Z]\w{3,}$/
+/** Names that say next to nothing, the least vague one first. `fetch` throws a TypeError whatever went wrong. */
+export const VAGUE_REASONS: readonly string[] = ['TypeError', 'AggregateError', 'Error']
+/** Enough for a wrapped network error, and few enough that a circle of causes ends. */
+const MAX_ERRORS = 5
+
+/**
+ * The most specific code of the error, or else of its causes, or else the name of a class. Whatever looks like free text
+ * is skipped, because it could contain event data.
+ *
+ * @param body the message that the error is about. Data can look like a code, so a text that occurs in it is skipped
+ * too. Without it, only the error's own name and our codes count.
+ */
+export function reasonOf(error: unknown, body?: unknown): string {
+  const errors = withCauses(error)
+  const label = isError(error) ? labelOf(error) : undefined
+  if (body === undefined || isOurs(error) || isSpecific(label)) return label ?? 'UnknownError'
+  const classes = errors
+    .filter(({ name }) => VAGUE_REASONS.includes(name))
+    .map((one) => matching(CLASS_NAME, one.constructor?.name))
+  const guesses = [...errors.flatMap((one) => [labelOf(one), foreignCode(one)]), ...classes]
+  return (
+    guesses.find((text) => isSpecific(text) && !quotes(body, text)) ??
+    VAGUE_REASONS.find((vague) => errors.some(({ name }) => name === vague)) ??
+    'UnknownError'
+  )
+}
+
+function isOurs(error: unknown): error is PermanentError | RetryLaterError | OutboxError {
+  return isPermanent(error) || isRetryLater(error) || isOutboxError(error)
+}
+
+function isSpecific(text: string | undefined): text is string {
+  return text !== undefined && CODE.test(text) && !VAGUE_REASONS.includes(text)
+}
+
+/** What its thrower has chosen to be shown. */
+function labelOf(error: Error): string | undefined {
+  return (isOurs(error) ? matching(CODE, error.code) : undefined) ?? matching(CODE, error.name)
+}
+
+function foreignCode(error: Error): string | undefined {
+  return matching(CONSTANT, Reflect.get(error, 'code'))
+}
+
+/** It ignores case and separators, so that it also finds `ADA_LOVELACE` in "Ada Lovelace". */
+function quotes(body: unknown, code: string): boolean {
+  const letters = (text: string): string => text.toLowerCase().replaceAll(/[^a-z\d]/g, '')
+  // A middleware may have parsed the body.
+  const text = typeof body === 'string' ? body : inspect(body, WHOLE)
+  return letters(text).includes(letters(code))
+}
+
+const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null } as const
+
+/** Only real errors count, because any other cause may be a response or a payload. */
+function withCauses(error: unknown): Error[] {
+  const errors: Error[] = []
+  for (let one = error; isError(one) && errors.length < MAX_ERRORS; ) {
+    errors.push(one)
+    one = one.cause ?? (one instanceof AggregateError ? one.errors?.[0] : undefined)
+  }
+  return errors
+}
+
+function isError(value: unknown): value is Error {
+  return value instanceof Error || kindOf(value) !== undefined
+}
+
+function matching(pattern: RegExp, text: unknown): string | undefined {
+  return typeof text === 'string' && pattern.test(text) ? text : undefined
+}

@@ -1,0 +1,174 @@
+import { OutboxError } from '../../errors.js'
+import { type ContextSigner, signedText } from '../../event/context.js'
+import type { ConsumedDefinition } from '../../event/define-event.js'
+import { type ReadData, readPublishedData } from '../../event/published-data.js'
+import { readSecondRun } from '../../event/second-run.js'
+import { SET_TRANSFORMS } from '../../event/transform-error.js'
+import { type Message, type Metadata, readMessage } from './message.js'
+import type { ConsumedEvent, Subscription } from './subscription.js'
+
+export interface InterpreterOptions {
+  readonly subscriptions: readonly Subscription[]
+  readonly onUnknown: 'fail' | 'ignore' | 'leaveForReplay' | Subscription['handler']
+  readonly onReplay: 'handle' | 'ignore'
+  readonly contextSigner?: ContextSigner
+  /** What to do if nothing proves whether the writer has already run a transform of the schema. */
+  readonly onGuessedTransform: 'warn' | 'fail'
+}
+
+/** What the consumer has to do with a message. */
+export type Task =
+  | {
+      readonly kind: 'handle'
+      readonly metadata: Metadata
+      readonly event: ConsumedEvent
+      readonly handler: Subscription['handler']
+      readonly guessedTransform?: boolean
+    }
+  /** There is no handler to run. */
+  | {
+      readonly kind: 'ignore'
+      readonly metadata: Metadata
+      readonly reason: 'unknown' | 'leftForReplay' | 'replay'
+    }
+
+/** Turns messages into tasks. Invalid messages are rejected here, before any handler runs. */
+export class Interpreter {
+  readonly #options: InterpreterOptions
+  readonly #byType: ReadonlyMap<string, Subscription>
+
+  constructor(options: InterpreterOptions) {
+    this.#options = options
+    this.#byType = new Map(
+      options.subscriptions.map((subscription) => [subscription.definition.type, subscription]),
+    )
+  }
+
+  /** @throws OutboxError INVALID_EVENT if the body is not an event */
+  read(body: unknown): Message {
+    return readMessage(body, (type) => this.#byType.get(type)?.definition)
+  }
+
+  /**
+   * @throws OutboxError INVALID_EVENT if the event does not match its definition
+   * @throws OutboxError UNKNOWN_EVENT, UNSUPPORTED_VERSION
+   */
+  async interpret(message: Message): Promise<Task> {
+    const { metadata, isReplay } = message
+    const { onReplay, onUnknown, contextSigner, onGuessedTransform } = this.#options
+    if (isReplay && onReplay === 'ignore') return { kind: 'ignore', metadata, reason: 'replay' }
+    // Verify before the inbox records anything, so that a forged event never counts as handled.
+    if (contextSigner !== undefined) await verifyContext(metadata, contextSigner)
+    const subscription = this.#byType.get(metadata.eventType)
+    if (subscription === undefined) {
+      if (onUnknown === 'ignore') return { kind: 'ignore', metadata, reason: 'unknown' }
+      if (onUnknown === 'leaveForReplay') return { kind: 'ignore', metadata, reason: 'leftForReplay' }
+      if (onUnknown === 'fail') throw this.#unknown(metadata)
+      return { kind: 'handle', metadata, event: eventOf(message, message.data), handler: onUnknown }
+    }
+    const { definition, handler } = subscription
+    if (definition.aggregateType !== metadata.aggregateType)
+      throw new OutboxError(
+        'INVALID_EVENT',
+        `Expected \`metadata.aggregateType\` of event \`${metadata.eventType}\` to be \`${definition.aggregateType}\`, ` +
+          'as in its definition, got a different one: two services publish this event type',
+        { path: 'metadata.aggregateType', eventId: metadata.eventId, eventType: metadata.eventType },
+      )
+    const { data, guessedTransform } = readData(definition, message)
+    if (guessedTransform && onGuessedTransform === 'fail') throw unknownTransform(metadata)
+    return {
+      kind: 'handle',
+      metadata,
+      event: eventOf(message, data),
+      handler,
+      guessedTransform,
+    }
+  }
+
+  #unknown({ eventId, eventType }: Metadata): OutboxError {
+    return new OutboxError(
+      'UNKNOWN_EVENT',
+      `No handler for event \`${eventType}\`; this consumer has one for ${[...this.#byType.keys()].join(', ')}. Add a handler for it, narrow the rule, or set \`onUnknown: 'ignore'\``,
+      { path: 'metadata.eventType', eventId, eventType },
+    )
+  }
+}
+
+/** A dead letter can be redriven, but a payment of the wrong amount cannot be taken back. */
+function unknownTransform({ eventId, eventType }: Metadata): OutboxError {
+  return new OutboxError(
+    'INVALID_EVENT',
+    `The schema of event \`${eventType}\` has a transform, and the consumer cannot tell whether the writer has already run it. ${SET_TRANSFORMS}`,
+    { path: 'transforms', eventId, eventType },
+  )
+}
+
+/** Copies known fields only, so that a publisher cannot set the consumer's own fields, such as `order`. */
+function eventOf({ metadata, isReplay }: Message, data: unknown): ConsumedEvent {
+  return {
+    eventId: metadata.eventId,
+    eventType: metadata.eventType,
+    schemaVersion: metadata.schemaVersion,
+    aggregateType: metadata.aggregateType,
+    aggregateId: metadata.aggregateId,
+    aggregateVersion: metadata.aggregateVersion,
+    eventIndex: metadata.eventIndex,
+    eventCount: metadata.eventCount,
+    occurredAt: metadata.occurredAt,
+    correlationId: metadata.correlationId,
+    causationId: metadata.causationId,
+    traceparent: metadata.traceparent,
+    context: metadata.context ?? {},
+    data,
+    isReplay,
+  }
+}
+
+/** @throws OutboxError INVALID_EVENT if the context was not signed by a writer with the same key */
+async function verifyContext(metadata: Metadata, signer: ContextSigner): Promise<void> {
+  const { eventId, eventType, context, contextSignature } = metadata
+  // There is nothing to verify. A handler that needs a tenant will see that it is missing.
+  if (context === undefined) return
+  const isGenuine =
+    contextSignature !== undefined && (await signer.verify(signedText(metadata, context), contextSignature))
+  if (isGenuine) return
+  throw new OutboxError(
+    'INVALID_EVENT',
+    `Expected \`metadata.contextSignature\` of event \`${eventType}\` to match its ` +
+      `context, got ${contextSignature === undefined ? 'none' : 'a different signature'}: ` +
+      "give the writer's outbox a `contextSigner` with the same key",
+    { path: 'metadata.contextSignature', eventId, eventType },
+  )
+}
+
+/**
+ * Upgrades the data to the definition's version, one step at a time, and then validates it.
+ *
+ * @throws OutboxError UNSUPPORTED_VERSION for a newer version, and for an older one when the definition has no `upcast`
+ * @throws OutboxError INVALID_EVENT when the data does not fit
+ */
+function readData(definition: ConsumedDefinition, { metadata, data, secondRun }: Message): ReadData {
+  const { eventId, eventType, schemaVersion } = metadata
+  const { version, upcast } = definition
+  if (schemaVersion > version)
+    throw new OutboxError(
+      'UNSUPPORTED_VERSION',
+      `Event \`${eventType}\` has version ${schemaVersion}, but this consumer only knows ` +
+        `version ${version}: deploy it with the newer definition, then redrive`,
+      { path: 'metadata.schemaVersion', eventId, eventType, actual: schemaVersion, maximum: version },
+    )
+  if (schemaVersion < version && upcast === undefined)
+    throw new OutboxError(
+      'UNSUPPORTED_VERSION',
+      `Event \`${eventType}\` has version ${schemaVersion}, but the definition of version ${version} has no \`upcast\`: add one`,
+      { path: 'metadata.schemaVersion', eventId, eventType, actual: schemaVersion, maximum: version },
+    )
+  let current = data
+  for (let from = schemaVersion; from < version; from += 1) current = upcast?.(current, from)
+  return readPublishedData(definition, {
+    eventId,
+    data: current,
+    secondRun: readSecondRun(metadata, secondRun),
+    isUpcast: schemaVersion < version,
+  })
+}

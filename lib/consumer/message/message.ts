@@ -1,0 +1,296 @@
+import { OutboxError } from '../../errors.js'
+import type { ConsumedDefinition } from '../../event/define-event.js'
+import { FLAT_FIELD, metadataIn, standardDetail } from '../../event/detail.js'
+import type { FieldHashes } from '../../event/second-run.js'
+import { aggregateIdAt } from '../../event/unreadable-event.js'
+import { REPLAY_MARK } from '../../store/layout.js'
+import { isObject } from '../../util/guards.js'
+import { parseJson } from '../../util/json.js'
+
+/** A parsed message whose data has not been checked against a definition yet. */
+export interface Message {
+  readonly metadata: Metadata
+  /** The data, in version `metadata.schemaVersion`. */
+  readonly data: unknown
+  /** What the writer's schema changes in the data if it runs again. */
+  readonly secondRun?: FieldHashes
+  readonly isReplay: boolean
+}
+
+/** The `detail.metadata` that every event has. */
+export interface Metadata {
+  /** A UUIDv7 that stays the same across redeliveries, redrives and replays. Use it to detect duplicates. */
+  readonly eventId: string
+  readonly eventType: string
+  /** The version in which the data was published. */
+  readonly schemaVersion: number
+  /** The kind of thing that the event is about. */
+  readonly aggregateType: string
+  /** The ID of the aggregate. */
+  readonly aggregateId: string
+  /** The aggregate's version after the change. Events without it are unordered. */
+  readonly aggregateVersion?: number
+  /**
+   * The event's index among the transaction's events for this aggregate, from 0. Events with and without a version are
+   * counted separately.
+   */
+  readonly eventIndex: number
+  /** How many events the transaction has for this aggregate, counted in the same way as `eventIndex`. */
+  readonly eventCount: number
+  /**
+   * The event's index among the events with the same `aggregateVersion`. It is absent on the first one, and on events
+   * that version 0.1.0 wrote.
+   */
+  readonly versionIndex?: number
+  /** When the event was made: ISO 8601, UTC, milliseconds. */
+  readonly occurredAt: string
+  /** An ID shared by a whole chain of events. */
+  readonly correlationId: string
+  /** The event or command that caused this one. */
+  readonly causationId?: string
+  /** W3C trace context. https://www.w3.org/TR/trace-context/ */
+  readonly traceparent?: string
+  readonly context?: Readonly<Record<string, string>>
+  readonly contextSignature?: string
+}
+
+type Members = Readonly<Record<string, unknown>>
+
+/** The event ID has a length limit because it becomes part of the inbox's key. */
+const ID_MAX_CHARACTERS = 512
+
+const isText = (value: unknown): boolean => typeof value === 'string' && value !== ''
+const isId = (value: unknown): boolean => isText(value) && String(value).length <= ID_MAX_CHARACTERS
+const isCount =
+  (from: number) =>
+  (value: unknown): boolean =>
+    Number.isSafeInteger(value) && Number(value) >= from
+const isOptional =
+  (rule: (value: unknown) => boolean) =>
+  (value: unknown): boolean =>
+    value === undefined || rule(value)
+const isTexts = (value: unknown): boolean =>
+  isMembers(value) && Object.values(value).every((text) => typeof text === 'string')
+
+const RULES: Readonly<
+  Record<keyof Metadata, { readonly holds: (value: unknown) => boolean; readonly rule: string }>
+> = {
+  eventId: { holds: isId, rule: `a string of 1 to ${ID_MAX_CHARACTERS} characters` },
+  eventType: { holds: isText, rule: 'a non-empty string' },
+  schemaVersion: { holds: isCount(1), rule: 'a whole number from 1' },
+  aggregateType: { holds: isText, rule: 'a non-empty string' },
+  aggregateId: { holds: isText, rule: 'a non-empty string' },
+  aggregateVersion: { holds: isOptional(isCount(0)), rule: 'a whole number from 0, or absent' },
+  eventIndex: { holds: isCount(0), rule: 'a whole number from 0' },
+  eventCount: { holds: isCount(1), rule: 'a whole number from 1' },
+  versionIndex: { holds: isOptional(isCount(0)), rule: 'a whole number from 0, or absent' },
+  occurredAt: { holds: isText, rule: 'a non-empty string' },
+  correlationId: { holds: isText, rule: 'a non-empty string' },
+  causationId: { holds: isOptional(isText), rule: 'a non-empty string, or absent' },
+  traceparent: { holds: isOptional(isText), rule: 'a non-empty string, or absent' },
+  context: { holds: isOptional(isTexts), rule: 'an object whose values are strings, or absent' },
+  contextSignature: { holds: isOptional(isText), rule: 'a non-empty string, or absent' },
+}
+
+/**
+ * Reads what a rule or subscriber put into a queue: EventBridge's envelope, or its `$.detail` alone. Errors name the
+ * field and the problem, but never the value.
+ * https://docs.aws.amazon.com/eventbridge/latest/ref/overiew-event-structure.html
+ *
+ * @param definitionOf finds a type's definition, which may allow events without metadata
+ * @throws OutboxError INVALID_EVENT naming the invalid member
+ */
+export function readMessage(
+  body: unknown,
+  definitionOf?: (type: string) => ConsumedDefinition | undefined,
+): Message {
+  const outer = typeof body === 'string' ? parsed(body) : body
+  if (Array.isArray(outer))
+    throw invalid(
+      'body',
+      'one event, got an array, as EventBridge Pipes sends: connect the queue to the function with an event source mapping',
+    )
+  if (!isMembers(outer)) throw invalid('body', 'a JSON object')
+  if (outer['Type'] === 'Notification' && 'TopicArn' in outer)
+    throw invalid(
+      'body',
+      "an outbox event, got an SNS notification: turn on raw message delivery in the topic's subscription",
+    )
+  const isEnvelope = 'detail' in outer && 'detail-type' in outer
+  const definition = isEnvelope ? definitionOf?.(String(outer['detail-type'])) : undefined
+  if (definition !== undefined && isWithoutMetadata(outer, definition))
+    return readWithoutMetadata(outer, definition)
+  const detail = standardDetail(isEnvelope ? outer['detail'] : outer)
+  const path = isEnvelope ? 'detail' : 'body'
+  if (!isMembers(detail) || !isMembers(detail['metadata']) || !('data' in detail))
+    throw invalid(path, 'an outbox event with `metadata` and `data`')
+  const metadata = detail['metadata']
+  for (const [name, { holds, rule }] of Object.entries(RULES))
+    if (!holds(metadata[name])) throw invalid(`metadata.${name}`, rule)
+  if (Number(metadata['eventIndex']) >= Number(metadata['eventCount']))
+    throw invalid('metadata.eventIndex', 'below `metadata.eventCount`')
+  return {
+    metadata: metadata as unknown as Metadata,
+    data: detail['data'],
+    ...(isTexts(detail['secondRun']) ? { secondRun: detail['secondRun'] as FieldHashes } : {}),
+    isReplay: isEnvelope && isMarkedAsReplay(outer),
+  }
+}
+
+/** An older service may copy a flat `detail` into an event of its own. That metadata is about another event. */
+function isWithoutMetadata(
+  { detail }: Members,
+  { type, shape, aggregateIdPath }: ConsumedDefinition,
+): boolean {
+  return (shape ?? aggregateIdPath) !== undefined && metadataIn(detail)['eventType'] !== type
+}
+
+/** Reads a bare event, or one that was sent with PutEvents. Its whole `detail` is the data. */
+function readWithoutMetadata(envelope: Members, definition: ConsumedDefinition): Message {
+  const { type: eventType, aggregateType, aggregateIdPath } = definition
+  const { id, time, detail } = envelope
+  if (aggregateIdPath === undefined)
+    throw invalid(
+      'detail',
+      `an outbox event, got one without metadata: set \`aggregateIdPath\` in the definition of \`${eventType}\`, then redrive`,
+    )
+  if (!isMembers(detail)) throw invalid('detail', 'a JSON object')
+  if (!isId(id)) throw invalid('id', RULES.eventId.rule)
+  const occurredAt = new Date(typeof time === 'string' ? time : Number.NaN)
+  if (Number.isNaN(occurredAt.getTime())) throw invalid('time', 'an ISO 8601 time')
+  const { [FLAT_FIELD]: _, ...data } = detail
+  const aggregateId = aggregateIdAt(data, aggregateIdPath)
+  if (aggregateId === undefined)
+    throw invalid(
+      `detail.${aggregateIdPath}`,
+      "a non-empty string or a whole number, because it is the definition's `aggregateIdPath`: if the ID is in another field, correct that option, then redrive",
+    )
+  return {
+    metadata: minimalMetadata({
+      eventId: String(id),
+      eventType,
+      aggregateType,
+      aggregateId,
+      occurredAt: occurredAt.toISOString(),
+    }),
+    data,
+    isReplay: isMarkedAsReplay(envelope),
+  }
+}
+
+/** The metadata of an event that has none: it is version 1, unordered, and the only one of its transaction. */
+export function minimalMetadata(
+  known: Pick<Metadata, 'eventId' | 'eventType' | 'aggregateType' | 'aggregateId' | 'occurredAt'>,
+): Metadata {
+  return { ...known, schemaVersion: 1, eventIndex: 0, eventCount: 1, correlationId: known.eventId }
+}
+
+/** Recognises both EventBridge's replays and the outbox's. */
+function isMarkedAsReplay({ 'replay-name': name, resources }: Members): boolean {
+  return typeof name === 'string' || (Array.isArray(resources) && resources.includes(REPLAY_MARK))
+}
+
+function parsed(text: string): unknown {
+  const value = parseJson(text)
+  if (value === undefined) throw invalid('body', 'JSON')
+  return value
+}
+
+function isMembers(value: unknown): value is Members {
+  return isObject(value) && !Array.isArray(value)
+}
+
+function invalid(path: string, rule: string): OutboxError {
+  return new OutboxError('INVALID_EVENT', `Expected \`${path}\` of the message to be ${rule}`, { path })
+}
+
+// The parts of Lambda's events that a consumer reads. They are declared here, so that users don't need @types/aws-lambda.
+
+/** https://docs.aws.amazon.com/lambda/latest/dg/with-sqs.html */
+export interface QueueBatch {
+  readonly Records: readonly QueueRecord[]
+}
+
+export interface QueueRecord {
+  readonly messageId: string
+  readonly receiptHandle: string
+  readonly body: string
+  readonly eventSourceARN: string
+  readonly attributes: {
+    /** Milliseconds since the epoch. */
+    readonly ApproximateFirstReceiveTimestamp: string
+    /** Milliseconds since the epoch. */
+    readonly SentTimestamp?: string
+    readonly ApproximateReceiveCount?: string
+    /** Only set for FIFO queues. */
+    readonly MessageGroupId?: string
+  }
+}
+
+/**
+ * The messages that SQS should deliver again.
+ * https://docs.aws.amazon.com/lambda/latest/dg/services-sqs-errorhandling.html
+ */
+export interface BatchResponse {
+  batchItemFailures: { itemIdentifier: string }[]
+}
+
+/**
+ * Whether the event is a batch of SQS messages. EventBridge's envelope has no `Records`.
+ *
+ * @throws OutboxError INVALID_EVENT for records from another service, whose failures are reported differently
+ */
+export function isQueueBatch(event: unknown): event is QueueBatch {
+  if (!isObject(event) || !('Records' in event)) return false
+  if (Array.isArray(event.Records) && event.Records.every(isQueueRecord)) return true
+  throw new OutboxError(
+    'INVALID_EVENT',
+    'Expected the function to be invoked by an SQS queue or by an EventBridge rule, got the records ' +
+      "of another service: make a queue the rule's target, and the function's event source",
+    { path: 'Records' },
+  )
+}
+
+function isQueueRecord(record: unknown): record is QueueRecord {
+  if (!isObject(record)) return false
+  // The body may be anything: a middleware may have parsed it.
+  return (
+    'body' in record &&
+    ['messageId', 'eventSourceARN'].every(
+      (name) => typeof (record as Readonly<Record<string, unknown>>)[name] === 'string',
+    )
+  )
+}
+
+export function isFifo({ eventSourceARN }: QueueRecord): boolean {
+  return eventSourceARN.endsWith('.fifo')
+}
+
+/** How long, and how often, SQS has been delivering a message. */
+export interface Receipt {
+  /** The receive count, from 1. */
+  readonly attempt: number
+  /** Milliseconds since the epoch. */
+  readonly firstReceivedAt: number
+  readonly secondsSinceFirstReceive: number
+  readonly secondsSinceSent: number
+}
+
+/** A record that a test has built may have no attributes. It counts as new. */
+export function receiptOf({ attributes }: QueueRecord, now: number): Receipt {
+  const firstReceivedAt = Number(attributes?.ApproximateFirstReceiveTimestamp) || now
+  const sentAt = Number(attributes?.SentTimestamp) || now
+  return {
+    attempt: Number(attributes?.ApproximateReceiveCount) || 1,
+    firstReceivedAt,
+    // SQS's clock can be ahead of the function's.
+    secondsSinceFirstReceive: Math.max(0, now - firstReceivedAt) / 1000,
+    secondsSinceSent: Math.max(0, now - sentAt) / 1000,
+  }
+}
+
+/** An SQS record, with either its parsed message or the error that parsing threw. */
+export type ReceivedMessage = { readonly record: QueueRecord } & (
+  | { readonly message: Message }
+  | { readonly message?: undefined; readonly error: unknown }
+)

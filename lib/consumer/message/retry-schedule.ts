@@ -1,0 +1,99 @@
+import { backoff } from '../../util/backoff.js'
+import { isPermanent, isRetryLater } from './handler-errors.js'
+import type { Receipt } from './message.js'
+
+export interface QueueLimits {
+  readonly retentionSeconds: number
+  /** After this many receives, SQS moves a message to the dead-letter queue, without a reason. */
+  readonly maxReceiveCount: number
+}
+
+/** The construct's `retry` prop, and the limits of the queue. */
+export interface RetrySchedule extends QueueLimits {
+  /** Counted from the first try. */
+  readonly giveUpSeconds: number
+  readonly baseSeconds: number
+  readonly capSeconds: number
+}
+
+/** SQS refuses to hide a message beyond 12 hours after its receive, and some of that time has already passed. */
+export const MAX_WAIT_SECONDS: number = 11 * 60 * 60
+/**
+ * The share of the queue's retention for which a failing message is retried. In a FIFO group, each message starts its
+ * tries after the one before it. Without this limit, SQS would delete the last ones.
+ */
+const FAILING_SHARE = 0.5
+/** The same for a message that only had to wait. It gets longer, because nothing is known to be wrong with it. */
+const WAITING_SHARE = 0.9
+
+/** What became of a message's tries so far. Times are milliseconds since the epoch. */
+export interface Tried {
+  /** Only counted with `hold`. */
+  readonly failures?: number
+  readonly firstFailedAt?: number
+  /** When the held copy may run again. It is absent once the message itself has failed, which then has its own wait. */
+  readonly copyDueAt?: number
+  /** The tries after `giveUpAfter` that have not ended, because the function crashed. */
+  readonly lateTries?: number
+}
+
+/** Adds a failure, which also shows that the last try was no crash. */
+export function withFailure({ failures = 0, firstFailedAt }: Tried, now: number): Tried {
+  return { failures: failures + 1, firstFailedAt: firstFailedAt ?? now }
+}
+
+/** One run of an event. */
+export interface Try extends Receipt {
+  /** From 1. */
+  readonly number: number
+  readonly secondsSinceFirstTry: number
+}
+
+/** Without a record of its failures, each receive of a message counts as a try. */
+export function tryOf(receipt: Receipt, recorded?: { readonly tried: Tried; readonly now: number }): Try {
+  if (recorded === undefined)
+    return { ...receipt, number: receipt.attempt, secondsSinceFirstTry: receipt.secondsSinceFirstReceive }
+  const { failures = 0, firstFailedAt = recorded.now } = recorded.tried
+  const secondsSinceFirstTry = Math.max(0, recorded.now - firstFailedAt) / 1000
+  return { ...receipt, number: failures + 1, secondsSinceFirstTry }
+}
+
+/** Whether any failure of this try makes a dead letter. */
+export function isLastTry(schedule: RetrySchedule, current: Try): boolean {
+  return secondsLeftToTry(schedule, current) <= 0 || current.attempt >= schedule.maxReceiveCount
+}
+
+/** Returns the seconds until the next try of a message that has just failed, or undefined to give up. */
+export function retryWait(
+  schedule: RetrySchedule,
+  current: Try,
+  error: unknown,
+  random: () => number,
+): number | undefined {
+  const { baseSeconds, capSeconds } = schedule
+  if (isPermanent(error) || isLastTry(schedule, current)) return undefined
+  // Failures alone never reach this cap. It keeps the wait short for a young message whose count rose for other reasons.
+  const cap = Math.min(capSeconds, baseSeconds + 2 * current.secondsSinceFirstTry)
+  const usual = backoff({ tries: current.number, base: baseSeconds, cap, random })
+  // A RetryLaterError can only lengthen a wait, so that the tries always fit `maxReceiveCount`.
+  const wanted = isRetryLater(error) ? Math.max(usual, error.seconds) : usual
+  return Math.ceil(Math.min(wanted, secondsLeftToTry(schedule, current), MAX_WAIT_SECONDS))
+}
+
+/** Time decides, because the receive count also rises while a message is held, throttled or behind another. */
+export function secondsLeftToTry(
+  { giveUpSeconds, retentionSeconds }: RetrySchedule,
+  { secondsSinceFirstTry, secondsSinceSent }: Try,
+): number {
+  return Math.min(giveUpSeconds - secondsSinceFirstTry, retentionSeconds * FAILING_SHARE - secondsSinceSent)
+}
+
+/** Whether SQS may move or delete a waiting message before the consumer sees it again. */
+export function isLastReceive(limits: QueueLimits, receipt: Receipt): boolean {
+  return receipt.attempt >= limits.maxReceiveCount || secondsLeftToWait(limits, receipt) <= 0
+}
+
+/** How much longer a message can safely stay in the queue. */
+export function secondsLeftToWait({ retentionSeconds }: QueueLimits, { secondsSinceSent }: Receipt): number {
+  return retentionSeconds * WAITING_SHARE - secondsSinceSent
+}

@@ -1,0 +1,64 @@
+import type { HeldCopies, HeldCopy } from '../inbox/held-copies.js'
+import type { Handled } from '../inbox/transactional-inbox.js'
+import type { Invocation } from '../message/invocation.js'
+import { type Message, type Metadata, readMessage } from '../message/message.js'
+import { type Position, positionOf } from '../message/order.js'
+import type { Services } from './attempt.js'
+import type { Retries } from './retries.js'
+
+interface DrainParts extends Services {
+  readonly retries?: Retries
+  readonly copies: HeldCopies
+  readonly invocation: Invocation
+  /** Runs an event through the inbox, as if its message had arrived. */
+  readonly handle: (message: Message, attempt: number, signal: AbortSignal) => Promise<Handled | undefined>
+}
+
+/**
+ * Handles the copies of an aggregate's held events in order, until one is missing or time runs short. Returns the IDs
+ * of the events that it handled.
+ *
+ * It never throws. Every event still has its message, so a failure only means that the event waits for that.
+ */
+export async function drain(aggregate: Metadata, parts: DrainParts): Promise<string[]> {
+  const { copies, report, invocation, retries } = parts
+  const handled: string[] = []
+  let position: Position | undefined
+  try {
+    while (invocation.hasTimeForEvent()) {
+      const copy = await invocation.beforeResponse(() => copies.next(aggregate, position))
+      if (copy === undefined || !invocation.hasTimeForEvent()) break
+      // Only the first copy can have run before.
+      if (
+        position === undefined &&
+        retries &&
+        (await invocation.beforeResponse(() => retries.copyMustWait(copy)))
+      )
+        break
+      const metadata = await handleCopy(copy, parts)
+      if (metadata === undefined) break
+      handled.push(metadata.eventId)
+      position = positionOf(metadata)
+    }
+  } catch (error) {
+    report.copyFailed(error, { metadata: aggregate })
+  }
+  return handled
+}
+
+/** Returns undefined if the event failed, or if another invocation was faster. That one then continues. */
+async function handleCopy(copy: HeldCopy, parts: DrainParts): Promise<Metadata | undefined> {
+  const { copies, report, invocation, handle } = parts
+  const message = readMessage(copy.body)
+  const { metadata } = message
+  try {
+    const outcome = await invocation.runEvent((signal) => handle(message, copy.attempt, signal))
+    return outcome?.kind === 'handled' ? metadata : undefined
+  } catch (error) {
+    report.copyNotHandled(error, { metadata, body: copy.body })
+    await invocation.beforeResponse(async () => {
+      if (!(await parts.retries?.copyFailed(copy, error))) await copies.withdraw(metadata)
+    })
+    return undefined
+  }
+}

@@ -1,0 +1,88 @@
+import { usualHoldWait } from '../../limits.js'
+import type { Validity } from '../inbox/held-copies.js'
+import type { Receipt } from '../message/message.js'
+import {
+  isLastReceive,
+  MAX_WAIT_SECONDS,
+  type QueueLimits,
+  secondsLeftToWait,
+} from '../message/retry-schedule.js'
+
+export interface HoldSchedule {
+  /**
+   * Counted from the first receive, or from the aggregate's last move if that is later. Time in the queue before the
+   * first receive does not count: the consumer may have been stopped.
+   */
+  readonly deadlineSeconds: number
+  readonly retrySeconds: number
+}
+
+/** What is known about a message that came too early. */
+export interface Waiting {
+  readonly receipt: Receipt
+  /** Infinity if the aggregate has no recorded move. */
+  readonly secondsSinceMove: number
+  /** Undefined if SQS was not asked, or did not tell. */
+  readonly limits: QueueLimits | undefined
+  readonly hasRetry: boolean
+}
+
+/** Returns the seconds until the message is checked again, or undefined to give up. */
+export function holdWait(schedule: HoldSchedule, waiting: Waiting): number | undefined {
+  if (mustGiveUp(schedule, waiting)) return undefined
+  const usual = usualHoldWait(
+    schedule.retrySeconds,
+    waiting.receipt.secondsSinceFirstReceive,
+    waiting.hasRetry,
+  )
+  return Math.ceil(Math.min(Math.max(usual, stretchedWait(waiting)), MAX_WAIT_SECONDS))
+}
+
+function mustGiveUp(
+  { deadlineSeconds }: HoldSchedule,
+  { receipt, secondsSinceMove, limits, hasRetry }: Waiting,
+): boolean {
+  const age = receipt.secondsSinceFirstReceive
+  if (Math.min(age, secondsSinceMove) >= deadlineSeconds) return true
+  // Without `retry`, a message always gets its whole deadline.
+  const mayEnd = hasRetry || age >= deadlineSeconds
+  return mayEnd && limits !== undefined && isLastReceive(limits, receipt)
+}
+
+/**
+ * `maxReceiveCount` only covers one deadline, but each move of the aggregate starts a new one. After a move, each wait
+ * therefore multiplies the message's age by the same factor, chosen so that the receives last for the queue's retention.
+ *
+ * For example, a message is 1 hour old, can stay until it is 8, and has 3 receives left. The factor is 2, so it is
+ * checked at 2, 4 and 8 hours.
+ */
+function stretchedWait({ receipt, secondsSinceMove, limits }: Waiting): number {
+  const hasMoved = secondsSinceMove < receipt.secondsSinceFirstReceive
+  if (!hasMoved || limits === undefined) return 0
+  const age = Math.max(1, receipt.secondsSinceFirstReceive)
+  const finalAge = age + Math.max(0, secondsLeftToWait(limits, receipt))
+  const receivesLeft = Math.max(1, limits.maxReceiveCount - receipt.attempt)
+  const factor = (finalAge / age) ** (1 / receivesLeft)
+  return age * (factor - 1)
+}
+
+/** Without a redrive policy, a queue allows any number of receives. */
+const MAX_GRACE_SECONDS = 15 * 60
+
+/**
+ * SQS can make a dead letter without telling the consumer, so a copy must end before that can happen. The message is
+ * hidden for its wait. After that, each remaining receive hides it for at least a second.
+ */
+export function copyValidity(
+  { deadlineSeconds, retrySeconds }: HoldSchedule,
+  { receipt, limits }: Waiting,
+  waitSeconds: number,
+  now: number,
+): Validity {
+  // The queue of a consumer with `hold` must allow at least enough receives for one deadline.
+  const receives = limits?.maxReceiveCount ?? Math.floor(deadlineSeconds / Math.max(1, retrySeconds))
+  const receivesLeft = Math.max(0, receives - receipt.attempt)
+  const grace = Math.min(receivesLeft, MAX_GRACE_SECONDS) * 1000
+  const visibleAt = now + waitSeconds * 1000
+  return { atLeast: visibleAt + grace / 2, atMost: visibleAt + grace }
+}

@@ -1,0 +1,93 @@
+// The types that tie a definition's handlers to its events. They must compile on TypeScript 4.9.
+
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import type { ConsumedDefinition } from '../../event/define-event.js'
+import type { Outbox } from '../../outbox/outbox.js'
+import type { Transaction } from '../../outbox/transaction.js'
+import type { ConsumedEvent } from '../message/subscription.js'
+import type { CommonOptions } from './consumer-options.js'
+import type { ConsumerDefinition, ConsumerEffects } from './define-consumer.js'
+
+/** The event that a handler receives if its definition has no `order`. Reading `order` would throw. */
+export interface EventWithoutOrder<Type extends string = string, Data = unknown>
+  extends Omit<ConsumedEvent<Type, Data>, 'order'> {}
+
+/** A handler with `effects: 'transaction'`. It may run more than once, but only one run's `tx` commits. */
+type HandlerWithTx<Event> = (event: Event, tx: Transaction) => unknown
+
+/** A handler with other effects. */
+type HandlerWithoutTx<Event> = (event: Event) => unknown
+
+type HandlerOf<Definition extends ConsumerDefinition, Event> = Definition['effects'] extends 'transaction'
+  ? HandlerWithTx<Event>
+  : HandlerWithoutTx<Event>
+
+type EventOf<
+  Definition extends ConsumerDefinition,
+  Event extends ConsumedDefinition,
+> = Definition['order'] extends undefined
+  ? EventWithoutOrder<TypeOf<Event>, DataOf<Event>>
+  : ConsumedEvent<TypeOf<Event>, DataOf<Event>>
+
+type TypeOf<Event extends ConsumedDefinition> = Event['type'] extends '*' ? string : Event['type']
+type DataOf<Event extends ConsumedDefinition> = StandardSchemaV1.InferOutput<Event['schema']>
+
+type HandledBy<Definition extends ConsumerDefinition> =
+  | Definition['events'][number]
+  | (Definition['takesOtherTypes'] extends true ? ConsumedDefinition<'*'> : never)
+
+/**
+ * One handler for each of a definition's event types. With `allEvents` or `allEventsOf`, the handler `'*'` gets all other
+ * types, with their data as it was published. An event is done when its handler's promise resolves, and is retried if
+ * it rejects.
+ *
+ *     export const handlers: ConsumerHandlers<typeof shipping> = {
+ *       OrderPaid: (event, tx) => tx.put({ Item: shipmentOf(event) }),
+ *     }
+ */
+export type ConsumerHandlers<Definition extends ConsumerDefinition> =
+  // The conditional makes the compiler's errors print the handlers, and not the definition with all its schemas.
+  Definition extends unknown
+    ? {
+        readonly [Event in HandledBy<Definition> as Event['type']]: HandlerOf<
+          Definition,
+          // If a type's name is computed, only the function's start can match it with its handler.
+          // biome-ignore lint/suspicious/noExplicitAny: such a handler must accept the events of any other handler
+          string extends Event['type'] ? any : EventOf<Definition, Event>
+        >
+      }
+    : never
+
+/** The third argument of `createConsumer`: how the function runs a definition's handlers. */
+export interface ConsumerHandlerOptions<Effects extends ConsumerEffects = ConsumerEffects>
+  extends Omit<CommonOptions, 'name'> {
+  /**
+   * The consumer's own outbox. With it, you can call `tx.publish`, and `tx` writes to the outbox's table by default. If
+   * `inbox.table` is another table of yours, each write needs a `TableName`.
+   * @default - none; `tx` writes to the inbox's table by default
+   */
+  readonly outbox?: Effects extends 'transaction' ? Outbox : "`outbox` needs effects: 'transaction'"
+  /**
+   * Reads and writes the inbox, and sends the transactions.
+   * @default - a new client, configured by the environment, that tries again after 2 seconds of silence
+   */
+  readonly client?: Effects extends 'transaction'
+    ? DynamoDBClient | DynamoDBDocumentClient
+    : Effects extends 'outside'
+      ? DynamoDBClient
+      : "`client` needs an inbox, and effects: 'repeatable' has none"
+  /**
+   * What to do with an event whose type has no handler, for example because your own `rule` matches more. With `ignore`,
+   * a replay can still bring the event to a handler that you add later.
+   * @default - `fail`; or `ignore` with an `order` that waits, because the consumer then receives all of an aggregate's events
+   */
+  readonly onUnknown?: 'fail' | 'ignore'
+  /**
+   * Logs the message and the causes of a handler's error. Turn it off if your errors can quote personal data or secrets.
+   * Dead letters only ever have the error's code.
+   * @default true
+   */
+  readonly logErrorMessages?: boolean
+}

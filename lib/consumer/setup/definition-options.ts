@@ -1,0 +1,215 @@
+// Translates a definition and its handlers into the options that every consumer runs on.
+
+import { ENVIRONMENT } from '../../environment.js'
+import { invalidOption } from '../../errors.js'
+import { isObject } from '../../util/guards.js'
+import { warnOnce } from '../../util/warn-once.js'
+import { deliveryOf, withDelivery } from '../message/delivery.js'
+import { type ConsumedEvent, on, type Subscription } from '../message/subscription.js'
+import { assertConsumerOptions } from './check-options.js'
+import { type ConsumerOptions, type HoldSettings } from './consumer-options.js'
+import {
+  type ConsumerDefinition,
+  type ConsumerOrder,
+  isConsumerDefinition,
+  OTHER_TYPES,
+  orderedAggregateType,
+} from './define-consumer.js'
+import type { ConsumerHandlerOptions } from './definition-handlers.js'
+import type { Environment } from './read-environment.js'
+
+/** A consumer's options, with what only a definition can change. */
+export type ConsumerSetup = ConsumerOptions & {
+  /** Absent if the consumer was made from options alone. */
+  readonly definition?: ConsumerDefinition
+  /** @default false */
+  readonly logErrorMessages?: boolean
+}
+
+type Handler = Subscription['handler']
+
+/**
+ * Reads the arguments of `createConsumer`, in either form.
+ *
+ * @throws OutboxError INVALID_CONFIGURATION naming the handler or the option
+ */
+export function consumerSetup(
+  consumer: ConsumerDefinition | ConsumerOptions,
+  handlers: unknown,
+  options: ConsumerHandlerOptions | undefined,
+  environment: Environment,
+): ConsumerSetup {
+  if (!isConsumerDefinition(consumer)) {
+    assertConsumerOptions(consumer)
+    return consumer
+  }
+  assertHandlers(consumer, handlers)
+  assertHandlerOptions(consumer, options ?? {})
+  const { logErrorMessages = true, ...rest } = options ?? {}
+  const translated = translate(consumer, handlers, rest, environment)
+  assertConsumerOptions(translated)
+  if (rest.outbox === undefined) warnOfUnusedTransaction(consumer, handlers)
+  return { ...translated, definition: consumer, logErrorMessages }
+}
+
+function translate(
+  definition: ConsumerDefinition,
+  handlers: Readonly<Record<string, Handler>>,
+  { outbox, client, onUnknown, ...common }: ConsumerHandlerOptions,
+  environment: Environment,
+): ConsumerOptions {
+  const { name, events, effects, order, takesOtherTypes } = definition
+  const aggregateType = orderedAggregateType(definition)
+  const handlerOf = (type: string): Handler => withOrderChecked(definition, handlers, type)
+  const ignores = onUnknown === undefined ? aggregateType !== undefined : onUnknown === 'ignore'
+  // `assertConsumerOptions` checks the combinations that this cast hides from the compiler.
+  return {
+    ...common,
+    // The construct's `consumerName` wins, so that a deployed consumer can keep its inbox.
+    name: environment[ENVIRONMENT.consumerName] ?? name,
+    events: events.map((event) => on(event, handlerOf(event.type))),
+    onUnknown: takesOtherTypes ? handlerOf(OTHER_TYPES) : ignores ? 'leaveForReplay' : 'fail',
+    inbox: effects === 'repeatable' ? undefined : { effects, outbox, client },
+    allEventsOf: aggregateType,
+    hold: holdOf(order),
+  } as ConsumerOptions
+}
+
+function holdOf(order: ConsumerOrder | undefined): HoldSettings | undefined {
+  if (order === undefined || order === 'report') return undefined
+  if (isObject(order)) return { start: 'first', firstVersion: order.fromVersion }
+  return { start: order === 'fromFirst' ? 'first' : 'here' }
+}
+
+/** Makes sure that neither a missing `order` nor a missing version switches a handler's guard off in silence. */
+function withOrderChecked(
+  { name, order }: ConsumerDefinition,
+  handlers: Readonly<Record<string, Handler>>,
+  type: string,
+): Handler {
+  return (event, ...tx) => {
+    if (order !== undefined && event.aggregateVersion === undefined)
+      warnOnce(
+        'OUTBOX_UNORDERED_EVENT',
+        `The consumer \`${name}\` has an \`order\`, but its handler \`${type}\` got an event without \`aggregateVersion\`, ` +
+          'which cannot be ordered. Set `aggregateVersion` where you create the event',
+      )
+    return handlers[type]?.(order === undefined ? withoutOrder(event) : event, ...tx)
+  }
+}
+
+/** Not enumerable, so that the event can still be copied, compared and logged. */
+const ABSENT_ORDER: PropertyDescriptor = {
+  get(): never {
+    throw invalidOption(
+      'order',
+      "be in the consumer's definition, because its handler reads `event.order`: add `order: 'report'`",
+    )
+  },
+}
+
+function withoutOrder(event: ConsumedEvent): ConsumedEvent {
+  return withDelivery(Object.defineProperty({ ...event }, 'order', ABSENT_ORDER), deliveryOf(event))
+}
+
+function handledTypes({ events, takesOtherTypes }: ConsumerDefinition): string[] {
+  return [...events.map(({ type }) => type), ...(takesOtherTypes ? [OTHER_TYPES] : [])]
+}
+
+/** The compiler cannot check JavaScript, a computed type name, or the extra members of a variable. */
+function assertHandlers(
+  definition: ConsumerDefinition,
+  handlers: unknown,
+): asserts handlers is Readonly<Record<string, Handler>> {
+  const { name, effects } = definition
+  const types = handledTypes(definition)
+  const list = types.map((type) => `\`${type}\``).join(', ')
+  if (!isObject(handlers) || Array.isArray(handlers))
+    throw invalidOption('handlers', `be an object with a function for each of ${list}`)
+  const [extra] =
+    Object.entries(handlers).find(([key, value]) => typeof value === 'function' && !types.includes(key)) ?? []
+  if (extra !== undefined)
+    throw invalidOption(
+      `handlers.${extra}`,
+      `be absent, because the consumer \`${name}\` only receives ${list}: ` +
+        (extra === OTHER_TYPES
+          ? 'set `allEvents` or `allEventsOf` in its definition'
+          : "add the event to its definition's `events`"),
+    )
+  for (const type of types) {
+    const handler: unknown = Reflect.get(handlers, type)
+    if (typeof handler !== 'function' || handler === Reflect.get({}, type))
+      throw invalidOption(
+        `handlers.${type}`,
+        `be a function, because the consumer \`${name}\` receives those events: add it, or change the definition`,
+      )
+    if (handler.length > 1 && effects !== 'transaction')
+      throw invalidOption(
+        `handlers.${type}`,
+        "take `event` only: the transaction `tx` needs `effects: 'transaction'` in the definition",
+      )
+  }
+}
+
+const OPTIONS: Readonly<Record<keyof ConsumerHandlerOptions, true>> = {
+  outbox: true,
+  client: true,
+  onError: true,
+  logErrorMessages: true,
+  onReplay: true,
+  onUnknown: true,
+  tracing: true,
+  contextSigner: true,
+  concurrency: true,
+  reportBatchItemFailures: true,
+  clock: true,
+  random: true,
+}
+
+/** Checks the options that are not passed on as they are. */
+function assertHandlerOptions(
+  { effects, takesOtherTypes }: ConsumerDefinition,
+  options: ConsumerHandlerOptions,
+): void {
+  if (!isObject(options)) throw invalidOption('options', 'be an object', options)
+  const unknown = Object.keys(options).find((key) => !Object.hasOwn(OPTIONS, key))
+  if (unknown !== undefined)
+    throw invalidOption(
+      unknown,
+      `be absent: beside a definition, the options are ${Object.keys(OPTIONS).join(', ')}`,
+    )
+  const { outbox, client, onUnknown, logErrorMessages = true } = options
+  if (outbox !== undefined && effects !== 'transaction')
+    throw invalidOption(
+      'outbox',
+      "be absent without `effects: 'transaction'`: only `tx` publishes through it",
+    )
+  if (outbox !== undefined && !(isObject(outbox) && 'transact' in outbox))
+    throw invalidOption('outbox', 'be an `Outbox`, such as `Outbox.fromEnvironment()`')
+  if (client !== undefined && effects === 'repeatable')
+    throw invalidOption('client', "be absent with `effects: 'repeatable'`, which has no inbox")
+  if (onUnknown !== undefined && onUnknown !== 'fail' && onUnknown !== 'ignore')
+    throw invalidOption(
+      'onUnknown',
+      "be 'fail' or 'ignore'. To handle other types, set `allEvents` or `allEventsOf` in the definition, and add the handler '*'",
+    )
+  if (onUnknown !== undefined && takesOtherTypes)
+    throw invalidOption('onUnknown', "be absent, because the handler '*' gets all other types")
+  if (typeof logErrorMessages !== 'boolean')
+    throw invalidOption('logErrorMessages', 'be true or false', logErrorMessages)
+}
+
+/** A wrapped handler may declare no parameters at all, so only a handler that takes just `event` proves anything. */
+function warnOfUnusedTransaction(
+  definition: ConsumerDefinition,
+  handlers: Readonly<Record<string, Handler>>,
+): void {
+  const { name, effects } = definition
+  const counts = new Set(handledTypes(definition).map((type) => handlers[type]?.length))
+  if (effects === 'transaction' && counts.has(1) && counts.size === 1)
+    warnOnce(
+      'OUTBOX_UNUSED_TRANSACTION',
+      `The consumer \`${name}\` has \`effects: 'transaction'\`, but none of its handlers takes \`tx\`. Only writes through ` +
+        "`tx` happen exactly once, so its effects can repeat. Write through `tx`, or use `effects: 'outside'`",
+    )
+}
