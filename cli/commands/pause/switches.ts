@@ -49,7 +49,7 @@ export function mappingSwitch(
 
 /** https://docs.aws.amazon.com/scheduler/latest/APIReference/API_UpdateSchedule.html */
 export function sweeperSwitch(
-  { scheduler }: AwsClients,
+  { scheduler }: Pick<AwsClients, 'scheduler'>,
   { Name = '', GroupName }: ScheduleSummary,
   functionName: string | undefined,
 ): Switch {
