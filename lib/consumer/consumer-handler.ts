@@ -6,7 +6,7 @@ import { systemClock } from '../util/clock.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import { ConsumerReport } from './consumer-report.js'
 import type { Tries } from './inbox/tries.js'
-import { sqsQueue } from './message/consumer-queue.js'
+import { type QueueOf, sqsQueues } from './message/consumer-queue.js'
 import type { LambdaContext } from './message/delivery.js'
 import { BatchFailer } from './message/fail-batch.js'
 import { Interpreter, type InterpreterOptions } from './message/interpreter.js'
@@ -62,18 +62,19 @@ export function createConsumerWithoutInbox(
 /** Checks the options against the construct's, and wires the parts together. @throws OutboxError INVALID_CONFIGURATION */
 export function consumerHandler(
   options: ConsumerSetup,
-  partsOf: (name: string) => OwnParts,
+  partsOf: (name: string, queueOf: QueueOf) => OwnParts,
 ): ConsumerHandler {
   assertAsDeployed(options, process.env)
   const name = consumerName(options, process.env)
   const retry = retrySettings(process.env)
-  const { tries, ...own } = partsOf(name)
+  const queueOf = sqsQueues()
+  const { tries, ...own } = partsOf(name, queueOf)
   const parts = {
     ...own,
     retry: retry && {
       ...retry,
       tries,
-      queue: sqsQueue(retry),
+      queue: queueOf(retry),
       isOwnQueue: (arn: string) => arn === retry.queueArn,
     },
     batchFailer: new BatchFailer({

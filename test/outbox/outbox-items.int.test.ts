@@ -64,7 +64,7 @@ async function setUp(name: keyof typeof LAYOUTS = 'default keys', more: Partial<
   )
   const deadlines = { expiryTimestamp: 4e9, inProgressExpiryTimestamp: 4e12 }
   await new EffectRecords(client as never, 'mailer', inbox).begin(event.eventId, 'token', deadlines)
-  const parts = { client, consumer: 'mailer', table: inbox, clock: systemClock, random: Math.random }
+  const parts = { client, consumer: 'mailer', table: inbox, store, clock: systemClock, random: Math.random }
   await new Tries(parts).write(event.eventId, { lateTries: 1 })
   const copies = new HeldCopies(parts)
   await copies.keep(metadata, { body: '{}' } as never, 1, { atLeast: 4e12, atMost: 4e12 })

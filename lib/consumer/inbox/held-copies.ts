@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto'
 import { type Metadata, type QueueRecord, readMessage } from '../message/message.js'
 import { eventOrder, type Place, type Position, placesAfter, positionOf } from '../message/order.js'
-import { InboxReader } from './inbox-reader.js'
-import { type Aggregate, InboxStore, inboxKey } from './inbox-store.js'
-import { type InboxAccess, putUntil } from './tries.js'
+import { type InboxAccess, putUntil } from './inbox-access.js'
+import { type Aggregate, inboxKey } from './inbox-store.js'
 
 /** A held message, as the inbox table has it. */
 export interface HeldCopy {
@@ -41,15 +40,10 @@ const BODY_MAX_BYTES = 390_000
  * catch up. All methods throw the SDK's errors.
  */
 export class HeldCopies {
-  readonly #options: InboxAccess
-  readonly #store: InboxStore
-  readonly #reader: InboxReader
+  readonly #access: InboxAccess
 
-  constructor(options: InboxAccess) {
-    const { client, consumer, table } = options
-    this.#options = options
-    this.#store = new InboxStore(client, consumer, table)
-    this.#reader = new InboxReader(client, table)
+  constructor(access: InboxAccess) {
+    this.#access = access
   }
 
   async keep(
@@ -75,7 +69,7 @@ export class HeldCopies {
 
   /** Returns the copy that follows a position, or the aggregate's stored position if none is given. */
   async next(aggregate: Metadata, after?: Position): Promise<HeldCopy | undefined> {
-    const position = after ?? (await this.#store.position(aggregate))
+    const position = after ?? (await this.#access.store.position(aggregate))
     const copy = position && (await this.#read(aggregate, placesAfter(position)))
     // While the rest of a transaction is missing, an event of the following transaction can be at one of these places.
     const found = copy && positionOf(readMessage(copy.body).metadata)
@@ -88,14 +82,14 @@ export class HeldCopies {
     if (place === undefined) return
     const stored = await this.#read(metadata, [place])
     if (stored?.eventId === metadata.eventId)
-      await this.#put(metadata, place, this.#options.clock.now(), { [HELD_ATTRIBUTE.validUntil]: 0 })
+      await this.#put(metadata, place, this.#access.clock.now(), { [HELD_ATTRIBUTE.validUntil]: 0 })
   }
 
   async #read(aggregate: Metadata, places: readonly Place[]): Promise<HeldCopy | undefined> {
-    const { clock } = this.#options
-    const keys = places.map((place) => heldKey(this.#options, aggregate, place))
+    const { clock, store } = this.#access
+    const keys = places.map((place) => heldKey(this.#access, aggregate, place))
     // TTL deletes days late, so the time is checked here.
-    const item = (await this.#reader.read(keys)).find(
+    const item = (await store.items(keys)).find(
       (found) => Number(found?.[HELD_ATTRIBUTE.validUntil]) > clock.now(),
     )
     if (item === undefined) return undefined
@@ -109,7 +103,7 @@ export class HeldCopies {
   }
 
   #put(aggregate: Metadata, place: Place, expiresAt: number, attributes: object): Promise<void> {
-    return putUntil(this.#options, { ...heldKey(this.#options, aggregate, place), ...attributes }, expiresAt)
+    return putUntil(this.#access, { ...heldKey(this.#access, aggregate, place), ...attributes }, expiresAt)
   }
 }
 

@@ -63,6 +63,11 @@ export class InboxStore {
     }
   }
 
+  /** Reads the consumer's other items, such as its tries and held copies. @throws as `InboxReader` does */
+  items(keys: readonly Record<string, string>[]): Promise<(Item | undefined)[]> {
+    return this.#reader.read(keys)
+  }
+
   /** When the consumer last began to handle events without storing positions. @throws as `InboxReader` does */
   async unorderedAt(): Promise<number | undefined> {
     const [item] = await this.#reader.read([this.#unorderedKey()])

@@ -1,15 +1,6 @@
-import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import { type CommitOptions, commit } from '../../outbox/commit.js'
-import { Transaction } from '../../outbox/transaction.js'
 import type { Tried } from '../message/retry-schedule.js'
-import { InboxReader } from './inbox-reader.js'
-import { type InboxTable, inboxKey } from './inbox-store.js'
-
-export interface InboxAccess extends Pick<CommitOptions, 'clock' | 'random'> {
-  readonly client: DynamoDBDocumentClient
-  readonly consumer: string
-  readonly table: InboxTable
-}
+import { type InboxAccess, putUntil } from './inbox-access.js'
+import { inboxKey } from './inbox-store.js'
 
 /** No message stays in SQS for longer. */
 const TTL_SECONDS = 14 * 24 * 60 * 60
@@ -20,15 +11,13 @@ const TTL_SECONDS = 14 * 24 * 60 * 60
  */
 export class Tries {
   readonly #access: InboxAccess
-  readonly #reader: InboxReader
 
   constructor(access: InboxAccess) {
     this.#access = access
-    this.#reader = new InboxReader(access.client, access.table)
   }
 
   async read(messageId: string): Promise<Tried> {
-    const [item] = await this.#reader.read([this.#key(messageId)])
+    const [item] = await this.#access.store.items([this.#key(messageId)])
     const number = (name: string): number | undefined => Number(item?.[name]) || undefined
     return {
       failures: number('obFailures'),
@@ -52,12 +41,4 @@ export class Tries {
   #key(messageId: string): Record<string, string> {
     return inboxKey(this.#access.consumer, `TRIES#${messageId}`, this.#access.table.keys)
   }
-}
-
-/** Stores an item that expires. It uses a transaction, because a consumer's role may be allowed nothing else. */
-export function putUntil(access: InboxAccess, item: object, expiresAt: number): Promise<void> {
-  const { table } = access
-  const tx = new Transaction(table.tableName)
-  tx.put({ Item: { ...item, [table.ttlAttribute]: Math.ceil(expiresAt / 1000) } })
-  return commit(tx, [], { ...access, ...table })
 }

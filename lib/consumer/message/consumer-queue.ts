@@ -30,15 +30,22 @@ export interface ConsumerQueue {
     attributes: DeadLetterAttributes,
     signal: AbortSignal,
   ) => Promise<void>
+  /** Asks SQS once. Every event source mapping needs that permission too. A recorded queue has no limits. */
+  readonly limits?: (signal: AbortSignal) => Promise<QueueLimits | undefined>
 }
 
-export interface SqsQueue extends ConsumerQueue {
-  /** Asks SQS once. Every event source mapping needs that permission too. @throws the SDK's error */
-  readonly limits: (signal: AbortSignal) => Promise<QueueLimits | undefined>
+export type QueueOf = (urls: QueueUrls) => ConsumerQueue
+
+/** `retry` and `hold` can name different queues. They share one client. */
+export function sqsQueues(): QueueOf {
+  const shared: { client?: SQSClient } = {}
+  return (urls) => sqsQueue(urls, shared)
 }
 
-export function sqsQueue({ queueUrl, deadLetterQueueUrl }: QueueUrls): SqsQueue {
-  let client: SQSClient | undefined
+function sqsQueue(
+  { queueUrl, deadLetterQueueUrl }: QueueUrls,
+  shared: { client?: SQSClient },
+): ConsumerQueue {
   let limits: QueueLimits | undefined
   // Loaded on demand, because messages that succeed don't need the SQS client.
   const load = async () => {
@@ -50,9 +57,9 @@ export function sqsQueue({ queueUrl, deadLetterQueueUrl }: QueueUrls): SqsQueue 
       SendMessageCommand,
       SQSClient: Client,
     } = await import('@aws-sdk/client-sqs')
-    client ??= new Client({ requestHandler: DEFAULT_TIMEOUTS })
+    shared.client ??= new Client({ requestHandler: DEFAULT_TIMEOUTS })
     return {
-      sqs: client,
+      sqs: shared.client,
       ChangeMessageVisibilityBatchCommand,
       ChangeMessageVisibilityCommand,
       DeleteMessageBatchCommand,

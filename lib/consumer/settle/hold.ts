@@ -1,7 +1,6 @@
 import type { HeldCopies } from '../inbox/held-copies.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import type { ReceivedMessage } from '../message/message.js'
-import type { QueueLimits } from '../message/retry-schedule.js'
 import type { ConsumedEvent } from '../message/subscription.js'
 import { type Attempt, exits, type Fate, type Services } from './attempt.js'
 import { copyValidity, type HoldSchedule, holdWait, type Waiting } from './hold-schedule.js'
@@ -17,8 +16,6 @@ export interface Early {
 export interface Hold extends HoldSchedule {
   readonly queue: ConsumerQueue
   readonly queueUrl?: string
-  /** Reads the queue's limits. @default - they are only known with `retry` */
-  readonly limits?: (signal: AbortSignal) => Promise<QueueLimits | undefined>
   /** @default - a held event waits until its message comes again */
   readonly copies?: HeldCopies
   /** Called for each delivery that has to wait. */
@@ -79,7 +76,7 @@ async function waitingOf(
   const secondsSinceMove = (clock.now() - movedAt) / 1000
   if (retries !== undefined) return { receipt, secondsSinceMove, limits: retries.schedule, hasRetry: true }
   // The limits only matter once a move has extended the deadline.
-  const read = secondsSinceMove < receipt.secondsSinceFirstReceive ? hold.limits : undefined
+  const read = secondsSinceMove < receipt.secondsSinceFirstReceive ? hold.queue.limits : undefined
   const limits =
     read && (await invocation.beforeResponse(read).catch((error) => void report.limitsUnknown(error, about)))
   return { receipt, secondsSinceMove, limits, hasRetry: false }

@@ -1,0 +1,20 @@
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { type CommitOptions, commit } from '../../outbox/commit.js'
+import { Transaction } from '../../outbox/transaction.js'
+import type { InboxStore, InboxTable } from './inbox-store.js'
+
+/** A consumer has one of these. Its inbox, tries and held copies use it, so their reads can share a call. */
+export interface InboxAccess extends Pick<CommitOptions, 'clock' | 'random'> {
+  readonly client: DynamoDBDocumentClient
+  readonly consumer: string
+  readonly table: InboxTable
+  readonly store: InboxStore
+}
+
+/** Stores an item that expires. It uses a transaction, because a consumer's role may be allowed nothing else. */
+export function putUntil(access: InboxAccess, item: object, expiresAt: number): Promise<void> {
+  const { table } = access
+  const tx = new Transaction(table.tableName)
+  tx.put({ Item: { ...item, [table.ttlAttribute]: Math.ceil(expiresAt / 1000) } })
+  return commit(tx, [], { ...access, ...table })
+}
