@@ -137,7 +137,7 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   },
   {
     without: "withdrawing a held event's copy before it becomes a dead letter",
-    file: 'lib/consumer/settle/attempt.ts',
+    file: 'lib/consumer/settle/exits.ts',
     text: 'if (copies && metadata) await',
     instead: 'if (copies && metadata && false) await',
     killedBy: 'test/consumer/drain.int.test.ts',

@@ -1,8 +1,5 @@
 import type { Clock } from '../../util/clock.js'
 import type { About, ConsumerReport } from '../consumer-report.js'
-import type { HeldCopies } from '../inbox/held-copies.js'
-import type { ConsumerQueue } from '../message/consumer-queue.js'
-import { deadLetterAttributes } from '../message/dead-letter.js'
 import type { Invocation } from '../message/invocation.js'
 import { type ReceivedMessage, receiptOf } from '../message/message.js'
 import { type Tried, type Try, tryOf } from '../message/retry-schedule.js'
@@ -28,11 +25,12 @@ export interface Services {
 export interface Attempt {
   readonly received: ReceivedMessage
   readonly invocation: Invocation
+  /** What the log says about the message. */
   readonly about: About
   readonly current: Try
   /** Only set if failures are counted. Without `hold`, nearly every receive is a try. */
   readonly counted?: Tried
-  /** Decided before the handler runs. */
+  /** Decided before the handler runs, so that what the handler is told comes true. Only set with `retry`. */
   readonly isLastTry?: boolean
   /** Why the message must not run. */
   readonly problem?: Failure
@@ -44,28 +42,4 @@ export function attemptOf(received: ReceivedMessage, invocation: Invocation, now
   const { messageId, body } = record
   const about = { messageId, body, metadata: message?.metadata, attempt: current.attempt }
   return { received, invocation, about, current }
-}
-
-/** The two ways out for a message that was not handled. If a call fails, the message stays in its queue. */
-export function exits(queue: ConsumerQueue, clock: Clock, copies: HeldCopies | undefined): Exits {
-  return {
-    async postpone({ received, invocation }, seconds, followers = []) {
-      // Wait for every call, even if one fails. Lambda would freeze the others, and send them much later.
-      const results = await invocation.beforeResponse((signal) =>
-        Promise.allSettled([received, ...followers].map((one) => queue.postpone(one, seconds, signal))),
-      )
-      for (const result of results) if (result.status === 'rejected') throw result.reason
-    },
-    async deadLetter({ received, invocation, current: receipt, about: { metadata } }, reason, missing) {
-      // This comes first, and must succeed. Otherwise the copy could run after an operator has dropped the dead letter.
-      if (copies && metadata) await invocation.beforeResponse(() => copies.withdraw(metadata))
-      const attributes = deadLetterAttributes({ reason, missing, metadata, receipt, now: clock.now() })
-      await invocation.beforeResponse((signal) => queue.sendDeadLetter(received, attributes, signal))
-    },
-  }
-}
-
-export interface Exits {
-  postpone(attempt: Attempt, seconds: number, followers?: readonly ReceivedMessage[]): Promise<void>
-  deadLetter(attempt: Attempt, reason: string, missing?: readonly string[]): Promise<void>
 }

@@ -22,6 +22,8 @@ interface DrainParts extends Services {
  */
 export async function drain(aggregate: Metadata, parts: DrainParts): Promise<string[]> {
   const { copies, report, invocation, retries } = parts
+  const mustWait = (copy: HeldCopy): Promise<boolean> | undefined =>
+    retries && invocation.beforeResponse(() => retries.copyMustWait(copy))
   const handled: string[] = []
   let position: Position | undefined
   try {
@@ -29,12 +31,7 @@ export async function drain(aggregate: Metadata, parts: DrainParts): Promise<str
       const copy = await invocation.beforeResponse(() => copies.next(aggregate, position))
       if (copy === undefined || !invocation.hasTimeForEvent()) break
       // Only the first copy can have run before.
-      if (
-        position === undefined &&
-        retries &&
-        (await invocation.beforeResponse(() => retries.copyMustWait(copy)))
-      )
-        break
+      if (position === undefined && (await mustWait(copy))) break
       const metadata = await handleCopy(copy, parts)
       if (metadata === undefined) break
       handled.push(metadata.eventId)

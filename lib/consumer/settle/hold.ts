@@ -1,11 +1,13 @@
-import type { HeldCopies } from '../inbox/held-copies.js'
+import type { HeldCopies, Validity } from '../inbox/held-copies.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import type { ReceivedMessage } from '../message/message.js'
 import type { ConsumedEvent } from '../message/subscription.js'
-import { type Attempt, exits, type Fate, type Services } from './attempt.js'
+import type { Attempt, Fate, Services } from './attempt.js'
+import { exitsOf } from './exits.js'
 import { copyValidity, type HoldSchedule, holdWait, type Waiting } from './hold-schedule.js'
 import type { Retries } from './retries.js'
 
+/** An event whose aggregate still lacks earlier ones. */
 export interface Early {
   readonly kind: 'early'
   readonly missing: readonly string[]
@@ -26,41 +28,25 @@ type HoldParts = Services & { readonly retries?: Retries }
 
 /** Makes an early message wait and stores its copy, or gives up on the gap. */
 export async function holdBack(hold: Hold, attempt: Attempt, early: Early, parts: HoldParts): Promise<Fate> {
-  const { report, clock, retries } = parts
+  const { report, clock } = parts
   const { received, invocation, current, about } = attempt
   const { missing, movedAt, event } = early
-  const { copies } = hold
-  const { metadata } = about
-  const exit = exits(hold.queue, clock, copies)
+  const exits = exitsOf(hold.queue, clock, hold.copies)
   const stoodStillSince = Math.max(current.firstReceivedAt, movedAt ?? 0)
   report.waitingFor(missing, Math.max(0, clock.now() - stoodStillSince) / 1000, about)
   try {
     const waiting = await waitingOf(hold, attempt, parts, movedAt)
-    let wait = holdWait(hold, waiting)
-    // An aggregate whose next event has a copy is about to advance, however long it has stood still.
-    if (
-      wait === undefined &&
-      copies &&
-      metadata &&
-      (await invocation.beforeResponse(() => copies.next(metadata)))
-    )
-      wait = holdWait(hold, { ...waiting, secondsSinceMove: 0 })
+    const wait = holdWait(hold, waiting) ?? (await waitForDrain(hold, attempt, waiting))
     if (wait === undefined) {
-      await exit.deadLetter(attempt, 'GapNotFilled', missing)
+      await exits.deadLetter(attempt, 'GapNotFilled', missing)
       report.gapNotFilled(missing, about)
       return 'dead'
     }
     const validity = copyValidity(hold, waiting, wait, clock.now())
-    await exit.postpone(attempt, wait)
+    await exits.postpone(attempt, wait)
     hold.onHeld?.(received, missing)
     report.held()
-    if (copies && metadata)
-      await invocation
-        .beforeResponse(async () => {
-          await copies.keep(metadata, received.record, current.attempt, validity)
-          await retries?.forgive(attempt)
-        })
-        .catch((error) => report.copyFailed(error, about))
+    await keepCopy(hold, attempt, validity, parts)
   } catch (error) {
     invocation.waitFor(report.failed(error, { ...about, event }))
   }
@@ -80,4 +66,32 @@ async function waitingOf(
   const limits =
     read && (await invocation.beforeResponse(read).catch((error) => void report.limitsUnknown(error, about)))
   return { receipt, secondsSinceMove, limits, hasRetry: false }
+}
+
+/** An aggregate whose next event has a copy is about to advance, however long it has stood still. */
+async function waitForDrain(
+  hold: Hold,
+  { invocation, about: { metadata } }: Attempt,
+  waiting: Waiting,
+): Promise<number | undefined> {
+  const { copies } = hold
+  const next = copies && metadata && (await invocation.beforeResponse(() => copies.next(metadata)))
+  return next && holdWait(hold, { ...waiting, secondsSinceMove: 0 })
+}
+
+async function keepCopy(
+  { copies }: Hold,
+  attempt: Attempt,
+  validity: Validity,
+  { report, retries }: HoldParts,
+): Promise<void> {
+  const { received, invocation, current, about } = attempt
+  const { record, message } = received
+  if (copies === undefined || message === undefined) return
+  await invocation
+    .beforeResponse(async () => {
+      await copies.keep(message.metadata, record, current.attempt, validity)
+      await retries?.forgive(attempt)
+    })
+    .catch((error) => report.copyFailed(error, about))
 }

@@ -23,7 +23,8 @@ import {
   tryOf,
   withFailure,
 } from '../message/retry-schedule.js'
-import type { Attempt, Exits, Failure, Fate, Services } from './attempt.js'
+import type { Attempt, Failure, Fate, Services } from './attempt.js'
+import type { Exits } from './exits.js'
 
 export interface Retry extends RetrySchedule {
   readonly queue: ConsumerQueue
@@ -35,7 +36,9 @@ export interface Retry extends RetrySchedule {
 
 interface RetriesParts extends Services {
   readonly exits: Exits
+  /** True with `hold`, where most receives are only checks. */
   readonly countsFailures: boolean
+  /** Whether the event's handler would run now. @default - it always would */
   readonly isDue?: (metadata: Metadata) => Promise<boolean>
 }
 
@@ -58,6 +61,7 @@ const LATE_ATTEMPT = 3
 export function leaveToSqs(report: ConsumerReport, attempt: Attempt, { kind, error, event }: Failure): Fate {
   const { invocation, about, received, current } = attempt
   invocation.waitFor(report[kind === 'refused' ? kind : 'failed'](error, { ...about, event }))
+  // SQS counts each delivery as a try, and the consumer can neither undo that nor allow more.
   if (kind === 'notStarted' && isFifo(received.record) && current.attempt >= LATE_ATTEMPT)
     report.losingTries(about)
   return 'waits'
@@ -78,6 +82,7 @@ export class Retries {
     return isLate(this.schedule, receiptOf(record, this.#parts.clock.now()))
   }
 
+  /** Adds what is known of the message's earlier tries, and prepares for a crash. A first delivery costs no call. */
   async begin(attempt: Attempt, neighbours: Neighbours): Promise<Attempt> {
     const { tried, problem } = await this.#guard(attempt, neighbours)
     const counted = this.#parts.countsFailures ? tried : undefined
@@ -140,6 +145,7 @@ export class Retries {
     }
   }
 
+  /** Postpones the message, with the later ones of its FIFO group, or makes it a dead letter. */
   async fail(attempt: Attempt, failure: Failure, followers: readonly ReceivedMessage[]): Promise<Fate> {
     const { report, random, exits } = this.#parts
     const { kind, error, event } = failure
@@ -185,7 +191,7 @@ export class Retries {
     }
   }
 
-  /** It failed before its turn, for example while its type was unknown. That must not keep its copy from running. */
+  /** An event can fail before its turn, for example while its type is unknown. That must not keep its copy from running. */
   async forgive({ received, counted }: Attempt): Promise<void> {
     if (counted?.failures) await this.#write(received, {})
   }

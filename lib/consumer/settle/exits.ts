@@ -1,0 +1,32 @@
+import type { Clock } from '../../util/clock.js'
+import type { HeldCopies } from '../inbox/held-copies.js'
+import type { ConsumerQueue } from '../message/consumer-queue.js'
+import { deadLetterAttributes } from '../message/dead-letter.js'
+import type { ReceivedMessage } from '../message/message.js'
+import type { Attempt } from './attempt.js'
+
+/** The two ways out for a message that was not handled. If a call fails, it throws, and the message stays in its queue. */
+export interface Exits {
+  /** Makes the message and its FIFO followers come again after that many seconds. */
+  postpone(attempt: Attempt, seconds: number, followers?: readonly ReceivedMessage[]): Promise<void>
+  /** @param missing the events that a held message has waited for */
+  deadLetter(attempt: Attempt, reason: string, missing?: readonly string[]): Promise<void>
+}
+
+export function exitsOf(queue: ConsumerQueue, clock: Clock, copies: HeldCopies | undefined): Exits {
+  return {
+    async postpone({ received, invocation }, seconds, followers = []) {
+      // Wait for every call, even if one fails. Lambda would freeze the others, and send them much later.
+      const results = await invocation.beforeResponse((signal) =>
+        Promise.allSettled([received, ...followers].map((one) => queue.postpone(one, seconds, signal))),
+      )
+      for (const result of results) if (result.status === 'rejected') throw result.reason
+    },
+    async deadLetter({ received, invocation, current: receipt, about: { metadata } }, reason, missing) {
+      // This comes first, and must succeed. Otherwise the copy could run after an operator has dropped the dead letter.
+      if (copies && metadata) await invocation.beforeResponse(() => copies.withdraw(metadata))
+      const attributes = deadLetterAttributes({ reason, missing, metadata, receipt, now: clock.now() })
+      await invocation.beforeResponse((signal) => queue.sendDeadLetter(received, attributes, signal))
+    },
+  }
+}
