@@ -102,18 +102,22 @@ it('without `hold`, the try that makes the dead letter is the only one that is c
   expect(setup.deadReasons).toEqual(['RangeError'])
 })
 
-it('a busy aggregate catches up after an outage while a tenth of the tries fail', async () => {
+it("a long outage's backlog takes under three minutes, although a tenth of the tries fail", async () => {
   const setup = setUpHolding(sqs)
   const random = seededRandom(2)
   setup.deploy({ start: 'first' })
   setup.before = () => {
-    if (setup.now < 300 || random() < 0.1) throw new Error()
+    if (setup.now < 900 || random() < 0.1) throw new Error()
   }
-  for (let version = 1; version <= 120; version += 1) {
+  for (let version = 1; version <= 70; version += 1) {
     setup.send(`a${version}`)
-    await setup.advance(10)
+    await setup.advance(30)
   }
-  expect(setup.handled.length).toBeGreaterThan(115)
+  const firstRunOf = (name: string) => setup.runs.find((run) => run.name === name)?.at ?? Number.NaN
+  const backlog = Math.ceil(firstRunOf('a2') / 30)
+  expect(backlog).toBeGreaterThanOrEqual(30)
+  expect(firstRunOf(`a${backlog}`) - firstRunOf('a2')).toBeLessThan(180)
+  expect(setup.handled.length).toBeGreaterThan(67)
   expect(setup.handled.slice(1)).toEqual(setup.handled.slice(1).map((_, at) => `a${at + 2} next`))
 })
 
