@@ -83,12 +83,10 @@ async function removeNotices(
   if (rows.length === 0) return null
   if (deadLetterQueueUrl === undefined) return 'The dead-letter queue is not known'
   try {
-    const { deleted, isComplete } = await deleteNotices(
-      clients,
-      { ...outbox, deadLetterQueueUrl },
-      rows,
-      systemClock,
-    )
+    const { deleted, isComplete } = await deleteNotices(clients, { ...outbox, deadLetterQueueUrl }, rows, {
+      clock: systemClock,
+      waits: true,
+    })
     return isComplete || deleted >= rows.length ? null : 'The dead-letter queue was not read completely'
   } catch (error) {
     return errorLine(error, options)

@@ -12,7 +12,7 @@ import { browseQueue, MAX_BROWSED_MESSAGES } from '../shared/aws/browse-queue.js
 import { requireResource } from '../shared/aws/find-outbox.js'
 import { getItems, projection } from '../shared/aws/get-items.js'
 import { deathInMessage } from '../shared/aws/notices.js'
-import { awaitCount, compareWithCount } from '../shared/aws/unseen-messages.js'
+import { confirmEmpty } from '../shared/aws/unseen-messages.js'
 import { eventsInTable, type FoundEvents } from '../shared/events/find-events.js'
 import { isOfAggregate } from '../shared/rows/select-rows.js'
 import { plural } from '../text.js'
@@ -164,7 +164,7 @@ export function noticesPlace(erasure: Erasure): Place {
     const url = requireResource(outbox, 'deadLetterQueueUrl')
     const seen = new Set<string | undefined>()
     let events = 0
-    const { deleted, isComplete } = await browseQueue(clients, {
+    const { deleted, isCut } = await browseQueue(clients, {
       url,
       maxMessages: MAX_BROWSED_MESSAGES,
       clock,
@@ -178,10 +178,8 @@ export function noticesPlace(erasure: Erasure): Place {
       },
     })
     const queue = { url, isFifo: false, seen: seen.size - deleted }
-    const { unseen } = await (deleted > 0 && isComplete
-      ? awaitCount(clients, queue, clock, isDone)
-      : compareWithCount(clients, queue))
-    const isWhole = isComplete && unseen === 0
+    const confirmation = { clock, waits: deleted > 0, isStopped: isDone }
+    const isWhole = !isCut && (await confirmEmpty(clients, queue, confirmation)) === 0
     const gap = 'did not see every message: there are too many, or someone else is reading them'
     return { events, deleted, gaps: isWhole ? [] : [gap] }
   }

@@ -31,8 +31,10 @@ interface NoticeEvent {
 export interface FoundOrphans {
   /** Oldest death first. */
   readonly orphans: readonly Orphan[]
-  /** False when the queue has more messages than could be read. */
+  /** False when the queue may have messages that were not read. */
   readonly isComplete: boolean
+  /** That is because there are too many. */
+  readonly isCut: boolean
 }
 
 /**
@@ -47,7 +49,7 @@ export async function findOrphans(
   eventIds?: readonly string[],
 ): Promise<FoundOrphans> {
   const byKey = new Map<string, Orphan>()
-  const { isComplete } = await browseQueue(clients, {
+  const { isComplete, isCut } = await browseQueue(clients, {
     url: requireResource(outbox, 'deadLetterQueueUrl'),
     maxMessages: MAX_BROWSED_MESSAGES,
     clock: systemClock,
@@ -69,7 +71,7 @@ export async function findOrphans(
     new OutboxStore(clients.documents, outbox),
     candidates.map(({ key }) => key),
   )
-  return { orphans: candidates.filter(({ key }) => !rows.has(keyText(key))), isComplete }
+  return { orphans: candidates.filter(({ key }) => !rows.has(keyText(key))), isComplete, isCut }
 }
 
 /** @param body a message that is known to be a JSON object */

@@ -8,7 +8,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
 import { meantIds, possibleIds } from '../shared/selection/event-ids.js'
 import { plural } from '../text.js'
-import { deleteOrphans, findOrphans, type Orphan } from './find-orphans.js'
+import { deleteOrphans, type FoundOrphans, findOrphans, type Orphan } from './find-orphans.js'
 import type { OrphanOptions } from './options.js'
 import { orphanEvent } from './orphan-event.js'
 
@@ -41,8 +41,13 @@ export interface OrphanResult {
   readonly noticesError: string | null
 }
 
-export const PARTLY_READ =
-  'The dead-letter queue was too long to read completely. Redrive the other dead letters first.'
+/** Undefined if the whole queue was read. */
+export function whyPartlyRead({ isComplete, isCut }: FoundOrphans): string | undefined {
+  if (isComplete) return undefined
+  return isCut
+    ? 'The dead-letter queue was too long to read completely. Redrive the other dead letters first.'
+    : 'SQS counts more messages than it showed. Someone else is reading them, or its count is behind. Try again in a minute.'
+}
 
 /** The orphans with one ID. Rows that were written by hand can share it. @throws CliError, the SDK's error */
 export async function readOrphan(run: OrphanRun): Promise<readonly Orphan[]> {
@@ -94,14 +99,15 @@ export function dropOrphans(run: OrphanRun): Operation<ChosenOrphans, OrphanResu
 
 /** @throws CliError unless every ID names an orphan */
 async function namedOrphans({ clients, outbox, eventIds }: OrphanRun): Promise<readonly Orphan[]> {
-  const { orphans, isComplete } = await findOrphans(clients, outbox, possibleIds(eventIds))
+  const found = await findOrphans(clients, outbox, possibleIds(eventIds))
+  const { orphans } = found
   const exists = (id: string): boolean => orphans.some(({ identity }) => identity.eventId === id)
   const meant = meantIds(eventIds, exists)
   const missing = meant.filter((id) => !exists(id))
   if (missing.length === 0) return orphans.filter(({ identity }) => meant.includes(identity.eventId))
-  const hint = isComplete
-    ? 'If the row still exists, use `outbox redrive`. If the notice is in the redrive queue, wait until it returns.'
-    : PARTLY_READ
+  const hint =
+    whyPartlyRead(found) ??
+    'If the row still exists, use `outbox redrive`. If the notice is in the redrive queue, wait until it returns.'
   throw new CliError(`There is no orphaned notice for ${missing.join(', ')}. ${hint}`)
 }
 

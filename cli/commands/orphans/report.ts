@@ -1,13 +1,15 @@
 import type { Printer, Report } from '../operation.js'
 import { jsonText, plural, printable, printableLines, textTable } from '../text.js'
 import type { FoundOrphans, Orphan } from './find-orphans.js'
-import { type ChosenOrphans, type OrphanResult, PARTLY_READ } from './orphans.js'
+import { type ChosenOrphans, type OrphanResult, whyPartlyRead } from './orphans.js'
 
-export function listReport(outbox: string, { orphans, isComplete }: FoundOrphans): Report {
+export function listReport(outbox: string, found: FoundOrphans): Report {
+  const { orphans, isComplete } = found
+  const gap = whyPartlyRead(found)
   return {
     json: { outbox, events: orphans.map(summary), complete: isComplete },
     lines: orphans.length === 0 ? ['No orphaned notices.'] : table(orphans),
-    warnings: isComplete ? [] : [PARTLY_READ],
+    warnings: gap === undefined ? [] : [gap],
   }
 }
 

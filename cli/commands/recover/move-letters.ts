@@ -3,13 +3,15 @@
 import type { Message } from '@aws-sdk/client-sqs'
 import { type KeptLetter, keptLetter } from '../../../lib/dead-letter/kept-letter.js'
 import { eventIn } from '../../../lib/dead-letter/letter-event.js'
+import type { Clock } from '../../../lib/util/clock.js'
 import { chunk, groupBy, mapConcurrently, sortWithinGroups } from '../../../lib/util/collections.js'
 import { isPlainObject, parseJson } from '../../../lib/util/json.js'
 import { errorLine } from '../errors.js'
 import type { Feedback } from '../operation.js'
-import { deleteMessages, type Receipt, receiveMessages, releaseMessages } from '../shared/aws/browse-queue.js'
 import type { AwsClients } from '../shared/aws/clients.js'
+import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueAttributes, queueCounts, queueDepth } from '../shared/aws/queues.js'
+import { COUNT_LAG, confirmEmpty } from '../shared/aws/unseen-messages.js'
 import { inVersionOrder, mayBeForgotten } from '../shared/consumers/choose-letters.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { aggregateOf, type Letter, letterOf } from '../shared/consumers/letter.js'
@@ -19,7 +21,7 @@ import { matchPatterns } from '../shared/events/pattern-match.js'
 import type { Leftover } from '../shared/leftovers/leftover.js'
 import type { Tally } from './tally.js'
 
-export interface LetterMove extends Pick<Feedback, 'isInterrupted'> {
+export interface LetterMove extends Pick<Feedback, 'isInterrupted' | 'progress'> {
   readonly clients: AwsClients
   readonly leftover: Pick<Leftover, 'kind' | 'address'>
   readonly consumer: Consumer
@@ -29,7 +31,7 @@ export interface LetterMove extends Pick<Feedback, 'isInterrupted'> {
   readonly heir?: { readonly name: string; readonly patterns: readonly unknown[] }
   readonly eventBusArn?: string
   readonly includesOld: boolean
-  readonly now: number
+  readonly clock: Clock
   readonly tally: Tally
 }
 
@@ -45,6 +47,9 @@ const WINDOW = { letters: 2_000, characters: 100_000_000 } as const
 /** Long enough to send a window. If the process is killed, its messages are visible again after this. Seconds. */
 const VISIBILITY = 300
 const CONCURRENT_LANES = 10
+
+const ORDER_NEEDS_ALL =
+  'some are hidden until their wait for a retry ends, and the order needs all. Run the command again later'
 
 /** Sends windows of letters in each aggregate's order. In a FIFO queue, no letter overtakes one that stays. */
 class Sender {
@@ -89,7 +94,7 @@ class Sender {
   }
 
   #whyNot(letter: Letter, { content }: Item): string | undefined {
-    const { consumer, patterns, heir, leftover, includesOld, now } = this.#move
+    const { consumer, patterns, heir, leftover, includesOld, clock } = this.#move
     const { envelope } = eventIn(content)
     if (leftover.kind === 'undelivered queue' && envelope === undefined && letter.shown.eventId === null)
       return 'it is not an event'
@@ -101,7 +106,7 @@ class Sender {
       return `it belongs to ${heir.name}, which would never get it. Recover it for ${heir.name}`
     if (patterns !== undefined && matchPatterns(patterns, event) === 'no')
       return `${consumer.name} does not subscribe to it`
-    if (!includesOld && mayBeForgotten(letter, consumer, now))
+    if (!includesOld && mayBeForgotten(letter, consumer, clock.now()))
       return 'the inbox may have forgotten it: use --include-old'
     return undefined
   }
@@ -133,44 +138,56 @@ function inOrder(letters: readonly Letter[]): Letter[] {
 
 /** @throws the SDK's error */
 export async function moveFromQueue(move: LetterMove): Promise<void> {
-  const { clients, leftover, tally } = move
+  const { clients, leftover, tally, clock, progress, isInterrupted: isStopped } = move
   const url = leftover.address
-  const before = await queueCounts(clients, Promise.resolve(url))
-  // Only a standard queue lets a message overtake a hidden one. Nothing else reads it, so they all appear in time.
-  if (before !== null && before.inFlight > 0 && move.consumer.isFifo && !url.endsWith('.fifo'))
-    return tally.leave(
-      'some are hidden until their wait for a retry ends, and the order needs all. Run the command again later',
-      before.waiting + before.inFlight,
-    )
+  const blocked = needsAll(move) ? await countIfSomeAreHidden(move) : 0
+  if (blocked > 0) return tally.leave(ORDER_NEEDS_ALL, blocked)
   const sender = new Sender(move)
   const deadLetters = await redriveTarget(clients, url)
   const countDead = async (): Promise<number> =>
     (await queueDepth(clients, Promise.resolve(deadLetters))) ?? 0
   const deadBefore = await countDead()
-  const held = new Map<string | undefined, Receipt>()
+  const reader = new QueueReader(clients, { url, visibility: VISIBILITY, clock, isStopped, progress })
+  const remove = async (message: Message): Promise<boolean> => (await reader.delete([message])).length > 0
   try {
     while (!sender.isStopped) {
-      const messages = await receiveWindow(clients, url, held, move.isInterrupted)
-      if (messages.length === 0) break
-      const remove = async (message: Message): Promise<boolean> =>
-        (await deleteMessages(clients, url, [message])).length > 0 && held.delete(message.MessageId)
+      const messages = await receiveWindow(reader, move)
+      if (messages.length === 0 || sender.isStopped) break
+      if (needsAll(move) && reader.unseen > 0)
+        return tally.leave(ORDER_NEEDS_ALL, messages.length + reader.unseen)
       await sender.send(messages.map((one) => ({ content: keptLetter(one), remove: () => remove(one) })))
     }
   } finally {
-    await releaseMessages(clients, url, [...held.values()])
+    await reader.release()
   }
   if (sender.isStopped) return
-  const { waiting = 0, inFlight = 0 } = (await queueCounts(clients, Promise.resolve(url))) ?? {}
-  // A message can only hide from a long poll while it, or one of its FIFO group, is in flight. Any other count is an old one.
-  if (inFlight > 0 || held.size > 0)
-    tally.leave(
-      'it is hidden until its wait for a retry ends, or is behind another one. Run the command again later',
-      waiting + inFlight - held.size,
-    )
+  tally.leave(
+    'it is hidden until its wait for a retry ends, or is behind another one. Run the command again later',
+    reader.unseen,
+  )
   tally.leave(
     'it had used up its tries, so SQS moved it to the former dead-letter queue. Run `outbox doctor`',
     (await countDead()) - deadBefore,
   )
+}
+
+/** Only a standard queue lets a message overtake a hidden one. Nothing else reads it, so they all appear in time. */
+function needsAll({ consumer, leftover }: LetterMove): boolean {
+  return consumer.isFifo && !leftover.address.endsWith('.fifo')
+}
+
+/** All the queue's messages, or 0 if none is hidden. It receives nothing, because that would use up their tries. */
+async function countIfSomeAreHidden(move: LetterMove): Promise<number> {
+  const { clients, clock, progress, isInterrupted: isStopped } = move
+  const url = move.leftover.address
+  const count = async (): Promise<number> => {
+    const { waiting = 0, inFlight = 0 } = (await queueCounts(clients, Promise.resolve(url))) ?? {}
+    return inFlight === 0 ? 0 : waiting + inFlight
+  }
+  if ((await count()) === 0) return 0
+  // The count may be from before the former consumer's last deletions.
+  await confirmEmpty(clients, { url, isFifo: false, seen: 0 }, { clock, waits: true, isStopped, progress })
+  return count()
 }
 
 /** The URL of the queue's own dead-letter queue. */
@@ -180,25 +197,19 @@ async function redriveTarget(clients: AwsClients, url: string): Promise<string |
   return name && url.replace(/[^/]+$/, name)
 }
 
-/** Adds the receipts to `held`, and returns the messages that are new. A FIFO queue gives each batch in order. */
-async function receiveWindow(
-  clients: AwsClients,
-  url: string,
-  held: Map<string | undefined, Receipt>,
-  isInterrupted: () => boolean,
-): Promise<Message[]> {
+/** A FIFO queue gives each batch in order. */
+async function receiveWindow(reader: QueueReader, move: LetterMove): Promise<Message[]> {
   const window: Message[] = []
-  const limit = url.endsWith('.fifo') ? 1 : WINDOW.letters
+  const limit = move.leftover.address.endsWith('.fifo') ? 1 : WINDOW.letters
+  const waitsUntil = move.clock.now() + COUNT_LAG
   let characters = 0
-  while (window.length < limit && characters < WINDOW.characters && !isInterrupted()) {
-    const messages = await receiveMessages(clients, url, VISIBILITY)
+  while (window.length < limit && characters < WINDOW.characters && !move.isInterrupted()) {
+    // The window must still be hidden when it is sent, so it cannot wait again and again.
+    const mayWait = needsAll(move) && move.clock.now() < waitsUntil
+    const messages = await reader.next({ waits: window.length === 0 || mayWait })
     if (messages.length === 0) break
-    for (const message of messages) {
-      // In a long run, those that stay become visible and are received again.
-      if (!held.has(message.MessageId)) window.push(message)
-      held.set(message.MessageId, { ReceiptHandle: message.ReceiptHandle })
-      characters += message.Body?.length ?? 0
-    }
+    window.push(...messages)
+    for (const { Body = '' } of messages) characters += Body.length
   }
   return window
 }

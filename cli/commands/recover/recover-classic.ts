@@ -22,7 +22,7 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
   return {
     select: () => planOf(run),
     apply: async ({ consumer, patterns, undeliveredUrl }, { isInterrupted, progress }) => {
-      const tally = new Tally((count) => progress(() => `${count} recovered`))
+      const tally = new Tally(progress)
       await moveFromQueue({
         clients,
         leftover: { kind: 'undelivered queue', address: undeliveredUrl },
@@ -31,13 +31,13 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
         eventBusArn: outbox.eventBusArn,
         // However old they are, the consumer would have got them if its queue had been reachable.
         includesOld: true,
-        now: systemClock.now(),
+        clock: systemClock,
+        progress,
         tally,
         isInterrupted,
       })
-      const kept = [...tally.left.values()].reduce((sum, count) => sum + count, 0)
-      const failures = [...tally.left.keys()].map((reason) => ({ eventId: null, reason }))
-      const { moved } = tally
+      const { moved, left: kept, reasons } = tally
+      const failures = reasons.map(({ why }) => ({ eventId: null, reason: why }))
       return { sent: moved, deleted: moved, kept, failures, complete: kept === 0 && !isInterrupted() }
     },
   }

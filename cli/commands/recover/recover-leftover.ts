@@ -59,11 +59,10 @@ export function recoverLeftover(run: LeftoverRun): Operation<LeftoverPlan, Lefto
   return {
     select: () => planOf(run),
     apply: async (plan, feedback) => {
-      const tally = new Tally((count) => feedback.progress(() => `${count} recovered`))
+      const tally = new Tally(feedback.progress)
       await bringBack(run, plan, tally, feedback)
-      const reasons = [...tally.left].map(([why, count]) => ({ why, count }))
-      const left = reasons.reduce((sum, { count }) => sum + count, 0)
-      return { moved: tally.moved, left, reasons, complete: left === 0 && !feedback.isInterrupted() }
+      const { moved, left, reasons } = tally
+      return { moved, left, reasons, complete: left === 0 && !feedback.isInterrupted() }
     },
   }
 }
@@ -155,7 +154,8 @@ async function bringBack(
   if (rows !== undefined) return moveRows(common, rows)
   if (consumer === undefined || leftover.kind === 'inbox') return copyInbox(common)
   const includesOld = options.includeOld === true
-  const move = { ...common, consumer, patterns, heir, eventBusArn: outbox.eventBusArn, includesOld }
+  const { eventBusArn } = outbox
+  const move = { ...common, ...feedback, clock, consumer, patterns, heir, eventBusArn, includesOld }
   if (leftover.kind === 'bucket') return moveFromBucket(move)
   const { custom } = outboxBuses(outbox)
   if (leftover.kind !== 'undelivered queue' || custom === undefined) return moveFromQueue(move)

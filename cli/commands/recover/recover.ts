@@ -1,13 +1,13 @@
-import { type Message, SQSClient } from '@aws-sdk/client-sqs'
+import { SQSClient } from '@aws-sdk/client-sqs'
 import { systemClock } from '../../../lib/util/clock.js'
 import { queueTarget } from '../../replay/targets.js'
 import { Recovery } from '../../replay/undelivered.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
 import { archiveClient } from '../shared/aws/archive.js'
-import { deleteMessages, receiveMessages, releaseMessages } from '../shared/aws/browse-queue.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import {
   type ConsumerQueue,
@@ -38,6 +38,8 @@ interface Subscription {
  * again after this. Seconds.
  */
 const VISIBILITY = 300
+
+const HIDDEN = 'someone else is reading it, or a killed run has left it hidden for five minutes'
 
 export interface RecoverPlan {
   readonly name: string
@@ -105,8 +107,9 @@ export async function sendUndelivered(
     onWait: ({ code, message }) => note(`waiting  ${code}: ${message}`),
   })
   try {
-    const { deleted, kept } = await drain(clients, undeliveredUrl, recovery, progress)
-    const { sent, failures } = recovery
+    const { deleted, kept, isHidden } = await drain(clients, undeliveredUrl, recovery, progress)
+    const { sent } = recovery
+    const failures = isHidden ? [...recovery.failures, { eventId: null, reason: HIDDEN }] : recovery.failures
     return { sent, deleted, kept, failures, complete: kept === 0 && !recovery.isStopped }
   } finally {
     s3.destroy()
@@ -120,28 +123,28 @@ async function drain(
   url: string,
   recovery: Recovery,
   progress: Feedback['progress'],
-): Promise<{ deleted: number; kept: number }> {
-  const kept = new Map<string | undefined, Message>()
+): Promise<{ deleted: number; kept: number; isHidden: boolean }> {
+  const isStopped = (): boolean => recovery.isStopped
+  const reader = new QueueReader(clients, {
+    url,
+    visibility: VISIBILITY,
+    clock: systemClock,
+    isStopped,
+    progress,
+  })
   let deleted = 0
   try {
-    while (!recovery.isStopped) {
-      const messages = await receiveMessages(clients, url, VISIBILITY)
+    while (!isStopped()) {
+      // Once a record has to stay, the run is incomplete whatever SQS counts.
+      const messages = await reader.next({ waits: reader.held === 0 })
       if (messages.length === 0) break
-      // In a long run, the records that we kept become visible and are received again.
-      const fresh = messages.filter(({ MessageId }) => !kept.has(MessageId))
-      for (const message of messages) kept.set(message.MessageId, message)
-      const isDone = await recovery.recover(fresh.map(({ Body }) => Body))
-      const gone = await deleteMessages(
-        clients,
-        url,
-        fresh.filter((_, index) => isDone[index]),
-      )
-      for (const { MessageId } of gone) kept.delete(MessageId)
-      deleted += gone.length
+      const isDone = await recovery.recover(messages.map(({ Body }) => Body))
+      deleted += (await reader.delete(messages.filter((_, index) => isDone[index]))).length
       progress(() => `${plural(recovery.sent, 'event')} sent`)
     }
   } finally {
-    await releaseMessages(clients, url, [...kept.values()])
+    await reader.release()
   }
-  return { deleted, kept: kept.size }
+  const isHidden = reader.held === 0 && reader.unseen > 0 && !isStopped()
+  return { deleted, kept: isHidden ? reader.unseen : reader.held, isHidden }
 }

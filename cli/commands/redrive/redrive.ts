@@ -74,8 +74,8 @@ async function deleteRedrivenNotices(
   const { deadLetterQueueUrl } = outbox
   if (deadLetterQueueUrl === undefined) return undefined
   const redriven = outcomes.filter(({ outcome }) => outcome === 'redriven').map(({ row }) => row)
-  if (redriven.length === 0) return { deleted: 0, isComplete: true }
-  return deleteNotices(clients, { ...outbox, deadLetterQueueUrl }, redriven, systemClock)
+  if (redriven.length === 0) return { deleted: 0, isComplete: true, isCut: false }
+  return deleteNotices(clients, { ...outbox, deadLetterQueueUrl }, redriven, { clock: systemClock })
 }
 
 /** The number of rows written between checks for an interruption. */

@@ -53,7 +53,7 @@ export async function deleteNotices(
   clients: AwsClients,
   outbox: OutboxResources & { readonly deadLetterQueueUrl: string },
   rows: readonly SelectedRow[],
-  clock: Clock,
+  timing: { readonly clock: Clock; readonly waits?: boolean },
 ): Promise<Browsed> {
   const wanted = new Set(
     rows.flatMap(({ key, diedAt }) => (diedAt === undefined ? [] : deathText({ key, diedAt }))),
@@ -62,7 +62,7 @@ export async function deleteNotices(
   return browseQueue(clients, {
     url: outbox.deadLetterQueueUrl,
     maxMessages: MAX_BROWSED_MESSAGES,
-    clock,
+    ...timing,
     visit: ({ Body }) => {
       const death = deathInMessage(Body, outbox)
       const text = death === undefined ? '' : deathText(death)

@@ -1,13 +1,18 @@
-// Compares what browsing a queue has shown with SQS's counts, which can lag by a minute.
+// Decides whether a queue has more messages than were seen. A long poll can be empty although messages wait, and SQS's
+// counts can lag by a minute, so neither is enough alone.
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_GetQueueAttributes.html
 
 import type { Clock } from '../../../../lib/util/clock.js'
+import { isDenied } from '../../errors.js'
+import type { Feedback } from '../../operation.js'
 import type { AwsClients } from './clients.js'
 import { queueCounts } from './queues.js'
 
 /** How far the counts can be behind, with a margin. Milliseconds. */
 export const COUNT_LAG = 70_000
 const POLL_INTERVAL = 2_000
+/** How often an empty poll is repeated at once if the counts contradict it. */
+const REPEATED_POLLS = 2
 
 /** A queue that was browsed until a long poll returned nothing. */
 export interface BrowsedQueue {
@@ -27,7 +32,7 @@ export interface Comparison {
 }
 
 /**
- * A message can only hide from a long poll if it is in flight, or behind one of its FIFO group. Without either, a higher
+ * A message only hides from repeated polls if it is in flight, or behind one of its FIFO group. Without either, a higher
  * count is an old one. But that proves nothing: the message may have been deleted since, or received by someone else.
  *
  * @throws the SDK's error
@@ -42,21 +47,42 @@ export async function compareWithCount(
   return { counted, unseen: Math.max(0, counted - seen), isLagging: counted > seen && !canHide }
 }
 
+interface Confirmation {
+  readonly clock: Clock
+  /** Whether the counts get the time to catch up. */
+  readonly waits: boolean
+  /** For a caller that still holds the seen messages: polls again, and says whether a new one came. That ends the check. */
+  readonly poll?: () => Promise<boolean>
+  readonly isStopped?: () => boolean
+  readonly progress?: Feedback['progress']
+}
+
 /**
- * Waits until the counts show nothing hidden, or have had the time to catch up.
+ * Call it after an empty poll. Apart from the seen messages, the queue is empty only once the counts agree.
  *
+ * @returns 0 if it is empty, or else about how many messages were not seen
  * @throws the SDK's error
  */
-export async function awaitCount(
+export async function confirmEmpty(
   clients: AwsClients,
   queue: BrowsedQueue,
-  clock: Clock,
-  isStopped: () => boolean,
-): Promise<Comparison> {
+  { clock, waits, poll, isStopped, progress }: Confirmation,
+): Promise<number> {
   const until = clock.now() + COUNT_LAG
-  for (;;) {
-    const comparison = await compareWithCount(clients, queue)
-    if (comparison.unseen === 0 || isStopped() || clock.now() >= until) return comparison
-    await clock.sleep(POLL_INTERVAL)
+  // No poll and no wait can show what is behind a held message of a FIFO group.
+  const isBlocked = poll !== undefined && queue.isFifo && queue.seen > 0
+  for (let polls = 0; ; polls += 1) {
+    const { unseen } = await compareWithCount(clients, queue).catch((error: unknown) => {
+      // A role that may receive, but not count, has only the polls to go by.
+      if (poll === undefined || !isDenied(error)) throw error
+      return { unseen: polls < REPEATED_POLLS ? 1 : 0 }
+    })
+    if (unseen === 0 || isBlocked || isStopped?.()) return unseen
+    if (poll === undefined || polls >= REPEATED_POLLS) {
+      if (!waits || clock.now() >= until) return unseen
+      progress?.(() => 'Waiting up to a minute for SQS to count the queue')
+      await clock.sleep(POLL_INTERVAL)
+    }
+    if (await poll?.()) return unseen
   }
 }

@@ -168,17 +168,17 @@ export class DeadLetters {
       return 'putBack'
     }
     try {
-      const { isComplete } = await browseQueue(this.clients, { ...this.#browsing(), visit, isDone })
+      const { isCut } = await browseQueue(this.clients, { ...this.#browsing(), visit, isDone })
       const comparison = await compareWithCount(this.clients, { url, isFifo, seen: queued.size })
       const { counted, unseen: hidden } = comparison
-      if (!isComplete && isDone())
+      if (isCut && isDone())
         return { queued, ...NOTHING_UNSEEN, hasEnough: true, unread: Math.max(hidden, 1) }
       // A full response can end in the middle of any group, and a count that is too low cannot rule that out.
       const isInDoubt = isFifo && queued.size >= SHOWN_AT_ONCE && counted < queued.size
       const groups = isFifo ? [...groupBy(queued.values(), ({ groupId }) => groupId)] : []
       const cut = groups.filter(([, group]) => isInDoubt || group.length >= SHOWN_AT_ONCE)
-      const unseen = Math.max(hidden, isComplete && !isInDoubt ? 0 : 1)
-      const isLagging = isComplete && comparison.isLagging
+      const unseen = Math.max(hidden, isCut || isInDoubt ? 1 : 0)
+      const isLagging = !isCut && comparison.isLagging
       const found = {
         queued,
         hasEnough: hasEnough(),
@@ -188,7 +188,7 @@ export class DeadLetters {
         cutGroups: new Set(cut.map(([groupId]) => groupId)),
       }
       if (unseen === 0) return found
-      const why = !isComplete
+      const why = isCut
         ? TOO_MANY
         : `${isFifo ? 'SQS shows only the first ten of a FIFO group, or ' : ''}someone else is reading them`
       const orOld = isLagging ? ", or SQS's count is behind" : ''

@@ -2,13 +2,8 @@ import { type KeptLetter, keptLetter } from '../../../../lib/dead-letter/kept-le
 import { PublishPace } from '../../../../lib/delivery/publish-pace.js'
 import { chunk, groupBy } from '../../../../lib/util/collections.js'
 import { CliError } from '../../errors.js'
-import {
-  deleteMessages,
-  hiddenSeconds,
-  type Receipt,
-  receiveMore,
-  releaseMessages,
-} from '../aws/browse-queue.js'
+import { hiddenSeconds } from '../aws/browse-queue.js'
+import { BATCH, QueueReader } from '../aws/queue-reader.js'
 import type { DeadLetters } from './dead-letters.js'
 import type { Letter } from './letter.js'
 
@@ -38,7 +33,6 @@ interface Copy {
   readonly delete: () => Promise<void>
 }
 
-const BATCH = 10
 /** So many failures probably have one cause, such as a missing permission. */
 const MAX_FAILURES = 10
 
@@ -110,25 +104,23 @@ export class Removal {
     const url = consumer.deadLetterQueueUrl
     const wanted = new Map(letters.map((letter) => [letter.shown.messageId, letter]))
     // Other messages stay hidden until the end, so that SQS returns new ones.
-    const held = new Map<string, Receipt>()
+    const reader = new QueueReader(clients, { url, visibility, clock, isStopped: () => this.isStopped })
     // At the user's rate, all the letters of one receive must be done while they are hidden.
     const most = Math.max(1, (this.#options.rate ?? Number.POSITIVE_INFINITY) * BATCH)
     let foundAt = clock.now()
     try {
-      // After `visibility`, the other messages come again, so there may never be an empty response.
+      // While new letters keep arriving, the queue never ends.
       while (wanted.size > 0 && !this.isStopped && clock.now() - foundAt < visibility * 1_000) {
-        const messages = await receiveMore(clients, url, visibility, held.size, most)
+        const messages = await reader.next({ most })
         if (messages.length === 0) break
         const copies = messages.flatMap((message): Copy[] => {
           const { MessageId: id = '' } = message
-          held.set(id, { ReceiptHandle: message.ReceiptHandle })
           const letter = wanted.get(id)
           if (letter === undefined) return []
           wanted.delete(id)
           const remove = async (): Promise<void> => {
-            if ((await deleteMessages(clients, url, [message])).length === 0)
+            if ((await reader.delete([message])).length === 0)
               throw new CliError('SQS did not delete the message')
-            held.delete(id)
             this.#noteRemoved(letter)
           }
           return [{ letter, read: async () => keptLetter(message), delete: remove }]
@@ -137,7 +129,7 @@ export class Removal {
         if (copies.length > 0) foundAt = clock.now()
       }
     } finally {
-      await releaseMessages(clients, url, [...held.values()])
+      await reader.release()
     }
   }
 

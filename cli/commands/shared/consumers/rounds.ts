@@ -1,6 +1,6 @@
 import { errorLine } from '../../errors.js'
 import type { OperateOptions } from '../../options.js'
-import { awaitCount } from '../aws/unseen-messages.js'
+import { confirmEmpty } from '../aws/unseen-messages.js'
 import type { DeadLetters, Survey } from './dead-letters.js'
 import type { Search } from './kept-search.js'
 import type { Letter } from './letter.js'
@@ -51,7 +51,8 @@ export async function removeInRounds(
     if (!mayCountRemoved(survey, removal, rounds)) return plan
     const { deadLetterQueueUrl: url, isFifo } = source.consumer
     const seen = survey.letters.filter(({ isQueued }) => isQueued).length
-    await awaitCount(source.clients, { url, isFifo, seen }, source.clock, () => removal.isStopped)
+    const isStopped = (): boolean => removal.isStopped
+    await confirmEmpty(source.clients, { url, isFifo, seen }, { clock: source.clock, waits: true, isStopped })
     return await replan(await source.survey(rounds.search))
   } catch (error) {
     return { ...plan, gaps: [...plan.gaps, errorLine(error, options)] }

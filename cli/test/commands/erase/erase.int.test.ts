@@ -18,8 +18,9 @@ import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
 import { shellCommands } from '../../../../test/support/docs/shell.js'
-import { browseQueue, receiveMessages, releaseMessages } from '../../../commands/shared/aws/browse-queue.js'
+import { browseQueue } from '../../../commands/shared/aws/browse-queue.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
+import { QueueReader } from '../../../commands/shared/aws/queue-reader.js'
 import { addFunction, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
 
@@ -219,10 +220,11 @@ it('follows docs/personal-data.md with only `grantErase`, and leaves the text in
 
 it("reports an incomplete erasure while someone else holds a dead letter, or a consumer's grant is missing", async () => {
   const url = id('Mail/DeadLetterQueue')
-  const held = await receiveMessages(admin, url, 60)
+  const other = new QueueReader(admin, { url, visibility: 60, clock: systemClock })
+  await other.next()
   const hidden = await outbox(`${erase} --yes --undelivered`)
   const refused = await outbox('erase Customer/unrelated --stack Shop --yes')
-  await releaseMessages(admin, url, held)
+  await other.release()
   expect(hidden).toMatchObject({
     code: 1,
     out: expect.stringContaining('not reached  consumer Mail: did not see about 1 message'),

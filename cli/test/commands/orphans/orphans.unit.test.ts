@@ -6,6 +6,7 @@ import { DescribeEventBusCommand, EventBridgeClient, PutEventsCommand } from '@a
 import {
   ChangeMessageVisibilityBatchCommand,
   DeleteMessageBatchCommand,
+  GetQueueAttributesCommand,
   ReceiveMessageCommand,
   SQSClient,
 } from '@aws-sdk/client-sqs'
@@ -79,6 +80,9 @@ function setUp(...messages: readonly object[]) {
     for (const [id] of visible) hidden.add(id)
     return { Messages: visible.map(([id, Body]) => ({ MessageId: id, ReceiptHandle: id, Body })) }
   })
+  sqs
+    .on(GetQueueAttributesCommand)
+    .callsFake(() => ({ Attributes: { ApproximateNumberOfMessages: queue.size } }))
   sqs.on(ChangeMessageVisibilityBatchCommand).callsFake(() => hidden.clear())
   sqs.on(DeleteMessageBatchCommand).callsFake(({ Entries }: { Entries: { ReceiptHandle: string }[] }) => ({
     Successful: Entries.filter(({ ReceiptHandle }) => queue.delete(ReceiptHandle)),

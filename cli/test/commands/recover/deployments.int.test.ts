@@ -22,6 +22,7 @@ import { thingHappened } from '../../../../test/support/events.js'
 import type { Finding } from '../../../commands/doctor/check.js'
 import { useShortPolls } from '../erase/short-polls.js'
 import { signIn } from '../set-up.js'
+import { skipWaits } from '../skip-waits.js'
 import { setUpVersions, type Version } from './set-up.js'
 
 useShortPolls()
@@ -165,6 +166,7 @@ it('gives no other consumer what belongs to the one that has the same place', as
 })
 
 it('moves nothing into the FIFO queue while a message waits for its retry', async () => {
+  skipWaits()
   // The waits are random, so this makes sure that one is hidden.
   await sqs.send(new ReceiveMessageCommand({ QueueUrl: first.queueUrl, VisibilityTimeout: 60 }))
   expect(await run('Recoverer', 'recover', 'Books', '--from', first.queue, '--dry-run')).toMatchObject({

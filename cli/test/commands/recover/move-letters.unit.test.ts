@@ -11,6 +11,7 @@ import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import type { OutboxEvent } from '../../../../lib/event/define-event.js'
 import { orderCancelled, payment } from '../../../../test/support/events.js'
+import { FakeClock } from '../../../../test/support/fake-clock.js'
 import { type LetterMove, moveFromQueue } from '../../../commands/recover/move-letters.js'
 import { Tally } from '../../../commands/recover/tally.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
@@ -64,7 +65,8 @@ async function recover(events: readonly OutboxEvent[], { failsAt, usedUp = 0, ..
     leftover: { kind: 'queue', address: FORMER },
     consumer: FIFO,
     includesOld: false,
-    now: Date.now(),
+    clock: new FakeClock(Date.now()),
+    progress: () => undefined,
     tally,
     isInterrupted: () => false,
     ...move,
@@ -72,7 +74,8 @@ async function recover(events: readonly OutboxEvent[], { failsAt, usedUp = 0, ..
   const versions = sent.map(
     ({ MessageBody = '' }) => JSON.parse(MessageBody).detail.metadata.aggregateVersion,
   )
-  return { sent, versions, deleted, released, left: Object.fromEntries(tally.left) }
+  const left = Object.fromEntries(tally.reasons.map(({ why, count }) => [why, count]))
+  return { sent, versions, deleted, released, left }
 }
 
 const payments = (...versions: number[]): OutboxEvent[] => versions.map((version) => payment('42', version))
@@ -125,7 +128,7 @@ it("leaves the events of the consumer that has taken the queue's place, if the u
 
 it('sends an event that the inbox may have forgotten only on request', async () => {
   const inbox = { tableName: 'inbox', keys: { partitionKey: 'pk' }, ttlAttribute: 'ttl', ttlSeconds: 60 }
-  const late = { consumer: { ...FIFO, inbox }, now: Date.now() + 3_600_000 }
+  const late = { consumer: { ...FIFO, inbox }, clock: new FakeClock(Date.now() + 3_600_000) }
   expect(await recover(payments(1), late)).toMatchObject({ versions: [], released: ['m0'] })
   expect((await recover(payments(1), { ...late, includesOld: true })).versions).toEqual([1])
 })

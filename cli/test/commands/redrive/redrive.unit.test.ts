@@ -143,7 +143,7 @@ async function redriveOne(
   if (write === undefined) table.on(UpdateItemCommand).resolves({})
   else table.on(UpdateItemCommand).rejects(write)
   const queue = mockClient(clients.sqs)
-  if (sqs === undefined) queue.on(ReceiveMessageCommand).resolves({})
+  if (sqs === undefined) queue.resolves({})
   else queue.on(ReceiveMessageCommand).rejects(sqs)
   const out: string[] = []
   const error: string[] = []

@@ -1,6 +1,7 @@
 import {
   ChangeMessageVisibilityBatchCommand,
   DeleteMessageBatchCommand,
+  GetQueueAttributesCommand,
   ReceiveMessageCommand,
 } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
@@ -15,6 +16,7 @@ function setUp() {
   const queue = mockClient(clients.sqs)
   const clock = new FakeClock()
   queue.on(DeleteMessageBatchCommand).callsFake(({ Entries }) => ({ Successful: Entries }))
+  queue.on(GetQueueAttributesCommand).resolves({})
   queue.on(ChangeMessageVisibilityBatchCommand).resolves({})
   return {
     queue,
@@ -37,7 +39,7 @@ function setUp() {
   }
 }
 
-const message = (ReceiptHandle: string, Body: string) => ({ ReceiptHandle, Body })
+const message = (ReceiptHandle: string, Body: string) => ({ MessageId: ReceiptHandle, ReceiptHandle, Body })
 
 describe('browseQueue', () => {
   it('reads to the end of the queue, deletes the chosen messages and puts the others back', async () => {
@@ -47,7 +49,7 @@ describe('browseQueue', () => {
       .resolvesOnce({ Messages: [message('1', 'mine'), message('2', 'other')] })
       .resolvesOnce({ Messages: [message('3', 'other')] })
       .resolves({})
-    expect(await browse()).toEqual({ deleted: 1, isComplete: true })
+    expect(await browse()).toEqual({ deleted: 1, isComplete: true, isCut: false })
     expect(putBack()).toEqual(['2', '3'])
   })
 
@@ -55,14 +57,24 @@ describe('browseQueue', () => {
     const { queue, clock, browse } = setUp()
     queue.on(ReceiveMessageCommand).callsFake(() => {
       clock.advance(25_000)
-      return { Messages: [message('1', 'other')] }
+      return { Messages: [message(String(clock.now()), 'other')] }
     })
-    expect(await browse({ isDone: () => true })).toEqual({ deleted: 0, isComplete: false })
+    expect(await browse({ isDone: () => true })).toEqual({ deleted: 0, isComplete: false, isCut: true })
     expect(queue.commandCalls(ReceiveMessageCommand)).toHaveLength(0)
     await browse({ maxMessages: 1 })
     expect(queue.commandCalls(ReceiveMessageCommand)).toHaveLength(1)
     await browse()
     expect(queue.commandCalls(ReceiveMessageCommand)).toHaveLength(1 + 3)
+  })
+
+  it('ends if only a message that it holds keeps coming, and puts that back with its latest receipt', async () => {
+    const { queue, browse, putBack } = setUp()
+    queue
+      .on(ReceiveMessageCommand)
+      .resolvesOnce({ Messages: [message('1', 'other')] })
+      .resolves({ Messages: [{ ...message('1', 'other'), ReceiptHandle: 'latest' }] })
+    expect(await browse()).toMatchObject({ isComplete: true })
+    expect(putBack()).toEqual(['latest'])
   })
 
   it('puts received messages back after an error', async () => {
