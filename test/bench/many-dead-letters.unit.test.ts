@@ -8,7 +8,7 @@ import { redriveLetters } from '../../cli/commands/redrive/redrive-letters.js'
 import { awsClients } from '../../cli/commands/shared/aws/clients.js'
 import * as consumers from '../../cli/commands/shared/consumers/consumer.js'
 import { DeadLetters } from '../../cli/commands/shared/consumers/dead-letters.js'
-import { readEvidence } from '../../cli/commands/shared/consumers/evidence.js'
+import { readEvidence } from '../../cli/commands/shared/outcomes/evidence.js'
 import { readLetter } from '../../cli/commands/show/show-letter.js'
 import { FakeClock } from '../support/fake-clock.js'
 

@@ -6,15 +6,6 @@ import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
-import {
-  type ConsumerEvidence,
-  type InboxRecord,
-  type Progress,
-  readEvidence,
-  readInbox,
-  readProgress,
-  unreadConsumer,
-} from '../shared/consumers/evidence.js'
 import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/consumers/find-consumers.js'
 import { type DropRecord, type Records, readRecords, type SkipRecord } from '../shared/events/drop-records.js'
 import {
@@ -32,9 +23,18 @@ import {
   restartsIn,
   versionText,
 } from '../shared/events/places.js'
+import {
+  type ConsumerEvidence,
+  type InboxRecord,
+  type Progress,
+  readEvidence,
+  readInbox,
+  readProgress,
+  unreadConsumer,
+} from '../shared/outcomes/evidence.js'
+import { dropText, outcomeOf } from '../shared/outcomes/outcome.js'
 import { isoTime } from '../text.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
-import { dropText, outcomeOf } from './outcome.js'
 
 /**
  * Finds an aggregate's events, and what each consumer did with them. The command and the console both use this.

@@ -7,11 +7,11 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { DeadLetters } from '../shared/consumers/dead-letters.js'
-import { readInbox } from '../shared/consumers/evidence.js'
 import { findHeld } from '../shared/consumers/held-events.js'
 import { readRecords } from '../shared/events/drop-records.js'
 import { eventsInTable } from '../shared/events/find-events.js'
 import { comparePlaces } from '../shared/events/places.js'
+import { readInbox } from '../shared/outcomes/evidence.js'
 import type { SkipOptions } from './options.js'
 
 /** An event of the aggregate that has a version. */

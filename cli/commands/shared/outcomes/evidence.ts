@@ -15,12 +15,12 @@ import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { getItems } from '../aws/get-items.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
+import { describeConsumer, whyUnseen } from '../consumers/consumer.js'
+import { DeadLetters } from '../consumers/dead-letters.js'
+import type { ConsumerRoute } from '../consumers/find-consumers.js'
+import { findHeld } from '../consumers/held-events.js'
+import type { ShownLetter } from '../consumers/letter.js'
 import type { AggregateSearch, FoundEvent } from '../events/find-events.js'
-import { describeConsumer, whyUnseen } from './consumer.js'
-import { DeadLetters } from './dead-letters.js'
-import type { ConsumerRoute } from './find-consumers.js'
-import { findHeld } from './held-events.js'
-import type { ShownLetter } from './letter.js'
 
 export interface ConsumerEvidence {
   readonly name: string

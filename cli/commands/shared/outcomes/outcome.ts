@@ -1,13 +1,12 @@
-import { missingBefore, type Place } from '../../../lib/consumer/message/order.js'
-import { metadataIn } from '../../../lib/event/detail.js'
-import type { ConsumerEvidence, InboxRecord, Progress } from '../shared/consumers/evidence.js'
-import type { ShownLetter } from '../shared/consumers/letter.js'
-import { type DropRecord, type SkipRecord, WHILE_SCHEDULED } from '../shared/events/drop-records.js'
-import type { EventStatus, FoundEvent } from '../shared/events/find-events.js'
-import { matchPatterns } from '../shared/events/pattern-match.js'
-import { comparePlaces } from '../shared/events/places.js'
-import { ageText, plural } from '../text.js'
-import type { ConsumerOutcome } from './history.js'
+import { missingBefore, type Place } from '../../../../lib/consumer/message/order.js'
+import { metadataIn } from '../../../../lib/event/detail.js'
+import { ageText, plural } from '../../text.js'
+import type { ShownLetter } from '../consumers/letter.js'
+import { type DropRecord, type SkipRecord, WHILE_SCHEDULED } from '../events/drop-records.js'
+import type { EventStatus, FoundEvent } from '../events/find-events.js'
+import { matchPatterns } from '../events/pattern-match.js'
+import { comparePlaces } from '../events/places.js'
+import type { ConsumerEvidence, InboxRecord, Progress } from './evidence.js'
 
 export interface Facts {
   readonly event: FoundEvent
@@ -29,10 +28,14 @@ interface Trail {
   readonly handled: readonly Place[]
 }
 
-type Outcome = Omit<ConsumerOutcome, 'name'>
+interface Outcome {
+  readonly state: 'handled' | 'dead' | 'dropped' | 'waiting' | 'notHandled' | 'notMeant' | 'unknown'
+  readonly note: string
+  readonly isIgnored?: true
+}
 
 /** What a consumer did with an event. The strongest evidence decides, and no state claims more than its evidence. */
-export function outcomeOf(facts: Facts): ConsumerOutcome {
+export function outcomeOf(facts: Facts): Outcome & { readonly name: string } {
   return {
     name: facts.consumer.name,
     ...(ofConsumer(facts) ?? ofHold(facts) ?? ofRoute(facts) ?? ofPosition(facts) ?? ofSilence(facts)),

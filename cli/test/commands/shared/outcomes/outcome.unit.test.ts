@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { stateText } from '../../../commands/history/history.js'
-import { type Facts, outcomeOf } from '../../../commands/history/outcome.js'
-import type { ConsumerEvidence } from '../../../commands/shared/consumers/evidence.js'
-import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
-import type { DropRecord, SkipRecord } from '../../../commands/shared/events/drop-records.js'
-import type { EventStatus } from '../../../commands/shared/events/find-events.js'
+import { stateText } from '../../../../commands/history/history.js'
+import type { ShownLetter } from '../../../../commands/shared/consumers/letter.js'
+import type { DropRecord, SkipRecord } from '../../../../commands/shared/events/drop-records.js'
+import type { EventStatus } from '../../../../commands/shared/events/find-events.js'
+import type { ConsumerEvidence } from '../../../../commands/shared/outcomes/evidence.js'
+import { type Facts, outcomeOf } from '../../../../commands/shared/outcomes/outcome.js'
 
 const DAY = 86_400_000
 const inbox = {

@@ -3,7 +3,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../../../../lib/util/clock.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import { readInbox } from '../../../../commands/shared/consumers/evidence.js'
+import { readInbox } from '../../../../commands/shared/outcomes/evidence.js'
 
 type Key = { readonly pk: string }
 
