@@ -45,6 +45,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/erase/outbox-places.unit.test.ts',
   },
   {
+    without: 'keeping an event that an ordered consumer has not reached',
+    file: 'cli/commands/erase/queue-place.ts',
+    text: "ahead: 'unfinished'",
+    instead: "ahead: 'unrecorded'",
+    killedBy: 'cli/test/commands/erase/queue-place.unit.test.ts',
+  },
+  {
     without: "the check of a dead letter's source before it is erased",
     file: 'cli/commands/erase/whose-letters.ts',
     text: 'from !== undefined && from === source',

@@ -62,7 +62,14 @@ export function archivePlace(erasure: Erasure, { progress }: Feedback): Place {
   }
 }
 
-function eventOfLine({ eventId, eventType, source, detail: text, publishedAt }: Line): PublishedEvent {
+function eventOfLine({
+  eventId,
+  eventType,
+  source,
+  detail: text,
+  occurredAt,
+  publishedAt,
+}: Line): PublishedEvent {
   const detail = parseJson(String(text))
   return {
     eventId: String(eventId),
@@ -70,6 +77,8 @@ function eventOfLine({ eventId, eventType, source, detail: text, publishedAt }: 
     source: String(source),
     detail,
     position: positionIn(metadataIn(detail)),
+    status: 'archived',
+    occurredAt: typeof occurredAt === 'string' ? occurredAt : null,
     publishedAt: Date.parse(String(publishedAt)),
   }
 }

@@ -76,7 +76,10 @@ export function lettersPlace(erasure: Erasure, route: LettersRoute, consumer: Co
       const { chosen, gaps } = choice.planOf(survey)
       for (const { writtenFor } of survey.letters)
         if (writtenFor !== undefined) notes.similar.note(writtenFor)
-      notes.dead.set(consumer.queueUrl, new Set(survey.letters.map(({ shown }) => shown.eventId)))
+      notes.dead.set(
+        consumer.queueUrl,
+        survey.letters.map(({ shown }) => shown),
+      )
       notes.deadReadAt = clock.now()
       const dead =
         chosen.length > 0 ? [plural(chosen.length, 'dead letter')] : gaps.length > 0 ? [UNKNOWN] : []

@@ -1,9 +1,9 @@
 import type { AggregateName } from '../arguments.js'
-import type { FoundEvent } from '../shared/events/find-events.js'
+import { type ShownLetter } from '../shared/consumers/letter.js'
+import { type JudgedEvent } from '../shared/outcomes/outcome.js'
 import { SimilarNames } from './similar-names.js'
 
-export interface PublishedEvent
-  extends Pick<FoundEvent, 'eventId' | 'source' | 'type' | 'detail' | 'position'> {
+export interface PublishedEvent extends JudgedEvent {
   /** Milliseconds since the epoch. */
   readonly publishedAt: number
 }
@@ -24,11 +24,11 @@ export interface NotChecked {
 export class Notes {
   /** The aggregate's published events in the table and the archive, by ID. */
   readonly published: Map<string, PublishedEvent> = new Map()
-  /** The IDs of the aggregate's dead letters, by the URL of their consumer's queue. */
-  readonly dead: Map<string, ReadonlySet<string | null>> = new Map()
+  /** Each consumer's dead letters, by the URL of its queue. */
+  readonly dead: Map<string, readonly ShownLetter[]> = new Map()
   /** When the dead letters were last read. Milliseconds since the epoch. */
   deadReadAt?: number
-  /** The IDs of events that a consumer may still handle. They are not erased, or the next run would not know of them. */
+  /** The IDs of events that a consumer has yet to finish. They are not erased, or the next run would not know of them. */
   readonly awaited: Set<string> = new Set()
   /** What the command could not check. Unlike a gap, this is no sign that anything is there. */
   readonly notChecked: NotChecked[] = []

@@ -1,21 +1,16 @@
 // A consumer's own queue. Receiving from it would use up tries, so its inbox has to tell what is still on its way.
 
-import {
-  effectKey,
-  INBOX_ATTRIBUTE,
-  type InboxTable,
-  inboxKey,
-} from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
-import { getItems } from '../shared/aws/get-items.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
-import { findHeld } from '../shared/consumers/held-events.js'
-import { readRecords } from '../shared/events/drop-records.js'
 import { matchPatterns } from '../shared/events/pattern-match.js'
+import { restartsIn } from '../shared/events/places.js'
+import { type ConsumerEvidence } from '../shared/outcomes/evidence.js'
+import { type OutcomeKind } from '../shared/outcomes/outcome.js'
+import { readOutcomes, recordsOf } from '../shared/outcomes/read-outcomes.js'
 import { isoTime, plural } from '../text.js'
 import type { PublishedEvent } from './notes.js'
 import { type Erasure, type Finding, type Place, whyFailed } from './place.js'
@@ -39,6 +34,7 @@ export function queuePlace(
       notes.notChecked.push({ place: name, why })
     return NOTHING
   }
+  const wasDead = new Set<string | null>()
   const check = async (): Promise<Finding> => {
     const { inbox } = consumer
     if (inbox === undefined) return notChecked('it has no inbox, so nothing records what it has handled')
@@ -51,11 +47,22 @@ export function queuePlace(
     if (events.length < meant.length) notChecked('its inbox knows an event without metadata by another ID')
     if (events.length === 0) return NOTHING
     try {
-      const awaited = await findAwaited(erasure, consumer, inbox, events, feedback)
-      for (const { eventId } of [...awaited.held, ...awaited.queued]) notes.awaited.add(eventId)
-      if (awaited.mayBeReplayed)
-        notChecked('it has messages. If you have replayed a dead or dropped event, it may be one of them')
-      return findingOf(awaited, patterns)
+      const queue = await readQueue(erasure, { ...consumer, inbox, patterns }, events, feedback)
+      const { held, unfinished, unrecorded, setAside } = queue
+      // A dead letter that has gone since the plan was probably redriven.
+      const queued = [...unfinished, ...unrecorded.filter(({ eventId }) => wasDead.has(eventId))]
+      const unsure = unrecorded.filter(({ eventId }) => !wasDead.has(eventId))
+      for (const { eventId } of notes.dead.get(consumer.queueUrl) ?? []) wasDead.add(eventId)
+      for (const { eventId } of [...held, ...queued]) notes.awaited.add(eventId)
+      if (setAside.length > 0)
+        notChecked(
+          'it has messages. An event that is dead, dropped or passed over may be one of them, if it was late or you have replayed it',
+        )
+      if (unsure.length > 0)
+        notChecked(
+          'it has no record of some events, which it may have ignored. A queued copy may still arrive',
+        )
+      return findingOf(erasure, { held, queued, unsure }, queue.lifetime)
     } catch (error) {
       if (!isDenied(error)) throw error
       return notChecked(whyUnseen(error, erasure.options))
@@ -77,101 +84,101 @@ export function queuePlace(
   }
 }
 
-interface Awaited {
-  readonly held: readonly PublishedEvent[]
-  readonly queued: readonly PublishedEvent[]
-  /** For how long after its publication an event can be in the queue. Milliseconds. */
+type Group = 'held' | 'unfinished' | 'unrecorded' | 'setAside'
+
+/** What each outcome means for an erasure. Without a group, the consumer is done with the event. */
+const GROUPS: Readonly<Record<OutcomeKind, Group | undefined>> = {
+  handled: undefined,
+  ignored: undefined,
+  notMeant: undefined,
+  unpublished: undefined,
+  held: 'held',
+  started: 'unfinished',
+  ahead: 'unfinished',
+  unrecorded: 'unrecorded',
+  unread: 'unrecorded',
+  dead: 'setAside',
+  dropped: 'setAside',
+  skipped: 'setAside',
+  passed: 'setAside',
+}
+
+/** The events that can be in the queue. */
+interface InQueue extends Readonly<Record<Group, readonly PublishedEvent[]>> {
+  /** For how long after its publication an event can be there. Milliseconds. */
   readonly lifetime: number
-  /** An event is dead or dropped, but nothing shows whether the queue has another copy. */
-  readonly mayBeReplayed: boolean
 }
 
 /**
- * It reads in the order in which an event moves: the held copies and the queue before the inbox. An event that is
- * nowhere may just have been redriven, so a count of 0 is believed only once it has had the time to catch up.
+ * It reads in the order in which an event moves: the queue before the inbox. An event that is nowhere may just have been
+ * redriven, so a count of 0 is believed only once it has had the time to catch up.
  */
-async function findAwaited(
-  erasure: Erasure,
-  consumer: Consumer,
-  table: InboxTable,
+async function readQueue(
+  { clients, outbox, aggregate, options, clock, notes }: Erasure,
+  consumer: Consumer & Required<Pick<ConsumerEvidence, 'inbox' | 'patterns'>>,
   events: readonly PublishedEvent[],
   { progress }: Feedback,
-): Promise<Awaited> {
-  const { clients, aggregate, clock, notes } = erasure
+): Promise<InQueue> {
   const url = Promise.resolve(consumer.queueUrl)
   const until = (notes.deadReadAt ?? clock.now()) + COUNT_LAG
-  const places = consumer.hasHold ? events.flatMap(({ position }) => position ?? []) : []
-  const copies = await findHeld(clients, { consumer: consumer.name, table }, aggregate, places, clock.now())
-  const isHeld = ({ eventId }: PublishedEvent): boolean => copies.some((copy) => copy.eventId === eventId)
   const attributes = await queueAttributes(clients, url)
   const retention = Number(attributes?.['MessageRetentionPeriod'] ?? MAX_RETENTION_SECONDS) * 1_000
   // The bus may try for a day before the queue's retention begins. The inbox forgets an event after its TTL.
-  const lifetime = Math.min(retention + DAY, table.ttlSeconds * 1_000)
+  const lifetime = Math.min(retention + DAY, consumer.inbox.ttlSeconds * 1_000)
   const since = Math.max(Number(attributes?.['CreatedTimestamp'] ?? 0) * 1_000, clock.now() - lifetime)
-  const dead = notes.dead.get(consumer.queueUrl)
-  let unhandled = events.filter((event) => isHeld(event) || event.publishedAt >= since)
+  // If the records cannot be read, no event counts as dropped.
+  const records = await recordsOf(clients, outbox, aggregate).catch(() => undefined)
+  const hasRestarted = consumer.hasHold === true && restartsIn(events).firsts.length > 0
+  const letters = notes.dead.get(consumer.queueUrl) ?? []
   for (;;) {
     const now = clock.now()
-    const isEmpty = (await queueDepth(clients, url)) === 0
-    unhandled = await notHandled(erasure, consumer, table, unhandled)
-    const alive = unhandled.filter(({ eventId }) => dead?.has(eventId) !== true)
-    const open = await notDropped(erasure, consumer, alive)
-    const held = open.filter(isHeld)
-    const queued = open.filter(
-      (event) => !isHeld(event) && (!isEmpty || Math.abs(now - event.publishedAt) < COUNT_LAG),
-    )
-    if (held.length + queued.length === open.length || now >= until)
-      return { held, queued, lifetime, mayBeReplayed: !isEmpty && open.length < unhandled.length }
+    const depth = await queueDepth(clients, url)
+    // The place of its dead letters reports their gaps and its undelivered queue.
+    const evidence = { ...consumer, letters, letterGaps: [], queued: depth ?? 0, undelivered: 0 }
+    const facts = { aggregate, events, records, hasRestarted, now }
+    const { outcomes, unread } = await readOutcomes(clients, evidence, facts, options)
+    // The inbox is still worth checking for a role that may not read positions.
+    for (const { part, error } of unread) if (part !== 'position' || !isDenied(error)) throw error
+    const groups = outcomes.map(({ kind }) => GROUPS[kind])
+    const of = (group: Group): PublishedEvent[] =>
+      events.filter(
+        ({ publishedAt }, at) => groups[at] === group && (group === 'held' || publishedAt >= since),
+      )
+    const mayBeQueued = ({ publishedAt }: PublishedEvent): boolean =>
+      depth !== 0 || Math.abs(now - publishedAt) < COUNT_LAG
+    if ([...of('unfinished'), ...of('unrecorded')].every(mayBeQueued) || now >= until)
+      return {
+        held: of('held'),
+        unfinished: of('unfinished').filter(mayBeQueued),
+        unrecorded: of('unrecorded').filter(mayBeQueued),
+        setAside: depth === 0 ? [] : of('setAside'),
+        lifetime,
+      }
     progress(() => `Waiting up to a minute for SQS to count the queue of ${consumer.name}`)
     await clock.sleep(POLL_INTERVAL)
   }
 }
 
-function findingOf({ held, queued, lifetime }: Awaited, patterns: readonly unknown[]): Finding {
-  const undelivered = [
-    ...(held.length === 0 ? [] : [plural(held.length, 'held event')]),
-    ...(queued.length === 0 ? [] : [plural(queued.length, 'unhandled event')]),
-  ]
-  if (undelivered.length === 0) return NOTHING
-  const unsure = queued.filter((event) => matchPatterns(patterns, event) === 'maybe')
-  const end = unsure.reduce((last, { publishedAt }) => Math.max(last, publishedAt), 0) + lifetime
-  const orExcluded =
-    unsure.length === 0
-      ? ''
-      : `. The filter may have excluded ${plural(unsure.length, 'event')}. If so, run it again when the queue is empty, or after ${isoTime(end)}`
-  const remedy = `\`outbox history\` shows why. Run it again once each is handled or dead${orExcluded}`
-  return {
-    events: 0,
-    undelivered,
-    gaps: [`${undelivered.join(' and ')} may still reach the handler. ${remedy}`],
+/** A consumer stores nothing for an event that it ignores, so `--undelivered` does not wait for an `unsure` one. */
+function findingOf(
+  { options }: Erasure,
+  { held, queued, unsure }: Readonly<Record<'held' | 'queued' | 'unsure', readonly PublishedEvent[]>>,
+  lifetime: number,
+): Finding {
+  const count = ({ length }: readonly PublishedEvent[], noun: string): string[] =>
+    length === 0 ? [] : [plural(length, noun)]
+  const awaited = [...count(held, 'held event'), ...count(queued, 'unhandled event')]
+  const gaps: string[] = []
+  if (awaited.length > 0)
+    gaps.push(
+      `${awaited.join(' and ')} may still reach the handler. \`outbox history\` shows why. Run it again once each is handled or dead`,
+    )
+  if (unsure.length > 0 && options.undelivered !== true) {
+    const end = unsure.reduce((last, { publishedAt }) => Math.max(last, publishedAt), 0) + lifetime
+    gaps.push(
+      `${plural(unsure.length, 'event')} may still reach the handler, or may have been ignored or filtered out. ` +
+        `Run it again when the queue is empty, or after ${isoTime(end)}. To go ahead now, use --undelivered`,
+    )
   }
-}
-
-async function notHandled(
-  { clients }: Erasure,
-  { name }: Consumer,
-  table: InboxTable,
-  events: readonly PublishedEvent[],
-): Promise<PublishedEvent[]> {
-  const keys = events.flatMap(({ eventId: id }) => [
-    inboxKey(name, id, table.keys),
-    effectKey(name, id, table.keys),
-  ])
-  const items = await getItems(clients, table, keys, [INBOX_ATTRIBUTE.effectStatus])
-  return events.filter(
-    (_, at) =>
-      items[2 * at] === undefined && items[2 * at + 1]?.[INBOX_ATTRIBUTE.effectStatus] !== 'COMPLETED',
-  )
-}
-
-/** If the records of drops cannot be read, no event counts as dropped. */
-async function notDropped(
-  { clients, outbox }: Erasure,
-  { name }: Consumer,
-  events: PublishedEvent[],
-): Promise<PublishedEvent[]> {
-  if (events.length === 0) return events
-  const { drops } = await readRecords(clients, outbox).catch(() => ({ drops: [] }))
-  const dropped = new Set(drops.flatMap(({ consumer, eventId }) => (consumer === name ? [eventId] : [])))
-  return events.filter(({ eventId }) => !dropped.has(eventId))
+  return { events: 0, undelivered: [...awaited, ...count(unsure, 'unrecorded event')], gaps }
 }

@@ -16,7 +16,7 @@ export const ERASE_PRINTER: Printer<ErasePlan, readonly Named<Outcome>[]> = {
           'Nothing was done, because some events are not delivered, or may not be. Deliver them first, or use --undelivered to go ahead and erase those that are found',
       }
     if (undelivered === 'allowed')
-      lines.push('What is not delivered will never arrive. A consumer with `hold` will see a gap.')
+      lines.push('What is erased before its delivery will never arrive. An ordered consumer will see a gap.')
     const what = `the type ${aggregate.aggregateType} and the ID ${aggregate.aggregateId}`
     return { lines, question: `Erase the events of ${outbox} with ${what} for good` }
   },

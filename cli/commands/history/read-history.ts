@@ -7,7 +7,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
 import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/consumers/find-consumers.js'
-import { type DropRecord, type Records, readRecords, type SkipRecord } from '../shared/events/drop-records.js'
+import { type DropRecord, type SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,
   eventsInArchive,
@@ -23,16 +23,9 @@ import {
   restartsIn,
   versionText,
 } from '../shared/events/places.js'
-import {
-  type ConsumerEvidence,
-  type InboxRecord,
-  type Progress,
-  readEvidence,
-  readInbox,
-  readProgress,
-  unreadConsumer,
-} from '../shared/outcomes/evidence.js'
-import { dropText, outcomeOf } from '../shared/outcomes/outcome.js'
+import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
+import { dropText, type Outcome } from '../shared/outcomes/outcome.js'
+import { readOutcomes, recordsOf } from '../shared/outcomes/read-outcomes.js'
 import { isoTime } from '../text.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
 
@@ -55,8 +48,10 @@ export async function readHistory(
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
   const consumers = await readConsumers(clients, outbox, options, gaps)
-  const logged = await recordsOfAggregate(clients, outbox, options, gaps)
-  const { drops = [], skips = [] } = logged ?? {}
+  const records = await recordsOf(clients, outbox, options.aggregate).catch((error: unknown): undefined => {
+    gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
+  })
+  const { drops = [], skips = [] } = records ?? {}
   // Of several mentions of an event, the last one counts.
   const mentions = [...leftovers(consumers, drops), ...archive.events, ...table.events]
   const distinct = [...new Map(mentions.map((event) => [event.eventId, event])).values()]
@@ -64,30 +59,20 @@ export async function readHistory(
   if (found.length > options.limit)
     gaps.add(`There are older events than these ${options.limit}. Raise --limit.`)
   const events = found.slice(-options.limit)
-  const ids = events.map(({ eventId }) => eventId)
   const restarts = new Set<FoundEvent | undefined>(restartsIn(found).firsts)
+  const facts = { aggregate: options.aggregate, events, records, hasRestarted: restarts.size > 0, now }
   const answers = await mapConcurrently(
     consumers,
     async (consumer) => {
-      const progress = await readProgress(clients, consumer, events, options, now).catch(
-        (error: unknown): Progress => {
-          gaps.add(`Cannot read the position of ${consumer.name}: ${whyUnseen(error, options)}.`)
-          return { heldIds: [] }
-        },
-      )
-      const records = await readInbox(clients, consumer, ids, options)
-      for (const record of records)
-        if (record.kind === 'unread') gaps.add(`Cannot read the inbox of ${consumer.name}: ${record.error}.`)
-      const handled = events.flatMap(({ position }, place) =>
-        records[place]?.kind === 'handled' ? (position ?? []) : [],
-      )
-      const trail = logged === undefined || restarts.size > 0 ? undefined : { skips, handled }
-      const outcomes = events.map((event, place) =>
-        outcomeOf({ event, consumer, record: records[place] as InboxRecord, progress, drops, trail, now }),
-      )
+      const { name } = consumer
+      const { outcomes, position, trail, unread } = await readOutcomes(clients, consumer, facts, options)
+      for (const { part, error } of unread)
+        gaps.add(
+          `Cannot read the ${part === 'inbox' ? part : 'position'} of ${name}: ${whyUnseen(error, options)}.`,
+        )
       return {
-        outcomes,
-        position: progress.position && shownPosition(consumer.name, progress.position, trail?.handled ?? []),
+        outcomes: outcomes.map((outcome) => shownOutcome(name, outcome)),
+        position: position && shownPosition(name, position, trail?.handled ?? []),
       }
     },
     { concurrency: CONCURRENT_CONSUMERS },
@@ -134,25 +119,6 @@ async function readConsumers(
     for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
   }
   return consumers
-}
-
-/** Adds what it could not see to `gaps`. */
-async function recordsOfAggregate(
-  clients: AwsClients,
-  outbox: OutboxResources,
-  options: AggregateSearch,
-  gaps: Set<string>,
-): Promise<Records | undefined> {
-  const { aggregateType, aggregateId } = options.aggregate
-  const isOurs = (record: DropRecord | SkipRecord): boolean =>
-    record.aggregateType === aggregateType && record.aggregateId === aggregateId
-  try {
-    const { drops, skips } = await readRecords(clients, outbox)
-    return { drops: drops.filter(isOurs), skips: skips.filter(isOurs) }
-  } catch (error) {
-    gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
-    return undefined
-  }
 }
 
 /** Dead letters and the records of drops outlive an event's row, so they may be all that tells of it. */
@@ -206,6 +172,10 @@ function shown(event: FoundEvent, startsAgain: boolean, consumers: readonly Cons
     note,
     consumers,
   }
+}
+
+function shownOutcome(name: string, { kind, state, note }: Outcome): ConsumerOutcome {
+  return { name, state, ...(kind === 'ignored' && { isIgnored: true }), note }
 }
 
 /** A consumer without `order` no longer moves a position that it stored earlier. */

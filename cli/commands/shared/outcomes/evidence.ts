@@ -4,7 +4,6 @@
 import {
   effectKey,
   INBOX_ATTRIBUTE,
-  InboxStore,
   type InboxTable,
   inboxKey,
 } from '../../../../lib/consumer/inbox/inbox-store.js'
@@ -18,9 +17,8 @@ import { queueDepth, queueUrl } from '../aws/queues.js'
 import { describeConsumer, whyUnseen } from '../consumers/consumer.js'
 import { DeadLetters } from '../consumers/dead-letters.js'
 import type { ConsumerRoute } from '../consumers/find-consumers.js'
-import { findHeld } from '../consumers/held-events.js'
 import type { ShownLetter } from '../consumers/letter.js'
-import type { AggregateSearch, FoundEvent } from '../events/find-events.js'
+import type { AggregateSearch } from '../events/find-events.js'
 
 export interface ConsumerEvidence {
   readonly name: string
@@ -30,7 +28,7 @@ export interface ConsumerEvidence {
   readonly error?: string
   readonly inbox?: InboxTable
   readonly hasHold?: boolean
-  /** Its dead letters of this aggregate. */
+  /** Its dead letters, or at least those of the events in question. */
   readonly letters: readonly ShownLetter[]
   /** Why there may be more of those. */
   readonly letterGaps: readonly string[]
@@ -45,7 +43,7 @@ export type InboxRecord =
   /** The handler has started an outside effect. `until` is when that invocation times out, in milliseconds. */
   | { readonly kind: 'started'; readonly until: number }
   | { readonly kind: 'absent' }
-  | { readonly kind: 'unread'; readonly error: string }
+  | { readonly kind: 'unread'; readonly error: string; readonly cause?: unknown }
 
 export function unreadConsumer(name: string, error: string, patterns: readonly unknown[]): ConsumerEvidence {
   return { name, patterns, error, letters: [], letterGaps: [], queued: 0, undelivered: 0 }
@@ -93,24 +91,13 @@ export interface Progress {
   readonly heldIds: readonly string[]
 }
 
-/** The position is read even without events, because it outlives them. @throws the SDK's error */
-export async function readProgress(
-  clients: AwsClients,
-  { name, inbox, hasHold }: ConsumerEvidence,
-  events: readonly FoundEvent[],
-  { aggregate }: AggregateSearch,
-  now: number,
-): Promise<Progress> {
-  const places = events.flatMap(({ position }) => position ?? [])
-  if (inbox === undefined) return { heldIds: [] }
-  const held = hasHold
-    ? await findHeld(clients, { consumer: name, table: inbox }, aggregate, places, now)
-    : []
-  const position = await new InboxStore(clients.documents, name, inbox).position(aggregate)
-  return { position, heldIds: held.map(({ eventId }) => eventId) }
-}
+const RECORDED: readonly string[] = [
+  INBOX_ATTRIBUTE.handledAt,
+  INBOX_ATTRIBUTE.effectStatus,
+  INBOX_ATTRIBUTE.inProgressUntil,
+]
 
-/** One record for each ID, in the same order. It never throws. */
+/** One record for each ID, in the same order. The events can be of any aggregates. It never throws. */
 export async function readInbox(
   clients: AwsClients,
   { name, inbox }: Pick<ConsumerEvidence, 'name' | 'inbox'>,
@@ -121,10 +108,10 @@ export async function readInbox(
   // Only the handler's code may know its `effects`, so look for both kinds of record.
   const keys = eventIds.flatMap((id) => [inboxKey(name, id, inbox.keys), effectKey(name, id, inbox.keys)])
   try {
-    const items = await getItems(clients, inbox, keys)
+    const items = await getItems(clients, inbox, keys, RECORDED)
     return chunk(items, 2).map(([handled, effect]) => recordOf(handled, effect))
   } catch (error) {
-    return eventIds.map(() => ({ kind: 'unread', error: whyUnseen(error, options) }))
+    return eventIds.map(() => ({ kind: 'unread', error: whyUnseen(error, options), cause: error }))
   }
 }
 

@@ -1,3 +1,5 @@
+// Says what a consumer did with an event. It reads nothing, so a caller can gather the facts in batches of any shape.
+
 import { missingBefore, type Place } from '../../../../lib/consumer/message/order.js'
 import { metadataIn } from '../../../../lib/event/detail.js'
 import { ageText, plural } from '../../text.js'
@@ -8,38 +10,68 @@ import { matchPatterns } from '../events/pattern-match.js'
 import { comparePlaces } from '../events/places.js'
 import type { ConsumerEvidence, InboxRecord, Progress } from './evidence.js'
 
+export type JudgedEvent = Omit<FoundEvent, 'note'>
+
 export interface Facts {
-  readonly event: FoundEvent
+  readonly event: JudgedEvent
   readonly consumer: ConsumerEvidence
   readonly record: InboxRecord
   readonly progress: Progress
   readonly drops: readonly DropRecord[]
-  /** Undefined if a position proves nothing, because the skips could not be read or the versions started again. */
+  /** Undefined if a position proves nothing, because it could not be read or the versions started again. */
   readonly trail?: Trail
   /** Milliseconds since the epoch. */
   readonly now: number
 }
 
 /** How the consumer's position got to where it is. */
-interface Trail {
-  /** Those of this aggregate, by any consumer. */
-  readonly skips: readonly SkipRecord[]
+export interface Trail {
+  /** Those of this aggregate, by any consumer. Undefined if they could not be read. */
+  readonly skips?: readonly SkipRecord[]
   /** The aggregate's events that its inbox has. */
   readonly handled: readonly Place[]
 }
 
-interface Outcome {
+/** What was found. A command decides by this. */
+export type OutcomeKind =
+  | 'handled'
+  | 'dead'
+  | 'dropped'
+  | 'held'
+  /** Its handler began an outside effect, and has not finished it. */
+  | 'started'
+  | 'notMeant'
+  | 'unpublished'
+  /** An ordered consumer moved past it, because it had no handler for it. */
+  | 'ignored'
+  /** An operator moved an ordered consumer past it. */
+  | 'skipped'
+  /** An ordered consumer is past it, but nothing shows why. */
+  | 'passed'
+  /** An ordered consumer has yet to get to it. */
+  | 'ahead'
+  /** Nothing mentions it. It may be queued or lost, or the consumer may have ignored it. */
+  | 'unrecorded'
+  /** The consumer could not be read. */
+  | 'unread'
+
+export interface Outcome {
+  readonly kind: OutcomeKind
+  /** What that proves about the handler's effect. It is `notHandled` only if an inbox would remember the event. */
   readonly state: 'handled' | 'dead' | 'dropped' | 'waiting' | 'notHandled' | 'notMeant' | 'unknown'
+  /** The evidence in words, or why there is none. */
   readonly note: string
-  readonly isIgnored?: true
 }
 
-/** What a consumer did with an event. The strongest evidence decides, and no state claims more than its evidence. */
-export function outcomeOf(facts: Facts): Outcome & { readonly name: string } {
-  return {
-    name: facts.consumer.name,
-    ...(ofConsumer(facts) ?? ofHold(facts) ?? ofRoute(facts) ?? ofPosition(facts) ?? ofSilence(facts)),
-  }
+/** The strongest evidence decides, and no state claims more than its evidence. */
+export function outcomeOf(facts: Facts): Outcome {
+  return (
+    ofConsumer(facts) ??
+    ofHold(facts) ??
+    ofRoute(facts) ??
+    ofPosition(facts) ??
+    ofSilence(facts, 'unrecorded')
+  )
 }
 
 /** Evidence that the event reached the consumer. A replay can bring it there, whatever the pattern says. */
@@ -48,32 +80,36 @@ function ofConsumer({ event: { eventId }, consumer, record, drops, now }: Facts)
   if (record.kind === 'handled') {
     const copy = letter === undefined ? '' : '; a copy is a dead letter, which you can drop'
     return {
+      kind: 'handled',
       state: 'handled',
       note: `${record.at === undefined ? 'says its inbox' : `at ${record.at}`}${copy}`,
     }
   }
   if (record.kind === 'started' && record.until > now)
-    return { state: 'waiting', note: 'its handler has started, and has not finished yet' }
+    return { kind: 'started', state: 'waiting', note: 'its handler has started, and has not finished yet' }
   const unfinished = 'its handler started and never finished, so the effect may have happened'
   if (letter !== undefined)
     return {
+      kind: 'dead',
       state: 'dead',
       note: `${reasonText(letter)}${record.kind === 'started' ? `; ${unfinished}` : ''}`,
     }
-  if (record.kind === 'started') return { state: 'unknown', note: unfinished }
   const drop = drops.find((one) => one.eventId === eventId && one.consumer === consumer.name)
-  return drop && { state: 'dropped', note: dropText(drop) }
+  if (record.kind === 'started')
+    return { kind: drop === undefined ? 'started' : 'dropped', state: 'unknown', note: unfinished }
+  return drop && { kind: 'dropped', state: 'dropped', note: dropText(drop) }
 }
 
-/** A copy counts only while its message is in the queue, so it proves that the event waits. */
-function ofHold({ event, record, progress: { position, heldIds } }: Facts): Outcome | undefined {
+/** A copy proves that the event waits, until the inbox or the position shows that the consumer is done with it. */
+function ofHold({ event, record, progress: { position, heldIds }, trail }: Facts): Outcome | undefined {
   if (record.kind !== 'absent' || event.position === undefined || !heldIds.includes(event.eventId))
     return undefined
   if (position === undefined)
-    return { state: 'waiting', note: "it is held, and waits for the aggregate's first event" }
+    return { kind: 'held', state: 'waiting', note: "it is held, and waits for the aggregate's first event" }
+  if (trail !== undefined && comparePlaces(position, event.position) >= 0) return undefined
   const missing = missingBefore(position, event.position, { kind: 'here' })
   const until = missing.length === 0 ? 'runs at its next check' : `waits for ${missing.join(', ')}`
-  return { state: 'waiting', note: `it is held, and ${until}` }
+  return { kind: 'held', state: 'waiting', note: `it is held, and ${until}` }
 }
 
 function reasonText({ reason, missing, attempts }: ShownLetter): string {
@@ -88,55 +124,59 @@ export function dropText({ droppedAt, droppedBy, consumer, reason }: DropRecord)
 }
 
 const IN_OUTBOX: Readonly<Partial<Record<EventStatus, Outcome>>> = {
-  pending: { state: 'waiting', note: 'the event is still pending in the outbox' },
-  retrying: { state: 'waiting', note: 'the outbox is still trying to publish the event' },
-  scheduled: { state: 'waiting', note: 'the event is scheduled' },
-  dead: { state: 'waiting', note: 'the event is dead in the outbox, until you redrive it' },
-  dropped: { state: 'dropped', note: 'the event was dropped in the outbox' },
+  pending: { kind: 'unpublished', state: 'waiting', note: 'the event is still pending in the outbox' },
+  retrying: {
+    kind: 'unpublished',
+    state: 'waiting',
+    note: 'the outbox is still trying to publish the event',
+  },
+  scheduled: { kind: 'unpublished', state: 'waiting', note: 'the event is scheduled' },
+  dead: {
+    kind: 'unpublished',
+    state: 'waiting',
+    note: 'the event is dead in the outbox, until you redrive it',
+  },
+  dropped: { kind: 'dropped', state: 'dropped', note: 'the event was dropped in the outbox' },
 }
 
 /** Evidence that the event does not go to the consumer, or has not left the outbox. */
 function ofRoute({ event, consumer }: Facts): Outcome | undefined {
   if (matchPatterns(consumer.patterns, event) === 'no')
-    return { state: 'notMeant', note: 'its current pattern does not match' }
-  return consumer.error === undefined ? IN_OUTBOX[event.status] : { state: 'unknown', note: consumer.error }
+    return { kind: 'notMeant', state: 'notMeant', note: 'its current pattern does not match' }
+  return consumer.error === undefined
+    ? IN_OUTBOX[event.status]
+    : { kind: 'unread', state: 'unknown', note: consumer.error }
 }
 
 /**
- * With `hold`, a position moves one event at a time. If it has passed an event that the inbox would still remember, the
- * event was ignored, unless an operator skipped it or the consumer started after it.
+ * An ordered consumer's position moves one event at a time. If it has passed an event that the inbox would still
+ * remember, the event was ignored, unless an operator skipped it or the consumer started after it.
  */
 function ofPosition(facts: Facts): Outcome | undefined {
-  const {
-    event,
-    consumer,
-    progress: { position },
-    trail,
-  } = facts
-  const place = event.position
-  if (consumer.hasHold !== true || trail === undefined || inboxDoubt(facts) !== undefined) return undefined
-  if (place === undefined || position === undefined || comparePlaces(position, place) < 0) return undefined
+  const { event, consumer, progress, trail } = facts
+  const [place, position] = [event.position, progress.position]
+  if (consumer.hasHold !== true || trail === undefined || place === undefined) return undefined
+  if (position === undefined || comparePlaces(position, place) < 0)
+    return matchPatterns(consumer.patterns, event) === 'yes' ? ofSilence(facts, 'ahead') : undefined
+  if (trail.skips === undefined || inboxDoubt(facts) !== undefined) return ofSilence(facts, 'passed')
   const isBefore = (other: Place): boolean => comparePlaces(other, place) < 0
   const skip = trail.skips.find(
     ({ consumer: name, from, to }) =>
       name === consumer.name && (from === null || isBefore(from)) && comparePlaces(place, to) < 0,
   )
-  if (skip !== undefined) return notHandled(facts, `it was skipped at ${skip.skippedAt} by ${skip.skippedBy}`)
+  if (skip !== undefined)
+    return ofSilence(facts, 'skipped', `it was skipped at ${skip.skippedAt} by ${skip.skippedBy}`)
   if (comparePlaces(position, place) > 0 && !trail.handled.some(isBefore))
-    return notHandled(facts, 'it was ignored, or the consumer started after it')
+    return ofSilence(facts, 'passed', 'it was ignored, or the consumer started after it')
   const note = 'its position moved past it without a record, so a replay reaches a handler that you add later'
-  return { state: 'notHandled', isIgnored: true, note }
+  return { kind: 'ignored', state: 'notHandled', note }
 }
 
-function notHandled(facts: Facts, why: string): Outcome {
-  return { state: 'notHandled', note: [why, ...whereabouts(facts)].join('; ') }
-}
-
-/** Nothing mentions the event. That proves something only if an inbox would still remember it. */
-function ofSilence(facts: Facts): Outcome {
+/** The inbox has no record of the event. That proves something only if it would still remember it. */
+function ofSilence(facts: Facts, kind: OutcomeKind, why: string = 'it is not in its inbox'): Outcome {
   const doubt = inboxDoubt(facts)
-  const note = [doubt ?? 'it is not in its inbox', ...whereabouts(facts)].join('; ')
-  return { state: doubt === undefined ? 'notHandled' : 'unknown', note }
+  const note = [doubt ?? why, ...whereabouts(facts)].join('; ')
+  return { kind, state: doubt === undefined ? 'notHandled' : 'unknown', note }
 }
 
 function inboxDoubt({ event, consumer: { inbox }, record, now }: Facts): string | undefined {

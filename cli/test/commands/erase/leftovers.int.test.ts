@@ -34,8 +34,14 @@ const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
     inbox: { table: outbox.table },
     hold: {},
   })
-  // Its events stay in its queue.
-  ;(ledger.mapping.node.defaultChild as CfnEventSourceMapping).enabled = false
+  const points = outbox.addConsumer('Points', {
+    allEventsOf: 'Card',
+    handler: addFunction(shop, 'PointsHandler'),
+    inbox: { table: outbox.table },
+  })
+  // Their events stay in their queues.
+  for (const { mapping } of [ledger, points])
+    (mapping.node.defaultChild as CfnEventSourceMapping).enabled = false
   const mail = outbox.addConsumer('Mail', { events: ['Other'], handler: addFunction(shop, 'MailHandler') })
   new Rule(shop, 'Billing', {
     eventBus,
@@ -51,8 +57,9 @@ const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
   })
   new TransactionalOutbox(new Stack(shop.node.root, 'Bank'), 'Outbox', { source: 'bank', eventBus })
   const [eraser, earlier] = [addFunction(shop, 'Eraser'), addFunction(shop, 'EarlierEraser')]
-  for (const role of [eraser, earlier]) for (const owner of [outbox, ledger, mail]) owner.grantErase(role)
-  for (const owner of [outbox, ledger]) owner.grantOperate(eraser)
+  for (const role of [eraser, earlier])
+    for (const owner of [outbox, ledger, points, mail]) owner.grantErase(role)
+  for (const owner of [outbox, ledger, points]) owner.grantOperate(eraser)
   // What `grantErase` of 0.3.0 did not allow.
   const effect = Effect.DENY
   earlier.addToRolePolicy(new PolicyStatement({ effect, actions: ['s3:ListBucket'], resources: ['*'] }))
@@ -60,7 +67,7 @@ const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
     new PolicyStatement({
       effect,
       actions: ['events:ListTargetsByRule'],
-      notResources: [ledger.rule.ruleArn, mail.rule.ruleArn],
+      notResources: [ledger.rule.ruleArn, points.rule.ruleArn, mail.rule.ruleArn],
     }),
   )
 })
@@ -151,6 +158,22 @@ describe('an event that a consumer has not handled', () => {
     await put(inboxKey('Ledger', event.eventId, keys))
     expect((await erase('Account/queued')).code).toBe(0)
     expect(await hasRow(event)).toBe(false)
+  })
+
+  it("is erased once an ordered consumer's position has passed it", async () => {
+    const event = eventOf('Account', 'ignored')
+    await publish(event)
+    await put({ pk: 'INBOX-ORDER#Ledger#Account#ignored', sk: 'ORDER', obVersion: 3, obIndex: 0, obCount: 1 })
+    expect([(await erase('Account/ignored')).code, await hasRow(event)]).toEqual([0, false])
+  })
+
+  it('is erased with --undelivered if the consumer may have ignored it without a trace', async () => {
+    const event = eventOf('Card', 'ignored')
+    await publish(event)
+    expect([(await erase('Card/ignored')).code, await hasRow(event)]).toEqual([1, true])
+    const { code, notChecked } = await erase('Card/ignored', '--undelivered')
+    expect([code, await hasRow(event)]).toEqual([0, false])
+    expect(notChecked).toContainEqual(expect.objectContaining({ place: 'queue of Points' }))
   })
 
   it('keeps its row if it is published while the question waits', async () => {

@@ -1,11 +1,12 @@
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
-import { BatchGetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { BatchGetCommand, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { effectKey, INBOX_ATTRIBUTE } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { START } from '../../../../test/support/fake-clock.js'
 import { Notes } from '../../../commands/erase/notes.js'
 import { queuePlace } from '../../../commands/erase/queue-place.js'
 import { UNATTENDED } from '../../../commands/operation.js'
+import { type ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import { setUpDeadLetters } from '../shared/consumers/set-up.js'
 
 const HOUR = 3_600_000
@@ -17,7 +18,7 @@ const inbox = {
   ttlSeconds: 35 * 86_400,
 }
 
-/** By default, an hour-old event is not in the inbox, and the queue has a message. */
+/** By default, an hour-old event with version 2 is not in an ordered consumer's inbox, and the queue has a message. */
 async function check({
   age = HOUR,
   count = 1,
@@ -29,8 +30,13 @@ async function check({
   effect = '',
   droppedBy = '',
   isDead = false,
+  hasHold = true,
+  reached = 0,
+  readsRecords = true,
+  hasRestarted = false,
+  options = {},
 }) {
-  const { source, outbox, clock, sqs, table } = setUpDeadLetters([], [], { inbox, hasHold: true })
+  const { source, outbox, clock, sqs, table } = setUpDeadLetters([], [], { inbox, hasHold })
   sqs.on(GetQueueAttributesCommand).callsFake(() => ({
     Attributes: {
       ApproximateNumberOfMessages: `${clock.now() < START + countedAfter ? 0 : count}`,
@@ -38,30 +44,50 @@ async function check({
     },
   }))
   const record = { ...effectKey('Mail', 'e1', inbox.keys), [INBOX_ATTRIBUTE.effectStatus]: effect }
-  table.on(BatchGetCommand).resolves({ Responses: { inbox: effect === '' ? [] : [record] } })
-  table.on(QueryCommand).resolves({ Items: [{ outboxDrop: { consumer: droppedBy, eventId: 'e1' } }] })
+  const stored = { pk: 'INBOX-ORDER#Mail#Order#1', obVersion: reached, obIndex: 0, obCount: 1 }
+  const items = [...(effect === '' ? [] : [record]), ...(reached === 0 ? [] : [stored])]
+  table.on(BatchGetCommand).resolves({ Responses: { inbox: items } })
+  table.on(GetCommand).resolves({ Item: reached === 0 ? undefined : stored })
   const aggregate = { aggregateType: 'Order', aggregateId: '1' }
+  const outboxDrop = { ...aggregate, consumer: droppedBy, eventId: 'e1' }
+  if (readsRecords) table.on(QueryCommand).resolves({ Items: [{ outboxDrop }] })
+  else table.on(QueryCommand).rejects(new Error('denied'))
   const notes = new Notes(aggregate)
-  const detail = {
-    metadata: { eventId: 'e1', eventIndex: 0, eventCount: 1 },
-    data: { cents: 5, city: 'Oslo' },
-  }
-  if (!isErased) notes.published.set('e1', { eventId: 'e1', type, detail, publishedAt: START - age })
-  if (isDead) notes.dead.set(source.consumer.queueUrl, new Set(['e1']))
-  const erasure = { clients: source.clients, outbox, aggregate, options: {}, clock, notes }
+  const publish = (eventId: string, publishedAt: number) =>
+    notes.published.set(eventId, {
+      eventId,
+      type,
+      detail: { metadata: { eventId, eventIndex: 0, eventCount: 1 }, data: { cents: 5, city: 'Oslo' } },
+      position: { version: 2, index: 0, count: 1 },
+      status: 'published',
+      occurredAt: new Date(publishedAt).toISOString(),
+      publishedAt,
+    })
+  if (!isErased) publish('e1', START - age)
+  if (hasRestarted) publish('e0', START - 20 * DAY)
+  const letter = { eventId: 'e1', reason: null } as ShownLetter
+  if (isDead) notes.dead.set(source.consumer.queueUrl, [letter])
+  const erasure = { clients: source.clients, outbox, aggregate, options, clock, notes }
   const patterns = [{ 'detail-type': ['Paid'], detail: { data: filter } }]
-  const { gaps } = await queuePlace(erasure, patterns, source.consumer, UNATTENDED).find()
-  expect(gaps).toHaveLength(notes.awaited.size)
-  return { gaps, notes, waited: clock.now() - START }
+  const { find } = queuePlace(erasure, patterns, source.consumer, UNATTENDED)
+  return { ...(await find()), find, notes, waited: clock.now() - START }
 }
 
-const isAwaited = async (facts: Parameters<typeof check>[0]) => (await check(facts)).notes.awaited.has('e1')
+async function isAwaited(facts: Parameters<typeof check>[0]): Promise<boolean> {
+  const { gaps, undelivered, notes } = await check(facts)
+  for (const lines of [gaps, undelivered]) expect(lines).toHaveLength(notes.awaited.size)
+  return notes.awaited.has('e1')
+}
+
+const GO_AHEAD = { options: { undelivered: true } }
 
 it.each([
   ['is beside a queue with messages', {}],
   ['is too new for the count of 0 to include it', { count: 0, age: 30_000 }],
   ['was just redriven, so the count is still 0', { countedAfter: 60_000 }],
   ['has begun an outside effect', { effect: 'INPROGRESS' }],
+  ['the position has not reached, even with --undelivered', { ...GO_AHEAD, reached: 1 }],
+  ['has begun an effect, even with --undelivered', { ...GO_AHEAD, hasHold: false, effect: 'INPROGRESS' }],
   ['only another consumer has dropped', { droppedBy: 'Ledger' }],
 ])('waits for an unhandled event that %s', async (_, facts) => {
   expect(await isAwaited(facts)).toBe(true)
@@ -75,6 +101,9 @@ it.each([
   ["is older than the queue's retention", { age: 16 * DAY }],
   ['a numeric filter excludes', { filter: { cents: [{ numeric: ['>', 100] }] } }],
   ['is a dead letter', { isDead: true }],
+  ['is at the position', { reached: 2 }],
+  ['the position has passed', { reached: 3 }],
+  ['the position has passed, when skips cannot be read', { reached: 3, readsRecords: false }],
   ['was dropped', { droppedBy: 'Mail' }],
 ])('does not wait for an event that %s', async (_, facts) => {
   expect(await isAwaited(facts)).toBe(false)
@@ -104,4 +133,23 @@ it.each([
     { place: 'queue of Mail', why: expect.stringContaining('replayed') },
   ])
   expect((await check({ ...facts, count: 0 })).notes.notChecked).toEqual([])
+})
+
+it.each([
+  ['a consumer without order may have ignored', { hasHold: false }],
+  ['a later one may have overtaken', { hasHold: false, reached: 3 }],
+  ['a filter may have excluded', { filter: { city: [{ wildcard: 'B*n' }] } }],
+  ['is below a position from before the versions started again', { reached: 3, hasRestarted: true }],
+])('needs --undelivered, and no more, for an event that %s', async (_, facts) => {
+  expect(await check(facts)).toMatchObject({ undelivered: { length: 1 }, gaps: { length: 1 } })
+  const { gaps, notes } = await check({ ...facts, ...GO_AHEAD })
+  expect([...gaps, ...notes.awaited]).toEqual([])
+  expect(notes.notChecked).toMatchObject([{ place: 'queue of Mail' }])
+})
+
+it('waits for a dead letter that was redriven after the plan, although nothing records it', async () => {
+  const { find, notes } = await check({ ...GO_AHEAD, hasHold: false, isDead: true })
+  notes.dead.clear()
+  expect((await find()).gaps).toHaveLength(1)
+  expect([...notes.awaited]).toEqual(['e1'])
 })

@@ -74,6 +74,6 @@ it('calls a record unread, and not absent, if the role may not read the inbox', 
   const { table, read } = setUp()
   table.on(BatchGetCommand).rejects(denial('BatchGetItem')).on(GetCommand).rejects(denial('GetItem'))
   const error = 'you lack permission for dynamodb:GetItem: deploy `consumer.grantOperate(role)`'
-  expect(await read(IDS)).toEqual(IDS.map(() => ({ kind: 'unread', error })))
+  expect(await read(IDS)).toEqual(IDS.map(() => ({ kind: 'unread', error, cause: denial('GetItem') })))
   expect(table.calls().length).toBeLessThan(20)
 })

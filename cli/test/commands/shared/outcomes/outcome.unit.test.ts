@@ -1,10 +1,9 @@
 import { expect, it } from 'vitest'
-import { stateText } from '../../../../commands/history/history.js'
 import type { ShownLetter } from '../../../../commands/shared/consumers/letter.js'
 import type { DropRecord, SkipRecord } from '../../../../commands/shared/events/drop-records.js'
 import type { EventStatus } from '../../../../commands/shared/events/find-events.js'
 import type { ConsumerEvidence } from '../../../../commands/shared/outcomes/evidence.js'
-import { type Facts, outcomeOf } from '../../../../commands/shared/outcomes/outcome.js'
+import { type Facts, type OutcomeKind, outcomeOf } from '../../../../commands/shared/outcomes/outcome.js'
 
 const DAY = 86_400_000
 const inbox = {
@@ -25,7 +24,7 @@ type Given = Partial<
   ConsumerEvidence & Omit<Facts, 'event' | 'consumer'> & { status: EventStatus; detail: unknown }
 >
 
-function outcome({
+function judge({
   record = { kind: 'absent' },
   progress = { heldIds: [] },
   drops = [],
@@ -35,14 +34,13 @@ function outcome({
   detail,
   ...consumer
 }: Given) {
-  const found = outcomeOf({
+  return outcomeOf({
     event: {
       eventId: 'e',
       type: 'OrderPaid',
       occurredAt: new Date(0).toISOString(),
       status,
       detail,
-      note: null,
       position: { version: 5, index: 0, count: 1 },
     },
     consumer: {
@@ -61,7 +59,11 @@ function outcome({
     trail,
     now,
   })
-  return `${found.isIgnored ? stateText(found) : found.state}: ${found.note}`
+}
+
+function outcome(given: Given): string {
+  const { kind, state, note } = judge(given)
+  return `${kind === 'ignored' ? kind : state}: ${note}`
 }
 
 it.each<[string, Given, RegExp]>([
@@ -178,4 +180,20 @@ it.each<[string, Given, RegExp]>([
   ['comes after the position', passed(4), /^notHandled: it is not in its inbox/],
 ])('explains version 5 without a record, if it %s', (_, given, text) => {
   expect(outcome(given)).toMatch(text)
+})
+
+// biome-ignore format: one case per line is easier to scan
+it.each<[OutcomeKind, string, Given]>([
+  ['ignored', 'its held copy has not expired yet', { ...passed(7), progress: heldAfter(7) }],
+  ['held', 'the position is from before the versions started again', { hasHold: true, progress: heldAfter(7) }],
+  ['skipped', 'a skip covers it', passed(7, [4], [skip('Mail', 4, 6)])],
+  ['passed', 'the skips cannot be read', { ...passed(7), trail: { handled: [at(4)] } }],
+  ['passed', 'the inbox may have forgotten it', { ...passed(7), now: 36 * DAY }],
+  ['ahead', 'the position is before it', passed(4)],
+  ['ahead', 'an ordered consumer has no position', { ...passed(4), progress: { heldIds: [] } }],
+  ['unrecorded', 'the pattern is not known', { ...passed(4), patterns: [undefined] }],
+  ['unrecorded', 'the consumer does not wait for gaps', { ...passed(7), hasHold: false }],
+  ['dropped', 'it was dropped after its effect began', { record: { kind: 'started', until: 0 }, drops: dropsOf('Mail') }],
+])('calls version 5 %s if %s', (kind, _, given) => {
+  expect(judge(given).kind).toBe(kind)
 })
