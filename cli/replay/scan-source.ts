@@ -1,13 +1,11 @@
-import { type DynamoDBDocumentClient, GetCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { paginate } from '../../lib/aws/paginate.js'
+import { type DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
 import type { KeyNames } from '../../lib/environment.js'
-import { PARTITION_PREFIX } from '../../lib/store/layout.js'
-import type { IndexCursor } from '../../lib/store/owner-index.js'
-import { keyAttributes, keyOf, type RowKey, rowIdentity } from '../../lib/store/row.js'
+import { keyAttributes, type RowKey, rowIdentity } from '../../lib/store/row.js'
 import { chunk } from '../../lib/util/collections.js'
 import { mayMatchFilters, type ReplayFilters } from './filters.js'
 import { ReplayError } from './replay-plan.js'
 import { rowItem } from './row-source.js'
+import { eventIdOf, inEventOrder, scanRows } from './scan-rows.js'
 import type { ReplaySource, SourceItem } from './source.js'
 
 export interface ScanSourceOptions {
@@ -26,7 +24,7 @@ const CONCURRENT_READS = 25
 
 /**
  * Reads the rows of a time range from an outbox without an archive, in order of event ID. The position is an event ID.
- * Such rows are in no index, so it scans the table once. It asks only for keys, which is all that `grantRecover` allows.
+ * Such rows are in no index, so it scans the table once.
  */
 export class ScanSource implements ReplaySource {
   readonly #options: ScanSourceOptions
@@ -45,30 +43,14 @@ export class ScanSource implements ReplaySource {
   }
 
   async #scan(): Promise<readonly Candidate[]> {
-    const { client, tableName, keys, filters } = this.#options
-    const names = { '#partition': keys.partitionKey, ...(keys.sortKey && { '#sort': keys.sortKey }) }
-    const pages = paginate('LastEvaluatedKey', (from?: IndexCursor) =>
-      client.send(
-        new ScanCommand({
-          TableName: tableName,
-          ConsistentRead: true,
-          Select: 'SPECIFIC_ATTRIBUTES',
-          ProjectionExpression: Object.keys(names).join(', '),
-          FilterExpression: 'begins_with(#partition, :prefix)',
-          ExpressionAttributeNames: names,
-          ExpressionAttributeValues: { ':prefix': PARTITION_PREFIX },
-          ExclusiveStartKey: from,
-        }),
-      ),
-    )
-    const found: Candidate[] = []
-    for await (const { Items = [] } of pages)
-      for (const key of Items.map((item) => keyOf(item, keys))) {
+    const { client, filters } = this.#options
+    const { keys } = await scanRows(client, this.#options, {
+      isWanted: (key) => {
         const identity = rowIdentity(key)
-        if (identity !== undefined && mayMatchFilters(identity, filters))
-          found.push({ eventId: identity.eventId, key })
-      }
-    return found.sort((a, b) => (a.eventId < b.eventId ? -1 : 1))
+        return identity !== undefined && mayMatchFilters(identity, filters)
+      },
+    })
+    return inEventOrder(keys).map((key) => ({ eventId: eventIdOf(key), key }))
   }
 
   /** A row that has expired since the scan is left out. The run notices that by its plan's count. */

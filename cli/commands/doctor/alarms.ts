@@ -18,6 +18,13 @@ export interface Notice {
   readonly isMuted: boolean
 }
 
+const STALLED = 'consumer-stalled'
+
+/** A consumer lacks this alarm if version 0.3.0 or earlier deployed it, or if its stack is full. */
+export function hasStalledAlarm(notices: readonly Notice[] = []): boolean {
+  return notices.some(({ alarm }) => alarm.endsWith(`-${STALLED}`))
+}
+
 const PAGE_SIZE = 100
 const MAX_PAGES = 50
 
@@ -87,7 +94,7 @@ export class Alarms {
       const { AlarmName = '', AlarmDescription = '' } = alarm
       const stack = /--stack ([\w-]+)/.exec(AlarmDescription)?.[1]
       const isOther =
-        AlarmName === `${ownerOf(alarm)}-consumer-stalled` && !queueNames.some((name) => watches(alarm, name))
+        AlarmName === `${ownerOf(alarm)}-${STALLED}` && !queueNames.some((name) => watches(alarm, name))
       return isOther && (stack === undefined || stacks.includes(stack)) ? AlarmName : []
     })
   }

@@ -14,6 +14,7 @@ import {
   shardKey,
   shardOf,
 } from '../../../lib/store/row.js'
+import { inEventOrder } from '../../replay/scan-rows.js'
 import type { Feedback } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -21,7 +22,6 @@ import { getItems } from '../shared/aws/get-items.js'
 import { hasRelay } from '../shared/leftovers/contents.js'
 import {
   describeFormerTable,
-  inEventOrder,
   type RowTable,
   rowsLeftIn,
   sentUnder,

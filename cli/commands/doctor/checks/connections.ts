@@ -10,6 +10,7 @@ import { type Consumer, whyUnseen } from '../../shared/consumers/consumer.js'
 import { queueName } from '../../shared/consumers/consumer-queue.js'
 import { consumerIn } from '../../shared/consumers/find-consumers.js'
 import { matchPatterns } from '../../shared/events/pattern-match.js'
+import { hasStalledAlarm } from '../alarms.js'
 import { type Answer, type Check, problem, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
@@ -78,8 +79,7 @@ async function ofDisabledRule(
 /** Version 0.3.0 and earlier never set `expectsNoRule`. The alarm `consumer-stalled` shows a later one. */
 async function declaresItsRule({ deadLetterQueueUrl }: Consumer, context: DoctorContext): Promise<boolean> {
   const alarms = await context.alarms().catch(() => undefined)
-  const notices = alarms?.ofConsumer(deadLetterQueueUrl.split('/').at(-1) ?? '') ?? []
-  return notices.some(({ alarm }) => alarm.endsWith('-consumer-stalled'))
+  return hasStalledAlarm(alarms?.ofConsumer(queueName(deadLetterQueueUrl)))
 }
 
 /** The bus no longer knows a deleted rule or subscriber, but its stack does. */

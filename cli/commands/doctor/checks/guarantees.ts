@@ -8,6 +8,7 @@ import type { Consumer } from '../../shared/consumers/consumer.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/consumers/find-consumers.js'
 import { plural } from '../../text.js'
 import type { Notice } from '../alarms.js'
+import { hasStalledAlarm } from '../alarms.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
@@ -113,10 +114,9 @@ async function deadLetters(
   return { text: `dead letters expire${when}`, fix: DECLARE }
 }
 
-/** The construct's alarms lack `consumer-stalled` if an earlier release deployed them, or if the stack is full. */
 function stopping(notices: readonly Notice[] = []): Part[] {
-  const has = (name: string): boolean => notices.some(({ alarm }) => alarm.endsWith(`-${name}`))
-  if (!has('consumer-dead-letters') || has('consumer-stalled')) return []
+  const areOurs = notices.some(({ alarm }) => alarm.endsWith('-consumer-dead-letters'))
+  if (!areOurs || hasStalledAlarm(notices)) return []
   return [
     {
       text: 'no alarm fires if it stops',

@@ -6,6 +6,7 @@ import { inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { errorName, isNotFound } from '../../../../lib/errors.js'
 import { ATTRIBUTE, KEPT_PREFIX, OWNER } from '../../../../lib/store/layout.js'
+import type { FoundRows } from '../../../replay/scan-rows.js'
 import { CliError, isDenied } from '../../errors.js'
 import { type AwsClients, withCallNames } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
@@ -14,7 +15,6 @@ import { queueAttributes } from '../aws/queues.js'
 import {
   describeFormerTable,
   type FormerTable,
-  type FoundRows,
   GLANCE,
   rowsLeftIn,
   sentUnder,

@@ -1,9 +1,9 @@
-import { DescribeStackResourcesCommand } from '@aws-sdk/client-cloudformation'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { errorName } from '../../../../lib/errors.js'
 import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
+import { stackOf } from '../aws/stack-contents.js'
 import type { Consumer } from '../consumers/consumer.js'
 import { queueName } from '../consumers/consumer-queue.js'
 import type { ConsumerRoute } from '../consumers/find-consumers.js'
@@ -111,15 +111,4 @@ async function readHistories(
     }
   }
   return { histories, unread }
-}
-
-/** https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_DescribeStackResources.html */
-async function stackOf(
-  { cloudFormation }: AwsClients,
-  PhysicalResourceId: string,
-): Promise<string | undefined> {
-  const { StackResources = [] } = await cloudFormation.send(
-    new DescribeStackResourcesCommand({ PhysicalResourceId }),
-  )
-  return StackResources[0]?.StackName
 }

@@ -1,27 +1,20 @@
 // Finds the events that wait in a former table, or that have a former source.
 
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb'
-import { ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { paginate } from '../../../../lib/aws/paginate.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { UNPUBLISHED_OWNERS } from '../../../../lib/store/backlog.js'
-import { ATTRIBUTE, OWNER_INDEX, PARTITION_PREFIX } from '../../../../lib/store/layout.js'
-import { type IndexCursor, indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
-import { keyAttributes, keyOf, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
+import { ATTRIBUTE, OWNER_INDEX } from '../../../../lib/store/layout.js'
+import { indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
+import { keyAttributes, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { type FoundRows, inEventOrder, scanRows } from '../../../replay/scan-rows.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { getItems, projection } from '../aws/get-items.js'
+import { getItems } from '../aws/get-items.js'
 import { tableKeyNames } from '../aws/table-keys.js'
 import type { Leftover } from './leftover.js'
 
 export type RowTable = Pick<OutboxResources, 'tableName' | 'keys' | 'ttlAttribute'>
-
-export interface FoundRows {
-  readonly keys: readonly RowKey[]
-  /** False if the search stopped at its limit. */
-  readonly isComplete: boolean
-}
 
 export interface FormerTable extends RowTable {
   readonly streamArn?: string
@@ -89,14 +82,11 @@ export async function rowsLeftIn(
     names: { '#shard': ATTRIBUTE.shard },
     values: Object.fromEntries(UNPUBLISHED_OWNERS.map((owner) => [`:${owner}`, `${owner}#${region}#`])),
   }
-  const { keys, isComplete } = await scanRows(clients, table, filter, limits?.scanPages)
+  const { keys, isComplete } = await scanRows(clients.documents, table, {
+    filter,
+    maxPages: limits?.scanPages,
+  })
   return { keys: inEventOrder(keys), isComplete }
-}
-
-/** An event's ID begins with its time, and is the end of its key. */
-export function inEventOrder(keys: readonly RowKey[]): RowKey[] {
-  const id = ({ partition, sort = partition }: RowKey): string => sort.slice(sort.lastIndexOf('#') + 1)
-  return [...keys].sort((a, b) => (id(a) < id(b) ? -1 : 1))
 }
 
 /** The unpublished rows that would go out under a former source. @throws the SDK's error */
@@ -129,47 +119,5 @@ export function sentUnder(
     names: { '#source': ATTRIBUTE.source, '#sentAt': ATTRIBUTE.publishedAt },
     values: { ':source': source, ':leftAt': new Date(leftAt).toISOString() },
   }
-  return scanRows(clients, outbox, filter, maxPages)
-}
-
-interface RowFilter {
-  readonly expression: string
-  readonly names: Readonly<Record<string, string>>
-  readonly values: Readonly<Record<string, string>>
-}
-
-async function scanRows(
-  { documents }: AwsClients,
-  { tableName, keys: names }: RowTable,
-  filter: RowFilter,
-  maxPages?: number,
-): Promise<FoundRows> {
-  const { ProjectionExpression, ExpressionAttributeNames } = projection(Object.values<string>({ ...names }))
-  const pages = paginate(
-    'LastEvaluatedKey',
-    (after?: IndexCursor) =>
-      documents.send(
-        new ScanCommand({
-          TableName: tableName,
-          Select: 'SPECIFIC_ATTRIBUTES',
-          ProjectionExpression,
-          FilterExpression: `begins_with(#key, :prefix) AND (${filter.expression})`,
-          ExpressionAttributeNames: {
-            ...ExpressionAttributeNames,
-            ...filter.names,
-            '#key': names.partitionKey,
-          },
-          ExpressionAttributeValues: { ...filter.values, ':prefix': PARTITION_PREFIX },
-          ConsistentRead: true,
-          ExclusiveStartKey: after,
-        }),
-      ),
-    { maxPages },
-  )
-  const keys: RowKey[] = []
-  for await (const { Items = [], LastEvaluatedKey } of pages) {
-    for (const item of Items) keys.push(keyOf(item, names))
-    if (LastEvaluatedKey === undefined) return { keys, isComplete: true }
-  }
-  return { keys, isComplete: false }
+  return scanRows(clients.documents, outbox, { filter, maxPages })
 }

@@ -1,0 +1,73 @@
+// Finds rows that are in no index.
+
+import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { paginate } from '../../lib/aws/paginate.js'
+import type { KeyNames } from '../../lib/environment.js'
+import { PARTITION_PREFIX } from '../../lib/store/layout.js'
+import type { IndexCursor } from '../../lib/store/owner-index.js'
+import { keyOf, type RowKey } from '../../lib/store/row.js'
+
+export interface FoundRows {
+  readonly keys: readonly RowKey[]
+  /** False if the search stopped at its limit. */
+  readonly isComplete: boolean
+}
+
+interface RowScan {
+  readonly filter?: RowFilter
+  /** Keeps the keys of a large table out of memory. */
+  readonly isWanted?: (key: RowKey) => boolean
+  /** Of 1 MB. */
+  readonly maxPages?: number
+}
+
+interface RowFilter {
+  readonly expression: string
+  readonly names: Readonly<Record<string, string>>
+  readonly values: Readonly<Record<string, string>>
+}
+
+/**
+ * It asks only for keys, which is all that `grantRecover` allows.
+ *
+ * @throws the SDK's error
+ */
+export async function scanRows(
+  documents: DynamoDBDocumentClient,
+  { tableName, keys: names }: { readonly tableName: string; readonly keys: KeyNames },
+  { filter, isWanted = () => true, maxPages }: RowScan,
+): Promise<FoundRows> {
+  const projected = { '#partition': names.partitionKey, ...(names.sortKey && { '#sort': names.sortKey }) }
+  const pages = paginate(
+    'LastEvaluatedKey',
+    (after?: IndexCursor) =>
+      documents.send(
+        new ScanCommand({
+          TableName: tableName,
+          Select: 'SPECIFIC_ATTRIBUTES',
+          ProjectionExpression: Object.keys(projected).join(', '),
+          FilterExpression: `begins_with(#partition, :prefix)${filter ? ` AND (${filter.expression})` : ''}`,
+          ExpressionAttributeNames: { ...projected, ...filter?.names },
+          ExpressionAttributeValues: { ...filter?.values, ':prefix': PARTITION_PREFIX },
+          ConsistentRead: true,
+          ExclusiveStartKey: after,
+        }),
+      ),
+    { maxPages },
+  )
+  const keys: RowKey[] = []
+  for await (const { Items = [], LastEvaluatedKey } of pages) {
+    keys.push(...Items.map((item) => keyOf(item, names)).filter(isWanted))
+    if (LastEvaluatedKey === undefined) return { keys, isComplete: true }
+  }
+  return { keys, isComplete: false }
+}
+
+/** An event's ID begins with its time. */
+export function inEventOrder(keys: readonly RowKey[]): RowKey[] {
+  return [...keys].sort((a, b) => (eventIdOf(a) < eventIdOf(b) ? -1 : 1))
+}
+
+export function eventIdOf({ partition, sort = partition }: RowKey): string {
+  return sort.slice(sort.lastIndexOf('#') + 1)
+}
