@@ -5,6 +5,7 @@ import { Grant, type IGrantable, PolicyStatement, ServicePrincipal } from 'aws-c
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { Bucket, type IBucket, type LifecycleRule, StorageClass } from 'aws-cdk-lib/aws-s3'
 import type { Construct, IConstruct } from 'constructs'
+import { PART } from '../deployed-names.js'
 import { AGE_TAG, ageSteps, archivePrefix } from '../store/layout.js'
 import { privateBucket } from './bucket.js'
 import { finalBusName, noOutboxReplay } from './bus.js'
@@ -35,7 +36,7 @@ export function archiveBucket(
 ): IBucket | undefined {
   if (archive === undefined || archive === false) return undefined
   if (archive !== true) return archive
-  return new Bucket(scope, 'Archive', {
+  return new Bucket(scope, PART.archive, {
     ...privateBucket(encryptionKey),
     lifecycleRules: lifecycleRules(keepArchiveFor),
   })

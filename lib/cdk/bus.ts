@@ -4,6 +4,7 @@ import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
+import { PART } from '../deployed-names.js'
 import { MIGRATION_BUS_VARIABLE } from '../environment.js'
 import { RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { REPLAY_MARK } from '../store/layout.js'
@@ -74,7 +75,7 @@ export function outboxBus(
 ): OutboxBus {
   if (eventBus !== undefined) return { eventBus }
   if (encryptionKey === undefined) return { eventBus: new EventBus(scope, 'EventBus', { eventBusName }) }
-  const eventBusDeadLetterQueue = new Queue(scope, 'EventBusDeadLetterQueue', {
+  const eventBusDeadLetterQueue = new Queue(scope, PART.busDeadLetterQueue, {
     ...encryptedQueue(undefined),
     ...NO_DEAD_LETTERS,
     retentionPeriod: QUEUE_RETENTION,

@@ -5,6 +5,7 @@ import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { EventSourceMapping, type IFunction, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
+import { PART } from '../deployed-names.js'
 import { type CommonFunctionOptions, type FunctionSettings, outboxFunction } from './function.js'
 import {
   encryptedQueue,
@@ -38,7 +39,7 @@ export function createRedrive(
   settings: RedriveOptions,
   { table, redriveQueue }: RedriveResources,
 ): LambdaFunction {
-  const fn = outboxFunction(scope, 'Redrive', {
+  const fn = outboxFunction(scope, PART.redrive, {
     description: `Redrives the dead letters of outbox ${settings.name}`,
     handler: 'redrive',
     timeout: REDRIVE_TIMEOUT,
@@ -88,7 +89,7 @@ export function redriveQueues(
   redriveFunction: () => IFunction,
 ): RedriveQueues {
   const common = { ...encryptedQueue(encryptionKey), retentionPeriod: QUEUE_RETENTION }
-  const deadLetterQueue = new Queue(scope, 'DeadLetterQueue', {
+  const deadLetterQueue = new Queue(scope, PART.deadLetterQueue, {
     ...common,
     removalPolicy: RemovalPolicy.RETAIN,
   })
@@ -97,7 +98,7 @@ export function redriveQueues(
     // SQS only redrives from a queue that another queue names as its dead-letter queue. Without this redrive policy,
     // the SQS console would refuse to move notices.
     // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_StartMessageMoveTask.html
-    redriveQueue: new Queue(scope, 'RedriveQueue', {
+    redriveQueue: new Queue(scope, PART.redriveQueue, {
       ...common,
       ...NO_DEAD_LETTERS,
       // The queue is kept, because its messages are for events that have not been delivered yet.

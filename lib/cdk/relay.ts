@@ -13,6 +13,7 @@ import {
 } from 'aws-cdk-lib/aws-lambda'
 import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
+import { PART } from '../deployed-names.js'
 import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../limits.js'
 import { ATTRIBUTE, OWNER } from '../store/layout.js'
 import {
@@ -205,7 +206,7 @@ export function createRelay(
   resources: RelayResources,
   final: () => RelayOptions,
 ): Relay {
-  const relayFunction = outboxFunction(scope, 'Relay', {
+  const relayFunction = outboxFunction(scope, PART.relay, {
     description: `Forwards the events of outbox ${settings.name} to EventBridge`,
     handler: 'relay',
     timeout: settings.relay.timeout,
@@ -227,7 +228,7 @@ export function createRelay(
 
 /** Creates the queue that receives the stream positions of records that the mapping gave up on. */
 export function relayFailureQueue(scope: Construct, encryptionKey: IKey | undefined): Queue {
-  return new Queue(scope, 'RelayFailureQueue', {
+  return new Queue(scope, PART.relayFailureQueue, {
     ...encryptedQueue(encryptionKey),
     ...NO_DEAD_LETTERS,
     retentionPeriod: QUEUE_RETENTION,

@@ -2,6 +2,7 @@ import { Duration, Tokenization } from 'aws-cdk-lib'
 import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IEventSourceMapping, IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
+import { PART } from '../deployed-names.js'
 import { ENVIRONMENT } from '../environment.js'
 import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../limits.js'
 import { OWNER_INDEX } from '../store/layout.js'
@@ -225,7 +226,7 @@ export function createSweeper(
   final: () => SweeperOptions,
 ): LambdaFunction {
   const { sweeper } = settings
-  const fn = outboxFunction(scope, 'Sweeper', {
+  const fn = outboxFunction(scope, PART.sweeper, {
     description: `Sends the failed and scheduled events of outbox ${settings.name}`,
     handler: 'sweeper',
     timeout: sweeper.timeout,
@@ -252,7 +253,7 @@ export function createSweeper(
     },
   })
   grantSweeper(fn, resources)
-  functionSchedule(scope, 'SweepSchedule', {
+  functionSchedule(scope, PART.sweepSchedule, {
     description: 'Sweeps the outbox',
     interval: sweeper.interval,
     target: fn,

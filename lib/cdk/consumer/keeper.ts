@@ -5,6 +5,7 @@ import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { Bucket, type IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { Construct } from 'constructs'
+import { PART } from '../../deployed-names.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { KEPT_PREFIX } from '../../store/layout.js'
 import { privateBucket } from '../bucket.js'
@@ -33,7 +34,7 @@ interface Keeper {
 /** Creates the bucket for a consumer's old dead letters, and the scheduled function that moves them there. */
 export function createKeeper(scope: Construct, options: KeeperOptions): Keeper {
   const { consumerName, queue, deadLetterQueue, keepDeadLettersFor: expiration, encryptionKey } = options
-  const bucket = new Bucket(scope, 'DeadLetterBucket', {
+  const bucket = new Bucket(scope, PART.deadLetterBucket, {
     ...privateBucket(encryptionKey),
     // S3 counts from the move, so the keeper deletes a letter sooner. This rule holds even if the keeper is gone.
     lifecycleRules: expiration && [{ id: 'keep-dead-letters-for', prefix: KEPT_PREFIX, expiration }],

@@ -4,6 +4,7 @@ import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { EventSourceMapping, type IFunction, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { DeduplicationScope, FifoThroughputLimit, type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
+import { PART } from '../../deployed-names.js'
 import type { CustomEventBusAttributes } from '../custom-bus.js'
 import { giveWay } from '../limits/give-way.js'
 import {
@@ -215,7 +216,7 @@ export function consumerQueues(
   }
   // A FIFO queue needs a FIFO dead-letter queue.
   // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-dead-letter-queues.html
-  const deadLetterQueue = new Queue(scope, 'DeadLetterQueue', {
+  const deadLetterQueue = new Queue(scope, PART.deadLetterQueue, {
     ...common,
     ...encrypted,
     ...(fifo ? { fifo: true } : {}),
@@ -231,7 +232,7 @@ export function consumerQueues(
       return final().maxReceiveCount
     return allowedReceives({ ...final(), visibilityTimeout })
   })
-  const queue: Queue = new Queue(scope, 'Queue', {
+  const queue: Queue = new Queue(scope, PART.queue, {
     ...common,
     ...encrypted,
     ...(fifo ? FIFO : {}),
@@ -281,9 +282,9 @@ function undeliveredQueues(
     ...(fifo ? NO_DEAD_LETTERS : {}),
     retentionPeriod: QUEUE_RETENTION,
   }
-  const standard = (): Queue => new Queue(scope, 'UndeliveredQueue', props)
+  const standard = (): Queue => new Queue(scope, PART.undeliveredQueue, props)
   if (!fifo || customEventBus === undefined) return { undeliveredQueue: standard() }
-  const undeliveredFifoQueue = new Queue(scope, 'UndeliveredFifoQueue', { ...props, ...FIFO })
+  const undeliveredFifoQueue = new Queue(scope, PART.undeliveredFifoQueue, { ...props, ...FIFO })
   return {
     undeliveredFifoQueue,
     undeliveredQueue: eventBus === undefined ? undeliveredFifoQueue : standard(),
@@ -307,7 +308,7 @@ export function consumerMapping(
   { batchSize, maxBatchingWindow, maxConcurrency }: QueueSettings,
   { handler, queue }: { readonly handler: IFunction; readonly queue: IQueue },
 ): EventSourceMapping {
-  return new EventSourceMapping(scope, 'Mapping', {
+  return new EventSourceMapping(scope, PART.mapping, {
     target: handler,
     eventSourceArn: queue.queueArn,
     enabled: true,

@@ -11,6 +11,7 @@ import {
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
 import type { ConsumerDefinition } from '../../consumer/setup/define-consumer.js'
+import { PART, routeDescription } from '../../deployed-names.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../../limits.js'
 import { HEARTBEAT } from '../../telemetry/names.js'
 import { allowEventBridge, noReplay, validateClassicBus, validateSource } from '../bus.js'
@@ -87,8 +88,8 @@ export function consumerRule(
   { name, fifo, encryptionKey }: RuleOptions,
   { eventBus, eventPattern, queues: { queue, undeliveredQueue }, ownRule }: ConsumerRuleSource,
 ): Rule {
-  const rule = new Rule(scope, 'Rule', {
-    description: `Events for the consumer ${name}`,
+  const rule = new Rule(scope, PART.rule, {
+    description: routeDescription(name),
     eventBus,
     eventPattern,
     ...(ownRule === undefined ? {} : { enabled: false }),

@@ -4,6 +4,7 @@ import type { EventPattern } from 'aws-cdk-lib/aws-events'
 import { type IRole, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import { Construct, type IConstruct } from 'constructs'
+import { routeDescription } from '../../deployed-names.js'
 import type { CustomEventBusAttributes } from '../custom-bus.js'
 import { grantSendOnly } from '../queue.js'
 import { deployApart } from '../synth/deployment-order.js'
@@ -89,7 +90,7 @@ class Subscriber extends Construct implements ConsumerSubscriber {
       type: SUBSCRIBER_TYPE,
       properties: {
         Name: name,
-        Description: `Events for the consumer ${consumerName}`,
+        Description: routeDescription(consumerName),
         EventBusArn: bus.eventBusArn,
         Type: fifo ? 'FIFO' : 'UNORDERED',
         ...(startFrom === 'earliest'

@@ -12,6 +12,7 @@ import {
 } from 'aws-cdk-lib/aws-dynamodb'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
+import { PART } from '../../deployed-names.js'
 import { ENVIRONMENT, type KeyNames } from '../../environment.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
 import { orderRisks, outboxIndexRisks } from '../../table-advice.js'
@@ -106,7 +107,7 @@ function validateGivenStream({ tableName }: ITable, tableStreamArn: string | und
 }
 
 function ownTable(scope: Construct, settings: OwnTableOptions): TableV2 {
-  return createTable(scope, 'Table', {
+  return createTable(scope, PART.table, {
     ...ownTableProps(settings),
     dynamoStream: StreamViewType.NEW_IMAGE,
     globalSecondaryIndexes: [OUTBOX_INDEX],

@@ -1,5 +1,6 @@
 import type { StackResourceSummary } from '@aws-sdk/client-cloudformation'
 import { DescribeEventBusCommand } from '@aws-sdk/client-eventbridge'
+import { PART, withoutHash } from '../../../../lib/deployed-names.js'
 import { isCustomBusArn } from '../../../../lib/destination/custom-bus-ids.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { requireResource } from '../../shared/aws/find-outbox.js'
@@ -135,7 +136,7 @@ function guardsOf(
     ({ ResourceType, PhysicalResourceId }) =>
       ResourceType === 'AWS::Lambda::Function' && PhysicalResourceId === sweeperName,
   )
-  const prefix = /^(.*)Sweeper$/.exec(withoutHash(sweeper?.LogicalResourceId))?.[1]
+  const prefix = new RegExp(`^(.*)${PART.sweeper}$`).exec(withoutHash(sweeper?.LogicalResourceId))?.[1]
   if (prefix === undefined) return undefined
   return Object.keys(GUARDS).flatMap((name) => {
     const resource = resources.find(
@@ -145,8 +146,4 @@ function guardsOf(
     const sid = resource.PhysicalResourceId?.split('|').find((part) => part.startsWith(name)) ?? name
     return { name, sid, logicalId: resource.LogicalResourceId ?? name }
   })
-}
-
-function withoutHash(logicalId = ''): string {
-  return logicalId.replace(/[0-9A-F]{8}$/, '')
 }

@@ -1,6 +1,7 @@
 // Finds the consumers whose rule or subscriber was switched off or deleted. Their events count as published all the same.
 
 import type { Rule } from '@aws-sdk/client-eventbridge'
+import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
@@ -8,7 +9,6 @@ import { StackContents, stackOf } from '../../shared/aws/stack-contents.js'
 import { readBusRules } from '../../shared/consumers/bus-rules.js'
 import { type Consumer, whyUnseen } from '../../shared/consumers/consumer.js'
 import { queueName } from '../../shared/consumers/consumer-queue.js'
-import { consumerIn } from '../../shared/consumers/find-consumers.js'
 import { matchPatterns } from '../../shared/events/pattern-match.js'
 import { hasStalledAlarm } from '../alarms.js'
 import { type Answer, type Check, problem, unknown, warning } from '../check.js'
@@ -37,11 +37,11 @@ async function ofRule(rule: Rule, busArn: string, context: DoctorContext): Promi
   // The check `consumers` says why they cannot be read.
   const targets = await context.rules.targets(busArn, rule).catch(() => undefined)
   if (targets === undefined) return []
-  const queueArn = targets.find(({ Id }) => Id === 'Target0')?.Arn
+  const queueArn = targets.find(({ Id }) => Id === CONSUMER_TARGET_ID)?.Arn
   if (queueArn === undefined)
     return [
       problem(
-        `The rule ${rule.Name} on ${busName(busArn)} has lost its target Target0, the queue of ${name}`,
+        `The rule ${rule.Name} on ${busName(busArn)} has lost its target ${CONSUMER_TARGET_ID}, the queue of ${name}`,
         `add it again as the template has it, ${REPLAY}`,
       ),
     ]

@@ -1,13 +1,14 @@
 // Lists who else gets the outbox's events. They have no part of a consumer's guarantee. These checks report nothing if
 // the consumers cannot be listed, because the check `consumers` says why.
 
+import { consumerIn } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { isDenied } from '../../errors.js'
 import type { CustomBusApi, Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { readBusRules, sharedConsumers } from '../../shared/consumers/bus-rules.js'
-import { asRulePattern, CONCURRENT_CONSUMERS, consumerIn } from '../../shared/consumers/find-consumers.js'
+import { asRulePattern, CONCURRENT_CONSUMERS } from '../../shared/consumers/find-consumers.js'
 import { matchPatterns } from '../../shared/events/pattern-match.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
 

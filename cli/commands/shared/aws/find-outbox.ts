@@ -1,6 +1,7 @@
 import { DescribeStacksCommand, type Stack, type StackResourceSummary } from '@aws-sdk/client-cloudformation'
 import type { FunctionConfiguration } from '@aws-sdk/client-lambda'
 import { paginate } from '../../../../lib/aws/paginate.js'
+import { PART, withoutHash } from '../../../../lib/deployed-names.js'
 import {
   DEFAULT_KEYS,
   DEFAULT_TTL_ATTRIBUTE,
@@ -180,9 +181,10 @@ async function searchStack(clients: AwsClients, stack: string, chosen = ''): Pro
   return all
 }
 
-/** The CDK ends a logical ID with the construct's ID and a hash. An ID without a hash was overridden. */
+/** An overridden logical ID can be any function's. */
 function mayBeOurs({ LogicalResourceId: id = '' }: StackResourceSummary): boolean {
-  return /(Relay|Sweeper|Redrive)[0-9A-F]{8}$/.test(id) || !/[0-9A-F]{8}$/.test(id)
+  const path = withoutHash(id)
+  return path === id || [PART.relay, PART.sweeper, PART.redrive].some((part) => path.endsWith(part))
 }
 
 /** Reads the functions whose logical IDs may be an outbox's. If that gives only part of one, it reads the rest. */

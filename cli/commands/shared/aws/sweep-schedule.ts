@@ -1,4 +1,5 @@
 import { ListSchedulesCommand, type ScheduleSummary } from '@aws-sdk/client-scheduler'
+import { PART } from '../../../../lib/deployed-names.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
 import { StackContents } from './stack-contents.js'
@@ -18,7 +19,7 @@ export async function findSweepSchedule(
   const contents = await StackContents.list(clients, stack)
   const names = new Set([
     ...contents.physicalIds(TYPE, ({ LogicalResourceId = '' }) =>
-      LogicalResourceId.includes('SweepSchedule'),
+      LogicalResourceId.includes(PART.sweepSchedule),
     ),
     // The app may have overridden the logical ID.
     ...contents.physicalIds(TYPE),

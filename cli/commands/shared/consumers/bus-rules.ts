@@ -1,6 +1,7 @@
 // Reads the rules of the outbox's classic bus, to find who gets its events besides its consumers.
 
 import type { Rule, Target } from '@aws-sdk/client-eventbridge'
+import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
@@ -12,7 +13,7 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import type { RuleCache } from '../aws/rules.js'
 import { matchPatterns } from '../events/pattern-match.js'
-import { CONCURRENT_CONSUMERS, type ConsumerRoute, consumerIn, findConsumers } from './find-consumers.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, findConsumers } from './find-consumers.js'
 
 interface RuleFacts {
   readonly name: string
@@ -45,7 +46,9 @@ export async function readBusRules(
     if (!isWanted(facts)) return []
     try {
       const targets = await cache.targets(classic, rule)
-      return [{ ...facts, targets: targets.filter(({ Id }) => !facts.isOfConsumer || Id !== 'Target0') }]
+      return [
+        { ...facts, targets: targets.filter(({ Id }) => !facts.isOfConsumer || Id !== CONSUMER_TARGET_ID) },
+      ]
     } catch (error) {
       if (isNotFound(error)) return [{ ...facts, targets: [] }]
       if (!isDenied(error)) throw error

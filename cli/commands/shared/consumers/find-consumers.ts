@@ -1,6 +1,7 @@
 // Finds consumers through the bus, which knows them all, whatever their stack. Every release has given a consumer's
 // rule or subscriber the same description.
 
+import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { groupBy, mapConcurrently } from '../../../../lib/util/collections.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
@@ -32,7 +33,6 @@ export interface FoundConsumers {
 
 type Found = ConsumerRoute | UnreadRoute
 
-const DESCRIPTION = /^Events for the consumer (\S+)$/
 export const CONCURRENT_CONSUMERS = 5
 
 /**
@@ -68,11 +68,6 @@ export async function findConsumers(
   }
 }
 
-/** The consumer that a rule or subscriber belongs to, if any. */
-export function consumerIn(description: string = ''): string | undefined {
-  return DESCRIPTION.exec(description)?.[1]
-}
-
 async function byRules(cache: RuleCache, bus: string, source: string | undefined): Promise<Found[]> {
   const found = await mapConcurrently(
     await cache.rules(bus),
@@ -81,8 +76,7 @@ async function byRules(cache: RuleCache, bus: string, source: string | undefined
       if (name === undefined || !mayMatch(rule.EventPattern, 'source', source)) return []
       try {
         const targets = await cache.targets(bus, rule)
-        // The construct's target comes first. A user may have added others.
-        const target = targets.find(({ Id }) => Id === 'Target0')
+        const target = targets.find(({ Id }) => Id === CONSUMER_TARGET_ID)
         if (target?.Arn === undefined) return []
         return [route(name, target.Arn, target.DeadLetterConfig?.Arn, parseJson(rule.EventPattern))]
       } catch (error) {

@@ -1,11 +1,12 @@
 // Tells which of the resources that CloudFormation retained were an outbox's or a consumer's. The CDK makes a logical ID
 // from the construct's path and a hash, so the parts of one construct share a prefix.
 
+import { CONSUMER_MARK, OUTBOX_MARK, PART, pathOf, withoutHash } from '../../../../lib/deployed-names.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { queueName } from '../consumers/consumer-queue.js'
 import type { ConsumerRoute } from '../consumers/find-consumers.js'
 import type { Kind, Leftover } from './leftover.js'
-import { type Change, CONSUMER_MARK, OUTBOX_MARK, type Resource, type StackHistory } from './stack-history.js'
+import type { Change, Resource, StackHistory } from './stack-history.js'
 
 type Route = Pick<ConsumerRoute, 'name' | 'undeliveredArns'>
 /** Each part's construct ID, its resource type and its kind. */
@@ -15,19 +16,19 @@ const QUEUE = 'AWS::SQS::Queue'
 const BUCKET = 'AWS::S3::Bucket'
 
 const CONSUMER_PARTS: Parts = [
-  ['DeadLetterQueue', QUEUE, 'dead-letter queue'],
-  ['UndeliveredQueue', QUEUE, 'undelivered queue'],
-  ['UndeliveredFifoQueue', QUEUE, 'undelivered queue'],
-  ['Queue', QUEUE, 'queue'],
-  ['DeadLetterBucket', BUCKET, 'bucket'],
+  [PART.deadLetterQueue, QUEUE, 'dead-letter queue'],
+  [PART.undeliveredQueue, QUEUE, 'undelivered queue'],
+  [PART.undeliveredFifoQueue, QUEUE, 'undelivered queue'],
+  [PART.queue, QUEUE, 'queue'],
+  [PART.deadLetterBucket, BUCKET, 'bucket'],
 ]
 
 const OUTBOX_PARTS: Parts = [
-  ['DeadLetterQueue', QUEUE, 'notices'],
-  ['RedriveQueue', QUEUE, 'notices'],
-  ['EventBusDeadLetterQueue', QUEUE, 'notices'],
-  ['Archive', BUCKET, 'archive'],
-  ['Table', 'AWS::DynamoDB::GlobalTable', 'table'],
+  [PART.deadLetterQueue, QUEUE, 'notices'],
+  [PART.redriveQueue, QUEUE, 'notices'],
+  [PART.busDeadLetterQueue, QUEUE, 'notices'],
+  [PART.archive, BUCKET, 'archive'],
+  [PART.table, 'AWS::DynamoDB::GlobalTable', 'table'],
 ]
 
 /** Leaves out the user's own resources, and those of another outbox that the stack still has. */
@@ -62,10 +63,9 @@ function partOf(
   known: readonly string[],
   parts: Parts,
 ): { readonly prefix: string; readonly kind: Kind } | undefined {
-  const path = logicalId.replace(/[0-9A-F]{8}$/, '')
+  const path = withoutHash(logicalId)
   for (const [id, , kind] of parts.filter(([, itsType]) => itsType === type)) {
-    // The CDK leaves out an ID if the one before it ends in the same way.
-    const prefix = known.find((one) => path === (one.endsWith(id) ? one : `${one}${id}`))
+    const prefix = known.find((one) => path === pathOf(one, id))
     if (prefix !== undefined) return { prefix, kind }
   }
   return undefined

@@ -3,6 +3,7 @@
 
 import { DescribeStackEventsCommand, type StackEvent } from '@aws-sdk/client-cloudformation'
 import { paginate } from '../../../../lib/aws/paginate.js'
+import { CONSUMER_MARK, OUTBOX_MARK } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -50,10 +51,6 @@ export const RECENT: number = 35 * 24 * 3_600_000
 /** A page has about 100 events. A stack with an outbox or a consumer is read at least this far. */
 const USUAL_PAGES = 30
 const MAX_PAGES = { glance: 5, usual: 300 } as const
-
-/** Every outbox has the first of these queues, and every consumer has one of the others. */
-export const OUTBOX_MARK: RegExp = /^(.*)RelayFailureQueue[0-9A-F]{8}$/
-export const CONSUMER_MARK: RegExp = /^(.*)Undelivered(?:Fifo)?Queue[0-9A-F]{8}$/
 
 /** @param stack its name, or its ID if it may have been deleted @throws the SDK's error */
 export async function readHistory(
