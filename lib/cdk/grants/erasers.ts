@@ -5,7 +5,6 @@ import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import { archivePrefix, OWNER_INDEX } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
 import { markOperator } from '../guards/guarded-roles.js'
-import { grantAll, type Statement } from '../limits/operator-policy.js'
 import { grantTableKey, ONLY_OUTBOX_KEYS } from '../table/access.js'
 import { grantCountLeftovers, grantCountLetters } from './leftovers.js'
 import {
@@ -16,6 +15,7 @@ import {
   toFindConsumer,
   toRemoveLetters,
 } from './operators.js'
+import { grantAll, type Statement } from './statements.js'
 
 /** @throws when the grantee has no policy to add to */
 export function grantErase(grantee: IGrantable, outbox: OperatedOutbox): Grant {

@@ -13,9 +13,9 @@ import {
   OWNER_INDEX,
   RECOVERED_INBOX_ATTRIBUTES,
 } from '../../store/layout.js'
-import { grantAll, grantIfRoom, type Statement } from '../limits/operator-policy.js'
 import { acknowledgePatterns } from '../synth/cdk-nag.js'
 import { type Condition, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from '../table/access.js'
+import { grantAll, grantIfRoom, type Statement } from './statements.js'
 
 /** To fit a name's limit, CloudFormation shortens the stack's name. A bucket's keeps the least, a little more than this. */
 const KEPT_CHARACTERS = 20

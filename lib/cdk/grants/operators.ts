@@ -23,9 +23,9 @@ import { type Buses, classicBus } from '../bus.js'
 import type { ConsumerSubscriber } from '../consumer/subscriber.js'
 import { CustomEventBus } from '../custom-bus.js'
 import { markOperator } from '../guards/guarded-roles.js'
-import { grantAll, type Statement } from '../limits/operator-policy.js'
 import { type Condition, grantTableKey, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from '../table/access.js'
 import { grantCountLeftovers, grantCountLetters } from './leftovers.js'
+import { grantAll, type Statement } from './statements.js'
 
 export interface OperatedOutbox extends Construct, Buses {
   readonly outboxName: string

@@ -3,8 +3,8 @@
 import type { Grant, IGrantable, Role } from 'aws-cdk-lib/aws-iam'
 import type { IEventSourceMapping, IFunction, IVersion } from 'aws-cdk-lib/aws-lambda'
 import type { Schedule } from 'aws-cdk-lib/aws-scheduler'
-import { grantAll, type Statement } from '../limits/operator-policy.js'
 import { type OperatedConsumer, type OperatedOutbox, toFindConsumer } from './operators.js'
+import { grantAll, type Statement } from './statements.js'
 
 /** @throws when the grantee has no policy to add to */
 export function grantPause(grantee: IGrantable, outbox: OperatedOutbox): Grant {

@@ -17,7 +17,7 @@ import {
 } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { member } from '../synth/final-values.js'
-import { once, oncePerStage } from './finished-app.js'
+import { once, oncePerStage } from '../synth/finished-app.js'
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html */
 export const MAX_OUTPUTS = 200

@@ -3,8 +3,8 @@
 import { CfnResource, Stack, Token } from 'aws-cdk-lib'
 import { Role } from 'aws-cdk-lib/aws-iam'
 import { member } from '../synth/final-values.js'
+import { oncePerStage } from '../synth/finished-app.js'
 import { deployedSize } from './deployed-size.js'
-import { oncePerStage } from './finished-app.js'
 
 /** https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html */
 const MAX_INLINE = { role: 10_240, group: 5_120, user: 2_048 } as const

@@ -3,8 +3,8 @@
 import { Annotations, type CfnResource, Stack } from 'aws-cdk-lib'
 import { type Alarm, CfnAlarm, CfnCompositeAlarm } from 'aws-cdk-lib/aws-cloudwatch'
 import type { IConstruct } from 'constructs'
-import { oncePerStage } from '../limits/finished-app.js'
 import { finalProperty } from '../synth/final-values.js'
+import { oncePerStage } from '../synth/finished-app.js'
 import { isResource, resourceOf } from '../synth/resource-type.js'
 import { addWarnings } from '../synth/validation.js'
 
