@@ -18,6 +18,7 @@ import type { Construct } from 'constructs'
 import { OutboxError } from '../errors.js'
 import { dropsMetrics } from '../telemetry/names.js'
 import { deployedSize, mostBytes } from './limits/deployed-size.js'
+import { propertyOverrides } from './synth/cdk-internals.js'
 import { finalProperty, member } from './synth/final-values.js'
 import { resourceOf } from './synth/resource-type.js'
 import { validateInteger, type Warning, warnAtSynth } from './synth/validation.js'
@@ -132,7 +133,7 @@ export function variableIfItFits(
 
 function mostVariableBytes(fn: LambdaFunction): number {
   const resource = resourceOf(fn, CfnFunction)
-  const overridden = ['rawOverrides', 'Properties', 'Environment'].reduce<unknown>(member, resource)
+  const overridden = resource && propertyOverrides(resource)['Environment']
   return mostBytes(fn, resource?.environment) + mostBytes(fn, overridden)
 }
 

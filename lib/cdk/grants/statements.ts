@@ -4,7 +4,7 @@ import { CfnResource } from 'aws-cdk-lib'
 import { Grant, type IGrantable, type IPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Dependable } from 'constructs'
 import { OperatorPolicy } from '../limits/operator-policy.js'
-import { ROLE_POLICY } from '../limits/policy-room.js'
+import { defaultPolicyOf } from '../synth/cdk-internals.js'
 import { member } from '../synth/final-values.js'
 import type { Condition } from '../table/access.js'
 
@@ -65,7 +65,7 @@ const policiesOfPrincipals = new WeakMap<IPrincipal, OperatorPolicy>()
 function policyBehind({ grantPrincipal }: IGrantable, grant: Grant): OperatorPolicy | undefined {
   // A grant to a role of the app names its policy only at synth.
   const roots = Role.isRole(grantPrincipal)
-    ? [grantPrincipal.node.tryFindChild(ROLE_POLICY)]
+    ? [defaultPolicyOf(grantPrincipal)]
     : Dependable.of(grant).dependencyRoots
   const resource = roots.find((root) => member(member(root, 'document'), 'statementCount') !== undefined)
     ?.node.defaultChild

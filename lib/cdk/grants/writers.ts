@@ -6,7 +6,7 @@ import { ENVIRONMENT } from '../../environment.js'
 import { OutboxError } from '../../errors.js'
 import { REQUEST_PREFIX } from '../../store/layout.js'
 import { functionOf, unqualified, variablesWarnings } from '../function.js'
-import { member } from '../synth/final-values.js'
+import { variableNames } from '../synth/cdk-internals.js'
 import { addWarnings, validateEnvironment, type Warning, warnAtSynth } from '../synth/validation.js'
 import { grantTableKey, IN_TRANSACTION, onlyKeys, outboxRowDenials } from '../table/access.js'
 import type { TableAttributes } from '../table/table.js'
@@ -111,7 +111,7 @@ export function setWriterEnvironment(
   if (error !== undefined && isPlain)
     throw new OutboxError('INVALID_CONFIGURATION', error, { path: fn.node.path })
   if (error !== undefined) addWarnings(fn, [{ id: 'writerEnvironment', text: error }])
-  else if (isPlain || !hasVariable(fn, ENVIRONMENT.tableName)) {
+  else if (isPlain || !variableNames(fn).includes(ENVIRONMENT.tableName)) {
     if (!outboxOfFunction.has(fn)) warnAtSynth(fn, () => variablesWarnings(fn))
     outboxOfFunction.set(fn, outbox.node.path)
     for (const [name, value] of Object.entries(environment)) fn.addEnvironment(name, value)
@@ -144,16 +144,4 @@ function validateWriter(fn: LambdaFunction, outbox: IConstruct): string[] {
             'and give its writerEnvironment to the function under names of your own.',
         ]),
   ]
-}
-
-/**
- * Reads a private member, because resolving the public one now would fix the app's lazy values too early. Newer CDKs keep
- * the variables in a map, and older ones in an object.
- */
-function hasVariable(fn: LambdaFunction, name: string): boolean {
-  const variables = member(fn, 'environment')
-  const keys = member(variables, 'keys')
-  return (typeof keys === 'function' ? [...keys.call(variables)] : Object.keys(variables ?? {})).includes(
-    name,
-  )
 }

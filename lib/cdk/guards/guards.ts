@@ -9,7 +9,7 @@ import type { Construct } from 'constructs'
 import { AGE_TAG } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
 import type { OperatedOutbox } from '../grants/operators.js'
-import { member } from '../synth/final-values.js'
+import { emptyingRole } from '../synth/cdk-internals.js'
 import { resourceOf } from '../synth/resource-type.js'
 import { invalidConfiguration } from '../synth/validation.js'
 import { type Condition, outboxRowDenials } from '../table/access.js'
@@ -96,14 +96,6 @@ function guardAgeTag(bucket: IBucket, writer: IFunction): void {
       }),
     }),
   )
-}
-
-/** The role with which the CDK empties the bucket before it deletes it. Only set if the app asked for that. */
-function emptyingRole(bucket: IBucket): string | undefined {
-  if (bucket.node.tryFindChild('AutoDeleteObjectsCustomResource') === undefined) return undefined
-  const provider = Stack.of(bucket).node.tryFindChild('Custom::S3AutoDeleteObjectsCustomResourceProvider')
-  const arn = member(provider, 'roleArn')
-  return typeof arn === 'string' ? arn : undefined
 }
 
 /**

@@ -13,6 +13,7 @@ import {
 } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isObject } from '../../util/guards.js'
+import { fieldsOf, propertyOverrides } from '../synth/cdk-internals.js'
 import { finalProperty, member, referencedConstruct } from '../synth/final-values.js'
 
 export interface DeployedSize {
@@ -186,8 +187,7 @@ function longestPseudo(value: unknown): unknown {
 function longestName(resource: CfnResource): number {
   const { stack, logicalId } = resource
   const stackName = Token.isUnresolved(stack.stackName) ? LONGEST_STACK_NAME : stack.stackName.length
-  const overrides = member(member(resource, 'rawOverrides'), 'Properties')
-  const given = [...Object.entries(resource), ...Object.entries(overrides ?? {})]
+  const given = [...fieldsOf(resource), ...Object.entries(propertyOverrides(resource))]
     // In older CDKs, attributes such as `attrQueueName` are members too, and they refer to the resource itself.
     .filter(([property]) => /^(?!attr).*name$/i.test(property))
     .map(([, value]) => Math.min(LONGEST_UNKNOWN_NAME, mostBytes(resource, { value })))

@@ -1,9 +1,10 @@
 // A new version must not push a stack that fitted over CloudFormation's limit. So every resource that a version adds to
 // existing apps gives way: it is left out when the stack has no room for it.
 
-import { attachCustomSynthesis, CfnElement, CfnResource, Stack } from 'aws-cdk-lib'
-import { Construct, ConstructOrder, type IConstruct } from 'constructs'
+import { CfnElement, CfnResource, Stack } from 'aws-cdk-lib'
+import { ConstructOrder, type IConstruct } from 'constructs'
 import { OutboxError } from '../../errors.js'
+import { beforeTemplate, renderStack, type Template } from '../synth/cdk-internals.js'
 import { member } from '../synth/final-values.js'
 import { addWarnings, type Warning } from '../synth/validation.js'
 
@@ -58,14 +59,11 @@ export function giveWay(construct: IConstruct, kind: Kind, user?: User, sibling?
   rooms.set(stack, room)
   // The newest goes first, so that a new consumer takes nothing from older ones while it has something to give.
   room.dispensable.unshift({ construct, kind, user, sibling })
-  // This runs just before the template is written, when the count is final. Unlike a validation, it cannot be skipped.
-  // A construct can have only one such hook, and the app may want the resource's own.
-  attachCustomSynthesis(new Construct(construct, 'GiveWay'), {
-    onSynthesize: () => {
-      if (resourcesOf(stack).length === room.checked) return
-      makeRoom(stack, room.dispensable)
-      room.checked = resourcesOf(stack).length
-    },
+  // Only then is the count final.
+  beforeTemplate(construct, 'GiveWay', () => {
+    if (resourcesOf(stack).length === room.checked) return
+    makeRoom(stack, room.dispensable)
+    room.checked = resourcesOf(stack).length
   })
 }
 
@@ -86,7 +84,7 @@ export function standInFor(construct: IConstruct): IConstruct {
 function makeRoom(stack: Stack, all: readonly Dispensable[]): void {
   const limit = resourceLimit(stack)
   if (resourcesOf(stack).length <= limit) return
-  const template = render(stack)
+  const template = renderStack(stack)
   const count = (): number => Object.keys(template.Resources).length
   const wanted = count()
   const leftOut: Dispensable[] = []
@@ -139,16 +137,6 @@ function resourcesOf(scope: IConstruct): CfnResource[] {
     .findAll()
     .filter((construct) => CfnResource.isCfnResource(construct))
     .filter((resource) => resource.stack === stack)
-}
-
-interface Template {
-  readonly Resources: Record<string, object>
-  readonly Outputs?: Record<string, object>
-}
-
-/** The CDK has no public way to see which resources it will write, or what refers to them. */
-function render(stack: Stack): Template {
-  return Reflect.apply(member(stack, '_toCloudFormation') as () => Template, stack, [])
 }
 
 /** The logical ID of what refers to one of `ids`. A dependency is no reference: it only sets the order of the deployment. */

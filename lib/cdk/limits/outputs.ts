@@ -9,14 +9,12 @@ import {
   type IPostProcessor,
   type IResolvable,
   type IResolveContext,
-  Names,
   Reference,
   Stack,
   StringConcat,
-  Tokenization,
 } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
-import { member } from '../synth/final-values.js'
+import { isFromExportValue, resolveElement } from '../synth/cdk-internals.js'
 import { once, oncePerStage } from '../synth/finished-app.js'
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html */
@@ -69,15 +67,9 @@ const expectedOutputs = once((stack: Stack): number => {
   const needed = valuesThrough(stack, exportingStacks)
   for (const output of stack.node.findAll().filter((construct) => construct instanceof CfnOutput))
     for (const reference of referencesOf(output))
-      if (isFromExportValue(output, reference)) needed.delete(keyOf(reference))
+      if (isFromExportValue(output, reference.target)) needed.delete(keyOf(reference))
   return outputsOf(stack).length + needed.size
 })
-
-/** `exportValue` creates the same outputs as an import does: an export, and one in each nested stack on the way. */
-function isFromExportValue({ node, stack }: CfnOutput, { target }: Reference): boolean {
-  if (node.scope?.node.id === 'Exports') return true
-  return stack.nested && Stack.of(target) === stack && node.id.startsWith(Names.nodeUniqueId(target.node))
-}
 
 const expectedParameters = once((stack: Stack): number => {
   const own = elementsOf(stack).filter((element) => element instanceof CfnParameter)
@@ -105,20 +97,9 @@ function keyOf({ target, displayName }: Reference): string {
   return `${target.node.path} ${displayName}`
 }
 
-/** The CDK has no public way to see what an element refers to. */
 function referencesOf(element: CfnElement): Reference[] {
   const resolver = new ReferenceCollector(new StringConcat())
-  try {
-    const rendered: unknown = Reflect.apply(
-      member(element, '_toCloudFormation') as () => unknown,
-      element,
-      [],
-    )
-    Tokenization.resolve(rendered, { scope: element, resolver, preparing: true })
-  } catch (error) {
-    // The CDK skips an invalid resource here, too, and reports it later.
-    if (member(error, 'type') !== 'CfnSynthesisError') throw error
-  }
+  resolveElement(element, resolver)
   return resolver.references
 }
 

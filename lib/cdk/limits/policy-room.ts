@@ -1,7 +1,7 @@
 // IAM limits a managed policy by itself, but the inline policies of a role, group or user together.
 
 import { CfnResource, Stack, Token } from 'aws-cdk-lib'
-import { Role } from 'aws-cdk-lib/aws-iam'
+import { defaultPolicyOf } from '../synth/cdk-internals.js'
 import { member } from '../synth/final-values.js'
 import { oncePerStage } from '../synth/finished-app.js'
 import { deployedSize } from './deployed-size.js'
@@ -12,8 +12,6 @@ const MAX_MANAGED = 6_144
 
 type Kind = keyof typeof MAX_INLINE
 const KINDS = Object.keys(MAX_INLINE) as Kind[]
-
-export const ROLE_POLICY = 'DefaultPolicy'
 
 export interface Usage {
   /** An estimate. It includes the app's other policies that share the limit. */
@@ -68,7 +66,7 @@ const policiesByHolder = oncePerStage((all) => {
 
 /** The CDK keeps the policy of a role that it creates within the limit, but disregards the role's other policies. */
 function isSplitByCdk({ node: { scope } }: CfnResource): boolean {
-  return scope?.node.id === ROLE_POLICY && Role.isRole(scope.node.scope)
+  return scope !== undefined && scope === defaultPolicyOf(scope.node.scope)
 }
 
 /** The roles, groups or users that get inline policies from this resource. */

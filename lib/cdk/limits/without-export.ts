@@ -5,7 +5,8 @@ import { ArnFormat, Lazy, Stack, Stage, Token } from 'aws-cdk-lib'
 import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch'
 import type { IConstruct } from 'constructs'
 import { rootStackOf } from '../monitoring/description.js'
-import { finalProperty, member } from '../synth/final-values.js'
+import { replaceAttribute } from '../synth/cdk-internals.js'
+import { finalProperty } from '../synth/final-values.js'
 import { noteUserElsewhere, standInFor } from './give-way.js'
 
 /** Makes the alarm's name and ARN plain text in other stacks. In its own stack, they stay references. */
@@ -21,8 +22,8 @@ export function referWithoutExport(alarm: Alarm): void {
         arnFormat: ArnFormat.COLON_RESOURCE_NAME,
       }),
   }
-  for (const [property, format] of Object.entries(fromName)) {
-    const reference = Token.asString(member(alarm, property))
+  for (const property of ['alarmName', 'alarmArn'] as const) {
+    const reference = Token.asString(alarm[property])
     const value = Lazy.uncachedString({
       produce: ({ scope }) => {
         if (!needsExport(scope, home)) return reference
@@ -30,10 +31,10 @@ export function referWithoutExport(alarm: Alarm): void {
         if (typeof name !== 'string') return reference
         deployAfter(rootStackOf(scope), rootStackOf(home))
         noteUserElsewhere(alarm, scope)
-        return format(name)
+        return fromName[property](name)
       },
     })
-    Object.defineProperty(alarm, property, { value })
+    replaceAttribute(alarm, property, value)
   }
 }
 

@@ -1,6 +1,7 @@
 import { CfnResource, Duration, Lazy, Reference, Stack, Tokenization } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isObject } from '../../util/guards.js'
+import { propertyOverrides } from './cdk-internals.js'
 
 /**
  * A property as the template will have it. Aspects and escape hatches change resources after our constructors have
@@ -16,9 +17,7 @@ export function finalProperty(construct: IConstruct, path: string): unknown {
   const [name = '', ...rest] = path.split('.')
   const stack = Stack.of(resource)
   const declared: unknown = stack.resolve(member(resource, name))
-  // The CDK has no public way to read overrides. Rendering the whole resource would resolve our own lazy values in it.
-  const overrides = member(member(resource, 'rawOverrides'), 'Properties')
-  const override = Object.entries(overrides ?? {}).find(([key]) => camelCase(key) === name)
+  const override = Object.entries(propertyOverrides(resource)).find(([key]) => camelCase(key) === name)
   return rest.reduce(member, override === undefined ? declared : merge(declared, stack.resolve(override[1])))
 }
 

@@ -1,0 +1,92 @@
+// Everything that we use of the CDK beyond its public API: private members, and the IDs that it gives its own constructs.
+// The compiler checks none of this, so each function has a test in test/cdk/synth/cdk-internals.unit.test.ts.
+
+import {
+  attachCustomSynthesis,
+  type CfnElement,
+  type CfnOutput,
+  type ITokenResolver,
+  Names,
+  Stack,
+  Tokenization,
+} from 'aws-cdk-lib'
+import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch'
+import { Role } from 'aws-cdk-lib/aws-iam'
+import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import type { IBucket } from 'aws-cdk-lib/aws-s3'
+import { Construct, type IConstruct } from 'constructs'
+
+/** What escape hatches have set, by CloudFormation's names. Rendering the resource would resolve our own lazy values. */
+export function propertyOverrides(resource: IConstruct): Readonly<Record<string, unknown>> {
+  return Reflect.get(resource, 'rawOverrides')?.Properties ?? {}
+}
+
+/** A resource keeps each of its properties in a field whose name ends in the property's. It has other fields too. */
+export function fieldsOf(resource: CfnElement): [string, unknown][] {
+  return Object.entries(resource)
+}
+
+/**
+ * Resolving the function's public `environment` would fix the app's lazy values too early. Newer CDKs keep the variables
+ * in a map, and older ones in an object.
+ */
+export function variableNames(fn: LambdaFunction): string[] {
+  const variables = Object(Reflect.get(fn, 'environment'))
+  return typeof variables.keys === 'function' ? [...variables.keys()] : Object.keys(variables)
+}
+
+export interface Template {
+  readonly Resources: Record<string, object>
+  readonly Outputs?: Record<string, object>
+}
+
+/** The template that the CDK would write now. */
+export function renderStack(stack: Stack): Template {
+  return render(stack) as Template
+}
+
+/** Shows each of the element's tokens to the resolver. */
+export function resolveElement(element: CfnElement, resolver: ITokenResolver): void {
+  try {
+    Tokenization.resolve(render(element), { scope: element, resolver, preparing: true })
+  } catch (error) {
+    // The CDK skips an invalid resource here, too, and reports it later.
+    if (Object(error).type !== 'CfnSynthesisError') throw error
+  }
+}
+
+function render(construct: Stack | CfnElement): unknown {
+  return Reflect.apply(Reflect.get(construct, '_toCloudFormation'), construct, [])
+}
+
+/**
+ * Runs just before the stack's template is written. Unlike a validation, it cannot be skipped. The hook is meant for the
+ * CDK's own libraries. A construct can have only one, so ours is on an empty child with this ID.
+ */
+export function beforeTemplate(scope: IConstruct, id: string, onSynthesize: () => void): void {
+  attachCustomSynthesis(new Construct(scope, id), { onSynthesize })
+}
+
+/** Replaces a read-only attribute, also for the alarm's own methods. */
+export function replaceAttribute(alarm: Alarm, name: 'alarmArn' | 'alarmName', value: string): void {
+  Object.defineProperty(alarm, name, { value })
+}
+
+/** `exportValue` creates the same outputs as an import does: an export, and one in each nested stack on the way. */
+export function isFromExportValue({ node, stack }: CfnOutput, target: IConstruct): boolean {
+  if (node.scope?.node.id === 'Exports') return true
+  return stack.nested && Stack.of(target) === stack && node.id.startsWith(Names.nodeUniqueId(target.node))
+}
+
+/** The policy that grants add to. `undefined` unless this is a role that the app creates, and it has a grant. */
+export function defaultPolicyOf(role: unknown): IConstruct | undefined {
+  return Role.isRole(role) ? role.node.tryFindChild('DefaultPolicy') : undefined
+}
+
+/** The role with which the CDK empties the bucket before it deletes it. Only set if the app asked for that. */
+export function emptyingRole(bucket: IBucket): string | undefined {
+  if (bucket.node.tryFindChild('AutoDeleteObjectsCustomResource') === undefined) return undefined
+  const provider = Stack.of(bucket).node.tryFindChild('Custom::S3AutoDeleteObjectsCustomResourceProvider')
+  const arn: unknown = Object(provider).roleArn
+  return typeof arn === 'string' ? arn : undefined
+}

@@ -1,0 +1,133 @@
+// If one of these fails after an update of aws-cdk-lib, the CDK has changed something that it never promised.
+
+import { readdirSync, readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import {
+  App,
+  CfnOutput,
+  DefaultTokenResolver,
+  NestedStack,
+  RemovalPolicy,
+  Stack,
+  StringConcat,
+  Tokenization,
+} from 'aws-cdk-lib'
+import { Alarm, Metric } from 'aws-cdk-lib/aws-cloudwatch'
+import { AccountRootPrincipal, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
+import { Bucket } from 'aws-cdk-lib/aws-s3'
+import { CfnQueue } from 'aws-cdk-lib/aws-sqs'
+import { expect, it, vi } from 'vitest'
+import {
+  beforeTemplate,
+  defaultPolicyOf,
+  emptyingRole,
+  fieldsOf,
+  isFromExportValue,
+  propertyOverrides,
+  renderStack,
+  replaceAttribute,
+  resolveElement,
+  variableNames,
+} from '../../../lib/cdk/synth/cdk-internals.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+
+function setUp() {
+  const app = new App()
+  const stack = new Stack(app, 'Shop')
+  return { app, stack, queue: new CfnQueue(stack, 'Queue') }
+}
+
+it("reads a resource's overrides", () => {
+  const { queue } = setUp()
+  expect(propertyOverrides(queue)).toEqual({})
+  queue.addPropertyOverride('RedrivePolicy.maxReceiveCount', 7)
+  expect(propertyOverrides(queue)).toEqual({ RedrivePolicy: { maxReceiveCount: 7 } })
+})
+
+it("finds a resource's properties among its fields", () => {
+  const { queue } = setUp()
+  queue.queueName = 'orders'
+  expect(fieldsOf(queue).find(([, value]) => value === 'orders')?.[0]).toMatch(/queueName$/)
+})
+
+it("reads the names of a function's variables", () => {
+  const fn = handlerFunction(setUp().stack, 'Api', { environment: { EARLY: '1' } })
+  expect(variableNames(fn.addEnvironment('LATE', '2'))).toEqual(['EARLY', 'LATE'])
+})
+
+it("renders a stack's resources and outputs", () => {
+  const { stack, queue } = setUp()
+  new CfnOutput(stack, 'Url', { value: queue.ref })
+  expect(renderStack(stack)).toEqual({
+    Resources: { Queue: { Type: 'AWS::SQS::Queue' } },
+    Outputs: { Url: { Value: { Ref: 'Queue' } } },
+  })
+})
+
+it("shows an element's references to a resolver", () => {
+  const { stack, queue } = setUp()
+  const resolver = new DefaultTokenResolver(new StringConcat())
+  const { mock } = vi.spyOn(resolver, 'resolveToken')
+  resolveElement(new CfnQueue(stack, 'Other', { queueName: queue.ref }), resolver)
+  expect(mock.calls.some(([token]) => token === Tokenization.reverse(queue.ref))).toBe(true)
+})
+
+it('leaves an invalid resource for the CDK to report', () => {
+  const { app, queue } = setUp()
+  Object.assign(queue, { delaySeconds: 'soon' })
+  resolveElement(queue, new DefaultTokenResolver(new StringConcat()))
+  expect(() => app.synth()).toThrow('delaySeconds')
+})
+
+it('can change a template just before it is written, without validation too', () => {
+  const { app, queue } = setUp()
+  beforeTemplate(queue, 'Hook', () => queue.addPropertyOverride('DelaySeconds', 1))
+  const { template } = app.synth({ skipValidation: true }).getStackByName('Shop')
+  expect(template.Resources.Queue.Properties).toEqual({ DelaySeconds: 1 })
+})
+
+it("replaces an alarm's name and ARN", () => {
+  const metric = new Metric({ namespace: 'Shop', metricName: 'Errors' })
+  const alarm = new Alarm(setUp().stack, 'Alarm', { metric, threshold: 1, evaluationPeriods: 1 })
+  replaceAttribute(alarm, 'alarmName', 'name')
+  replaceAttribute(alarm, 'alarmArn', 'arn')
+  expect([alarm.alarmName, alarm.renderAlarmRule()]).toEqual(['name', 'ALARM("arn")'])
+})
+
+it("tells the outputs of `exportValue` from the app's own", () => {
+  const { stack } = setUp()
+  const nested = new NestedStack(stack, 'Nested')
+  const queue = new CfnQueue(nested, 'Queue')
+  stack.exportValue(queue.ref)
+  const made = stack.node.findAll().filter((construct) => construct instanceof CfnOutput)
+  expect(made.map((output) => isFromExportValue(output, queue))).toEqual([true, true])
+  expect(isFromExportValue(new CfnOutput(nested, 'Own', { value: queue.ref }), queue)).toBe(false)
+})
+
+it("finds a role's default policy", () => {
+  const role = new Role(setUp().stack, 'Role', { assumedBy: new AccountRootPrincipal() })
+  role.addToPolicy(new PolicyStatement({ actions: ['sqs:ListQueues'], resources: ['*'] }))
+  expect(defaultPolicyOf(role)).toBeInstanceOf(Policy)
+})
+
+it('finds the role that empties a bucket', () => {
+  const { stack } = setUp()
+  const bucket = new Bucket(stack, 'Emptied', {
+    removalPolicy: RemovalPolicy.DESTROY,
+    autoDeleteObjects: true,
+  })
+  expect(stack.resolve(emptyingRole(bucket))).toEqual({
+    'Fn::GetAtt': [expect.stringContaining('Role'), 'Arn'],
+  })
+  expect(emptyingRole(new Bucket(stack, 'Kept'))).toBeUndefined()
+})
+
+it('no other file names these members, or one that begins with an underscore', () => {
+  const folder = fileURLToPath(new URL('../../../lib/cdk', import.meta.url))
+  const internals = /rawOverrides|attachCustomSynthesis|'(Default|Overflow)Policy|[.']_(?!outbox)[a-z]/
+  const users = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
+    (path) => path.endsWith('.ts') && internals.test(readFileSync(join(folder, path), 'utf8')),
+  )
+  expect(users.map((path) => basename(path))).toEqual(['cdk-internals.ts'])
+})
