@@ -1,12 +1,11 @@
 import { createRequire } from 'node:module'
 import { dirname, resolve } from 'node:path'
-import { type Duration, Lazy, RemovalPolicy } from 'aws-cdk-lib'
+import { type Duration, RemovalPolicy } from 'aws-cdk-lib'
 import type { ISecurityGroup, IVpc, SubnetSelection } from 'aws-cdk-lib/aws-ec2'
 import { Grant, type IRole, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import {
   Architecture,
-  CfnFunction,
   Code,
   type EventInvokeConfigOptions,
   type IFunction,
@@ -17,10 +16,7 @@ import { type ILogGroup, LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs'
 import type { Construct } from 'constructs'
 import { OutboxError } from '../errors.js'
 import { dropsMetrics } from '../telemetry/names.js'
-import { deployedSize, mostBytes } from './limits/deployed-size.js'
-import { propertyOverrides } from './synth/cdk-internals.js'
 import { finalProperty, member } from './synth/final-values.js'
-import { resourceOf } from './synth/resource-type.js'
 import { validateInteger, type Warning, warnAtSynth } from './synth/validation.js'
 
 /** The lowest level that a function logs. */
@@ -87,54 +83,6 @@ export function unqualified(candidate: object): object {
 /** Not `instanceof`: an app may have two copies of the CDK. */
 function isOwnFunction(construct: unknown): construct is LambdaFunction {
   return typeof member(construct, 'addEnvironment') === 'function'
-}
-
-/** https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html */
-const VARIABLES_MAX_BYTES = 4096
-
-/** For a function of the app that gets our variables on top of its own. Call this at synth. */
-export function variablesWarnings(fn: LambdaFunction): Warning[] {
-  const environment = resourceOf(fn, CfnFunction)?.environment ?? {}
-  const size = deployedSize(fn, environment).characters - '{"variables":}'.length
-  if (size <= VARIABLES_MAX_BYTES) return []
-  return [
-    {
-      id: 'variablesSize',
-      text: `With the outbox's variables, this function will have about ${size} bytes of them, and the deployment fails above ${VARIABLES_MAX_BYTES}. Move some of your own settings into its code or into a parameter.`,
-    },
-  ]
-}
-
-/** Left free for variables that synth cannot see, such as those of a CloudFormation macro. */
-const VARIABLES_SPARE_BYTES = 512
-
-/** The value of a variable that the function can do without. The variable is left out unless it surely fits. */
-export function variableIfItFits(
-  fn: LambdaFunction,
-  name: string,
-  produce: () => string | undefined,
-): string {
-  let isMeasuring = false
-  return Lazy.uncachedString({
-    produce: () => {
-      // Measuring the function's variables resolves this one too.
-      const value = isMeasuring ? undefined : produce()
-      if (value === undefined) return undefined
-      isMeasuring = true
-      try {
-        const bytes = mostVariableBytes(fn) + mostBytes(fn, { [name]: value })
-        return bytes <= VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES ? value : undefined
-      } finally {
-        isMeasuring = false
-      }
-    },
-  })
-}
-
-function mostVariableBytes(fn: LambdaFunction): number {
-  const resource = resourceOf(fn, CfnFunction)
-  const overridden = resource && propertyOverrides(resource)['Environment']
-  return mostBytes(fn, resource?.environment) + mostBytes(fn, overridden)
 }
 
 /**

@@ -1,0 +1,56 @@
+// Lambda limits a function's variables, and ours come on top of the app's own.
+
+import { Lazy } from 'aws-cdk-lib'
+import { CfnFunction, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import { propertyOverrides } from '../synth/cdk-internals.js'
+import { resourceOf } from '../synth/resource-type.js'
+import type { Warning } from '../synth/validation.js'
+import { deployedSize, mostBytes } from './deployed-size.js'
+
+/** https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html */
+const VARIABLES_MAX_BYTES = 4096
+
+/** For a function of the app that gets our variables on top of its own. Call this at synth. */
+export function variablesWarnings(fn: LambdaFunction): Warning[] {
+  const environment = resourceOf(fn, CfnFunction)?.environment ?? {}
+  const size = deployedSize(fn, environment).characters - '{"variables":}'.length
+  if (size <= VARIABLES_MAX_BYTES) return []
+  return [
+    {
+      id: 'variablesSize',
+      text: `With the outbox's variables, this function will have about ${size} bytes of them, and the deployment fails above ${VARIABLES_MAX_BYTES}. Move some of your own settings into its code or into a parameter.`,
+    },
+  ]
+}
+
+/** Left free for variables that synth cannot see, such as those of a CloudFormation macro. */
+const VARIABLES_SPARE_BYTES = 512
+
+/** The value of a variable that the function can do without. The variable is left out unless it surely fits. */
+export function variableIfItFits(
+  fn: LambdaFunction,
+  name: string,
+  produce: () => string | undefined,
+): string {
+  let isMeasuring = false
+  return Lazy.uncachedString({
+    produce: () => {
+      // Measuring the function's variables resolves this one too.
+      const value = isMeasuring ? undefined : produce()
+      if (value === undefined) return undefined
+      isMeasuring = true
+      try {
+        const bytes = mostVariableBytes(fn) + mostBytes(fn, { [name]: value })
+        return bytes <= VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES ? value : undefined
+      } finally {
+        isMeasuring = false
+      }
+    },
+  })
+}
+
+function mostVariableBytes(fn: LambdaFunction): number {
+  const resource = resourceOf(fn, CfnFunction)
+  const overridden = resource && propertyOverrides(resource)['Environment']
+  return mostBytes(fn, resource?.environment) + mostBytes(fn, overridden)
+}
