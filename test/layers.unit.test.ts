@@ -1,0 +1,42 @@
+// Biome matches an import's text, so it would need these rules once for each depth of folder. The others are in biome.json.
+import { readdirSync, readFileSync } from 'node:fs'
+import { posix, sep } from 'node:path'
+import { expect, it } from 'vitest'
+
+/** The imports between a folder's parts. A part is a file or folder directly in it. */
+function importsWithin(folder: string) {
+  const partOf = (path: string) => path.replace(/\/.*/, '/').replace(/\.[jt]s$/, '')
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => file.replaceAll(sep, '/'))
+    .flatMap((file) =>
+      [...readFileSync(`${folder}/${file}`, 'utf8').matchAll(/(?:from |import[ (]\s*)'(\.[^']+)'/g)].map(
+        ([, path = '']) => {
+          const target = posix.relative(folder, posix.join(folder, file, '..', path))
+          return { file, from: partOf(file), to: partOf(target) }
+        },
+      ),
+    )
+    .filter(({ from, to }) => to !== '../' && to !== from)
+}
+
+it('only run.ts imports from a command, so what two commands need is in shared/', () => {
+  const ofCommands = importsWithin('cli/commands').filter(({ to }) => to.endsWith('/') && to !== 'shared/')
+  expect([...new Set(ofCommands.map(({ file }) => file))]).toEqual(['run.ts'])
+})
+
+it("the consumer's parts import only downwards", () => {
+  const parts = [
+    'create-consumer',
+    'consumer-handler',
+    'consumer',
+    'setup/',
+    'settle/',
+    'consumer-report',
+    'inbox/',
+    'message/',
+  ]
+  const imports = importsWithin('lib/consumer')
+  expect(new Set(imports.flatMap(({ from, to }) => [from, to]))).toEqual(new Set(parts))
+  expect(imports.filter(({ from, to }) => parts.indexOf(to) < parts.indexOf(from))).toEqual([])
+})
