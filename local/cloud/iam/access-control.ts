@@ -230,6 +230,7 @@ const REFUSALS: Readonly<Record<string, Refusal>> = {
   dynamodb: { code: 'AccessDeniedException', statusCode: 400 },
   // https://docs.aws.amazon.com/eventbridge/latest/APIReference/CommonErrors.html
   events: { code: 'AccessDeniedException', statusCode: 400 },
+  kms: { code: 'AccessDeniedException', statusCode: 400 },
   // S3 and the services that began on AWS's query protocol never had `Exception` in the error code.
   // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
   s3: { code: 'AccessDenied', statusCode: 403 },

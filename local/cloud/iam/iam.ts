@@ -15,7 +15,7 @@ import { BoundaryPolicies, PolicyRegistry } from './policy-registry.js'
 import { policyProviders, resourcePolicyProviders, roleProvider, withTablePolicies } from './providers.js'
 import { TableKeysCache } from './requests/dynamodb/table-keys.js'
 import { ResourceArns } from './resource-arns.js'
-import { BusPolicies, mappedFunction } from './service-lookups.js'
+import { BusPolicies, busKey, mappedFunction } from './service-lookups.js'
 
 export interface IamOptions {
   /** Without an authoriser, policies are stored but every call is allowed. */
@@ -81,6 +81,7 @@ export function createIam(options: IamOptions): Iam {
     now: () => clock.now(),
     tableKeys: tables.of,
     mappedFunction: (uuid) => mappedFunction(lambda(), uuid),
+    busKey: (busArn) => busKey(events(), keys, busArn),
     busStatements: buses.statementsOf,
     boundaryStatements: boundaries.statementsOf,
   })

@@ -2,6 +2,7 @@ import { AwsError } from '../core/errors.js'
 import { isRecord, type JsonRecord } from '../core/json.js'
 import type { ApiCall, Caller, Service } from '../core/service.js'
 import { callEngine, type DynamoDbEngine } from '../dynamodb/dynamodb-engine.js'
+import type { KeyRegistry } from '../kms/key-registry.js'
 import { policyStatements } from './policy-registry.js'
 
 interface KnownPolicy {
@@ -85,4 +86,10 @@ export async function functionCaller(lambda: Service, logicalId: string, name: s
 /** The ARN of the function that an event source mapping invokes; undefined when there is no such mapping. */
 export async function mappedFunction(lambda: Service, uuid: string): Promise<string | undefined> {
   return lookUp(lambda, internalCall('lambda', 'GetEventSourceMapping', { UUID: uuid }), 'FunctionArn')
+}
+
+/** The ARN of a classic bus's key; undefined when it has none, or there is no such bus. */
+export async function busKey(events: Service, keys: KeyRegistry, Name: string): Promise<string | undefined> {
+  const key = await lookUp(events, internalCall('events', 'DescribeEventBus', { Name }), 'KmsKeyIdentifier')
+  return key === undefined ? undefined : keys.arnOf(key)
 }

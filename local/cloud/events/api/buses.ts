@@ -42,7 +42,8 @@ export function deleteEventBus({ buses }: EventsContext, input: JsonRecord): Jso
 
 /** https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_DescribeEventBus.html */
 export function describeEventBus({ buses }: EventsContext, input: JsonRecord): JsonRecord {
-  return describeBus(buses.get(optionalString(input, 'Name')))
+  const bus = buses.get(optionalString(input, 'Name'))
+  return { ...describeBus(bus), ...(bus.key !== undefined && { KmsKeyIdentifier: bus.key }) }
 }
 
 /** A bus as DescribeEventBus and ListEventBuses show it. Times are seconds since the epoch. */

@@ -1,4 +1,5 @@
 import { asRecord, isRecord, type JsonRecord, parseJson, recordsIn } from '../../core/json.js'
+import { encryptionContextKeys } from '../../kms/key-registry.js'
 import type { ConditionContext } from '../principal.js'
 import type { ResourceArns } from '../resource-arns.js'
 import {
@@ -27,6 +28,26 @@ const onRule =
       context: { 'events:creatorAccount': arns.accountId, ...more(input) },
     },
   ]
+
+/**
+ * A bus's key also encrypts its rules, and EventBridge decrypts them on behalf of the caller.
+ * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-encryption-event-bus-cmkey.html#eb-encryption-key-permissions-bus
+ */
+const withBusKey =
+  (permissionsOf: PermissionsOf): PermissionsOf =>
+  async (input, scope) => {
+    const { arns, busKey } = scope
+    const actions = await permissionsOf(input, scope)
+    const busArn = arns.eventBus(optionalText(input, 'EventBusName'))
+    const keyArn = await busKey(busArn)
+    if (keyArn === undefined) return actions
+    const context = {
+      'kms:CallerAccount': arns.accountId,
+      'kms:ViaService': `events.${arns.region}.amazonaws.com`,
+      ...encryptionContextKeys('kms:Decrypt', { 'aws:events:event-bus:arn': busArn }),
+    }
+    return [...actions, { action: 'kms:Decrypt', resource: keyArn, context }]
+  }
 
 const onArchive =
   (action: string): PermissionsOf =>
@@ -57,18 +78,18 @@ export const EVENTS_PERMISSIONS: Permissions = {
   DescribeArchive: onArchive('DescribeArchive'),
   DescribeEventBus: onBus('DescribeEventBus'),
   DescribeReplay: onReplay('DescribeReplay'),
-  DescribeRule: onRule('DescribeRule', 'Name'),
-  DisableRule: onRule('DisableRule', 'Name'),
-  EnableRule: onRule('EnableRule', 'Name'),
+  DescribeRule: withBusKey(onRule('DescribeRule', 'Name')),
+  DisableRule: withBusKey(onRule('DisableRule', 'Name')),
+  EnableRule: withBusKey(onRule('EnableRule', 'Name')),
   ListArchives: anywhere('ListArchives'),
   ListEventBuses: anywhere('ListEventBuses'),
   ListReplays: anywhere('ListReplays'),
-  ListRuleNamesByTarget: anywhere('ListRuleNamesByTarget'),
-  ListRules: anywhere('ListRules'),
-  ListTargetsByRule: onRule('ListTargetsByRule', 'Rule'),
+  ListRuleNamesByTarget: withBusKey(anywhere('ListRuleNamesByTarget')),
+  ListRules: withBusKey(anywhere('ListRules')),
+  ListTargetsByRule: withBusKey(onRule('ListTargetsByRule', 'Rule')),
   PutPermission: anywhere('PutPermission'),
-  PutRule: onRule('PutRule', 'Name', patternKeys),
-  PutTargets: onRule('PutTargets', 'Rule', targetKeys),
+  PutRule: withBusKey(onRule('PutRule', 'Name', patternKeys)),
+  PutTargets: withBusKey(onRule('PutTargets', 'Rule', targetKeys)),
   RemovePermission: anywhere('RemovePermission'),
   RemoveTargets: onRule('RemoveTargets', 'Rule'),
   StartReplay: (input, { arns }) => [

@@ -11,13 +11,10 @@ const onMapping =
   async (input, { arns, mappedFunction }) => {
     const uuid = text(input, 'UUID')
     const functionArn = await mappedFunction(uuid)
-    return [
-      {
-        action: `lambda:${action}`,
-        resource: arns.eventSourceMapping(uuid),
-        ...(functionArn === undefined ? {} : { context: { 'lambda:FunctionArn': functionArn } }),
-      },
-    ]
+    // A mapping that is gone has no ARN, so a grant that names it no longer applies.
+    if (functionArn === undefined) return [{ action: `lambda:${action}`, resource: '*' }]
+    const context = { 'lambda:FunctionArn': functionArn }
+    return [{ action: `lambda:${action}`, resource: arns.eventSourceMapping(uuid), context }]
   }
 
 const onTagged =

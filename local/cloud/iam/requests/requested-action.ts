@@ -22,6 +22,8 @@ export interface RequestScope {
   readonly tableKeys: (tableName: string) => Promise<TableKeys | undefined>
   /** The ARN of the function that a mapping invokes. */
   readonly mappedFunction: (uuid: string) => Promise<string | undefined>
+  /** The ARN of a classic bus's customer managed key, if it has one. */
+  readonly busKey: (busArn: string) => Promise<string | undefined>
 }
 
 /** Returns the permissions that an operation needs. The caller must have them all. An empty list allows anyone. */

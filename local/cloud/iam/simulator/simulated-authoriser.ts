@@ -46,7 +46,7 @@ export function simulatedAuthoriser(): Authoriser {
 async function evaluate(request: AuthorisationRequest, policies: Policies): Promise<AuthorisationDecision> {
   const { action, resource, accountId, identityStatements, resourceStatements, boundaryStatements } = request
   const single = singleValued(request)
-  const wide = await wildcardOnlyOverride(action, resource)
+  const wide = goneMappingOverride(action, resource) ?? (await wildcardOnlyOverride(action, resource))
   const policyOf = (statements: readonly Statement[], validate: Validate): PolicyDocument =>
     wide === undefined
       ? policies.of(statements, single, validate)
@@ -262,6 +262,23 @@ async function wildcardOnlyOverride(action: string, resource: string): Promise<W
     resourceOf: (statements) =>
       statements.map((statement) =>
         [statement['Resource']].flat().some(overlaps) ? { ...statement, Resource: '*' } : statement,
+      ),
+  }
+}
+
+/**
+ * The simulator reads a request on `*` as one on any resource, which a grant on one mapping would allow. For IAM, only a
+ * statement on `*` matches it. So the other statements get a resource that is no mapping.
+ */
+function goneMappingOverride(action: string, resource: string): WildcardOverride | undefined {
+  if (resource !== '*' || !action.endsWith('EventSourceMapping')) return undefined
+  return {
+    resource,
+    resourceOf: (statements) =>
+      statements.map((statement) =>
+        [statement['Resource'] ?? '*'].flat().includes('*')
+          ? statement
+          : { ...statement, Resource: 'arn:aws:s3:::none' },
       ),
   }
 }

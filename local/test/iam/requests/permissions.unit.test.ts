@@ -161,3 +161,27 @@ describe('the permissions of services other than DynamoDB', () => {
     expect(await requiredPermissions(service, operation, input)).toEqual(expected)
   })
 })
+
+it.each(['Get', 'Update', 'Delete'])('%s of a mapping that is gone is authorised against *', async (verb) => {
+  const operation = `${verb}EventSourceMapping`
+  expect(await requiredPermissions('lambda', operation, { UUID: 'gone' })).toEqual([
+    { action: `lambda:${operation}`, resource: '*' },
+  ])
+})
+
+it.each([
+  ['DescribeRule', true],
+  ['DisableRule', true],
+  ['EnableRule', true],
+  ['ListRuleNamesByTarget', true],
+  ['ListRules', true],
+  ['ListTargetsByRule', true],
+  ['PutRule', true],
+  ['PutTargets', true],
+  ['DeleteRule', false],
+  ['DescribeEventBus', false],
+])('%s needs the key of an encrypted bus: %s', async (operation, needsKey) => {
+  const input = { EventBusName: 'encrypted', Name: 'encrypted', Rule: 'mail' }
+  const [, ...more] = await requiredPermissions('events', operation, input)
+  expect(more).toMatchObject(needsKey ? [{ action: 'kms:Decrypt', resource: 'arn:key' }] : [])
+})

@@ -19,6 +19,7 @@ export const SCOPE: RequestScope = {
       ? undefined
       : { partitionKey: 'pk', attributes: ['pk', 'sk'], indexes: { 'by-owner': 'obShard' } },
   mappedFunction: async (uuid) => (uuid === 'known' ? 'arn:fn' : undefined),
+  busKey: async (busArn) => (busArn.endsWith('/encrypted') ? 'arn:key' : undefined),
 }
 
 /** The permissions that IAM checks for this call. */
