@@ -1,5 +1,5 @@
 import { GetEventSourceMappingCommand, type LambdaClient } from '@aws-sdk/client-lambda'
-import { isNotFound } from '../errors.js'
+import { errorName, isNotFound } from '../errors.js'
 import type { Clock } from '../util/clock.js'
 
 export interface GraceOptions {
@@ -90,8 +90,17 @@ export class LambdaRelayMapping implements RelayMapping {
       const { State, LastModified } = await client.send(new GetEventSourceMappingCommand({ UUID: mappingId }))
       return { isStopped: State === 'Disabled', changedAt: LastModified?.getTime() }
     } catch (error) {
-      if (isNotFound(error)) return { isStopped: true }
+      if (isGone(error)) return { isStopped: true }
       throw error
     }
   }
+}
+
+/**
+ * Lambda authorises a read of a deleted mapping against `*`, which the sweeper's grant does not cover. A denial that
+ * names the mapping says nothing about its state, and taking rows from a running relay would break their order.
+ */
+function isGone(error: unknown): boolean {
+  const isDenied = error instanceof Error && errorName(error).startsWith('AccessDenied')
+  return isDenied ? /resource: "?\*/.test(error.message) : isNotFound(error)
 }

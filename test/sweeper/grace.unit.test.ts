@@ -124,6 +124,19 @@ describe('LambdaRelayMapping', () => {
     expect(await mapping.state()).toEqual({ isStopped: true })
   })
 
+  it('tells the denial for a deleted mapping from a missing permission', async () => {
+    const { lambda, mapping } = setUpMapping()
+    const denyOn = (resource: string) =>
+      lambda.on(GetEventSourceMappingCommand).rejects({
+        name: 'AccessDeniedException',
+        message: `User: sweeper is not authorized to perform: lambda:GetEventSourceMapping on resource: ${resource}`,
+      })
+    denyOn('*')
+    expect(await mapping.state()).toEqual({ isStopped: true })
+    denyOn('arn:aws:lambda:eu-west-1:111122223333:event-source-mapping:the-uuid')
+    await expect(mapping.state()).rejects.toMatchObject({ name: 'AccessDeniedException' })
+  })
+
   it('throws if the mapping cannot be read', async () => {
     const { lambda, mapping } = setUpMapping()
     lambda.on(GetEventSourceMappingCommand).rejects(Object.assign(new Error('no'), { name: 'AccessDenied' }))
