@@ -49,8 +49,12 @@ export function retryAlarms(
       logOf: keeperFunction,
       metric: new MathExpression({
         label: 'Successful runs',
-        expression: 'FILL(runs, 0) - FILL(errors, 0)',
+        // The hours before the consumer existed must not count, and its dead-letter queue has no metric for them. A queue
+        // reports while it has messages, and for six hours after its last use. After that, the alarm keeps its state.
+        // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/monitoring-using-cloudwatch.html
+        expression: 'IF(FILL(queued, -1) >= 0 OR FILL(runs, 0) > 0, FILL(runs, 0) - FILL(errors, 0))',
         usingMetrics: {
+          queued: consumer.metricDeadLetters({ period }),
           runs: keeperFunction.metricInvocations({ period }),
           errors: keeperFunction.metricErrors({ period }),
         },
@@ -59,7 +63,7 @@ export function retryAlarms(
       comparison: ComparisonOperator.LESS_THAN_THRESHOLD,
       threshold: 1,
       periods: KEEPER_HOURS,
-      missing: TreatMissingData.BREACHING,
+      missing: TreatMissingData.IGNORE,
     },
   }
 }

@@ -1,0 +1,44 @@
+import { describe, expect, it } from 'vitest'
+import { alarmHistory } from '../../support/cdk/alarm-history.js'
+import { setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import type { AlarmProperties } from '../../support/cdk/monitored-stack.js'
+import { resource } from '../../support/cdk/outbox-stack.js'
+
+describe('keeper-failing', () => {
+  const template = setUpConsumerStack({ retry: true }).template()
+  const { Properties } = resource(template, 'AWS::CloudWatch::Alarm', 'OutboxShippingAlarmsKeeperFailing')
+
+  /** The consumer is deployed in minute 0. An empty queue stops reporting six hours after its last use. */
+  function statesAt(minutes: number[], { first = 0, last = 999, errors = 0, queueUntil = 999 }): string[] {
+    const { at } = alarmHistory(Properties as unknown as AlarmProperties, Math.max(...minutes), (minute) => ({
+      ApproximateNumberOfMessagesVisible: minute >= 3 && minute < queueUntil && 0,
+      ...(minute >= first && minute <= last && minute % 15 === 0 && { Invocations: 1, Errors: errors }),
+    }))
+    return minutes.map((minute) => at(minute).state)
+  }
+
+  it('is quiet for a new consumer, even if the first run is missed', () => {
+    expect(statesAt([1, 14, 16, 200], { first: 15 })).toEqual([
+      'INSUFFICIENT_DATA',
+      'INSUFFICIENT_DATA',
+      'OK',
+      'OK',
+    ])
+  })
+
+  it('fires if the keeper never runs', () => {
+    expect(statesAt([125], { first: 999 })).toEqual(['ALARM'])
+  })
+
+  it('fires three hours after the last run, and stays on when the queue falls silent', () => {
+    expect(statesAt([239, 242, 900], { last: 60, queueUntil: 420 })).toEqual(['OK', 'ALARM', 'ALARM'])
+  })
+
+  it('fires if every run fails, even without a metric of the queue', () => {
+    expect(statesAt([125], { errors: 1, queueUntil: 0 })).toEqual(['ALARM'])
+  })
+
+  it('ends with the next successful run', () => {
+    expect(statesAt([599, 602], { first: 600, queueUntil: 360 })).toEqual(['ALARM', 'OK'])
+  })
+})
