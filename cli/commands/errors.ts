@@ -22,6 +22,23 @@ export function isDenied(error: unknown): boolean {
   return /AccessDenied|NotAuthorized|UnauthorizedOperation|AuthorizationError/.test(errorName(error))
 }
 
+/**
+ * What is missing if KMS denied a call that the service itself allowed. Our grants don't cover every key, such as that
+ * of the app's own bus.
+ */
+export function deniedKey(error: unknown): { readonly what: string; readonly fix: string } | undefined {
+  if (!(error instanceof Error) || !isDenied(error)) return undefined
+  const action = deniedAction(error) ?? (/\bkms\b/i.test(error.message) ? 'kms:Decrypt' : '')
+  if (!action.startsWith('kms:')) return undefined
+  const arn = /arn:[\w-]+:kms:[\w:/-]+/.exec(error.message)?.[0]
+  const owner = FAILED_CALLS.get(error)?.name.startsWith('EventBridge') ? "the bus's" : 'the'
+  const grant = action === 'kms:Decrypt' ? 'grantDecrypt(role)' : `grant(role, '${action}')`
+  return {
+    what: `${action} on ${owner} key${arn === undefined ? '' : ` ${arn}`}`,
+    fix: `deploy \`key.${grant}\``,
+  }
+}
+
 /** Extracts the action from `User: … is not authorized to perform: dynamodb:DescribeTable on resource: …`. */
 export function deniedAction(error: unknown): string | undefined {
   return /perform: ([\w-]+:\w+)/.exec(error instanceof Error ? error.message : '')?.[1]
@@ -52,6 +69,8 @@ export function errorLine(error: unknown, where: Where): string {
     const flag = stack === where.stack ? '--stack' : 'its name'
     return `There is no stack ${stack} here: check ${flag} and --region, and the account of your credentials`
   }
+  const key = deniedKey(error)
+  if (key !== undefined) return `${callPrefix(error)}You lack permission for ${key.what}: ${key.fix}`
   // Most denial messages already name the action, so they need no prefix.
   if (isDenied(error))
     return (

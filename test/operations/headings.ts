@@ -47,6 +47,7 @@ export const PROCEDURES = [
   'Restore from a backup',
   'Take over the rows of a lost Region',
   'Reconnect the stream',
+  'Replace a deleted mapping',
   'Upgrade and roll back',
   'Remove an outbox',
 ] as const

@@ -1,5 +1,7 @@
 import { CreateTableCommand, DescribeTableCommand, UpdateTableCommand } from '@aws-sdk/client-dynamodb'
 import {
+  CreateEventSourceMappingCommand,
+  DeleteEventSourceMappingCommand,
   DeleteFunctionConcurrencyCommand,
   GetFunctionConfigurationCommand,
   PutFunctionConcurrencyCommand,
@@ -26,8 +28,12 @@ const LOST_REGION = 'eu-west-1'
 
 /** What later deployments change: a construct's path below the stack, a property and its value. */
 const overrides: [string, string, unknown][] = []
+let mappingId: string | undefined
 const setup = await setUpRunbook({
   addToStack: (stack) => {
+    const mapping = stack.node.findChild('Outbox').node.findChild('RelayMapping').node
+      .defaultChild as CfnResource
+    if (mappingId !== undefined) mapping.overrideLogicalId(mappingId)
     for (const [path, property, value] of overrides) {
       const construct = stack.node.findAll().find(({ node }) => node.path === `Shop/${path}`)
       const resource = construct?.node.defaultChild as CfnResource
@@ -286,6 +292,28 @@ testSections(setup, PROCEDURES, {
     ])
     await cloud.clock.advance('20m')
     expect([missed, waiting, fresh].map(timesSent)).toEqual([1, 1, 1])
+    expect(await step('outbox doctor --stack <stack>')).toContain(' 0 problems, ')
+  },
+
+  'Replace a deleted mapping': async (step) => {
+    const UUID = cloud.physicalId('Shop/Outbox/RelayMapping')
+    const old = await lambda.send(new DeleteEventSourceMappingCommand({ UUID }))
+    await cloud.clock.advance('10s')
+    const { UUID: uuid = '' } = await lambda.send(
+      new CreateEventSourceMappingCommand({ ...old, FunctionName: old.FunctionArn }),
+    )
+    await cloud.clock.advance('10s')
+    expect(await step('outbox doctor --stack <stack>', { code: 1 })).toContain('#replace-a-deleted-mapping')
+
+    await step('aws lambda delete-event-source-mapping --uuid <uuid>', { names: { uuid } })
+    await cloud.clock.advance('10s')
+    mappingId = 'RelayMapping2'
+    await setup.deploy({ tableStreamArn: old.EventSourceArn })
+    const fresh = await writeOne('after the replacement')
+    await cloud.clock.advance('10s')
+    expect(await statusOf(fresh)).toBe('PUBLISHED')
+    await cloud.clock.advance('2m')
+    await purgeRelayFailures()
     expect(await step('outbox doctor --stack <stack>')).toContain(' 0 problems, ')
   },
 

@@ -1,10 +1,5 @@
 import { DescribeTableCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
-import {
-  type EventSourceMappingConfiguration,
-  type FunctionConfiguration,
-  GetEventSourceMappingCommand,
-  GetFunctionConfigurationCommand,
-} from '@aws-sdk/client-lambda'
+import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
 import type { ScheduleSummary } from '@aws-sdk/client-scheduler'
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../../lib/aws/paginate.js'
@@ -19,6 +14,7 @@ import type { ConsumerOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
 import { type OutboxResources, physicalIds, requireResource } from '../shared/aws/find-outbox.js'
+import { findRelayMapping, type Mapping } from '../shared/aws/mappings.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { RuleCache } from '../shared/aws/rules.js'
 import { findSweepSchedule } from '../shared/aws/sweep-schedule.js'
@@ -36,12 +32,8 @@ export interface DoctorContext {
   readonly clock: Clock
   /** @throws ResourceNotFoundException when the table does not exist; the SDK's error */
   readonly table: () => Promise<TableDescription>
-  /**
-   * The relay's event source mapping.
-   *
-   * @throws ResourceNotFoundException when it does not exist; CliError when its ID is unknown; the SDK's error
-   */
-  readonly mapping: () => Promise<EventSourceMappingConfiguration>
+  /** The relay's mapping, if it has one. @throws CliError when its ID is unknown; the SDK's error */
+  readonly mapping: () => Promise<Mapping | undefined>
   /** Undefined without a stack, or if it was deleted. @throws the SDK's error */
   readonly sweepSchedule: () => Promise<ScheduleSummary | undefined>
   /** The relay, sweeper and redrive functions, if they exist. @throws CliError without a stack */
@@ -95,9 +87,7 @@ export async function doctorContextOf(
       return Table ?? {}
     }),
     mapping: once(async () =>
-      clients.lambda.send(
-        new GetEventSourceMappingCommand({ UUID: requireResource(outbox, 'relayMappingId') }),
-      ),
+      findRelayMapping(clients, { ...outbox, relayMappingId: requireResource(outbox, 'relayMappingId') }),
     ),
     sweepSchedule: once(() => findSweepSchedule(clients, outbox)),
     functions: once(() => functionsOf(clients, outbox)),

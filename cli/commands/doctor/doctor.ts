@@ -1,4 +1,4 @@
-import { deniedAction, errorLine, isDenied } from '../errors.js'
+import { deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -106,6 +106,8 @@ export async function examine(
 
 function unanswered(error: unknown, options: OperateOptions): Answer {
   if (!isDenied(error)) return unknown(errorLine(error, options))
+  const key = deniedKey(error)
+  if (key !== undefined) return unknown(`You lack permission for ${key.what}`, key.fix)
   const action = deniedAction(error) ?? 'the action behind this check'
   return unknown(`You lack permission for ${action}`, `add ${action} to your role`)
 }

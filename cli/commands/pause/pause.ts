@@ -1,9 +1,10 @@
 import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda'
 import type { Clock } from '../../../lib/util/clock.js'
-import { CliError } from '../errors.js'
+import { CliError, deniedAction } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { REPLACE_MAPPING } from '../shared/aws/mappings.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
 import { namedConsumer } from '../shared/consumers/named-consumer.js'
 import { ageText } from '../text.js'
@@ -74,16 +75,27 @@ export function pauseOrResume(
           if (goal === 'running') await assertUnblocked(clients, part)
           await settle(part, goal, clock, feedback)
         }
-        // A missing part sends nothing, so it does not spoil a pause. Nor does it keep the others from starting.
-        const missing = goal === 'running' ? parts.find(({ state }) => state === 'absent') : undefined
-        if (missing === undefined) return { parts, error: null }
-        const error = `${partText(missing)} no longer exists: see docs/operations.md#undo-a-manual-change`
-        return { parts, error }
+        return { parts, error: missingPart(plan, parts) }
       } catch (error) {
-        return { parts, error: why(error) }
+        const note = deniedAction(error) === 'lambda:UpdateEventSourceMapping' ? `. ${MADE_BY_HAND}` : ''
+        return { parts, error: `${why(error)}${note}` }
       }
     },
   }
+}
+
+const MADE_BY_HAND = `No grant covers a mapping that was created by hand, so for one of those use an administrator's role, and ${REPLACE_MAPPING}`
+
+/** A part that was already missing sends nothing, so it does not spoil a pause. Nor does it keep the others from starting. */
+function missingPart({ goal, parts: planned }: Plan, parts: readonly Part[]): string | null {
+  for (const [index, part] of parts.entries()) {
+    if (part.state !== 'absent') continue
+    if (planned[index]?.state !== 'absent') return `${partText(part)} was deleted or replaced meanwhile`
+    if (goal === 'paused') continue
+    const fix = part.kind === 'mapping' ? REPLACE_MAPPING : 'see docs/operations.md#undo-a-manual-change'
+    return `${partText(part)} no longer exists: ${fix}`
+  }
+  return null
 }
 
 /** For example `the relay's mapping`. */

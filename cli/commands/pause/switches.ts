@@ -1,9 +1,10 @@
 // The two things that a pause switches off: an event source mapping, and a schedule.
 
-import { GetEventSourceMappingCommand, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
+import { UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { GetScheduleCommand, type ScheduleSummary, UpdateScheduleCommand } from '@aws-sdk/client-scheduler'
 import { errorName, isNotFound } from '../../../lib/errors.js'
 import type { AwsClients } from '../shared/aws/clients.js'
+import { type MappingFilter, readMapping } from '../shared/aws/mappings.js'
 
 export type Goal = 'paused' | 'running'
 export type SwitchState = Goal | 'changing' | 'absent'
@@ -28,20 +29,22 @@ export interface Switch {
 
 /** https://docs.aws.amazon.com/lambda/latest/api/API_UpdateEventSourceMapping.html */
 export function mappingSwitch(
-  { lambda }: AwsClients,
+  clients: AwsClients,
   part: Pick<Switch, 'name' | 'id' | 'functionName'>,
+  filter: MappingFilter,
 ): Switch {
   const UUID = part.id
   return {
     ...part,
     kind: 'mapping',
-    read: () =>
-      lambda.send(new GetEventSourceMappingCommand({ UUID })).then(({ State }) => {
-        if (State === 'Enabled') return 'running'
-        return State === 'Disabled' ? 'paused' : 'changing'
-      }, absent),
+    read: async () => {
+      const mapping = await readMapping(clients, UUID, filter)
+      if (mapping === undefined) return 'absent'
+      if (mapping.State === 'Enabled') return 'running'
+      return mapping.State === 'Disabled' ? 'paused' : 'changing'
+    },
     turn: (goal) =>
-      lambda
+      clients.lambda
         .send(new UpdateEventSourceMappingCommand({ UUID, Enabled: goal === 'running' }))
         .then(() => true, busy),
   }

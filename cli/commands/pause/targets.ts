@@ -1,13 +1,12 @@
 // What a pause of delivery or of a consumer consists of, and how long its events can wait.
 
 import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
-import { GetEventSourceMappingCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
 import { ENVIRONMENT } from '../../../lib/environment.js'
-import { isNotFound } from '../../../lib/errors.js'
 import { CONSUMER_METRIC, METRICS_NAMESPACE } from '../../../lib/telemetry/names.js'
-import { CliError } from '../errors.js'
+import { CliError, isDenied } from '../errors.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
+import { listMappings, type Mapping, readMapping } from '../shared/aws/mappings.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { findSweepSchedule } from '../shared/aws/sweep-schedule.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
@@ -49,16 +48,22 @@ export async function deliveryTarget(clients: AwsClients, outbox: OutboxResource
       `Stack ${stack} has no schedule that invokes the sweeper: see docs/operations.md#undo-a-manual-change`,
     )
   const UUID = requireResource(outbox, 'relayMappingId')
+  const mappings = await relayMappings(clients, UUID, relayFunctionName)
+  const ids = mappings.length === 0 ? [UUID] : mappings.flatMap((mapping) => mapping.UUID ?? [])
   return {
     switches: [
       sweeperSwitch(clients, schedule, sweeperFunctionName),
-      mappingSwitch(clients, { name: 'relay', id: UUID, functionName: relayFunctionName }),
+      ...ids.map((id) =>
+        mappingSwitch(
+          clients,
+          { name: 'relay', id, functionName: relayFunctionName },
+          { FunctionName: relayFunctionName },
+        ),
+      ),
     ],
     otherReaders: [],
     limits: async (now) => {
-      const mapping = await clients.lambda
-        .send(new GetEventSourceMappingCommand({ UUID }))
-        .catch(ignoreAbsence)
+      const [mapping] = mappings
       const maxAge = mapping?.MaximumRecordAgeInSeconds ?? -1
       const since = mapping?.State === 'Disabled' ? (mapping.LastModified?.getTime() ?? now) : now
       return {
@@ -74,8 +79,23 @@ export async function deliveryTarget(clients: AwsClients, outbox: OutboxResource
 /** How long a stream keeps its records. */
 const STREAM_SECONDS = 24 * 3_600
 
-function ignoreAbsence(error: unknown): undefined {
-  if (!isNotFound(error)) throw error
+/** Every mapping that invokes the relay, because a pause that missed one would stop nothing. The stack's comes first. */
+async function relayMappings(
+  clients: AwsClients,
+  UUID: string,
+  FunctionName: string | undefined,
+): Promise<Mapping[]> {
+  const own = await readMapping(clients, UUID, { FunctionName })
+  if (FunctionName === undefined) {
+    if (own !== undefined) return [own]
+    throw new CliError(`Cannot find the relay or its mapping ${UUID}: run \`outbox doctor\``)
+  }
+  const listed = await listMappings(clients, { FunctionName }).catch((error: unknown) => {
+    // A role of your own may allow only the stack's mapping.
+    if (own !== undefined && isDenied(error)) return []
+    throw error
+  })
+  return own === undefined ? listed : [own, ...listed.filter((other) => other.UUID !== UUID)]
 }
 
 /** Only the mapping of the consumer's own queue, so its function keeps reading any others. @throws CliError, the SDK's error */
@@ -84,9 +104,7 @@ export async function consumerTarget(clients: AwsClients, consumer: Consumer): P
   const url = Promise.resolve(consumer.queueUrl)
   const { QueueArn: EventSourceArn, MessageRetentionPeriod } = (await queueAttributes(clients, url)) ?? {}
   if (EventSourceArn === undefined) throw new CliError(`The queue of ${name} was deleted`)
-  const { EventSourceMappings: mappings = [] } = await clients.lambda.send(
-    new ListEventSourceMappingsCommand({ EventSourceArn }),
-  )
+  const mappings = await listMappings(clients, { EventSourceArn })
   // An alias or a version comes after the function's name.
   const readerOf = ({ FunctionArn = '' }): string => FunctionArn.split(':')[6] ?? FunctionArn
   const own = mappings.filter((mapping) => readerOf(mapping) === functionName)
@@ -96,7 +114,7 @@ export async function consumerTarget(clients: AwsClients, consumer: Consumer): P
       `Expected one event source mapping from the queue of ${name} to its function, got ${own.length}: keep only the one in its stack`,
     )
   return {
-    switches: [mappingSwitch(clients, { name: 'consumer', id, functionName })],
+    switches: [mappingSwitch(clients, { name: 'consumer', id, functionName }, { EventSourceArn })],
     otherReaders: mappings.filter(({ UUID, State }) => UUID !== id && State !== 'Disabled').map(readerOf),
     limits: async (now) => {
       const waiting = await queueDepth(clients, url)

@@ -1,7 +1,5 @@
 import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { DescribeTableCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
-import { GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
-import { isNotFound } from '../../../lib/errors.js'
 import {
   type Backlog,
   type BacklogCounts,
@@ -18,6 +16,7 @@ import { isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { findRelayMapping } from '../shared/aws/mappings.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../shared/aws/queues.js'
 import { findSweepSchedule } from '../shared/aws/sweep-schedule.js'
@@ -144,17 +143,10 @@ async function customBusStatus(
   return { arn, state: bus?.state ?? null, migration, subscribers: subscribers ?? null }
 }
 
-async function mappingState(
-  { lambda }: AwsClients,
-  { relayMappingId: UUID }: OutboxResources,
-): Promise<string | null> {
-  if (UUID === undefined) return null
-  try {
-    return (await lambda.send(new GetEventSourceMappingCommand({ UUID }))).State ?? null
-  } catch (error) {
-    if (isNotFound(error)) return 'absent'
-    throw error
-  }
+async function mappingState(clients: AwsClients, outbox: OutboxResources): Promise<string | null> {
+  if (outbox.relayMappingId === undefined) return null
+  const mapping = await findRelayMapping(clients, outbox)
+  return mapping === undefined ? 'absent' : (mapping.State ?? null)
 }
 
 function size(table: TableDescription | undefined): Omit<Status['table'], 'name'> {

@@ -1,5 +1,6 @@
 import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { CONSUMER_METRIC, METRICS_NAMESPACE } from '../../../../lib/telemetry/names.js'
+import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { whyUnseen } from '../../shared/consumers/consumer.js'
 import { gapAdvice } from '../../shared/consumers/consumer-hint.js'
@@ -60,7 +61,9 @@ export function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer
         `\`outbox resume ${flag}\`, before the waiting messages expire`,
       ),
     )
-  if (error !== null) findings.push(unknown(`Cannot check ${name}: ${error}`))
+  if (mapping === 'absent')
+    findings.push(problem(`${name} is stopped, because its event source mapping is gone`, REPLACE_MAPPING))
+  else if (error !== null) findings.push(unknown(`Cannot check ${name}: ${error}`))
   return findings
 }
 

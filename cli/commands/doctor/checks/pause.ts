@@ -7,7 +7,7 @@ export const pausedDelivery: Check = {
   name: 'pause',
   run: async ({ outbox, mapping, sweepSchedule }) => {
     const isRelayStopped = await mapping().then(
-      ({ State }) => State === 'Disabled',
+      (found) => found === undefined || found.State === 'Disabled',
       () => false,
     )
     const schedule = await sweepSchedule().catch((error: unknown) => {

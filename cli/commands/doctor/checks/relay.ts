@@ -1,40 +1,45 @@
-import { isNotFound } from '../../../../lib/errors.js'
 import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
 import { parseJson } from '../../../../lib/util/json.js'
-import { type Check, ok, problem, undoManualChange } from '../check.js'
+import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
+import { type Check, ok, problem } from '../check.js'
 import { isSweeperPaused } from './pause.js'
 
 /** https://docs.aws.amazon.com/lambda/latest/api/API_GetEventSourceMapping.html */
 export const relayMapping: Check = {
   name: 'relay mapping',
   run: async (context) => {
-    const { mapping, outbox } = context
-    try {
-      const { State, LastProcessingResult = '' } = await mapping()
-      if (State === 'Disabled' && (await isSweeperPaused(context))) return []
-      if (State === 'Disabled' || State === 'Disabling')
-        return problem(
-          `It is ${State}: events wait for the sweeper`,
-          `aws lambda update-event-source-mapping --uuid ${outbox.relayMappingId} --enabled`,
-        )
-      return LastProcessingResult.startsWith('PROBLEM')
-        ? problem(`It is ${State}, its last result: ${LastProcessingResult}`, "see the relay's log")
-        : ok(`${State}`)
-    } catch (error) {
-      if (!isNotFound(error)) throw error
+    const { relayMappingId } = context.outbox
+    const mapping = await context.mapping()
+    if (mapping === undefined)
+      return problem(`There is no mapping ${relayMappingId}: events wait for the sweeper`, REPLACE_MAPPING)
+    const { UUID = relayMappingId, State, LastProcessingResult = '' } = mapping
+    if (UUID !== relayMappingId)
       return problem(
-        `There is no mapping ${outbox.relayMappingId}: events wait for the sweeper`,
-        undoManualChange(outbox),
+        `The mapping ${relayMappingId} is gone, and the stack does not know ${UUID} (${State}): a deployment can fail, and the sweeper can overtake the relay`,
+        REPLACE_MAPPING,
       )
-    }
+    if (State === 'Disabled' && (await isSweeperPaused(context))) return []
+    if (State === 'Disabled' || State === 'Disabling')
+      return problem(
+        `It is ${State}: events wait for the sweeper`,
+        `aws lambda update-event-source-mapping --uuid ${UUID} --enabled`,
+      )
+    return LastProcessingResult.startsWith('PROBLEM')
+      ? problem(`It is ${State}, its last result: ${LastProcessingResult}`, "see the relay's log")
+      : ok(`${State}`)
   },
 }
+
+/** Drift detection may not cover mappings. */
+const RESTORE = "set it back to what the stack's template has; see docs/operations.md#undo-a-manual-change"
 
 /** Switching a stream off and on creates a new stream, which the existing mapping does not read. */
 export const mappingSource: Check = {
   name: 'mapping source',
   run: async ({ mapping, table, outbox }) => {
-    const { EventSourceArn } = await mapping()
+    const found = await mapping()
+    if (found === undefined) return []
+    const { EventSourceArn } = found
     const { LatestStreamArn, StreamSpecification } = await table()
     const current = StreamSpecification?.StreamEnabled === true ? LatestStreamArn : undefined
     if (current !== undefined && EventSourceArn === current) return ok("the table's stream")
@@ -52,9 +57,10 @@ export const mappingSource: Check = {
 /** https://docs.aws.amazon.com/lambda/latest/dg/invocation-eventfiltering.html */
 export const mappingFilter: Check = {
   name: 'mapping filter',
-  run: async ({ mapping, outbox, region }) => {
-    const { FilterCriteria } = await mapping()
-    const patterns = (FilterCriteria?.Filters ?? []).map(({ Pattern = '' }) => Pattern)
+  run: async ({ mapping, region }) => {
+    const found = await mapping()
+    if (found === undefined) return []
+    const patterns = (found.FilterCriteria?.Filters ?? []).map(({ Pattern = '' }) => Pattern)
     const prefix = `${OWNER.relay}#${region}#`
     const wanted = JSON.stringify({ [ATTRIBUTE.shard]: { S: [{ prefix }] } })
     if (
@@ -67,7 +73,7 @@ export const mappingFilter: Check = {
       patterns.length === 0
         ? 'There is no filter, so every change to the table invokes the relay'
         : `The filter should select only new rows written in ${region}, but it is ${patterns.join(', ')}`,
-      undoManualChange(outbox),
+      RESTORE,
     )
   },
 }
@@ -80,14 +86,16 @@ function compactJson(pattern: string): string {
 /** Without these settings, events get lost or stuck. https://docs.aws.amazon.com/lambda/latest/dg/services-ddb-params.html */
 export const mappingSettings: Check = {
   name: 'mapping settings',
-  run: async ({ mapping, outbox }) => {
+  run: async ({ mapping }) => {
+    const found = await mapping()
+    if (found === undefined) return []
     const {
       StartingPosition,
       FunctionResponseTypes = [],
       ParallelizationFactor = 1,
       MaximumRecordAgeInSeconds = -1,
       DestinationConfig,
-    } = await mapping()
+    } = found
     const problems = [
       StartingPosition !== 'TRIM_HORIZON' && `it starts at ${StartingPosition}, which skips events`,
       !FunctionResponseTypes.includes('ReportBatchItemFailures') &&
@@ -101,6 +109,6 @@ export const mappingSettings: Check = {
     ].filter((found) => found !== false)
     return problems.length === 0
       ? ok('starts at the oldest record, reports partial failures')
-      : problem(problems.join('; '), undoManualChange(outbox))
+      : problem(problems.join('; '), RESTORE)
   },
 }

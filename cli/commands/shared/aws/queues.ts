@@ -1,8 +1,8 @@
-import { GetEventSourceMappingCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
 import { GetQueueAttributesCommand, GetQueueUrlCommand } from '@aws-sdk/client-sqs'
-import { errorName, isNotFound } from '../../../../lib/errors.js'
+import { errorName } from '../../../../lib/errors.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
+import { findRelayMapping, listMappings } from './mappings.js'
 
 /** SQS's approximate counts. They can lag, so they are a hint and never proof. */
 export interface QueueCounts {
@@ -71,10 +71,7 @@ export async function redriveQueueUrl(
   { redriveQueueUrl: requested, redriveFunctionName: FunctionName }: OutboxResources,
 ): Promise<string | undefined> {
   if (requested !== undefined || FunctionName === undefined) return requested
-  const { EventSourceMappings = [] } = await clients.lambda.send(
-    new ListEventSourceMappingsCommand({ FunctionName }),
-  )
-  const arn = EventSourceMappings[0]?.EventSourceArn
+  const arn = (await listMappings(clients, { FunctionName }))[0]?.EventSourceArn
   return arn === undefined ? undefined : queueUrl(clients, arn)
 }
 
@@ -85,22 +82,11 @@ export async function redriveQueueUrl(
  */
 export async function relayFailureQueueUrl(
   clients: AwsClients,
-  { relayFailureQueueUrl: requested, relayMappingId: UUID }: OutboxResources,
+  outbox: OutboxResources,
 ): Promise<string | undefined> {
-  if (requested !== undefined || UUID === undefined) return requested
-  const arn = await destination(clients, UUID)
+  if (outbox.relayFailureQueueUrl !== undefined) return outbox.relayFailureQueueUrl
+  const arn = (await findRelayMapping(clients, outbox))?.DestinationConfig?.OnFailure?.Destination
   return arn === undefined ? undefined : queueUrl(clients, arn)
-}
-
-async function destination({ lambda }: AwsClients, UUID: string): Promise<string | undefined> {
-  try {
-    const { DestinationConfig } = await lambda.send(new GetEventSourceMappingCommand({ UUID }))
-    return DestinationConfig?.OnFailure?.Destination
-  } catch (error) {
-    // The mapping was deleted, so its queue cannot be found. The mapping's state reports the deletion.
-    if (isNotFound(error)) return undefined
-    throw error
-  }
 }
 
 /**

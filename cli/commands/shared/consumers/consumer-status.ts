@@ -3,7 +3,7 @@ import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
-import { type Consumer, describeConsumer, whyUnseen } from './consumer.js'
+import { type Consumer, describeConsumer, NoMapping, whyUnseen } from './consumer.js'
 import {
   CONCURRENT_CONSUMERS,
   type ConsumerRoute,
@@ -17,6 +17,7 @@ export interface ConsumerStatus {
   readonly name: string
   /** The name of its queue, which tells apart two consumers with the same name. */
   readonly queue: string | null
+  /** Its state as Lambda reports it, or `absent` if the queue has no mapping. */
   readonly mapping: string | null
   readonly functionName: string | null
   readonly hasHold: boolean | null
@@ -88,8 +89,10 @@ async function readConsumer(
   options: OperateOptions,
 ): Promise<ReadConsumer> {
   let error: string | null = null
+  let hasMapping = true
   const orNull = <T>(reading: Promise<T>): Promise<T | null> =>
     reading.catch((cause: unknown) => {
+      if (cause instanceof NoMapping) hasMapping = false
       error ??= whyUnseen(cause, options)
       return null
     })
@@ -106,7 +109,7 @@ async function readConsumer(
   const status = {
     name: route.name,
     queue: route.queueArn.split(':').at(-1) ?? null,
-    mapping: consumer?.mappingState ?? null,
+    mapping: hasMapping ? (consumer?.mappingState ?? null) : 'absent',
     functionName: consumer?.functionName ?? null,
     hasHold: consumer?.hasHold ?? null,
     waiting,

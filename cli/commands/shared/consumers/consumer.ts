@@ -1,12 +1,13 @@
-import { GetFunctionConfigurationCommand, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
+import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
 import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
-import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
+import { CliError, deniedAction, deniedKey, errorLine, isDenied } from '../../errors.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { functionVariable } from '../aws/find-outbox.js'
+import { listMappings, REPLACE_MAPPING } from '../aws/mappings.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
 import type { ConsumerRoute } from './find-consumers.js'
 
@@ -35,6 +36,9 @@ export interface Consumer {
   /** How often its queue delivers a message, and the seconds in between unless the handler chooses them. */
   readonly receives?: { readonly count: number; readonly seconds: number }
 }
+
+/** Lambda lists no mapping for a consumer's queue. */
+export class NoMapping extends CliError {}
 
 type Handler = Omit<Consumer, 'name' | 'queueUrl' | 'deadLetterQueueUrl' | 'isFifo' | 'receives'>
 
@@ -67,10 +71,12 @@ async function describeHandler(
   name: string,
   EventSourceArn: string,
 ): Promise<Handler> {
-  const { EventSourceMappings = [] } = await lambda.send(
-    new ListEventSourceMappingsCommand({ EventSourceArn }),
-  )
-  for (const { FunctionArn: FunctionName, State = 'unknown' } of EventSourceMappings) {
+  const mappings = await listMappings({ lambda }, { EventSourceArn })
+  if (mappings.length === 0)
+    throw new NoMapping(
+      `No function of ${name} reads its queue, because its mapping is gone: ${REPLACE_MAPPING}`,
+    )
+  for (const { FunctionArn: FunctionName, State = 'unknown' } of mappings) {
     const fn = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
     // Lambda leaves out the variables if it cannot decrypt them for the caller.
     if (fn.Environment?.Error !== undefined)
@@ -102,6 +108,8 @@ export function whyUnseen(
   grant: string = 'consumer.grantOperate',
 ): string {
   if (!isDenied(error)) return errorLine(error, options)
+  const key = deniedKey(error)
+  if (key !== undefined) return `you lack permission for ${key.what}: ${key.fix}`
   const action = deniedAction(error)
   return `you lack permission${action === undefined ? '' : ` for ${action}`}: deploy \`${grant}(role)\``
 }

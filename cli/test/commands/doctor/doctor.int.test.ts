@@ -155,6 +155,8 @@ it('finds manual changes, and says how to fix each', async () => {
   const problems = mask(out)
     .split('\n')
     .filter((line) => !line.startsWith('ok'))
+  const restore =
+    "→ set it back to what the stack's template has; see docs/operations.md#undo-a-manual-change"
   const undo =
     '→ find the manual change with `cdk drift Shop` and change it back; see docs/operations.md#undo-a-manual-change'
   expect(problems.map((line) => line.trim())).toEqual([
@@ -163,9 +165,9 @@ it('finds manual changes, and says how to fix each', async () => {
     expect.stringMatching(/^problem {2}relay mapping {2}It is Disabl(ed|ing): events wait for the sweeper$/),
     '→ aws lambda update-event-source-mapping --uuid <mapping> --enabled',
     'problem  mapping filter  There is no filter, so every change to the table invokes the relay',
-    undo,
+    restore,
     'problem  mapping settings  it ignores partial responses: delivered events are sent again',
-    undo,
+    restore,
     'problem  functions  Relay, sweeper and redrive have different values for OUTBOX_TTL_ATTRIBUTE',
     undo,
     'problem  event bus  There is no bus gone: every event waits',

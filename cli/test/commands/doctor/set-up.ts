@@ -60,7 +60,7 @@ const MAPPING: EventSourceMappingConfiguration = {
 /** How the mocked deployment differs from the defaults. An `Error` makes the call for that part fail. */
 export interface Deployment {
   readonly table?: Partial<TableDescription> | Error
-  readonly mapping?: Partial<EventSourceMappingConfiguration> | Error
+  readonly mapping?: Partial<EventSourceMappingConfiguration> | null
   /** The number of sweeps in each minute, newest first. */
   readonly sweeps?: readonly number[]
   /** Minutes since the last sweep. */
@@ -161,10 +161,7 @@ export async function runCheck(
       if (table instanceof Error) throw table
       return { ...TABLE, ...table }
     },
-    mapping: async () => {
-      if (mapping instanceof Error) throw mapping
-      return { ...MAPPING, ...mapping }
-    },
+    mapping: async () => (mapping === null ? undefined : { ...MAPPING, ...mapping }),
     sweepSchedule: async () => ({ State: 'ENABLED' }),
     functions: async () => ({ sweeper: { LastModified: new Date(deployedAt).toISOString() } }),
     backlog: async () => ({

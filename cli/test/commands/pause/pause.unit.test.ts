@@ -79,3 +79,9 @@ it('pauses without a deleted mapping, and starts the sweeper without calling tha
     states: ['absent', 'running'],
   })
 })
+
+it('does not call it a pause if the mapping vanishes meanwhile, because a deployment may have replaced it', async () => {
+  expect(await apply('paused', { relay: ['running', 'absent'], sweeper: [] })).toMatchObject({
+    error: expect.stringContaining('replaced'),
+  })
+})

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { type Deployment, notFound, PATTERN, runCheck } from '../set-up.js'
+import { type Deployment, PATTERN, runCheck } from '../set-up.js'
 
 it.each<[string, string, Deployment, string]>([
   [
     'relay mapping',
     'a missing mapping',
-    { mapping: notFound() },
+    { mapping: null },
     'There is no mapping uuid: events wait for the sweeper',
   ],
   [
