@@ -1,0 +1,12 @@
+// What the guide's handlers take for granted. Their bundles import this, so it must not import the CDK.
+import { defineConsumer, defineEvent } from 'serverless-outbox'
+import * as z from 'zod'
+
+export const orderPlaced = defineEvent('OrderPlaced', {
+  version: 1,
+  aggregateType: 'Order',
+  schema: z.object({ total: z.number() }),
+})
+
+export const mail = defineConsumer('Mail', { events: [orderPlaced], effects: 'outside' })
+export const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 'transaction' })

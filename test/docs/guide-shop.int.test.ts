@@ -1,0 +1,180 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { SQS } from '@aws-sdk/client-sqs'
+import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
+import { type App, Stack } from 'aws-cdk-lib'
+import { CfnAlarm } from 'aws-cdk-lib/aws-cloudwatch'
+import { Outbox } from 'serverless-outbox'
+import { LocalCloud, loadIamSimulator } from 'serverless-outbox/local'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { codeBlocks } from '../support/docs/pages.js'
+import { CONSUME, FAILURES, guideShop } from './guide-shop.js'
+import { orderPlaced } from './guide-shop-events.js'
+
+let app: App
+let cloud: LocalCloud
+let client: DynamoDBClient
+let sqs: SQS
+
+const mailed: string[] = []
+let mailStatus = 200
+const mailService = createServer(async (request, response) => {
+  const orderId = await text(request)
+  if (mailStatus === 200) mailed.push(orderId)
+  response.writeHead(mailStatus, { connection: 'close' }).end()
+})
+
+// The timeout is long because three functions are bundled.
+beforeAll(async () => {
+  await once(mailService.listen(0, '127.0.0.1'), 'listening')
+  app = await guideShop(`http://127.0.0.1:${(mailService.address() as AddressInfo).port}`)
+  cloud = await LocalCloud.start({ assembly: app.synth().directory, authoriser: await loadIamSimulator() })
+  client = new DynamoDBClient(cloud.clientConfig)
+  sqs = new SQS(cloud.clientConfig)
+}, 180_000)
+
+function fixTheCause(): void {
+  mailStatus = 200
+  cloud.faults.clear()
+}
+
+afterEach(fixTheCause)
+
+afterAll(async () => {
+  mailService.close()
+  for (const one of [client, sqs]) one?.destroy()
+  await cloud?.stop()
+})
+
+/** @returns the event's ID */
+async function placeOrder(aggregateId: string): Promise<string> {
+  const tableName = cloud.physicalId('Shop/Outbox/Table')
+  const outbox = new Outbox({ client, tableName, source: 'shop.orders', clock: cloud.clock })
+  const event = orderPlaced.create({ aggregateId, data: { total: 20 } })
+  await outbox.transact((tx) => tx.publish(event))
+  await cloud.quiet()
+  return event.eventId
+}
+
+async function itemOf(table: string, Key: Record<string, string>): Promise<Record<string, unknown>> {
+  return (await DynamoDBDocument.from(client).get({ TableName: cloud.physicalId(table), Key })).Item ?? {}
+}
+
+async function messagesIn(QueueUrl: string): Promise<number> {
+  const { Attributes = {} } = await sqs.getQueueAttributes({ QueueUrl, AttributeNames: ['All'] })
+  return (
+    Number(Attributes.ApproximateNumberOfMessages) + Number(Attributes.ApproximateNumberOfMessagesNotVisible)
+  )
+}
+
+describe('a service with a plain rule', () => {
+  const revenue = async (): Promise<number> =>
+    Number((await itemOf('Finance/Table', { pk: 'REVENUE' }))['amount'] ?? 0)
+
+  it('gets the event that the page shows, and skips its duplicate', async () => {
+    const before = await revenue()
+    const eventId = await placeOrder('42')
+    const shown = JSON.parse(codeBlocks(CONSUME).find(({ language }) => language === 'json')?.code ?? '')
+    shown.detail.metadata.eventId = eventId
+    const detail = cloud.events().find(({ detailText }) => detailText.includes(eventId))?.detailText ?? ''
+    expect(JSON.parse(detail)).toMatchObject(shown.detail)
+    expect(await revenue()).toBe(before + 20)
+
+    const message = { body: `{"id":"another","detail":${detail}}` }
+    expect(await cloud.invoke('Finance/Function', { Records: [message] })).toMatchObject({ kind: 'success' })
+    expect(await revenue()).toBe(before + 20)
+  })
+
+  it('does not take a failed write for a duplicate', async () => {
+    const before = await revenue()
+    cloud.faults.inject({ service: 'dynamodb', caller: 'Finance/Function', kind: 'throttle' })
+    await placeOrder('43')
+    expect(await revenue()).toBe(before)
+
+    fixTheCause()
+    await cloud.clock.advance('4m')
+    expect(await revenue()).toBe(before + 20)
+  })
+})
+
+describe('in the SQS console', () => {
+  async function queueNamed(QueueNamePrefix: string): Promise<{ url: string; arn: string | undefined }> {
+    const { QueueUrls = [] } = await sqs.listQueues({ QueueNamePrefix })
+    expect(QueueUrls, QueueNamePrefix).toHaveLength(1)
+    const [url = ''] = QueueUrls
+    const { Attributes } = await sqs.getQueueAttributes({ QueueUrl: url, AttributeNames: ['QueueArn'] })
+    return { url, arn: Attributes?.QueueArn }
+  }
+
+  /** Makes the console's calls for the page's steps, with the names from one row of its table. */
+  async function followSteps(row: string, orderId: string, reason: string): Promise<void> {
+    const [, cells = ''] = readFileSync(FAILURES, 'utf8').split(`\n| ${row} `)
+    const [, from = '', , to = '', , attribute = ''] = cells.split('`')
+    const [source, destination] = [await queueNamed(from), await queueNamed(to)]
+    const eventId = await placeOrder(orderId)
+
+    const poll = { QueueUrl: source.url, MessageAttributeNames: ['All'], VisibilityTimeout: 0 }
+    expect((await sqs.receiveMessage(poll)).Messages).toMatchObject([
+      {
+        Body: expect.stringMatching(/"total": ?20/),
+        MessageAttributes: {
+          eventId: { StringValue: eventId },
+          attempts: { StringValue: '1' },
+          [attribute]: { StringValue: reason },
+        },
+      },
+    ])
+
+    fixTheCause()
+    await sqs.startMessageMoveTask({ SourceArn: source.arn })
+    await cloud.clock.advance('5s')
+    const { Results } = await sqs.listMessageMoveTasks({ SourceArn: source.arn })
+    expect(Results).toMatchObject([{ Status: 'FAILED' }])
+    expect(mailed).not.toContain(orderId)
+
+    await sqs.startMessageMoveTask({ SourceArn: source.arn, DestinationArn: destination.arn })
+    await cloud.clock.advance('2m')
+    expect(mailed.filter((id) => id === orderId)).toHaveLength(1)
+    expect(await messagesIn(source.url)).toBe(0)
+  }
+
+  it('an outbox with one consumer has eight queues', async () => {
+    expect((await sqs.listQueues({ QueueNamePrefix: 'Shop-' })).QueueUrls).toHaveLength(8)
+  })
+
+  it("you can find, read and redrive a consumer's dead letter", async () => {
+    mailStatus = 422
+    await followSteps('the consumer `Mail`', '44', 'AddressRejected')
+  })
+
+  it("you can find, read and redrive the outbox's dead letter", async () => {
+    cloud.faults.inject({
+      service: 'events',
+      operation: 'PutEvents',
+      caller: 'Shop/Outbox/Relay',
+      kind: 'partial',
+      code: 'MalformedDetail',
+    })
+    await followSteps('the outbox', '45', 'MalformedDetail')
+  })
+})
+
+describe('a construct of your own, in another stack', () => {
+  it('keeps its table up to date', async () => {
+    await placeOrder('46')
+    const key = { pk: 'SHIPMENT#46', sk: 'SHIPMENT' }
+    expect(await itemOf('Warehouse/Shipments/Table', key)).toEqual({ ...key, total: 20 })
+  })
+
+  it("holds its consumer's alarms, which notify the outbox's topic", () => {
+    const view = app.node.findChild('Warehouse').node.findChild('Shipments')
+    const alarms = view.node.findAll().filter((node) => node instanceof CfnAlarm)
+    expect(alarms).not.toEqual([])
+    for (const { alarmActions } of alarms)
+      expect(JSON.stringify(Stack.of(view).resolve(alarmActions))).toMatch(/Shop.*Alarms/)
+  })
+})

@@ -1,0 +1,81 @@
+import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { App, Duration, Stack } from 'aws-cdk-lib'
+import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
+import { Runtime } from 'aws-cdk-lib/aws-lambda'
+import { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
+import { Topic } from 'aws-cdk-lib/aws-sns'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { codeBlocks } from '../support/docs/pages.js'
+import { bundleQuietly } from '../support/output.js'
+import { mail, shipping } from './guide-shop-events.js'
+
+export const CONSUME = 'docs/guide/03-consume.md'
+export const FAILURES = 'docs/guide/04-failures.md'
+const DEPLOY = 'docs/guide/08-deploy.md'
+
+/** Inside the repository, so that the pages' imports resolve. */
+const FOLDER = resolve('build/guide-shop')
+
+/** Builds an app from the guide's own code: the consumer `Mail`, a service with a plain rule, and a `View`. */
+export async function guideShop(mailUrl: string): Promise<App> {
+  await writeSources(mailUrl)
+  try {
+    const { subscribe } = await import(join(FOLDER, 'subscribe.ts'))
+    const { View } = await import(join(FOLDER, 'view.ts'))
+    return bundleQuietly(() => {
+      const app = new App({
+        context: { 'aws:cdk:enable-path-metadata': true, 'aws:cdk:enable-asset-metadata': true },
+      })
+      const shop = new Stack(app, 'Shop')
+      const monitoring = { topic: new Topic(shop, 'Alarms') }
+      const outbox = new TransactionalOutbox(shop, 'Outbox', { source: 'shop.orders', monitoring })
+      outbox.addConsumer(mail, { handler: addFunction(shop, 'mail.ts') })
+
+      const finance = new Stack(app, 'Finance')
+      const table = new TableV2(finance, 'Table', {
+        partitionKey: { name: 'pk', type: AttributeType.STRING },
+      })
+      const revenue = addFunction(finance, 'revenue.ts').addEnvironment('TABLE_NAME', table.tableName)
+      table.grantWriteData(revenue)
+      subscribe(finance, outbox.eventBus, revenue)
+
+      const warehouse = new Stack(app, 'Warehouse')
+      const onCall = new Role(warehouse, 'OnCall', { assumedBy: new AccountRootPrincipal() })
+      const entry = join(FOLDER, 'shipping.ts')
+      new View(warehouse, 'Shipments', { outbox, definition: shipping, entry, onCall })
+      return app
+    })
+  } finally {
+    await rm(FOLDER, { recursive: true })
+  }
+}
+
+async function writeSources(mailUrl: string): Promise<void> {
+  const block = (page: string, text: string): string => {
+    const found = codeBlocks(page).find(({ code }) => code.includes(text))
+    if (found === undefined) throw new Error(`Expected a block with \`${text}\` in ${page}`)
+    return found.code
+  }
+  const definitions = `import { mail, shipping } from '../../test/docs/guide-shop-events.js'\n`
+  const files = {
+    'subscribe.ts': block(CONSUME, 'function subscribe('),
+    'revenue.ts': block(CONSUME, 'REVENUE'),
+    'shipping.ts': definitions + block(CONSUME, 'createConsumer(shipping'),
+    'mail.ts': `${definitions}const mailUrl = '${mailUrl}'\n${block(FAILURES, 'createConsumer(mail')}`,
+    'view.ts': block(DEPLOY, 'class View'),
+  }
+  await mkdir(FOLDER, { recursive: true })
+  for (const [name, code] of Object.entries(files)) await writeFile(join(FOLDER, name), code)
+}
+
+function addFunction(stack: Stack, file: string): NodejsFunction {
+  return new NodejsFunction(stack, 'Function', {
+    entry: join(FOLDER, file),
+    runtime: Runtime.NODEJS_24_X,
+    memorySize: 256,
+    timeout: Duration.seconds(30),
+    bundling: { bundleAwsSDK: true, mainFields: ['module', 'main'] },
+  })
+}
