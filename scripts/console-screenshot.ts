@@ -6,12 +6,15 @@ import { startBrowser } from '../test/support/browser.js'
 /** Regenerates docs/console.png, which shows the example during an outage. Run `npm run synth` first. */
 const path = fileURLToPath(new URL('../docs/console.png', import.meta.url))
 
+/** The narrowest page that shows the journey beside the list. A README shrinks a wider one until it is hard to read. */
+const WIDTH = 1100
+
 const cloud = await LocalCloud.start({ assembly: 'cdk.out' })
 try {
   const console = await startConsole(cloud, { port: 0, onWarning: process.emitWarning })
   const browser = await startBrowser()
   try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 1020 } })
+    const page = await browser.newPage({ viewport: { width: WIDTH, height: 1020 } })
     await page.goto(console.url)
     const press = async (name: string, status: string): Promise<void> => {
       await page.getByRole('button', { name, exact: true }).click()
@@ -32,7 +35,10 @@ try {
     await page.getByRole('button', { name: 'OrderPaid', exact: true }).last().click()
     await page.getByLabel('Detail').waitFor()
     await page.evaluate('scrollTo(0, 0)')
-    await page.screenshot({ path })
+    const journey = await page.locator('.journey').boundingBox()
+    if (journey === null) throw new Error('Expected the opened event to show its journey')
+    const height = Math.ceil(journey.y + journey.height) + 12
+    await page.screenshot({ path, fullPage: true, clip: { x: 0, y: 0, width: WIDTH, height } })
   } finally {
     await browser.close()
     await console.stop()
