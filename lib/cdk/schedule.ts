@@ -4,6 +4,8 @@ import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import { Schedule, ScheduleExpression, TimeWindow } from 'aws-cdk-lib/aws-scheduler'
 import { LambdaInvoke } from 'aws-cdk-lib/aws-scheduler-targets'
 import type { Construct } from 'constructs'
+import { defaultPolicyOf } from './synth/cdk-internals.js'
+import { deployAfter } from './synth/deploy-after.js'
 
 /**
  * How late a scheduled run may start. This is the minimum that Scheduler and Lambda accept.
@@ -32,7 +34,7 @@ export function functionSchedule(
     actions: ['lambda:InvokeFunction'],
     resourceArns: [target.functionArn],
   })
-  return new Schedule(scope, id, {
+  const schedule = new Schedule(scope, id, {
     description,
     schedule: ScheduleExpression.rate(interval),
     timeWindow: TimeWindow.off(),
@@ -43,6 +45,9 @@ export function functionSchedule(
       maxEventAge: SCHEDULED_EVENT_AGE,
     }),
   })
+  // The first run starts at once, and is not retried.
+  deployAfter(schedule, defaultPolicyOf(role))
+  return schedule
 }
 
 /**

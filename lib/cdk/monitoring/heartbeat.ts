@@ -1,5 +1,5 @@
 import { Duration, Fn, Stack, Token, TokenComparison } from 'aws-cdk-lib'
-import { type IMetric, Metric, Stats } from 'aws-cdk-lib/aws-cloudwatch'
+import { type Alarm, type IMetric, Metric, Stats } from 'aws-cdk-lib/aws-cloudwatch'
 import { CfnRule, type IEventBus, Rule } from 'aws-cdk-lib/aws-events'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
@@ -7,6 +7,7 @@ import { HEARTBEAT } from '../../telemetry/names.js'
 import { allowEventBridge, busWithoutExport } from '../bus.js'
 import { giveWay } from '../limits/give-way.js'
 import { encryptedQueue, NO_DEAD_LETTERS } from '../queue.js'
+import { deployAfter } from '../synth/deploy-after.js'
 import { resourceOf } from '../synth/resource-type.js'
 import { sumOf } from './metrics.js'
 import type { MonitoredOutbox } from './monitoring-props.js'
@@ -22,6 +23,13 @@ export function heartbeatMetric(scope: Construct, outbox: MonitoredOutbox, perio
   const custom = outbox.metricHeartbeats({ period })
   if (outbox.migration === undefined) return custom
   return sumOf('Heartbeats', { classic: classicHeartbeats(scope, outbox, period), custom }, period)
+}
+
+/** The first sweep needs the rule that counts its heartbeat, and the alarm takes any time before that sweep for silence. */
+export function orderFirstHeartbeat(scope: Construct, outbox: MonitoredOutbox, alarm: Alarm): void {
+  const schedule = outbox.node.tryFindChild('SweepSchedule')
+  deployAfter(schedule, scope.node.tryFindChild('HeartbeatRule'))
+  deployAfter(alarm, schedule)
 }
 
 /**

@@ -14,7 +14,7 @@ import {
 } from './alarms.js'
 import { watchConsumer } from './consumer-monitoring.js'
 import { ConsumerRow, outboxDashboard } from './dashboard.js'
-import { heartbeatMetric } from './heartbeat.js'
+import { heartbeatMetric, orderFirstHeartbeat } from './heartbeat.js'
 import { makeAlarms, notify, prepareTopic } from './make-alarms.js'
 import {
   MONITORING_PROP_TYPES,
@@ -75,6 +75,7 @@ export class OutboxMonitoring extends Construct {
       ...permanent,
       ...makeAlarms(this, owner, { newDeadLetters: newDeadLettersAlarm(outbox) }),
     }
+    orderFirstHeartbeat(this, outbox, this.alarms.noHeartbeat)
     notify(Object.values(this.alarms), settings)
     reportSilentAlarms(this, () => ({
       deadLetterAlarms: [

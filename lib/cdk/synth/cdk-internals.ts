@@ -45,6 +45,11 @@ export function renderStack(stack: Stack): Template {
   return render(stack) as Template
 }
 
+/** One resource's part of that template. */
+export function renderResource(resource: CfnElement): Template {
+  return resource.stack.resolve(render(resource))
+}
+
 /** Shows each of the element's tokens to the resolver. */
 export function resolveElement(element: CfnElement, resolver: ITokenResolver): void {
   try {

@@ -25,6 +25,7 @@ import {
   fieldsOf,
   isFromExportValue,
   propertyOverrides,
+  renderResource,
   renderStack,
   replaceAttribute,
   resolveElement,
@@ -62,6 +63,15 @@ it("renders a stack's resources and outputs", () => {
   expect(renderStack(stack)).toEqual({
     Resources: { Queue: { Type: 'AWS::SQS::Queue' } },
     Outputs: { Url: { Value: { Ref: 'Queue' } } },
+  })
+})
+
+it('renders one resource with its overrides', () => {
+  const { stack, queue } = setUp()
+  const other = new CfnQueue(stack, 'Other')
+  other.addPropertyOverride('QueueName', queue.ref)
+  expect(renderResource(other).Resources).toEqual({
+    Other: { Type: 'AWS::SQS::Queue', Properties: { QueueName: { Ref: 'Queue' } } },
   })
 })
 
