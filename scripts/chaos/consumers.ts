@@ -14,6 +14,7 @@ import {
   DEFINITIONS,
   DEPENDENCY_PREFIX,
   EFFECTS_PREFIX,
+  type Effect,
   OLDER_FORM_VARIABLE,
 } from './protocol.js'
 import { type Bundle, chaosFunction } from './stack.js'
@@ -103,14 +104,16 @@ export function answerHandler(caller: string, answer: (eventId: string) => Answe
   }
 }
 
-/** For each aggregate, the IDs of the events that took effect, in order. */
-export async function effectsOf(cloud: LocalCloud, name: ConsumerName): Promise<string[][]> {
+/** For each aggregate, its effects in order. */
+export async function effectsOf(cloud: LocalCloud, name: ConsumerName): Promise<Effect[][]> {
   const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   const TableName = cloud.physicalId(pathsOf(name).table)
-  const lists: string[][] = []
+  const lists: Effect[][] = []
   try {
     for await (const { Items = [] } of paginateScan({ client }, { TableName, ConsistentRead: true }))
-      for (const { pk, effects } of Items) if (String(pk).startsWith(EFFECTS_PREFIX)) lists.push(effects)
+      for (const { pk, effects, ranAs } of Items)
+        if (String(pk).startsWith(EFFECTS_PREFIX))
+          lists.push(effects.map((eventId: string, at: number) => ({ eventId, consumerName: ranAs[at] })))
     return lists
   } finally {
     client.destroy()

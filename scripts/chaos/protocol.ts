@@ -70,6 +70,12 @@ export const DEPENDENCY_PREFIX = 'DEPENDENCY#'
 /** This key, followed by the aggregate's ID, lists the IDs of the events that took effect, in order. */
 export const EFFECTS_PREFIX = 'EFFECTS#'
 
+export interface Effect {
+  readonly eventId: string
+  /** The name that the consumer had then. */
+  readonly consumerName: string
+}
+
 export function byConsumer<Value>(make: (name: ConsumerName) => Value): Record<ConsumerName, Value> {
   return Object.fromEntries(CONSUMERS.map((name) => [name, make(name)])) as Record<ConsumerName, Value>
 }

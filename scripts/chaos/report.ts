@@ -49,7 +49,8 @@ const CHANGES_FIELDS: readonly (readonly [keyof ChangesResult, string])[] = [
   ['falseAlarms', 'alarms without a cause'],
   ['fixes', 'commands that the operator was told to run'],
   ['unhandled', 'deliveries without an effect at the end'],
-  ['repeats', 'second effects'],
+  ['underBothNames', 'events that ran once under each name, while a deployment renamed their consumer'],
+  ['repeats', 'any other second effects'],
 ]
 
 export function tableLines({ outbox, handlers, changes }: Reports, seed: number): string[] {

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../lib/util/collections.js'
 import { countMismatch, describeProblem } from '../outbox/checks.js'
-import { CONSUMERS, type ConsumerName } from '../protocol.js'
+import { CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 
 /** Where an event is. A `leftover` is a queue or a bucket that the stack no longer has. */
 export type Place =
@@ -94,6 +94,7 @@ export interface ChangesResult {
   readonly falseAlarms: number
   readonly fixes: number
   readonly unhandled: number
+  readonly underBothNames: number
   readonly repeats: number
 }
 
@@ -103,10 +104,11 @@ export interface ChangesReport {
   readonly problems: readonly string[]
 }
 
+export type Effects = Readonly<Record<ConsumerName, readonly Effect[]>>
+
 export interface Ending extends Pick<ChangesResult, 'committed' | 'deployments' | 'switchOffs' | 'fixes'> {
   readonly waiting: readonly Waiting[]
-  /** For each consumer, the event of each effect. */
-  readonly effects: Readonly<Record<ConsumerName, readonly string[]>>
+  readonly effects: Effects
   /** The problems that `doctor` still finds. */
   readonly findings: readonly string[]
 }
@@ -121,6 +123,21 @@ export class Judge {
     unnoticed: new Map(),
   }
   readonly #falseAlarms = new Set<string>()
+  /** The deliveries that may have a second effect. */
+  readonly #underBothNames = new Set<string>()
+
+  /**
+   * A renamed consumer's inbox can only be copied after the deployment. So an event may run once under each name, but
+   * only if both runs are within that deployment.
+   */
+  deployed(before: Effects, after: Effects): void {
+    for (const name of CONSUMERS) {
+      const earlier = byEvent(before[name])
+      for (const [eventId, runs] of byEvent(after[name]))
+        if (!earlier.has(eventId) && new Set(runs.map(({ consumerName }) => consumerName)).size === 2)
+          this.#underBothNames.add(`${name} ${eventId}`)
+    }
+  }
 
   judge(waiting: readonly Waiting[], signs: Signs): void {
     for (const one of waiting)
@@ -135,8 +152,10 @@ export class Judge {
   report({ waiting, effects, findings, ...counts }: Ending, expectedEvents: number): ChangesReport {
     const { alarm, doctor, unnoticed } = this.#verdicts
     const repeats = CONSUMERS.map((name) => {
-      const byEvent = groupBy(effects[name], (eventId) => eventId)
-      return [name, [...byEvent.values()].flatMap((list) => list.slice(1))] as const
+      const extra = [...byEvent(effects[name])].flatMap(([eventId, runs]) =>
+        runs.slice(this.#underBothNames.has(`${name} ${eventId}`) ? 2 : 1),
+      )
+      return [name, extra.map(({ eventId }) => eventId)] as const
     })
     return {
       result: {
@@ -146,6 +165,7 @@ export class Judge {
         unnoticed: unnoticed.size,
         falseAlarms: this.#falseAlarms.size,
         unhandled: waiting.length,
+        underBothNames: this.#underBothNames.size,
         repeats: repeats.flatMap(([, ids]) => ids).length,
       },
       problems: [
@@ -158,6 +178,10 @@ export class Judge {
       ],
     }
   }
+}
+
+function byEvent(effects: readonly Effect[]): Map<string, Effect[]> {
+  return groupBy(effects, ({ eventId }) => eventId)
 }
 
 function describeWaiting(what: string, waiting: readonly Waiting[]): string[] {

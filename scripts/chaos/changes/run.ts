@@ -154,12 +154,14 @@ export class ChangesRun {
     const writeOne = async ({ type }: ResourceChange): Promise<void> => {
       if (ROUTING.test(type) && writes.length > 0) await this.#write(writes.splice(0, 1))
     }
+    const before = await this.#tracker.effects()
     this.#tracker.deploying(shapes)
     await this.#chaos.deploy(addShapedConsumers(shapes, this.#options.seed), writeOne)
     this.#shapes = shapes
     this.#deployments += 1
     this.#tracker.deployed(shapes)
     await this.#write(writes)
+    this.#judge.deployed(before, await this.#tracker.effects())
     await this.#onCall.examine()
     await this.#check()
   }

@@ -4,8 +4,8 @@ import { sentMessages } from '../../../local/cloud/recording/spy-log.js'
 import { MINUTE } from '../../../local/cloud/time/clock.js'
 import { effectsOf, pathsOf } from '../consumers.js'
 import { committedEvents, eventIdOf } from '../parse-calls.js'
-import { byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
-import type { Place, Waiting } from './checks.js'
+import { byConsumer, CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
+import type { Effects, Place, Waiting } from './checks.js'
 import type { Shapes } from './consumers.js'
 
 /** An event's arrival in a queue or a bucket. */
@@ -90,8 +90,8 @@ export class Tracker {
     return [...this.#resources].find(([ref]) => nameOf(ref) === name)?.[1].consumer
   }
 
-  async effects(): Promise<Record<ConsumerName, string[]>> {
-    const effects = byConsumer((): string[] => [])
+  async effects(): Promise<Effects> {
+    const effects = byConsumer((): Effect[] => [])
     for (const name of CONSUMERS) effects[name] = (await effectsOf(this.#cloud, name)).flat()
     return effects
   }
@@ -101,7 +101,7 @@ export class Tracker {
     const effects = await this.effects()
     const waiting: Waiting[] = []
     for (const consumer of CONSUMERS) {
-      const handled = new Set(effects[consumer])
+      const handled = new Set(effects[consumer].map(({ eventId }) => eventId))
       const unhandled = [...this.#committed].filter(([eventId]) => !handled.has(eventId))
       await this.#noticeMoves(unhandled.flatMap(([eventId]) => this.#latest(eventId, consumer) ?? []))
       for (const [eventId, { at, owedBy }] of unhandled) {

@@ -49,8 +49,9 @@ export class ConsumerRecorder {
     { alwaysFailing, answers }: Dependency,
   ): Promise<ConsumerObservations> {
     const queued = await operator.takeMessages(this.#deadLetterQueueUrl)
+    const effects = await effectsOf(this.#cloud, this.#name)
     return {
-      effects: await effectsOf(this.#cloud, this.#name),
+      effects: effects.map((list) => list.map(({ eventId }) => eventId)),
       letters: [
         ...queued.map(({ Body = '', MessageAttributes }) => deadLetter(Body, MessageAttributes)),
         ...(await this.#keptLetters()),

@@ -28,6 +28,7 @@ const HANG_MILLISECONDS = 20_000
 
 const client = DynamoDBDocumentClient.from(new DynamoDBClient({}))
 const TableName = process.env['OUTBOX_INBOX_TABLE_NAME'] ?? ''
+const consumerName = process.env['OUTBOX_CONSUMER_NAME'] ?? ''
 
 /** The run intercepts this call, and decides how the handler behaves. */
 async function callDependency({ eventId }: ConsumedEvent): Promise<void> {
@@ -43,8 +44,9 @@ async function callDependency({ eventId }: ConsumedEvent): Promise<void> {
 function effect({ eventId, aggregateId }: ConsumedEvent) {
   return {
     Key: { pk: EFFECTS_PREFIX + aggregateId },
-    UpdateExpression: 'SET effects = list_append(if_not_exists(effects, :none), :effect)',
-    ExpressionAttributeValues: { ':none': [], ':effect': [eventId] },
+    UpdateExpression:
+      'SET effects = list_append(if_not_exists(effects, :none), :effect), ranAs = list_append(if_not_exists(ranAs, :none), :name)',
+    ExpressionAttributeValues: { ':none': [], ':effect': [eventId], ':name': [consumerName] },
   }
 }
 

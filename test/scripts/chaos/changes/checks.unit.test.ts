@@ -66,13 +66,14 @@ describe('the verdict on an unhandled event', () => {
 })
 
 describe('the report on changes', () => {
+  const runs = (...names: string[]) => names.map((consumerName) => ({ eventId: 'e1', consumerName }))
   const ending: Ending = {
     committed: 1,
     deployments: 1,
     switchOffs: 1,
     fixes: 1,
     waiting: [],
-    effects: byConsumer(() => ['e1']),
+    effects: byConsumer((name) => runs(name)),
     findings: [],
   }
 
@@ -90,10 +91,44 @@ describe('the report on changes', () => {
     ])
   })
 
+  describe('after a deployment that renamed a consumer', () => {
+    /** Each list has the names under which the event ran at that time. */
+    function report(before: string[], during: string[], later: string[], others = {}) {
+      const effects = (...names: string[]) => ({ ...ending.effects, Standard: runs(...names) })
+      const judge = new Judge()
+      judge.deployed(effects(...before), effects(...before, ...during))
+      return judge.report(
+        { ...ending, effects: { ...effects(...before, ...during, ...later), ...others } },
+        1,
+      )
+    }
+
+    it('allows an event that ran once under each name during it', () => {
+      expect(report([], ['Old', 'New'], [])).toMatchObject({
+        result: { underBothNames: 1, repeats: 0 },
+        problems: [],
+      })
+    })
+
+    it.each<[string, ...Parameters<typeof report>]>([
+      ['twice under one name', [], ['New', 'New'], []],
+      ['under the new name once the inbox could be copied', [], ['Old'], ['New']],
+      ['under the former name before it', ['Old'], ['New'], []],
+      ['a third time during it', [], ['Old', 'New', 'New'], []],
+      ['a third time later', [], ['Old', 'New'], ['New']],
+      ['twice in another consumer too', [], ['Old', 'New'], [], { Fifo: runs('Fifo', 'Fifo') }],
+    ])('fails for an event that ran %s', (_, ...history) => {
+      expect(report(...history)).toMatchObject({
+        result: { repeats: 1 },
+        problems: [expect.stringContaining('e1')],
+      })
+    })
+  })
+
   it('fails for a false alarm, an unhandled event, a second effect and a problem that stays', () => {
     const judge = new Judge()
     judge.blame([STALLED], 'in a healthy hour')
-    const effects = { ...ending.effects, Outside: ['e1', 'e1'] }
+    const effects = { ...ending.effects, Outside: runs('Outside', 'Outside') }
     const findings = ['Fifo is stopped']
     expect(
       judge.report({ ...ending, waiting: [waitingIn(LEFTOVER, 0)], effects, findings }, 2),
