@@ -31,6 +31,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/redrive/redrive-letters.unit.test.ts',
   },
   {
+    without: 'leaving an event that only a former inbox knows',
+    file: 'cli/commands/recover/move-letters.ts',
+    text: "repeats.get(letter.shown.eventId ?? '')",
+    instead: "repeats.get('')",
+    killedBy: 'cli/test/commands/recover/move-letters.unit.test.ts',
+  },
+  {
     without: 'leaving a letter that died during a drop',
     file: 'cli/commands/drop/drop-letters.ts',
     text: 'Date.parse(sentAt) > lookedAt',

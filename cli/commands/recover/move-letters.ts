@@ -19,6 +19,7 @@ import { LetterBucket } from '../shared/consumers/letter-bucket.js'
 import { groupOf, sendLetter } from '../shared/consumers/send-letter.js'
 import { matchPatterns } from '../shared/events/pattern-match.js'
 import type { Leftover } from '../shared/leftovers/leftover.js'
+import type { FindRepeats } from './repeats.js'
 import type { Tally } from './tally.js'
 
 export interface LetterMove extends Pick<Feedback, 'isInterrupted' | 'progress'> {
@@ -30,6 +31,7 @@ export interface LetterMove extends Pick<Feedback, 'isInterrupted' | 'progress'>
   /** Another consumer that has the leftover's place. What it subscribes to is its own. */
   readonly heir?: { readonly name: string; readonly patterns: readonly unknown[] }
   readonly eventBusArn?: string
+  readonly findRepeats: FindRepeats
   readonly includesOld: boolean
   readonly clock: Clock
   readonly tally: Tally
@@ -66,20 +68,25 @@ class Sender {
   }
 
   async send(items: readonly Item[]): Promise<void> {
-    const { consumer, eventBusArn } = this.#move
+    const { consumer, eventBusArn, findRepeats } = this.#move
     const byLetter = new Map<Letter, Item>(
       items.map((item) => {
         const letter = letterOf(item.content)
         return [{ ...letter, groupId: groupOf(letter, consumer, eventBusArn) }, item]
       }),
     )
+    const repeats = await findRepeats([...byLetter.keys()].flatMap(({ shown }) => shown.eventId ?? []))
     const laneOf = (letter: Letter): string =>
       (consumer.isFifo ? letter.groupId : aggregateOf(letter)) ?? letter.shown.messageId
     const sendLane = async ([lane, letters]: [string, Letter[]]): Promise<void> => {
       for (const letter of letters) {
         const item = byLetter.get(letter)
         if (item === undefined || this.isStopped) return
-        const why = this.#whyNot(letter, item) ?? this.#behind(lane) ?? (await this.#sendOne(letter, item))
+        const why =
+          this.#whyNot(letter, item) ??
+          repeats.get(letter.shown.eventId ?? '') ??
+          this.#behind(lane) ??
+          (await this.#sendOne(letter, item))
         if (why === undefined) continue
         this.#move.tally.leave(why)
         if (consumer.isFifo) this.#blocked.add(lane)

@@ -8,6 +8,7 @@ import { findConsumers } from '../shared/consumers/find-consumers.js'
 import { namedConsumer } from '../shared/consumers/named-consumer.js'
 import { moveFromQueue } from './move-letters.js'
 import type { Recovered, RecoverPlan, RecoverRun } from './recover.js'
+import { repeatsFor } from './repeats.js'
 import { Tally } from './tally.js'
 
 interface ClassicPlan extends RecoverPlan {
@@ -21,13 +22,15 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
   const { clients, outbox } = run
   return {
     select: () => planOf(run),
-    apply: async ({ consumer, patterns, undeliveredUrl }, { isInterrupted, progress }) => {
+    apply: async ({ consumer, patterns, undeliveredUrl }, feedback) => {
+      const { isInterrupted, progress } = feedback
       const tally = new Tally(progress)
       await moveFromQueue({
         clients,
         leftover: { kind: 'undelivered queue', address: undeliveredUrl },
         consumer,
         patterns,
+        findRepeats: await repeatsFor(run, consumer, feedback),
         eventBusArn: outbox.eventBusArn,
         // However old they are, the consumer would have got them if its queue had been reachable.
         includesOld: true,

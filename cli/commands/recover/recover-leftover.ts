@@ -23,6 +23,7 @@ import { moveFromBucket, moveFromQueue } from './move-letters.js'
 import { type FormerRows, findRows, moveRows } from './move-rows.js'
 import type { RecoverOptions } from './options.js'
 import { sendUndelivered } from './recover.js'
+import { repeatsFor } from './repeats.js'
 import { Tally } from './tally.js'
 
 interface LeftoverRun {
@@ -155,7 +156,18 @@ async function bringBack(
   if (consumer === undefined || leftover.kind === 'inbox') return copyInbox(common)
   const includesOld = options.includeOld === true
   const { eventBusArn } = outbox
-  const move = { ...common, ...feedback, clock, consumer, patterns, heir, eventBusArn, includesOld }
+  const findRepeats = await repeatsFor({ clients, outbox, options }, consumer, feedback)
+  const move = {
+    ...common,
+    ...feedback,
+    clock,
+    consumer,
+    patterns,
+    heir,
+    eventBusArn,
+    findRepeats,
+    includesOld,
+  }
   if (leftover.kind === 'bucket') return moveFromBucket(move)
   const { custom } = outboxBuses(outbox)
   if (leftover.kind !== 'undelivered queue' || custom === undefined) return moveFromQueue(move)
@@ -163,7 +175,7 @@ async function bringBack(
   const whole = new Tally()
   await moveFromQueue({ ...move, tally: whole })
   const queue = await describeQueue(clients, consumer.queueUrl)
-  const subscription = { eventBusArn: custom, consumer: queue, undeliveredUrl: leftover.address }
+  const subscription = { eventBusArn: custom, consumer: queue, undeliveredUrl: leftover.address, findRepeats }
   const { sent, kept, failures } = await sendUndelivered({ clients, outbox, options }, subscription, feedback)
   tally.moved = whole.moved + sent
   tally.leave(failures[0]?.reason ?? 'its events could not be sent', kept)

@@ -9,6 +9,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
+import { describeConsumer } from '../shared/consumers/consumer.js'
 import {
   type ConsumerQueue,
   consumerStack,
@@ -18,6 +19,7 @@ import {
 import { plural } from '../text.js'
 import { EventFinder } from './event-finder.js'
 import type { RecoverOptions } from './options.js'
+import { type FindRepeats, repeatsFor } from './repeats.js'
 
 export interface RecoverRun {
   readonly clients: AwsClients
@@ -31,6 +33,7 @@ interface Subscription {
   readonly eventBusArn: string
   readonly consumer: ConsumerQueue
   readonly undeliveredUrl: string
+  readonly findRepeats: FindRepeats
 }
 
 /**
@@ -59,8 +62,8 @@ export interface Recovered {
 /** Empties a subscriber's undelivered queue into its consumer's queue. */
 export function recover(run: RecoverRun, custom: string): Operation<RecoverPlan & Subscription, Recovered> {
   return {
-    select: async () => {
-      const subscription = await findSubscription(run, custom)
+    select: async (feedback) => {
+      const subscription = await findSubscription(run, custom, feedback)
       const records = (await queueDepth(run.clients, Promise.resolve(subscription.undeliveredUrl))) ?? 0
       return { ...subscription, name: run.name, records }
     },
@@ -71,6 +74,7 @@ export function recover(run: RecoverRun, custom: string): Operation<RecoverPlan 
 async function findSubscription(
   { clients, outbox, name, options }: RecoverRun,
   custom: string,
+  feedback: Feedback,
 ): Promise<Subscription> {
   const stack = consumerStack(outbox, options.consumerStack)
   const consumer = await findConsumer(clients, { name, stack, queueUrl: options.toQueue })
@@ -80,17 +84,19 @@ async function findSubscription(
       eventBusArn === custom && queueName(targetArn) === queueName(consumer.queueUrl),
   )
   const arn = subscriber && (await api.undeliveredQueue(subscriber))
-  if (arn === undefined)
+  if (subscriber === undefined || arn === undefined)
     throw new CliError(
       `Consumer ${name} has no subscriber with an undelivered queue on ${custom}. Check --stack and --outbox, or run \`outbox doctor\``,
     )
-  return { eventBusArn: custom, consumer, undeliveredUrl: await queueUrl(clients, arn) }
+  const described = describeConsumer(clients, { name, queueArn: subscriber.targetArn })
+  const findRepeats = await repeatsFor({ clients, outbox, options }, described, feedback)
+  return { eventBusArn: custom, consumer, findRepeats, undeliveredUrl: await queueUrl(clients, arn) }
 }
 
 /** @throws the SDK's error */
 export async function sendUndelivered(
   run: Omit<RecoverRun, 'name'>,
-  { eventBusArn, consumer, undeliveredUrl }: Subscription,
+  { eventBusArn, consumer, undeliveredUrl, findRepeats }: Subscription,
   { isInterrupted, note, progress }: Feedback,
 ): Promise<Recovered> {
   const { clients, outbox, options } = run
@@ -99,7 +105,8 @@ export async function sendUndelivered(
   const finder = new EventFinder({ clients, s3, outbox, mayScan: options.scan === true })
   const recovery = new Recovery({
     target: queueTarget({ client: sqs, ...consumer, eventBusArn }),
-    find: (events) => finder.find(events),
+    find: async (events) =>
+      new Map([...(await finder.find(events)), ...(await findRepeats(events.map(({ eventId }) => eventId)))]),
     isFifo: consumer.isFifo,
     clock: systemClock,
     random: Math.random,

@@ -126,7 +126,12 @@ it.each<[Queue, number]>([
 ])('`recover` of %j on a custom bus keeps %i', async (queue, kept) => {
   const run = { clients: setUp(queue).clients, outbox, options: {} }
   const eventBusArn = 'arn:aws:events:us-east-1:1:event-busv2/shop/1'
-  const subscription = { eventBusArn, consumer: BOOKS, undeliveredUrl: 'queue' }
+  const subscription = {
+    eventBusArn,
+    consumer: BOOKS,
+    undeliveredUrl: 'queue',
+    findRepeats: async () => new Map(),
+  }
   expect(await sendUndelivered(run, subscription, UNATTENDED)).toMatchObject({ kept, complete: kept === 0 })
 })
 

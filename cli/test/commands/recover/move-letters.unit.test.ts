@@ -64,6 +64,7 @@ async function recover(events: readonly OutboxEvent[], { failsAt, usedUp = 0, ..
     clients,
     leftover: { kind: 'queue', address: FORMER },
     consumer: FIFO,
+    findRepeats: async () => new Map(),
     includesOld: false,
     clock: new FakeClock(Date.now()),
     progress: () => undefined,
@@ -123,6 +124,16 @@ it("leaves the events of the consumer that has taken the queue's place, if the u
     versions: [9],
     released: ['m0'],
     left: { 'it belongs to Mail, which would never get it. Recover it for Mail': 1 },
+  })
+})
+
+it('leaves an event that would take effect again', async () => {
+  const repeat = payment('42', 2)
+  const findRepeats = async () => new Map([[repeat.eventId, 'handled']])
+  expect(await recover([...payments(1), repeat], { findRepeats })).toMatchObject({
+    versions: [1],
+    released: ['m1'],
+    left: { handled: 1 },
   })
 })
 
