@@ -23,7 +23,7 @@ export interface Finding {
    * rely on its three values.
    */
   readonly isWarning?: true
-  /** Only for a problem of the check `left behind`. */
+  /** Only for a problem or warning of the check `left behind`. */
   readonly leftover?: {
     readonly kind: string
     readonly name: string

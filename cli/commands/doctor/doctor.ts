@@ -9,7 +9,7 @@ import { connections } from './checks/connections.js'
 import { consumerMessages } from './checks/consumers.js'
 import { functionEnvironments, sweepSchedule } from './checks/functions.js'
 import { guarantees, outboxAlarms } from './checks/guarantees.js'
-import { leftBehind } from './checks/left-behind.js'
+import { inboxesFirst, leftBehind } from './checks/left-behind.js'
 import { otherRules, otherSubscribers } from './checks/listeners.js'
 import { classicRules } from './checks/migration.js'
 import { movingLetters } from './checks/moving-letters.js'
@@ -44,7 +44,11 @@ export async function diagnose(
   options: OperateOptions,
 ): Promise<Diagnosis> {
   const findings = await examine(CHECKS, await doctorContextOf(clients, outbox, options), options)
-  return { outbox: outbox.name, ok: findings.every(({ result }) => result !== 'problem'), findings }
+  return {
+    outbox: outbox.name,
+    ok: findings.every(({ result }) => result !== 'problem'),
+    findings: inboxesFirst(findings),
+  }
 }
 
 /** Ordered along an event's path through the outbox. */

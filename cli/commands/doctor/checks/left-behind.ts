@@ -2,7 +2,8 @@ import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError } from '../../errors.js'
-import { whyUnseen } from '../../shared/consumers/consumer.js'
+import { COUNT_LAG } from '../../shared/aws/unseen-messages.js'
+import { type Consumer, whyUnseen } from '../../shared/consumers/consumer.js'
 import { type ConsumerRoute, findConsumers } from '../../shared/consumers/find-consumers.js'
 import { type Contents, inspect } from '../../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../../shared/leftovers/describe.js'
@@ -16,7 +17,7 @@ import {
 } from '../../shared/leftovers/leftover.js'
 import { RECENT } from '../../shared/leftovers/stack-history.js'
 import { ageText, shellWord } from '../../text.js'
-import { type Answer, type Check, ok, problem, unknown } from '../check.js'
+import { type Answer, type Check, type Finding, ok, problem, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 const PAGE = 'docs/leftovers.md'
@@ -33,7 +34,7 @@ export const leftBehind: Check = {
     const now = clock.now()
     const found = await findLeftovers({ clients, outbox, routes, consumers, options, now })
     const leftovers = found.leftovers.filter((one) => isRecoverable(one) && now < reportedUntil(one))
-    const results = await mapConcurrently(leftovers, (one) => examine(one, context), {
+    const results = await mapConcurrently(leftovers, (one) => examine(one, consumers, context), {
       concurrency: CONCURRENT_LEFTOVERS,
     })
     const answers = [
@@ -49,8 +50,21 @@ export const leftBehind: Check = {
     const empty = leftovers.filter(
       ({ kind }, place) => results[place] === 'empty' && /queue|bucket/.test(kind),
     )
-    return answers.length > 0 ? answers : allIsWell(found, empty)
+    return answers.length > 0 ? answers : allIsWell(found, empty, now)
   },
+}
+
+/**
+ * The fix of another problem may send the consumer an event that only its former inbox knows. So while there is any
+ * problem, a former inbox is the first one.
+ */
+export function inboxesFirst(findings: readonly Finding[]): readonly Finding[] {
+  if (findings.every(({ result }) => result !== 'problem')) return findings
+  const inboxes = findings.filter(({ leftover }) => leftover?.kind === 'inbox')
+  return [
+    ...inboxes.map(({ isWarning: _, ...finding }): Finding => ({ ...finding, result: 'problem' })),
+    ...findings.filter((finding) => !inboxes.includes(finding)),
+  ]
 }
 
 /** A consumer in another stack keeps the former source until that stack is deployed too. */
@@ -79,16 +93,25 @@ async function stillListening(
   return answers
 }
 
-function allIsWell({ stacks, cutAt }: FoundLeftovers, empty: readonly Leftover[]): Answer {
+function allIsWell({ stacks, cutAt }: FoundLeftovers, empty: readonly Leftover[], now: number): Answer {
   const since = cutAt === undefined ? '' : ` since ${dayText(cutAt)}`
-  const spare =
-    empty.length === 0
-      ? ''
-      : `. These are empty, and you can delete them: ${empty.map(({ name }) => name).join(', ')}`
-  return ok(`nothing in ${stacks.join(', ')}${since}${spare}`)
+  const list = (text: string, some: readonly Leftover[]): string =>
+    some.length === 0 ? '' : `. ${text}: ${some.map(({ name }) => name).join(', ')}`
+  // `doctor` may not receive, and SQS may not have counted a queue's last messages yet.
+  const young = empty.filter(({ kind, retainedAt = 0 }) => kind !== 'bucket' && now - retainedAt < COUNT_LAG)
+  const spare = empty.filter((one) => !young.includes(one))
+  return ok(
+    `nothing in ${stacks.join(', ')}${since}` +
+      list('These are empty, and you can delete them', spare) +
+      list("SQS's counts can be behind, so check these again in two minutes", young),
+  )
 }
 
-async function examine(leftover: Leftover, context: DoctorContext): Promise<Answer | 'empty' | 'other'> {
+async function examine(
+  leftover: Leftover,
+  consumers: readonly Consumer[],
+  context: DoctorContext,
+): Promise<Answer | 'empty' | 'other'> {
   const { clients, outbox, options, clock } = context
   // `recover` does not search the stack of a consumer that has left it, unless it is told to.
   const more = options.consumerStack === undefined ? [] : ['--consumer-stack', options.consumerStack]
@@ -98,8 +121,11 @@ async function examine(leftover: Leftover, context: DoctorContext): Promise<Answ
     if (typeof contents === 'string') return 'other'
     if (contents.count === 0) return 'empty'
     const { kind, name, consumer = null } = leftover
+    const isOrdered = consumers.some((one) => one.name === consumer && one.hasHold)
+    // A new inbox is also how you rebuild a view. It stops nothing, unless the consumer waits for earlier events.
+    const answer = kind === 'inbox' && !isOrdered ? warning : problem
     return {
-      ...problem(whatIsLeft(leftover, contents), `${remedy(leftover, command)}; ${PAGE}`),
+      ...answer(whatIsLeft(leftover, contents, isOrdered), `${remedy(leftover, command)}; ${PAGE}`),
       leftover: { kind, name, count: contents.count, consumer, recover: recoverWords(leftover, more) },
     }
   } catch (error) {
@@ -112,12 +138,12 @@ async function examine(leftover: Leftover, context: DoctorContext): Promise<Answ
   }
 }
 
-function whatIsLeft(leftover: Leftover, contents: Contents): string {
+function whatIsLeft(leftover: Leftover, contents: Contents, isOrdered: boolean): string {
   const { kind, consumer, stack, leftAt } = leftover
   const [place, held] = [leftoverText(leftover), contentsText(leftover, contents)]
   const start = `The deployment of ${stack} at ${new Date(leftAt).toISOString()}`
   if (kind === 'inbox')
-    return `${start} left the records of ${consumer} in ${place}. So it handles duplicates again, and has lost its place in each aggregate. An event that came during the deployment may have run twice`
+    return `${start} left the records of ${consumer} in ${place}. So it handles duplicates again${isOrdered ? ', and has lost its place in each aggregate' : ''}. An event that came during the deployment may have run twice`
   if (kind === 'source') return `${start} left ${held} with ${place}, which today's consumers don't listen to`
   const expiry =
     contents.retention === undefined ? '' : `. It keeps a message for ${ageText(contents.retention)}`

@@ -30,6 +30,8 @@ export interface Leftover {
   readonly stack: string
   /** When the deployment that left it began. Milliseconds since the epoch. */
   readonly leftAt: number
+  /** Only for a resource: when the stack let go of it. Milliseconds since the epoch. */
+  readonly retainedAt?: number
   /** The consumer that has its place now, if any. */
   readonly consumer?: string
   /** That consumer has another construct ID, so only the user knows whether it is the same. */

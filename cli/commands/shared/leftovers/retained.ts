@@ -43,9 +43,15 @@ export function retainedIn(
   return changes
     .filter((change) => change.status === 'DELETE_SKIPPED' && !isOfOtherOutbox(change, resources, outbox))
     .flatMap((change): Leftover[] => {
-      const { physicalId, deployment } = change
+      const { physicalId, deployment, at: retainedAt } = change
       const name = queueName(physicalId)
-      const common = { name, address: physicalId, stack: history.name, leftAt: deployment.startedAt }
+      const common = {
+        name,
+        address: physicalId,
+        stack: history.name,
+        leftAt: deployment.startedAt,
+        retainedAt,
+      }
       const part = partOf(change, consumers, CONSUMER_PARTS)
       if (part !== undefined)
         return [{ ...common, kind: part.kind, ...successorOf(part.prefix, history, routes) }]

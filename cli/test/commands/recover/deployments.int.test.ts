@@ -180,6 +180,7 @@ it('moves nothing into the FIFO queue while a message waits for its retry', asyn
 })
 
 it('moves them into the FIFO queue in order, and then `doctor` names only the empty ones that still exist', async () => {
+  skipWaits(cloud.clock.now)
   await cloud.clock.advance('5m')
   await follow(found)
   expect(await Promise.all(['a', 'bad', 'kept'].map(handled))).toEqual([[1, 2, 3, 4], [1], [1]])
@@ -227,11 +228,13 @@ it('replays what a disabled rule has missed, although there is no archive', asyn
   expect(await Promise.all(['missed', 'also'].map(handled))).toEqual([[1, 2], [1]])
 })
 
+const handledAsAccounts = eventOf('a', 7)
+
 it('gives a renamed consumer its events, and its inbox before them', async () => {
   await deploy({ fifo: true, isDown: true })
   await publish('shop', eventOf('a', 5), eventOf('a', 6))
   await deploy({ id: 'Accounts', hasHold: true })
-  await publish('shop', eventOf('a', 7))
+  await publish('shop', handledAsAccounts)
   await cloud.clock.advance('30s')
 
   const { code, findings } = await doctor()
@@ -250,9 +253,50 @@ it('gives a renamed consumer its events, and its inbox before them', async () =>
   expect(await handled('a')).toHaveLength(7)
 })
 
+it('does not call a queue empty before SQS has had the time to count it', async () => {
+  const queue = nameOf('Accounts/Queue')
+  let now = cloud.clock.now()
+  skipWaits(() => now)
+  await deploy({ id: 'Ledger', consumerName: 'Accounts' })
+  const deletable = async () =>
+    /delete them: (.*?)(\. |$)/.exec((await doctor()).findings[0]?.what ?? '')?.[1]
+  expect(await deletable()).not.toContain(queue)
+  now = cloud.clock.now() + 2 * MINUTE
+  expect(await deletable()).toContain(queue)
+})
+
+it('only warns of a new `consumerName`, unless the consumer waits for earlier events', async () => {
+  const leftover = { kind: 'inbox' }
+  await deploy({ id: 'Ledger', hasHold: true })
+  expect(await doctor()).toMatchObject({ code: 1, findings: [{ leftover }, { leftover }] })
+  await deploy({ id: 'Ledger' })
+  const warning = { result: 'ok', isWarning: true, leftover }
+  expect(await doctor()).toMatchObject({ code: 0, findings: [warning, warning] })
+})
+
+it('recovers an event that was handled under a former name only after that inbox is copied', async () => {
+  for (const event of [handledAsAccounts, eventOf('unhandled', 1)]) {
+    const MessageBody = JSON.stringify(eventBridgeEvent(event, { source: 'shop' }))
+    await sqs.send(new SendMessageCommand({ QueueUrl: idOf('Ledger/UndeliveredQueue'), MessageBody }))
+  }
+  expect(await run('Recoverer', 'recover', 'Ledger', '--yes')).toMatchObject({
+    code: 1,
+    sent: 1,
+    failures: [{ reason: expect.stringContaining('`outbox recover Ledger --from inbox:Accounts`') }],
+  })
+
+  const { findings } = await doctor()
+  const inbox = { result: 'problem', leftover: { kind: 'inbox' } }
+  expect(findings).toMatchObject([inbox, inbox, { check: 'consumers' }])
+  await follow(findings.slice(0, 2))
+  expect(await run('Recoverer', 'recover', 'Ledger', '--yes')).toMatchObject({ code: 0, sent: 1 })
+  await cloud.clock.advance('10s')
+  expect([await handled('a'), await handled('unhandled')]).toEqual([[1, 2, 3, 4, 5, 6, 7], [1]])
+})
+
 it('finds the scheduled events of a former source, before and after they went out', async () => {
   await publish('shop', eventOf('soon', undefined, 2), eventOf('later', undefined, 12))
-  await deploy({ id: 'Accounts', source: 'store', teamSource: 'shop' })
+  await deploy({ id: 'Ledger', source: 'store', teamSource: 'shop' })
   expect(await doctor()).toMatchObject({
     code: 1,
     findings: [
@@ -263,7 +307,7 @@ it('finds the scheduled events of a former source, before and after they went ou
       },
     ],
   })
-  await deploy({ id: 'Accounts', source: 'store' })
+  await deploy({ id: 'Ledger', source: 'store' })
   await cloud.clock.advance('8m')
   expect(await handled('soon')).toEqual([])
 
@@ -277,7 +321,7 @@ it('finds the scheduled events of a former source, before and after they went ou
 it('finds a scheduled event in the table of an outbox that was wrapped in another construct', async () => {
   const table = tableName
   await publish('store', eventOf('wrapped', undefined, 2))
-  await deploy({ id: 'Accounts', source: 'market', isWrapped: true, sharesTable: true })
+  await deploy({ id: 'Ledger', source: 'market', isWrapped: true, sharesTable: true })
 
   const { code, findings } = await doctor()
   expect(code).toBe(1)
@@ -297,7 +341,7 @@ it("finds the events in the app's own table after the outbox has left it, also i
   tableName = work
   const [moved, copied] = [eventOf('moved', undefined, 2), eventOf('copied', undefined, 2)]
   await publish('market', moved, copied)
-  await deploy({ id: 'Accounts', source: 'market', isWrapped: true })
+  await deploy({ id: 'Ledger', source: 'market', isWrapped: true })
   const Key = { pk: 'OUTBOX#Thing#copied', sk: copied.eventId }
   const { Item } = await documents.send(new GetCommand({ TableName: work, Key }))
   await documents.send(new PutCommand({ TableName: cloud.physicalId('Shop/Messaging/Outbox/Table'), Item }))
