@@ -23,7 +23,7 @@ export const DROP_PRINTER: Printer<ChosenDead, Dropped> = {
       : {
           lines: [
             ...previewLines(rows, systemClock.now()),
-            'No consumer will get them. A consumer with `hold` will see a gap in their aggregates.',
+            'No consumer will get them. An ordered consumer will see a gap in their aggregates.',
           ],
           question: `Drop ${plural(rows.length, 'event')} of ${outbox} for good`,
         },
