@@ -73,6 +73,11 @@ describe.each(releases)('an upgrade from $version', ({ template }) => {
   })
 })
 
+it('an app has gained no resource since 0.4.0', () => {
+  const released = resourcesOf(JSON.parse(recorded('0.4.0', 'template.json')))
+  expect(Object.keys(resourcesOf(present)).filter((id) => !(id in released))).toEqual([])
+})
+
 describe('the upgrade check reports', () => {
   it.each<[string, string, (resources: Resources) => void]>([
     [
