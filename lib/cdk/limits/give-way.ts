@@ -1,5 +1,5 @@
-// A new version must not push a stack that fitted over CloudFormation's limit. So every resource that a version adds to
-// existing apps gives way: it is left out when the stack has no room for it.
+// An upgrade must not push a stack that fitted over CloudFormation's limit. So the resources that releases up to 0.4.0 added
+// to existing apps give way: they are left out when the stack has no room for them.
 
 import { CfnElement, CfnResource, Stack } from 'aws-cdk-lib'
 import { ConstructOrder, type IConstruct } from 'constructs'
@@ -23,6 +23,13 @@ const LOSSES = {
 } as const
 
 type Kind = keyof typeof LOSSES
+
+/** An app acknowledges `resourceLimit` when it loses an empty queue. That must not hide a later loss of an alarm. */
+const OWN_WARNINGS: Readonly<Record<Exclude<Kind, 'placeholder'>, string>> = {
+  newDeadLetters: 'newDeadLettersAlarmLeftOut',
+  stalled: 'stalledAlarmLeftOut',
+  heartbeatTarget: 'heartbeatQueueLeftOut',
+}
 
 /** One of our resources that refers to the construct, but can do without it. */
 interface User {
@@ -108,7 +115,7 @@ function makeRoom(stack: Stack, all: readonly Dispensable[]): void {
   if (count() > limit && pinned.length > 0) refuse(stack, pinnedText(stack, count(), limit, pinned))
   if (leftOut.length === 0) return
   remove(stack, leftOut)
-  addWarnings(stack, [leftOutWarning(wanted, limit, leftOut)])
+  addWarnings(stack, [leftOutWarning(wanted, limit, leftOut), ...ownWarnings(leftOut)])
 }
 
 /** It would give way, but the app refers to it. */
@@ -212,12 +219,25 @@ function removeDependency(resource: CfnResource, dependency: CfnResource): void 
 }
 
 function leftOutWarning(wanted: number, limit: number, leftOut: readonly Dispensable[]): Warning {
-  const paths = leftOut.map(({ construct }) => `'${construct.node.path}'`).join(', ')
-  const losses = [...new Set(leftOut.map(({ kind }) => LOSSES[kind]))].join(' ')
   return {
     id: 'resourceLimit',
-    text: `This stack would have ${wanted} resources, and the limit is ${limit}. These are left out: ${paths}. ${losses} To make room, move some of your other resources to another stack, and create new consumers there.`,
+    text: `This stack would have ${wanted} resources, and the limit is ${limit}. ${lossText(leftOut)}`,
   }
+}
+
+function ownWarnings(leftOut: readonly Dispensable[]): Warning[] {
+  return Object.entries(OWN_WARNINGS).flatMap(([kind, id]) => {
+    const lost = leftOut.filter((each) => each.kind === kind)
+    return lost.length === 0
+      ? []
+      : [{ id, text: `This stack is too full for all its monitoring. ${lossText(lost)}` }]
+  })
+}
+
+function lossText(leftOut: readonly Dispensable[]): string {
+  const paths = leftOut.map(({ construct }) => `'${construct.node.path}'`).join(', ')
+  const losses = [...new Set(leftOut.map(({ kind }) => LOSSES[kind]))].join(' ')
+  return `These are left out: ${paths}. ${losses} To make room, move some of your other resources to another stack, and create new consumers there.`
 }
 
 function pinnedText(stack: Stack, count: number, limit: number, pinned: readonly Pinned[]): string {

@@ -1,4 +1,13 @@
-import { App, Aspects, attachCustomSynthesis, CfnOutput, CfnResource, NestedStack, Stack } from 'aws-cdk-lib'
+import {
+  Annotations,
+  App,
+  Aspects,
+  attachCustomSynthesis,
+  CfnOutput,
+  CfnResource,
+  NestedStack,
+  Stack,
+} from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import {
   AlarmRule,
@@ -34,14 +43,14 @@ function setUp(stack: Stack) {
 const idsOf = (stack: Stack): string[] => Object.keys(Template.fromStack(stack).toJSON()['Resources'])
 
 it.each([
-  [4, ['Alarm', 'Old', 'Young', 'Own']],
-  [3, ['Alarm', 'Old', 'Own']],
-  [2, ['Alarm', 'Own']],
-  [1, ['Own']],
-])('with room for %i resources, keeps %j', (limit, kept) => {
+  [4, ['Alarm', 'Old', 'Young', 'Own'], 0],
+  [3, ['Alarm', 'Old', 'Own'], 1],
+  [2, ['Alarm', 'Own'], 1],
+  [1, ['Own'], 2],
+])('with room for %i resources, keeps %j', (limit, kept, warnings) => {
   const { stack } = setUp(stackWithLimit(limit))
   expect(idsOf(stack)).toEqual(kept)
-  expect(warningsOf(stack)).toHaveLength(limit === 4 ? 0 : 1)
+  expect(warningsOf(stack)).toHaveLength(warnings)
 })
 
 it('says what is left out, and what that means', () => {
@@ -49,7 +58,26 @@ it('says what is left out, and what that means', () => {
     expect.stringMatching(
       /have 4 resources, and the limit is 1\. .*'Shop\/Young', 'Shop\/Old', 'Shop\/Alarm'\. .*undelivered queue.*notifies nobody.*resourceLimit/,
     ),
+    expect.stringContaining('[ack: serverless-outbox:stalledAlarmLeftOut]'),
   ])
+})
+
+describe('acknowledging one loss hides no other', () => {
+  const IDS = {
+    newDeadLetters: 'newDeadLettersAlarmLeftOut',
+    stalled: 'stalledAlarmLeftOut',
+    heartbeatTarget: 'heartbeatQueueLeftOut',
+  } as const
+  const kinds = Object.keys(IDS) as (keyof typeof IDS)[]
+
+  it.each(kinds)('%s', (kind) => {
+    const stack = stackWithLimit(1)
+    add(stack, 'Own')
+    for (const each of ['placeholder', ...kinds] as const) giveWay(add(stack, each), each)
+    for (const id of ['resourceLimit', ...Object.values(IDS)])
+      if (id !== IDS[kind]) Annotations.of(stack).acknowledgeWarning(`serverless-outbox:${id}`)
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(`'Shop/${kind}'.*:${IDS[kind]}]`)])
+  })
 })
 
 it("counts the resources of aspects, and the CDK's own", () => {
