@@ -22,6 +22,7 @@ import { validateTableEncryption } from '../table/table.js'
 import type { EventOrigin, TypedEvent } from './consumer-props.js'
 import { validateHandler } from './handler.js'
 import {
+  formerReceiveCount,
   type HoldProps,
   type HoldSettings,
   holdSettings,
@@ -113,6 +114,8 @@ export interface ConsumerSettings extends QueueSettings, OriginOptions, Selectio
   readonly retry?: ConsumerRetrySettings
   /** The receives that the consumer needs. A queue that the construct makes can allow more. */
   readonly maxReceiveCount: number
+  /** Only the older form can have been deployed with 0.3.0. */
+  readonly formerReceiveCount?: number
   /** If not set, keys that AWS owns are used. */
   readonly encryptionKey?: IKey
 }
@@ -149,6 +152,7 @@ export function consumerSettings(
     replays: props.replays ?? false,
     inbox: inboxSettings(props.inbox, props.hold !== undefined),
     ...tries,
+    formerReceiveCount: props.definition === undefined ? formerReceiveCount(props.hold, tries) : undefined,
     ...(choosesVisibility && { visibilityTimeout: lastingVisibility(tries) }),
     encryptionKey: props.encryptionKey,
   }

@@ -77,11 +77,11 @@ function defaultDeadline(
   return Duration.seconds(Math.max(seconds(HOLD_MARGIN), Math.floor(fitting)))
 }
 
-function defaultRetry(deadline: number, queue: RetriedQueue): Duration {
+function defaultRetry(deadline: number, queue: RetriedQueue, tries: typeof heldTries = heldTries): Duration {
   const longest = Math.min(waitingSeconds(queue) - deadline, LONGEST_RETRY_SECONDS)
   const allowed = maxRetries(queue, deadline)
   let wait = seconds(DEFAULT_HOLD_RETRY)
-  while (wait < longest && heldTries(deadline, wait, queue.retry) > allowed) wait += 1
+  while (wait < longest && tries(deadline, wait, queue.retry) > allowed) wait += 1
   return Duration.seconds(wait)
 }
 
@@ -118,6 +118,26 @@ export function receiveCount(
   const held =
     hold === undefined ? 0 : heldTries(seconds(hold.deadline), Math.max(1, seconds(hold.retryAfter)), retry)
   return held + retryTries(retry) + DEFAULT_CONSUMER_RECEIVE_COUNT
+}
+
+/**
+ * The `maxReceiveCount` of 0.3.0, which checked a held event more often if the consumer had `retry`. An event keeps its
+ * count through an upgrade, so a queue that allowed fewer would make it a dead letter before its deadline.
+ */
+export function formerReceiveCount(
+  props: HoldProps | undefined,
+  queue: RetriedQueue & TriesOptions,
+): number | undefined {
+  if (queue.hold === undefined || queue.retry === undefined) return undefined
+  const deadline = seconds(queue.hold.deadline)
+  const wait = seconds(props?.retryAfter ?? defaultRetry(deadline, queue, formerHeldTries))
+  return formerHeldTries(deadline, Math.max(1, wait)) + receiveCount(undefined, queue.retry)
+}
+
+/** After 100 checks, each wait was a hundredth of the event's age. */
+function formerHeldTries(deadline: number, wait: number): number {
+  const checks = deadline / wait
+  return Math.ceil(checks <= 100 ? checks : 100 + Math.log(checks / 100) / Math.log(1.01))
 }
 
 export function validateHold({ hold, retention }: TriesOptions): string[] {

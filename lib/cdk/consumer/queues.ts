@@ -18,7 +18,7 @@ import {
 } from '../queue.js'
 import { finalDuration, finalProperty, lazyNumber } from '../synth/final-values.js'
 import { HOUR, MINUTE, seconds, validateDuration, validateInteger } from '../synth/validation.js'
-import { allowedReceives, type TriesOptions, validateConsumerRetry } from './retry.js'
+import { allowedReceives, fewestReceives, type TriesOptions, validateConsumerRetry } from './retry.js'
 
 export const DEFAULT_CONSUMER_RECEIVE_COUNT = 5
 /**
@@ -229,7 +229,7 @@ export function consumerQueues(
     const visibilityTimeout = finalDuration(queue, 'visibilityTimeout')
     // Without the timeout, it is not known what would fit. And without the library, the count is what ends the tries.
     if (visibilityTimeout === undefined || (handlerFunction && otherLanguageOf(handlerFunction)))
-      return final().maxReceiveCount
+      return fewestReceives({ ...final(), ...(visibilityTimeout && { visibilityTimeout }) })
     return allowedReceives({ ...final(), visibilityTimeout })
   })
   const queue: Queue = new Queue(scope, PART.queue, {

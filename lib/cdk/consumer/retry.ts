@@ -86,6 +86,8 @@ export interface TriesOptions {
   readonly retry?: ConsumerRetrySettings
   readonly hold?: { readonly deadline: Duration; readonly retryAfter: Duration }
   readonly maxReceiveCount: number
+  /** What 0.3.0 deployed for the same props. */
+  readonly formerReceiveCount?: number
   readonly visibilityTimeout: Duration
   readonly retention: Duration
 }
@@ -153,7 +155,14 @@ export function allowedReceives(settings: TriesOptions): number {
   // A dead letter that SQS makes keeps its age. The other half is for a backlog before, and for the keeper afterwards.
   let count = Math.min(MAX_RECEIVE_COUNT, wanted, Math.floor(expiresAfter(settings) / 2 / each))
   while (count > needed && !endsInTime({ ...settings, maxReceiveCount: count })) count -= 1
-  return Math.max(count, needed)
+  return Math.max(count, fewestReceives(settings))
+}
+
+/** What the consumer needs, or what it may have been deployed with. Never so many that SQS would delete a message first. */
+export function fewestReceives(settings: TriesOptions): number {
+  const { maxReceiveCount: needed, formerReceiveCount: former = needed } = settings
+  const fits = former <= MAX_RECEIVE_COUNT && endsInTime({ ...settings, maxReceiveCount: former })
+  return fits ? Math.max(needed, former) : needed
 }
 
 /** A tenth fewer than SQS allows, in case the retention has no room for all. */

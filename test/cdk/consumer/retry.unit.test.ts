@@ -74,11 +74,20 @@ describe('a function that never runs', () => {
   })
 
   it('gets no more receives than leave half of the time until a message or its dead letter expires', () => {
-    const holding = setUpConsumerStack({ ...HELD, retry: true, visibilityTimeout: Duration.minutes(15) })
-    expect(queueOf(holding.template(), 'OutboxShippingQueue')).toEqual([900, (7 * DAY) / 900])
+    const holding = setUpDefinedConsumer(ledger, { visibilityTimeout: Duration.minutes(15) })
+    expect(queueOf(Template.fromStack(holding.stack), 'ConsumerQueue')).toEqual([900, (7 * DAY) / 900])
     const retry = { keepDeadLettersFor: Duration.days(2) }
     const limited = setUpConsumerStack({ retry, visibilityTimeout: Duration.minutes(3) })
     expect(queueOf(limited.template(), 'OutboxShippingQueue')).toEqual([180, 474])
+  })
+
+  it.each([
+    [900, 775],
+    [1800, 370],
+  ])('keeps the receives of 0.3.0, unless a message would expire first (%i s each)', (each, receives) => {
+    const { consumer, template } = setUpConsumerStack({ ...HELD, retry: true })
+    override(consumer.queue, 'VisibilityTimeout', each)
+    expect(queueOf(template(), 'OutboxShippingQueue')).toEqual([each, receives])
   })
 })
 
