@@ -1,8 +1,10 @@
-import type { Stack } from 'aws-cdk-lib'
+import { App, type CfnResource, Stack } from 'aws-cdk-lib'
+import { AccountRootPrincipal, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
 import { AwsSolutionsChecks, ServerlessChecks } from 'cdk-nag'
 import { OutboxConsumer, OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it, vi } from 'vitest'
 import { isRecord } from '../../local/cloud/core/json.js'
+import { findingsIn } from './company/findings.js'
 import { DEPLOYMENTS } from './deployments.js'
 
 interface Finding {
@@ -84,6 +86,21 @@ it('each acknowledgement matches a real finding, and gives a reason', () => {
     }
   expect(given.size).toBeGreaterThan(0)
   expect([...given].filter((acknowledgement) => !found.has(acknowledgement))).toEqual([])
+})
+
+it("the parts of a role's split policy have its exceptions, and no others", () => {
+  const app = new App()
+  const stack = new Stack(app, 'Shop')
+  const role = new Role(stack, 'Privacy', { assumedBy: new AccountRootPrincipal() })
+  role.addToPolicy(new PolicyStatement({ actions: ['s3:GetObject'], resources: ['a'.repeat(9_900)] }))
+  const policy = role.node.findChild('DefaultPolicy').node.defaultChild as CfnResource
+  const [id, reason] = ['AwsSolutions-IAM5', 'Reviewed by the security team.']
+  policy.addMetadata('cdk_nag', { rules_to_suppress: [{ id, reason, applies_to: ['Resource::*'] }] })
+  policy.node.addMetadata('aws:cdk:acknowledged-rules', { [`${id}[Resource::*]`]: reason })
+  new TransactionalOutbox(stack, 'Outbox', { monitoring: false }).grantErase(role)
+  app.synth()
+  const left = [expect.stringMatching(/OverflowPolicy1.*:stack\/Shop\/\*]$/)]
+  expect(findingsIn(role)).toEqual({ 2: left, 3: left })
 })
 
 function isOurs(construct: object): boolean {

@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as constructs from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { RELEASES, recorded } from '../support/earlier-releases.js'
+import { RELEASES, recorded, releaseConstructs } from '../support/earlier-releases.js'
 import { asTemplate } from './cloudformation/deployed-template.js'
 import { schemaErrors, unsettableProperties } from './cloudformation/schemas.js'
 import { type Resource, synthesiseCompanyApp, type Templates } from './company/app.js'
+import { companyFindings } from './company/findings.js'
 import { passedLimits } from './company/passed-limits.js'
 import {
   COMPANY_FILE,
@@ -52,6 +53,24 @@ describe.each(apps)("a company's app that was full with $version", ({ version, b
 
   it('keeps its resources', () => {
     expect(replacedResources(before, summarise(today()), GIVES_WAY)).toEqual([])
+  })
+
+  it('has no new finding with cdk-nag 2 or 3', async () => {
+    const release = await releaseConstructs(version)
+    for (const customBus of new Set([false, before.shape.customBus])) {
+      const features = { customBus, ownQueue: customBus && before.shape.ownQueue }
+      const was = companyFindings(release, release, features)
+      const is = companyFindings(constructs, release, features)
+      for (const nag of [2, 3] as const) {
+        expect(is[nag].join()).toContain('Managed/Resource AwsSolutions-IAM5[Resource::*]')
+        expect
+          .soft(
+            is[nag].filter((finding) => !was[nag].includes(finding)),
+            `cdk-nag ${nag}`,
+          )
+          .toEqual([])
+      }
+    }
   })
 
   it(`loses no export, and has gained none since ${LAST_NEW_EXPORTS}`, () => {

@@ -15,7 +15,7 @@ import {
   toFindConsumer,
   toRemoveLetters,
 } from './operators.js'
-import { grantAll, type Statement } from './statements.js'
+import { explainWildcards, grantAll, type Statement } from './statements.js'
 
 /** @throws when the grantee has no policy to add to */
 export function grantErase(grantee: IGrantable, outbox: OperatedOutbox): Grant {
@@ -28,6 +28,12 @@ export function grantErase(grantee: IGrantable, outbox: OperatedOutbox): Grant {
     ...onBuses(outbox),
     ...onArchive(outbox),
   ])
+  if (classicBus(outbox) !== undefined)
+    explainWildcards(
+      grantee,
+      [allRules(outbox)],
+      'An erasure reports who else got the events, so it lists the targets of rules that the app does not know.',
+    )
   grantCountLeftovers(grantee, outbox)
   markOperator(outbox, grantee)
   return combined(grant, [
@@ -60,12 +66,15 @@ function onBuses(outbox: OperatedOutbox): Statement[] {
     ...(customEventBus === undefined ? [] : ['events:ListSubscribers']),
   ]
   const statements = [{ actions: lists, resourceArns: ['*'] }]
-  // Naming the bus would need another export for a role in another stack.
-  const rules = Stack.of(outbox).formatArn({ service: 'events', resource: 'rule', resourceName: '*' })
   if (classicBus(outbox) !== undefined)
-    statements.push({ actions: ['events:ListTargetsByRule'], resourceArns: [rules] })
+    statements.push({ actions: ['events:ListTargetsByRule'], resourceArns: [allRules(outbox)] })
   if (customEventBus === undefined) return statements
   return [...statements, { actions: ['events:DescribeEventBus'], resourceArns: [customEventBus.eventBusArn] }]
+}
+
+/** Naming the bus would need another export for a role in another stack. */
+function allRules(outbox: OperatedOutbox): string {
+  return Stack.of(outbox).formatArn({ service: 'events', resource: 'rule', resourceName: '*' })
 }
 
 /** Objects are rewritten and never deleted. Only their old versions are. */

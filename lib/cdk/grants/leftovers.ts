@@ -13,9 +13,8 @@ import {
   OWNER_INDEX,
   RECOVERED_INBOX_ATTRIBUTES,
 } from '../../store/layout.js'
-import { acknowledgePatterns } from '../synth/cdk-nag.js'
 import { type Condition, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from '../table/access.js'
-import { grantAll, grantIfRoom, type Statement } from './statements.js'
+import { explainWildcards, grantAll, grantIfRoom, type Statement } from './statements.js'
 
 /** To fit a name's limit, CloudFormation shortens the stack's name. A bucket's keeps the least, a little more than this. */
 const KEPT_CHARACTERS = 20
@@ -53,12 +52,16 @@ function toReadEvents(scope: IConstruct): Statement {
 
 function grantOnPatterns(grantee: IGrantable, scope: IConstruct, statements: readonly Statement[]): Grant {
   const grant = grantAll(grantee, [toReadEvents(scope), ...statements])
-  acknowledgePatterns(grantee, arnsOf(statements))
+  explainPatterns(grantee, statements)
   return grant
 }
 
-function arnsOf(statements: readonly Statement[]): string[] {
-  return statements.flatMap(({ resourceArns }) => resourceArns)
+function explainPatterns(grantee: IGrantable, statements: readonly Statement[]): void {
+  explainWildcards(
+    grantee,
+    statements.flatMap(({ resourceArns }) => resourceArns),
+    'A deployment can leave a queue, bucket or table behind, whose name the app no longer knows.',
+  )
 }
 
 /** Allows finding and counting the leftovers of a consumer's stack, but not reading them. It follows another grant. */
@@ -73,7 +76,7 @@ export function grantCountLetters(grantee: IGrantable, scope: IConstruct): void 
     },
   ]
   grantIfRoom(grantee, [toReadEvents(scope), ...statements])
-  acknowledgePatterns(grantee, arnsOf(statements))
+  explainPatterns(grantee, statements)
 }
 
 /** The same for an outbox's stack, which can also have a former table. Its index holds only keys. */
@@ -87,7 +90,7 @@ export function grantCountLeftovers(grantee: IGrantable, outbox: IConstruct): vo
   const search = { actions: ['cloudformation:DescribeStackResources'], resourceArns: ['*'] }
   grantCountLetters(grantee, outbox)
   grantIfRoom(grantee, [search, ...statements])
-  acknowledgePatterns(grantee, arnsOf(statements))
+  explainPatterns(grantee, statements)
 }
 
 function toTakeLetters(scope: IConstruct): Statement[] {

@@ -2,9 +2,10 @@
 
 import { CfnResource } from 'aws-cdk-lib'
 import { Grant, type IGrantable, type IPrincipal, Role } from 'aws-cdk-lib/aws-iam'
-import { Dependable } from 'constructs'
+import { Construct, Dependable } from 'constructs'
 import { OperatorPolicy } from '../limits/operator-policy.js'
 import { defaultPolicyOf } from '../synth/cdk-internals.js'
+import { acknowledgeWildcards, shareExceptionsWithOverflow } from '../synth/cdk-nag.js'
 import { member } from '../synth/final-values.js'
 import type { Condition } from '../table/access.js'
 
@@ -44,6 +45,7 @@ export function grantAll(grantee: IGrantable, statements: readonly Statement[]):
   const grant = grants.reduce((all, one) => all.combine(one))
   grant.assertSuccess()
   if (policy !== undefined) policiesOfPrincipals.set(grantee.grantPrincipal, policy)
+  if (Role.isRole(grantee.grantPrincipal)) shareExceptionsWithOverflow(grantee.grantPrincipal)
   return grant
 }
 
@@ -57,6 +59,17 @@ export function grantIfRoom(grantee: IGrantable, statements: readonly Statement[
   else
     for (const { resourceArns: resources, ...rights } of statements)
       policy.spare.add(grantee.grantPrincipal, { ...rights, resources })
+}
+
+/** Tells cdk-nag why the grantee has these wildcard ARNs. Call `grantAll` first, which finds the policy. */
+export function explainWildcards(
+  { grantPrincipal }: IGrantable,
+  arns: readonly string[],
+  reason: string,
+): void {
+  const policy = policiesOfPrincipals.get(grantPrincipal)?.construct
+  const holder = Construct.isConstruct(grantPrincipal) ? grantPrincipal : policy
+  if (holder !== undefined) acknowledgeWildcards(holder, arns, reason, policy)
 }
 
 const policies = new WeakMap<CfnResource, OperatorPolicy>()

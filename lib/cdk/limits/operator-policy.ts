@@ -1,6 +1,7 @@
 // An operator's policy names every consumer's resources, so it grows with the app. This keeps it within AWS's limits.
 
 import { type CfnResource, Lazy, Stack } from 'aws-cdk-lib'
+import type { IConstruct } from 'constructs'
 import { member } from '../synth/final-values.js'
 import { type Warning, warnAtSynth } from '../synth/validation.js'
 import { deployedSize } from './deployed-size.js'
@@ -41,6 +42,8 @@ export class OperatorPolicy {
   readonly spare: SpareStatements = new SpareStatements((id) =>
     measuring === undefined ? this.#leftOut?.includes(id) === true : measuring === 'arns',
   )
+  /** The `Policy` or `ManagedPolicy`. */
+  readonly construct: IConstruct
   readonly #resource: CfnResource
   /** The document is no substitute, because the CDK moves some statements of a role to other policies. */
   readonly #arns = new Set<string>()
@@ -52,6 +55,7 @@ export class OperatorPolicy {
   #leftOut: readonly string[] | undefined
 
   constructor(resource: CfnResource) {
+    this.construct = resource.node.scope ?? resource
     this.#resource = resource
     const imports = Lazy.uncachedAny({
       produce: ({ preparing }) => {
@@ -63,7 +67,7 @@ export class OperatorPolicy {
     // An app can replace the metadata in either way, and the other one survives.
     resource.addMetadata(IMPORTS_KEY, imports)
     resource.addOverride(`Metadata.${IMPORTS_KEY}`, imports)
-    warnAtSynth(resource.node.scope ?? resource, () => [
+    warnAtSynth(this.construct, () => [
       ...this.#wildcardWarnings(),
       ...this.#spareWarnings(),
       ...this.#sizeWarnings(),

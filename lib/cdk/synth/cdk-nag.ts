@@ -1,6 +1,6 @@
-import { Stack } from 'aws-cdk-lib'
-import type { IGrantable } from 'aws-cdk-lib/aws-iam'
-import { Construct } from 'constructs'
+import { CfnResource, Stack } from 'aws-cdk-lib'
+import type { Construct, IConstruct } from 'constructs'
+import { defaultPolicyOf, onOverflowPolicy } from './cdk-internals.js'
 
 /**
  * The metadata key that cdk-nag 3 reads from a construct and its parents. `Validations.of(construct).acknowledge`
@@ -9,6 +9,17 @@ import { Construct } from 'constructs'
  * https://github.com/cdklabs/cdk-nag/issues/2351, https://github.com/aws/aws-cdk/issues/38495
  */
 const ACKNOWLEDGED = 'aws:cdk:acknowledged-rules'
+
+/** The key that cdk-nag 2 reads from a resource's own metadata, which is part of the template. */
+const SUPPRESSED = 'cdk_nag'
+
+interface Suppression {
+  readonly id: string
+  readonly reason: string
+  readonly applies_to?: readonly string[]
+}
+
+const WILDCARD_RULE = 'AwsSolutions-IAM5'
 
 /** Maps each finding's ID to the reason why it is acknowledged. */
 type Findings = Readonly<Record<string, string>>
@@ -79,6 +90,12 @@ const FINDINGS: Readonly<Record<string, Findings>> = {
   },
 }
 
+/**
+ * An upgrade brings the findings of these, so cdk-nag 2 is told too. An app that runs it has suppressed the others itself,
+ * and they would only make every template larger.
+ */
+const FOUND_AFTER_UPGRADE: readonly string[] = ['DeadLetterQueue', 'HeartbeatQueue']
+
 const INTERFACES: Findings = {
   'AwsSolutions-IAM5[Resource::*]':
     'Lambda uses this role to create network interfaces in the VPC, and their ARNs are not known in advance.',
@@ -113,21 +130,73 @@ export function acknowledgeInterfaces(scope: Construct, roleId: string): void {
 /** @param objects the wildcard ARN of the objects that the role with this ID may write */
 export function acknowledgeObjects(scope: Construct, roleId: string, objects: string): void {
   acknowledge(scope, roleId, {
-    [`AwsSolutions-IAM5[Resource::${flat(Stack.of(scope).resolve(objects))}]`]:
+    [`${WILDCARD_RULE}[${findingOf(scope, objects)}]`]:
       "Object keys are not known in advance. The wildcard covers only the outbox's own prefix.",
   })
 }
 
-/** These patterns come with a grant that an app may have had before them, so they must not give it new findings. */
-export function acknowledgePatterns({ grantPrincipal }: IGrantable, arns: readonly string[]): void {
-  if (!Construct.isConstruct(grantPrincipal)) return
-  const reason = 'A deployment can leave a queue, bucket or table behind, whose name the app no longer knows.'
-  const ids = arns.map((arn) => `AwsSolutions-IAM5[Resource::${flat(Stack.of(grantPrincipal).resolve(arn))}]`)
-  grantPrincipal.node.addMetadata(ACKNOWLEDGED, Object.fromEntries(ids.map((id) => [id, reason])))
+/**
+ * For wildcards that an upgrade adds to a policy. An app that passed cdk-nag 2 or 3 must still pass.
+ *
+ * @param holder a policy, or the role, group or user that has it
+ * @param policy needed unless the holder is a role that the app creates
+ */
+export function acknowledgeWildcards(
+  holder: IConstruct,
+  arns: readonly string[],
+  reason: string,
+  policy: IConstruct | undefined = defaultPolicyOf(holder),
+): void {
+  const findings = arns.map((arn) => findingOf(holder, arn))
+  holder.node.addMetadata(
+    ACKNOWLEDGED,
+    Object.fromEntries(findings.map((finding) => [`${WILDCARD_RULE}[${finding}]`, reason])),
+  )
+  suppress(policy, [{ id: WILDCARD_RULE, reason, applies_to: findings }])
+}
+
+/**
+ * A grant that has grown can make the CDK split a role's policy. The new parts get the exceptions that the policy has, the
+ * app's and ours, because they hold its statements.
+ */
+export function shareExceptionsWithOverflow(role: IConstruct): void {
+  const policy = defaultPolicyOf(role)
+  if (policy === undefined) return
+  onOverflowPolicy(role, 'OutboxExceptions', (part) => {
+    for (const { type, data } of policy.node.findAll().flatMap(({ node }) => node.metadata))
+      if (type === ACKNOWLEDGED) part.node.addMetadata(type, data)
+    suppress(part, suppressionsOf(policy))
+  })
 }
 
 function acknowledge(scope: Construct, id: string, findings: Findings): void {
-  scope.node.tryFindChild(id)?.node.addMetadata(ACKNOWLEDGED, findings)
+  const construct = scope.node.tryFindChild(id)
+  construct?.node.addMetadata(ACKNOWLEDGED, findings)
+  if (FOUND_AFTER_UPGRADE.includes(id))
+    suppress(
+      construct,
+      Object.entries(findings).map(([rule, reason]) => ({ id: rule, reason })),
+    )
+}
+
+/** Keeps the app's own suppressions, and adds none twice. */
+function suppress(construct: IConstruct | undefined, added: readonly Suppression[]): void {
+  const all = new Map([...suppressionsOf(construct), ...added].map((each) => [JSON.stringify(each), each]))
+  if (all.size > 0)
+    resourceBehind(construct)?.addMetadata(SUPPRESSED, { rules_to_suppress: [...all.values()] })
+}
+
+function suppressionsOf(construct: IConstruct | undefined): readonly Suppression[] {
+  return resourceBehind(construct)?.getMetadata(SUPPRESSED)?.rules_to_suppress ?? []
+}
+
+function resourceBehind(construct: IConstruct | undefined): CfnResource | undefined {
+  const resource = construct?.node.defaultChild
+  return resource !== undefined && CfnResource.isCfnResource(resource) ? resource : undefined
+}
+
+function findingOf(scope: IConstruct, arn: string): string {
+  return `Resource::${flat(Stack.of(scope).resolve(arn))}`
 }
 
 /** Formats an ARN that is only known at deployment the way cdk-nag does. */

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import {
   App,
+  Aspects,
   CfnOutput,
   DefaultTokenResolver,
   NestedStack,
@@ -14,7 +15,7 @@ import {
   Tokenization,
 } from 'aws-cdk-lib'
 import { Alarm, Metric } from 'aws-cdk-lib/aws-cloudwatch'
-import { AccountRootPrincipal, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
+import { AccountRootPrincipal, ManagedPolicy, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { CfnQueue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it, vi } from 'vitest'
@@ -24,6 +25,7 @@ import {
   emptyingRole,
   fieldsOf,
   isFromExportValue,
+  onOverflowPolicy,
   propertyOverrides,
   renderResource,
   renderStack,
@@ -120,6 +122,24 @@ it("finds a role's default policy", () => {
   role.addToPolicy(new PolicyStatement({ actions: ['sqs:ListQueues'], resources: ['*'] }))
   expect(defaultPolicyOf(role)).toBeInstanceOf(Policy)
 })
+
+it.each([true, false])(
+  "visits a role's overflow before the app's aspects (stabilisation: %s)",
+  (aspectStabilization) => {
+    const { app, stack } = setUp()
+    const role = new Role(stack, 'Role', { assumedBy: new AccountRootPrincipal() })
+    for (const letter of 'abc')
+      role.addToPolicy(new PolicyStatement({ actions: ['s3:GetObject'], resources: [letter.repeat(4000)] }))
+    const visitors: string[] = []
+    Aspects.of(app).add(
+      { visit: (node) => node instanceof ManagedPolicy && visitors.push('app') },
+      { priority: 0 },
+    )
+    onOverflowPolicy(role, 'Hook', () => visitors.push('ours'))
+    app.synth({ aspectStabilization })
+    expect(visitors).toEqual(['ours', 'app'])
+  },
+)
 
 it('finds the role that empties a bucket', () => {
   const { stack } = setUp()

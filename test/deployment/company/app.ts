@@ -41,13 +41,19 @@ export type Templates = Readonly<Record<string, Template>>
 
 export const ENV = { account: '111122223333', region: 'eu-west-1' } as const
 
+interface CompanyApp {
+  readonly app: App
+  readonly orders: Stack
+  readonly operations: Stack
+  readonly outbox: Constructs.TransactionalOutbox
+  readonly consumers: readonly Constructs.OutboxConsumer[]
+}
+
 /**
- * Synthesises an app with the habits of a company. It represents what users of each release deployed, so never change,
- * remove or rename anything in it.
- *
- * @throws if a stack has too many resources
+ * An app with the habits of a company. It represents what users of each release deployed, so never change, remove or
+ * rename anything in it.
  */
-export function synthesiseCompanyApp({ TransactionalOutbox }: typeof Constructs, shape: Shape): Templates {
+export function buildCompanyApp({ TransactionalOutbox }: typeof Constructs, shape: Shape): CompanyApp {
   const app = new App({ analyticsReporting: true, context: { '@aws-cdk/aws-iam:minimizePolicies': true } })
   Tags.of(app).add('team', 'orders')
   Tags.of(app).add('cost-centre', '4711')
@@ -62,16 +68,23 @@ export function synthesiseCompanyApp({ TransactionalOutbox }: typeof Constructs,
   const onCall = Role.fromRoleName(operations, 'OnCall', 'OnCall')
   outbox.grantOperate(onCall)
   if (shape.ownQueue) outbox.addConsumer('Billing', { events: ['OrderPaid'], ...ownQueue(orders) })
-  for (let n = 0; n < shape.consumers; n += 1) {
+  const consumers = Array.from({ length: shape.consumers }, (_, n) => {
     const consumer = outbox.addConsumer(`Shipping${n}`, {
       allEventsOf: 'Order',
       handler: handler(orders, `Shipping${n}Handler`),
       ...[{}, { inbox: true as const }, { fifo: true as const }, { inbox: true as const, hold: {} }][n % 4],
     } as Constructs.AddConsumerProps)
     if (n < shape.operated) consumer.grantReplay(onCall)
-  }
+    return consumer
+  })
   for (let n = 0; n < shape.parameters; n += 1)
     new StringParameter(orders, `Setting${n}`, { stringValue: 'on' })
+  return { app, orders, operations, outbox, consumers }
+}
+
+/** @throws if a stack has too many resources */
+export function synthesiseCompanyApp(constructs: typeof Constructs, shape: Shape): Templates {
+  const { app, orders, operations } = buildCompanyApp(constructs, shape)
   const { directory } = app.synth()
   return Object.fromEntries(
     [orders, operations].map(({ stackName, templateFile }) => [
