@@ -19,7 +19,7 @@ import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { RuleCache } from '../shared/aws/rules.js'
 import { findSweepSchedule } from '../shared/aws/sweep-schedule.js'
 import { type ReadConsumer, readConsumers } from '../shared/consumers/consumer-status.js'
-import { type ConsumerRoute, findConsumers } from '../shared/consumers/find-consumers.js'
+import { type ConsumerRoute, findConsumers } from '../shared/deployment/routes.js'
 import { Alarms } from './alarms.js'
 
 /** The checks' input. Data that several checks need is read only once. */

@@ -6,12 +6,8 @@ import { isPlainObject, parseJson } from '../../../lib/util/json.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueAttributes, queueUrl } from '../shared/aws/queues.js'
 import { RuleCache } from '../shared/aws/rules.js'
-import { type BusRule, readBusRules, sharedConsumers } from '../shared/consumers/bus-rules.js'
-import {
-  CONCURRENT_CONSUMERS,
-  type ConsumerRoute,
-  findConsumers,
-} from '../shared/consumers/find-consumers.js'
+import { type BusRule, readBusRules, sharedConsumers } from '../shared/deployment/listeners.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, findConsumers } from '../shared/deployment/routes.js'
 import type { OtherCopy } from './notes.js'
 import { type Erasure, whyFailed } from './place.js'
 

@@ -6,7 +6,7 @@ import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
-import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/consumers/find-consumers.js'
+import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/deployment/routes.js'
 import { type DropRecord, type SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,

@@ -1,7 +1,7 @@
 import { printable, shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { findConsumers } from './find-consumers.js'
+import { findConsumers } from '../deployment/routes.js'
 
 /**
  * For a command that found nothing in the outbox: the event may be a consumer's dead letter. Returns no line if there

@@ -3,13 +3,13 @@ import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
-import { type Consumer, describeConsumer, NoMapping, whyUnseen } from './consumer.js'
 import {
   CONCURRENT_CONSUMERS,
   type ConsumerRoute,
   type FoundConsumers,
   findConsumers,
-} from './find-consumers.js'
+} from '../deployment/routes.js'
+import { type Consumer, describeConsumer, NoMapping, whyUnseen } from './consumer.js'
 
 /** A consumer's message counts, which include messages in flight. Null means unknown. */
 export interface ConsumerStatus {

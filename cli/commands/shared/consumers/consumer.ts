@@ -9,7 +9,7 @@ import type { AwsClients } from '../aws/clients.js'
 import { functionVariable } from '../aws/find-outbox.js'
 import { listMappings, REPLACE_MAPPING } from '../aws/mappings.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
-import type { ConsumerRoute } from './find-consumers.js'
+import type { ConsumerRoute } from '../deployment/routes.js'
 
 /** A deployed consumer. */
 export interface Consumer {

@@ -4,8 +4,8 @@ import type { ExitCode, Terminal } from '../../terminal.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { withOutbox } from '../aws/with-outbox.js'
+import { namedConsumer } from '../deployment/find-consumers.js'
 import { DeadLetters } from './dead-letters.js'
-import { namedConsumer } from './named-consumer.js'
 
 /** Finds the outbox and its consumer, and runs `work` on the consumer's dead letters. */
 export function withLetters(

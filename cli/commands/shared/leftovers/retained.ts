@@ -4,7 +4,7 @@
 import { CONSUMER_MARK, OUTBOX_MARK, PART, pathOf, withoutHash } from '../../../../lib/deployed-names.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { queueName } from '../consumers/consumer-queue.js'
-import type { ConsumerRoute } from '../consumers/find-consumers.js'
+import type { ConsumerRoute } from '../deployment/routes.js'
 import type { Kind, Leftover } from './leftover.js'
 import type { Change, Resource, StackHistory } from './stack-history.js'
 

@@ -16,8 +16,8 @@ import { getItems } from '../aws/get-items.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
 import { describeConsumer, whyUnseen } from '../consumers/consumer.js'
 import { DeadLetters } from '../consumers/dead-letters.js'
-import type { ConsumerRoute } from '../consumers/find-consumers.js'
 import type { ShownLetter } from '../consumers/letter.js'
+import type { ConsumerRoute } from '../deployment/routes.js'
 import type { AggregateSearch } from '../events/find-events.js'
 
 export interface ConsumerEvidence {

@@ -3,8 +3,8 @@ import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-even
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import { findConsumers } from '../../../../commands/shared/consumers/find-consumers.js'
-import { namedConsumer } from '../../../../commands/shared/consumers/named-consumer.js'
+import { namedConsumer } from '../../../../commands/shared/deployment/find-consumers.js'
+import { findConsumers } from '../../../../commands/shared/deployment/routes.js'
 
 const outboxOf = (environment: Record<string, string>) => ({
   name: 'outbox',

@@ -2,9 +2,9 @@ import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-even
 import { GetQueueAttributesCommand, GetQueueUrlCommand } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import { findListeners } from '../../../commands/erase/listeners.js'
-import { Notes } from '../../../commands/erase/notes.js'
-import { setUpDeadLetters } from '../shared/consumers/set-up.js'
+import { findListeners } from '../../../../commands/erase/listeners.js'
+import { Notes } from '../../../../commands/erase/notes.js'
+import { setUpDeadLetters } from '../consumers/set-up.js'
 
 const RULE = 'arn:aws:events:us-east-1:111111111111:rule/bus/mail'
 const SHOP = { source: ['shop'] }

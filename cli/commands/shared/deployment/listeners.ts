@@ -13,7 +13,7 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import type { RuleCache } from '../aws/rules.js'
 import { matchPatterns } from '../events/pattern-match.js'
-import { CONCURRENT_CONSUMERS, type ConsumerRoute, findConsumers } from './find-consumers.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, findConsumers } from './routes.js'
 
 interface RuleFacts {
   readonly name: string

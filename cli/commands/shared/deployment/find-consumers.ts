@@ -4,9 +4,9 @@ import { shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { queueAttributes } from '../aws/queues.js'
-import { type Consumer, describeConsumer, whyUnseen } from './consumer.js'
-import { findConsumer } from './consumer-queue.js'
-import { findConsumers } from './find-consumers.js'
+import { type Consumer, describeConsumer, whyUnseen } from '../consumers/consumer.js'
+import { findConsumer } from '../consumers/consumer-queue.js'
+import { findConsumers } from './routes.js'
 
 /**
  * Finds the consumer on the bus. With `--consumer-stack`, it looks in that stack instead, as `replay --to` does. That
