@@ -21,8 +21,9 @@ export interface ReplayPlan {
   /** Send to this consumer's queue instead of the bus. */
   readonly consumer?: {
     readonly name: string
+    /** Empty if it was found through the bus, which does not know its stack. */
     readonly stack: string
-    /** From `--to-queue`. Absent when there is only one candidate. */
+    /** From `--to-queue` or the bus. Absent when the stack has only one candidate. */
     readonly queueUrl?: string
   }
   /** The most events per second. Absent for EventBridge's own replays, which have no rate setting. */

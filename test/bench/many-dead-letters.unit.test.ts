@@ -6,7 +6,6 @@ import { lettersReport } from '../../cli/commands/list/report.js'
 import { UNATTENDED } from '../../cli/commands/operation.js'
 import { redriveLetters } from '../../cli/commands/redrive/redrive-letters.js'
 import { awsClients } from '../../cli/commands/shared/aws/clients.js'
-import * as consumers from '../../cli/commands/shared/consumers/consumer.js'
 import { DeadLetters } from '../../cli/commands/shared/consumers/dead-letters.js'
 import { readEvidence } from '../../cli/commands/shared/outcomes/evidence.js'
 import { readLetter } from '../../cli/commands/show/show-letter.js'
@@ -72,15 +71,15 @@ describe('with 100,000 dead letters in the bucket', () => {
 
   it("history downloads only its aggregate's letter", async () => {
     const { clients } = setUp(letters).source
-    vi.spyOn(consumers, 'describeConsumer').mockResolvedValue(consumer)
+    const deployment = { clients, consumer: async () => consumer }
     const route = {
       name: 'Mail',
-      patterns: [],
+      allPatterns: [],
       queueArn: 'arn:aws:sqs:us-east-1:1:live',
       undeliveredArns: [],
     }
     const aggregate = { aggregateType: 'Order', aggregateId: String(COUNT - 1) }
-    expect(await readEvidence(clients, route as never, { aggregate, limit: 100 })).toMatchObject({
+    expect(await readEvidence(deployment as never, route as never, { aggregate, limit: 100 })).toMatchObject({
       letters: [{ eventId: LAST }],
       letterGaps: [],
     })

@@ -3,10 +3,11 @@ import { eventOrder, type Position, placesAfter } from '../../../lib/consumer/me
 import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { describeConsumer } from '../shared/consumers/consumer.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { aggregateOf, type Letter } from '../shared/consumers/letter.js'
-import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/deployment/routes.js'
+import { deploymentOf } from '../shared/deployment/deployment.js'
+import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
 import { comparePlaces, versionText } from '../shared/events/places.js'
 import { printable, shellWord } from '../text.js'
 
@@ -86,10 +87,11 @@ export function skipLines(skips: readonly NeededSkip[]): string[] {
 
 /** The consumers whose aggregates wait for a missing event. It never throws, and leaves out what it cannot read. */
 export async function waitingConsumers(clients: AwsClients, outbox: OutboxResources): Promise<string[]> {
-  const { routes } = await findConsumers(clients, outbox).catch(() => ({ routes: [] }))
+  const deployment = deploymentOf(clients, outbox)
+  const { routes } = await findConsumers(deployment).catch(() => ({ routes: [] }))
   const consumers = await mapConcurrently(
     routes,
-    (route) => describeConsumer(clients, route).catch(() => undefined),
+    (route) => deployment.consumer(route).catch(() => undefined),
     { concurrency: CONCURRENT_CONSUMERS },
   )
   return consumers.flatMap((consumer) => (consumer?.hasHold ? consumer.name : []))

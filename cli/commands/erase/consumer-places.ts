@@ -1,14 +1,19 @@
 import { ENVIRONMENT } from '../../../lib/environment.js'
+import { mapConcurrently } from '../../../lib/util/collections.js'
 import type { Feedback } from '../operation.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
-import { type Consumer, describeConsumer } from '../shared/consumers/consumer.js'
+import type { Consumer } from '../shared/consumers/consumer.js'
 import { DeadLetters, type Survey } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
+import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
+import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
 import { plural } from '../text.js'
-import { type FullRoute, findListeners } from './listeners.js'
+import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
 import { queuePlace } from './queue-place.js'
 import { whoseLetters } from './whose-letters.js'
@@ -23,20 +28,19 @@ interface ConsumerPlaces {
 
 /** Each consumer's dead letters and queue. It never throws: what cannot be read is a place with a gap. */
 export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Promise<ConsumerPlaces> {
-  const { clients, notes } = erasure
+  const deployment = deploymentOf(erasure.clients, erasure.outbox)
   const letters: Place[] = []
   const queues: Place[] = []
   const consumers: Consumer[] = []
   const addUnread = (name: string, error: unknown): void =>
     void letters.push(unreadPlace(`consumer ${name}`, whyFailed(error, erasure, 'consumer')))
-  const { routes, unread, copies } = await findListeners(erasure).catch((error: unknown) => {
+  const { routes, unread } = await fullRoutes(erasure, deployment).catch((error: unknown) => {
     letters.push(unreadPlace('consumers', whyFailed(error, erasure)))
-    return { routes: [], unread: [], copies: [] }
+    return { routes: [], unread: [] }
   })
-  notes.copies.push(...copies)
   for (const route of routes)
     try {
-      const consumer = await describeConsumer(clients, route)
+      const consumer = await deployment.consumer(route)
       consumers.push(consumer)
       letters.push(lettersPlace(erasure, route, consumer))
       queues.push(queuePlace(erasure, route.patterns, consumer, feedback))
@@ -45,6 +49,13 @@ export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Prom
     }
   for (const { name, error } of unread) addUnread(name, error)
   return { letters, queues, routes, consumers }
+}
+
+async function fullRoutes(erasure: Erasure, deployment: Deployment): Promise<FoundConsumers<FullRoute>> {
+  const { routes, unread } = await findConsumers(deployment)
+  await noteOtherTargets(erasure, deployment, routes)
+  const read = (route: ConsumerRoute): Promise<FullRoute> => withOtherRules(deployment, route)
+  return { routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }), unread }
 }
 
 /** What was not seen may be the aggregate's dead letter, so it counts as not delivered. */

@@ -3,11 +3,11 @@
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { isDenied } from '../errors.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
+import type { FullRoute } from '../shared/deployment/listeners.js'
 import { type Inspection, inspect } from '../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../shared/leftovers/describe.js'
 import { findLeftovers } from '../shared/leftovers/find-leftovers.js'
 import { isRecoverable, type Leftover, recoverText } from '../shared/leftovers/leftover.js'
-import type { FullRoute } from './listeners.js'
 import { type Erasure, type Finding, type Place, whyFailed } from './place.js'
 
 /** DynamoDB deletes an expired item within a few days. Milliseconds. */

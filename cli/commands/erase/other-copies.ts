@@ -5,6 +5,9 @@ import { paginate } from '../../../lib/aws/paginate.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueAttributes } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
+import { readBusRules, rulesBeside, subscribersBeside } from '../shared/deployment/listeners.js'
+import type { ConsumerRoute } from '../shared/deployment/routes.js'
 import { plural } from '../text.js'
 import type { OtherCopy } from './notes.js'
 import { type Erasure, whyFailed } from './place.js'
@@ -86,4 +89,30 @@ async function ofConsumer(
   if (inbox === undefined) return copies
   const expires = `${within(inbox.ttlSeconds)}${BY_TTL}`
   return [...copies, { place: `inbox of ${name}`, holds: 'IDs', expires }]
+}
+
+/** Notes what the user's own rules and subscribers deliver. @throws the SDK's error */
+export async function noteOtherTargets(
+  erasure: Erasure,
+  deployment: Deployment,
+  routes: readonly ConsumerRoute[],
+): Promise<void> {
+  const { copies, notChecked } = erasure.notes
+  const note = (place: string, where: string): void =>
+    void copies.push({ place, holds: 'events', expires: `unknown: look in ${where}` })
+  for (const { name, targets } of await rulesBeside(deployment, routes)) {
+    const arns = targets?.flatMap(({ Arn = '', DeadLetterConfig }) =>
+      [Arn, DeadLetterConfig?.Arn ?? []].flat(),
+    )
+    note(`targets of the rule ${name}`, arns?.join(', ') ?? 'each target')
+  }
+  for (const { name, targetArn } of await subscribersBeside(deployment, routes))
+    note(`target of the subscriber ${name}`, targetArn)
+  // Another source's rule matters too, because it may fill a consumer's queue.
+  const denied = (await readBusRules(deployment)).filter(
+    ({ targets, isOfConsumer }) => targets === undefined && !isOfConsumer,
+  )
+  const names = denied.map(({ name }) => name).sort()
+  if (names.length > 0)
+    notChecked.push({ place: `targets of ${names.join(', ')}`, why: whyFailed(denied[0]?.denial, erasure) })
 }

@@ -6,8 +6,10 @@ import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
-import { CONCURRENT_CONSUMERS, findConsumers } from '../shared/deployment/routes.js'
-import { type DropRecord, type SkipRecord } from '../shared/events/drop-records.js'
+import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
+import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
+import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,
   eventsInArchive,
@@ -47,7 +49,7 @@ export async function readHistory(
   const table = await eventsInTable(clients, outbox, options)
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
-  const consumers = await readConsumers(clients, outbox, options, gaps)
+  const consumers = await readConsumers(deploymentOf(clients, outbox), options, gaps)
   const records = await recordsOf(clients, outbox, options.aggregate).catch((error: unknown): undefined => {
     gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
   })
@@ -99,17 +101,16 @@ export async function readHistory(
 
 /** Adds what it could not see to `gaps`. */
 async function readConsumers(
-  clients: AwsClients,
-  outbox: OutboxResources,
+  deployment: Deployment,
   options: AggregateSearch,
   gaps: Set<string>,
 ): Promise<ConsumerEvidence[]> {
-  const { routes, unread } = await findConsumers(clients, outbox).catch((error: unknown) => {
+  const { routes, unread } = await findConsumers(deployment).catch((error: unknown) => {
     gaps.add(`Cannot list the consumers: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
     return { routes: [], unread: [] }
   })
   const consumers = [
-    ...(await mapConcurrently(routes, (route) => readEvidence(clients, route, options), {
+    ...(await mapConcurrently(routes, (route) => readEvidence(deployment, route, options), {
       concurrency: CONCURRENT_CONSUMERS,
     })),
     ...unread.map(({ name, error }) => unreadConsumer(name, whyUnseen(error, options), [undefined])),
@@ -132,7 +133,7 @@ function leftovers(consumers: readonly ConsumerEvidence[], drops: readonly DropR
     return [{ eventId, type: eventType ?? undefined, occurredAt, ...status }]
   })
   const ofLetters = consumers
-    .flatMap(({ letters }) => letters)
+    .flatMap(({ letters, isShared }) => (isShared ? [] : letters))
     .flatMap((letter): FoundEvent[] => {
       const { eventId, type, occurredAt } = letter
       return eventId === null

@@ -6,6 +6,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { REPLACE_MAPPING } from '../shared/aws/mappings.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
+import { deploymentOf } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
 import { ageText } from '../text.js'
 import type { PauseOptions } from './options.js'
@@ -56,7 +57,7 @@ export function pauseOrResume(
     const { switches, otherReaders, limits } =
       consumer === null
         ? await deliveryTarget(clients, outbox)
-        : await consumerTarget(clients, await namedConsumer(clients, outbox, consumer, options))
+        : await consumerTarget(clients, await namedConsumer(deploymentOf(clients, outbox), consumer, options))
     const parts: Part[] = []
     for (const one of goal === 'paused' ? switches : switches.toReversed())
       parts.push({ ...one, state: await one.read(), isChanged: false })

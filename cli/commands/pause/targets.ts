@@ -8,9 +8,9 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
 import { listMappings, type Mapping, readMapping } from '../shared/aws/mappings.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
-import { findSweepSchedule } from '../shared/aws/sweep-schedule.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { queueName } from '../shared/consumers/consumer-queue.js'
+import { deploymentOf } from '../shared/deployment/deployment.js'
 import { mappingSwitch, type Switch, sweeperSwitch } from './switches.js'
 
 export interface Target {
@@ -42,7 +42,7 @@ export interface Limits {
 export async function deliveryTarget(clients: AwsClients, outbox: OutboxResources): Promise<Target> {
   const { stack, relayFunctionName, sweeperFunctionName, environment } = outbox
   if (stack === undefined) throw new CliError("Cannot find the sweeper's schedule. Use --stack <name>")
-  const schedule = await findSweepSchedule(clients, outbox)
+  const schedule = await deploymentOf(clients, outbox).sweepSchedule()
   if (schedule === undefined)
     throw new CliError(
       `Stack ${stack} has no schedule that invokes the sweeper: see docs/operations.md#undo-a-manual-change`,

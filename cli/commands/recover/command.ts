@@ -19,7 +19,7 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
       tidy,
     )
     .option('--include-old', "with --from, also send events that the consumer's inbox may have forgotten")
-    .option('--consumer-stack <name>', "the consumer's stack (default: the outbox's)", tidy)
+    .option('--consumer-stack <name>', 'look for the consumer in this stack', tidy)
     .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option('--scan', 'scan the table once, to find aggregates whose group ID is a hash')
     .option('--dry-run', 'count the records and change nothing')

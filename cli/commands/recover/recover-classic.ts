@@ -4,8 +4,8 @@ import type { Operation } from '../operation.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { queueName } from '../shared/consumers/consumer-queue.js'
-import { namedConsumer } from '../shared/deployment/find-consumers.js'
-import { findConsumers } from '../shared/deployment/routes.js'
+import { deploymentOf } from '../shared/deployment/deployment.js'
+import { findConsumers, namedConsumer } from '../shared/deployment/find-consumers.js'
 import { moveFromQueue } from './move-letters.js'
 import type { Recovered, RecoverPlan, RecoverRun } from './recover.js'
 import { repeatsFor } from './repeats.js'
@@ -47,8 +47,9 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
 }
 
 async function planOf({ clients, outbox, name, options }: RecoverRun): Promise<ClassicPlan> {
-  const consumer = await namedConsumer(clients, outbox, name, options)
-  const { routes } = await findConsumers(clients, outbox)
+  const deployment = deploymentOf(clients, outbox)
+  const consumer = await namedConsumer(deployment, name, options)
+  const { routes } = await findConsumers(deployment)
   const route = routes.find(({ queueArn }) => queueName(queueArn) === queueName(consumer.queueUrl))
   const [arn] = route?.undeliveredArns ?? []
   if (route === undefined || arn === undefined)

@@ -7,8 +7,9 @@ import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
 import { describeQueue, queueName } from '../shared/consumers/consumer-queue.js'
 import { readConsumers } from '../shared/consumers/consumer-status.js'
+import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
-import { type ConsumerRoute, findConsumers } from '../shared/deployment/routes.js'
+import { type ConsumerRoute, subscribedRoutes } from '../shared/deployment/routes.js'
 import { type Contents, inspect } from '../shared/leftovers/contents.js'
 import { leftoverText } from '../shared/leftovers/describe.js'
 import {
@@ -70,9 +71,10 @@ export function recoverLeftover(run: LeftoverRun): Operation<LeftoverPlan, Lefto
 
 async function planOf(run: LeftoverRun): Promise<LeftoverPlan> {
   const { clients, outbox, name, options, clock } = run
-  const found = await findConsumers(clients, outbox)
-  const read = (await readConsumers(clients, found, options)).flatMap(({ consumer }) => consumer ?? [])
-  const consumer = name === undefined ? undefined : await chooseConsumer(run, name, read)
+  const deployment = deploymentOf(clients, outbox)
+  const found = await subscribedRoutes(deployment)
+  const read = (await readConsumers(deployment, found, options)).flatMap(({ consumer }) => consumer ?? [])
+  const consumer = name === undefined ? undefined : await chooseConsumer(deployment, options, name, read)
   const consumers = consumer === undefined || read.includes(consumer) ? read : [...read, consumer]
   const leftover = await chooseLeftover(run, {
     clients,
@@ -100,12 +102,13 @@ async function planOf(run: LeftoverRun): Promise<LeftoverPlan> {
 
 /** Here `--consumer-stack` may be the stack that the consumer has left, so a consumer on the bus comes first. */
 async function chooseConsumer(
-  { clients, outbox, options }: LeftoverRun,
+  deployment: Deployment,
+  options: RecoverOptions,
   name: string,
   known: readonly Consumer[],
 ): Promise<Consumer> {
   const [only, other] = known.filter((one) => one.name === name)
-  return only !== undefined && other === undefined ? only : namedConsumer(clients, outbox, name, options)
+  return only !== undefined && other === undefined ? only : namedConsumer(deployment, name, options)
 }
 
 /** Only what the stacks' events name is accepted, so a typo cannot empty somebody else's queue. */

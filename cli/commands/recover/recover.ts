@@ -9,13 +9,10 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
-import { describeConsumer } from '../shared/consumers/consumer.js'
-import {
-  type ConsumerQueue,
-  consumerStack,
-  findConsumer,
-  queueName,
-} from '../shared/consumers/consumer-queue.js'
+import { type ConsumerQueue, queueName } from '../shared/consumers/consumer-queue.js'
+import { deploymentOf } from '../shared/deployment/deployment.js'
+import { namedQueue } from '../shared/deployment/find-consumers.js'
+import { subscribersOnBus } from '../shared/deployment/routes.js'
 import { plural } from '../text.js'
 import { EventFinder } from './event-finder.js'
 import type { RecoverOptions } from './options.js'
@@ -76,19 +73,17 @@ async function findSubscription(
   custom: string,
   feedback: Feedback,
 ): Promise<Subscription> {
-  const stack = consumerStack(outbox, options.consumerStack)
-  const consumer = await findConsumer(clients, { name, stack, queueUrl: options.toQueue })
-  const api = await clients.customBus()
-  const subscriber = (await api.subscribers()).find(
-    ({ eventBusArn, targetArn }) =>
-      eventBusArn === custom && queueName(targetArn) === queueName(consumer.queueUrl),
+  const deployment = deploymentOf(clients, outbox)
+  const { queue: consumer } = await namedQueue(deployment, name, options)
+  const subscriber = (await subscribersOnBus(deployment)).find(
+    ({ targetArn }) => queueName(targetArn) === queueName(consumer.queueUrl),
   )
-  const arn = subscriber && (await api.undeliveredQueue(subscriber))
+  const arn = subscriber && (await deployment.subscriberDetails(subscriber)).undeliveredArn
   if (subscriber === undefined || arn === undefined)
     throw new CliError(
       `Consumer ${name} has no subscriber with an undelivered queue on ${custom}. Check --stack and --outbox, or run \`outbox doctor\``,
     )
-  const described = describeConsumer(clients, { name, queueArn: subscriber.targetArn })
+  const described = deployment.consumer({ name, queueArn: subscriber.targetArn })
   const findRepeats = await repeatsFor({ clients, outbox, options }, described, feedback)
   return { eventBusArn: custom, consumer, findRepeats, undeliveredUrl: await queueUrl(clients, arn) }
 }

@@ -35,7 +35,7 @@ export function replayCommand(
     )
     .optionsGroup('How:')
     .option('--to <consumer>', "send directly to this consumer's queue, bypassing the bus")
-    .option('--consumer-stack <name>', "the consumer's stack (default: the outbox's)", tidy)
+    .option('--consumer-stack <name>', 'look for the consumer in this stack', tidy)
     .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option(
       '--rate <number>',

@@ -20,7 +20,6 @@ import { filtersOf } from '../filter-options.js'
 import { archiveBucket, hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
-import { consumerStack } from '../shared/consumers/consumer-queue.js'
 import { originOf, type ReplayOptions } from './options.js'
 
 /** Events per second. */
@@ -74,15 +73,6 @@ export async function planOf({
     ...common,
     ...(usesArchive ? { archive: archiveBucket(outbox, options.bucket) } : {}),
     ...(usesArchive && from !== 'archive' ? { waiting: { asOf, region: await clients.region() } } : {}),
-    ...(options.to === undefined
-      ? {}
-      : {
-          consumer: {
-            name: options.to,
-            stack: consumerStack(outbox, options.consumerStack),
-            ...(options.toQueue === undefined ? {} : { queueUrl: options.toQueue }),
-          },
-        }),
     rate: options.rate ?? DEFAULT_RATE,
   }
 }

@@ -48,7 +48,7 @@ export function planLines(
       'to',
       consumer === undefined
         ? `${eventBusArn}: every ${route} that accepts replays`
-        : `the queue of consumer ${consumer.name} in ${consumer.stack}, bypassing its ${route}`,
+        : `the queue of consumer ${consumer.name}${consumer.stack && ` in ${consumer.stack}`}, bypassing its ${route}`,
     ],
     ...(from === 'event-bridge'
       ? [['note', EVENT_BRIDGE_NOTE] as const]

@@ -11,7 +11,9 @@ import type { Feedback, Operation } from '../operation.js'
 import { archiveClient, explainArchiveError, malformedLine, warnOfUnread } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { findConsumer } from '../shared/consumers/consumer-queue.js'
+import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
+import { deploymentOf } from '../shared/deployment/deployment.js'
+import { namedQueue } from '../shared/deployment/find-consumers.js'
 import type { ReplayOptions } from './options.js'
 import { busArn, onCurrentBus, planOf, resumedPlan, sourceOf } from './plan.js'
 import { previewSource } from './preview.js'
@@ -78,7 +80,7 @@ async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedba
       : resumedPlan(onCurrentBus(before.plan, outbox), options)
   const source = sourceOf({ clients, s3, outbox, plan: planned, clock })
   // Find the consumer before asking for confirmation, so that a missing one is reported immediately.
-  const consumer = planned.consumer === undefined ? undefined : await findConsumer(clients, planned.consumer)
+  const { consumer, to } = await receiverOf(context, before)
   const warn = warnOfUnread(feedback)
   let unreadObjects = 0
   const found = await previewSource({
@@ -93,8 +95,26 @@ async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedba
     },
   })
   const { counted = before === undefined ? found.counted : undefined } = planned
-  const plan: ReplayPlan = counted === undefined ? planned : { ...planned, counted }
+  const plan: ReplayPlan = {
+    ...planned,
+    ...(to && { consumer: to }),
+    ...(counted !== undefined && { counted }),
+  }
   return { plan, source, consumer, found, unreadObjects, before }
+}
+
+/** The consumer's queue, and how the plan names it. A resumed replay goes where its record says. */
+async function receiverOf(
+  { clients, outbox, options }: ReplayContext,
+  before: ReplayRecord | undefined,
+): Promise<{ readonly consumer?: ConsumerQueue; readonly to?: ReplayPlan['consumer'] }> {
+  const given = { name: options.to, stack: options.consumerStack, queueUrl: options.toQueue }
+  const wanted = before === undefined ? given : before.plan.consumer
+  if (wanted?.name === undefined) return {}
+  const where = { ...options, consumerStack: wanted.stack || undefined, toQueue: wanted.queueUrl }
+  const { queue, stack = '' } = await namedQueue(deploymentOf(clients, outbox), wanted.name, where)
+  const { queueUrl } = stack === '' ? queue : wanted
+  return { consumer: queue, to: { name: wanted.name, stack, ...(queueUrl !== undefined && { queueUrl }) } }
 }
 
 async function count(planned: PlannedReplay, { isInterrupted, note }: Feedback): Promise<PlannedReplay> {

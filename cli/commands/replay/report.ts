@@ -103,7 +103,7 @@ interface ReplayResult {
   readonly outbox: string
   readonly state: string
   readonly from: string
-  /** The bus's ARN, or `<stack>/<name>` for a consumer. */
+  /** The bus's ARN, or `<stack>/<name>` for a consumer. One that was found through the bus has only its name. */
   readonly to: string
   /**
    * Null for EventBridge's own replays, because it reports no count. All counts are totals across the replay's runs.
@@ -133,7 +133,10 @@ function replayResult(record: ReplayRecord): ReplayResult {
     outbox: record.outbox,
     state: record.state,
     from: plan.from,
-    to: plan.consumer === undefined ? plan.eventBusArn : `${plan.consumer.stack}/${plan.consumer.name}`,
+    to:
+      plan.consumer === undefined
+        ? plan.eventBusArn
+        : [plan.consumer.stack, plan.consumer.name].filter(Boolean).join('/'),
     sent: plan.from === 'event-bridge' ? null : progress.sent,
     failed: progress.failed,
     denied: progress.denied ?? 0,

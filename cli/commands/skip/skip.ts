@@ -9,6 +9,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
 import { gapLines } from '../shared/consumers/report.js'
+import { deploymentOf } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
 import { putSkipRecord } from '../shared/events/drop-records.js'
 import { positionText } from '../shared/events/places.js'
@@ -81,7 +82,7 @@ export function skip(
 
   return {
     select: async (feedback) => {
-      const consumer = await namedConsumer(clients, outbox, options.consumer, options)
+      const consumer = await namedConsumer(deploymentOf(clients, outbox), options.consumer, options)
       const { name, inbox, hasHold } = consumer
       if (inbox === undefined || hasHold !== true)
         throw new CliError(`${name} has no \`hold\`, so it does not wait for missing events`)

@@ -1,5 +1,5 @@
 import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
-import { DescribeTableCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
+import type { TableDescription } from '@aws-sdk/client-dynamodb'
 import {
   type Backlog,
   type BacklogCounts,
@@ -16,11 +16,10 @@ import { isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { findRelayMapping } from '../shared/aws/mappings.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../shared/aws/queues.js'
-import { findSweepSchedule } from '../shared/aws/sweep-schedule.js'
 import { type ConsumerStatuses, consumerStatuses } from '../shared/consumers/consumer-status.js'
+import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
 import { leftBehindText } from '../shared/leftovers/summary.js'
 
 /** An outbox's current state. Null means unknown or not applicable. */
@@ -78,8 +77,9 @@ export async function readStatus(
   clock: Clock,
 ): Promise<Status> {
   const region = await clients.region()
+  const deployment = deploymentOf(clients, outbox)
   // This comes first, so that a missing table is reported as such.
-  const { Table } = await clients.dynamodb.send(new DescribeTableCommand({ TableName: outbox.tableName }))
+  const table = await deployment.table()
   const index = new OwnerIndex(clients.documents, outbox)
   const {
     pending,
@@ -101,14 +101,14 @@ export async function readStatus(
       redrive: await queueDepth(clients, redriveQueueUrl(clients, outbox)),
       relayFailure: await queueDepth(clients, relayFailureQueueUrl(clients, outbox)),
     },
-    relayMapping: await mappingState(clients, outbox),
+    relayMapping: await mappingState(deployment),
     // A role of an earlier release cannot list schedules, and the rest of the status is still useful.
-    sweepSchedule: (await findSweepSchedule(clients, outbox).catch(() => undefined))?.State ?? null,
+    sweepSchedule: (await deployment.sweepSchedule().catch(() => undefined))?.State ?? null,
     iteratorAge: await iteratorAge(clients, outbox, clock),
-    customBus: await customBusStatus(clients, outbox),
-    ...(await consumerStatuses(clients, outbox, options)),
+    customBus: await customBusStatus(deployment),
+    ...(await consumerStatuses(deployment, options)),
     leftBehind: await leftBehindText(clients, outbox, clock.now()),
-    table: { name: outbox.tableName, ...size(Table) },
+    table: { name: outbox.tableName, ...size(table) },
   }
 }
 
@@ -123,10 +123,11 @@ async function readBacklog(index: OwnerIndex, region: string, { local }: Operate
     : backlogOf(all, region)
 }
 
-async function customBusStatus(
-  clients: AwsClients,
-  outbox: OutboxResources,
-): Promise<CustomBusStatus | undefined> {
+async function customBusStatus({
+  clients,
+  outbox,
+  accountSubscribers,
+}: Deployment): Promise<CustomBusStatus | undefined> {
   const { custom: arn, migration = null } = outboxBuses(outbox)
   if (arn === undefined) return undefined
   const api = await clients.customBus()
@@ -135,7 +136,7 @@ async function customBusStatus(
   }
   const [bus, all] = await Promise.all([
     api.describe(arn).catch(ignoreDenial),
-    api.subscribers().catch(ignoreDenial),
+    accountSubscribers().catch(ignoreDenial),
   ])
   const subscribers = all
     ?.filter(({ eventBusArn }) => eventBusArn === arn)
@@ -143,9 +144,9 @@ async function customBusStatus(
   return { arn, state: bus?.state ?? null, migration, subscribers: subscribers ?? null }
 }
 
-async function mappingState(clients: AwsClients, outbox: OutboxResources): Promise<string | null> {
-  if (outbox.relayMappingId === undefined) return null
-  const mapping = await findRelayMapping(clients, outbox)
+async function mappingState(deployment: Deployment): Promise<string | null> {
+  if (deployment.outbox.relayMappingId === undefined) return null
+  const mapping = await deployment.mapping()
   return mapping === undefined ? 'absent' : (mapping.State ?? null)
 }
 

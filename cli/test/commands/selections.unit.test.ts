@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runCli } from '../../../test/support/cli/run-cli.js'
 import * as findOutbox from '../../commands/shared/aws/find-outbox.js'
 import * as withLetters from '../../commands/shared/consumers/with-letters.js'
-import * as findConsumers from '../../commands/shared/deployment/routes.js'
+import * as findConsumers from '../../commands/shared/deployment/find-consumers.js'
 import * as selectRows from '../../commands/shared/rows/select-rows.js'
 import { dead, setUpDeadLetters } from './shared/consumers/set-up.js'
 

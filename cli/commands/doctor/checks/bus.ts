@@ -5,7 +5,6 @@ import { isCustomBusArn } from '../../../../lib/destination/custom-bus-ids.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { requireResource } from '../../shared/aws/find-outbox.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
-import { StackContents } from '../../shared/aws/stack-contents.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
 
 /** https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_DescribeEventBus.html */
@@ -67,13 +66,13 @@ interface Statement {
  */
 export const busPolicy: Check = {
   name: 'bus policy',
-  run: async ({ clients, outbox }) => {
+  run: async ({ clients, outbox, stack: listStack }) => {
     const { stack, sweeperFunctionName } = outbox
     const { classic, custom } = outboxBuses(outbox)
     if (custom !== undefined && classic === undefined) return []
     if (stack === undefined)
       return unknown('Cannot tell which guards the bus should have', 'pass --stack <name>')
-    const guards = guardsOf((await StackContents.list(clients, stack)).resources, sweeperFunctionName)
+    const guards = guardsOf((await listStack(stack)).resources, sweeperFunctionName)
     if (guards === undefined)
       return unknown("The sweeper has a custom logical ID, so this outbox's guards cannot be identified")
     if (guards.length === 0) return ok('the outbox adds no guard to this bus')
@@ -95,12 +94,12 @@ export const busPolicy: Check = {
 /** A custom bus has one policy for all guards, so the stack does not show which of them to expect. */
 export const customBusPolicy: Check = {
   name: 'custom bus policy',
-  run: async ({ clients, outbox }) => {
+  run: async ({ clients, outbox, stack: listStack }) => {
     const { custom } = outboxBuses(outbox)
     if (custom === undefined) return []
     if (outbox.stack === undefined)
       return unknown('Cannot tell which guards the bus should have', 'pass --stack <name>')
-    const { resources } = await StackContents.list(clients, outbox.stack)
+    const { resources } = await listStack(outbox.stack)
     const bus = resources.find(
       ({ ResourceType, PhysicalResourceId }) =>
         ResourceType === 'AWS::EventsV2::EventBus' && PhysicalResourceId === custom,

@@ -4,11 +4,12 @@ import type { Rule } from '@aws-sdk/client-eventbridge'
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { parseJson } from '../../../../lib/util/json.js'
-import { outboxBuses } from '../../shared/aws/outbox-buses.js'
-import { StackContents, stackOf } from '../../shared/aws/stack-contents.js'
+import { busName, outboxBuses } from '../../shared/aws/outbox-buses.js'
+import { type StackContents, stackOf } from '../../shared/aws/stack-contents.js'
 import { type Consumer, whyUnseen } from '../../shared/consumers/consumer.js'
 import { queueName } from '../../shared/consumers/consumer-queue.js'
 import { readBusRules } from '../../shared/deployment/listeners.js'
+import { consumerRulesIn } from '../../shared/deployment/stack-consumers.js'
 import { matchPatterns } from '../../shared/events/pattern-match.js'
 import { hasStalledAlarm } from '../alarms.js'
 import { type Answer, type Check, problem, unknown, warning } from '../check.js'
@@ -24,8 +25,7 @@ export const connections: Check = {
     const { classic } = outboxBuses(context.outbox)
     const answers: Answer[] = []
     if (classic !== undefined)
-      for (const rule of await context.rules.rules(classic))
-        answers.push(...(await ofRule(rule, classic, context)))
+      for (const rule of await context.rules()) answers.push(...(await ofRule(rule, classic, context)))
     return [...answers, ...(await deleted(context))]
   },
 }
@@ -35,7 +35,7 @@ async function ofRule(rule: Rule, busArn: string, context: DoctorContext): Promi
   const source = context.outbox.environment[ENVIRONMENT.source]
   if (name === undefined || matchPatterns([parseJson(rule.EventPattern)], { source }) === 'no') return []
   // The check `consumers` says why they cannot be read.
-  const targets = await context.rules.targets(busArn, rule).catch(() => undefined)
+  const targets = await context.targets(rule).catch(() => undefined)
   if (targets === undefined) return []
   const queueArn = targets.find(({ Id }) => Id === CONSUMER_TARGET_ID)?.Arn
   if (queueArn === undefined)
@@ -56,7 +56,7 @@ async function ofDisabledRule(
   { Name }: Rule,
   context: DoctorContext,
 ): Promise<Answer[]> {
-  const others = await readBusRules(context.rules, context.outbox, (rule) => rule.name !== Name)
+  const others = await readBusRules(context, (rule) => rule.name !== Name)
   const filling = others.filter(({ targets = [] }) => targets.some(({ Arn }) => Arn === queueArn))
   if (filling.some(({ isEnabled }) => isEnabled)) return []
   const disabled = [...filling.map((rule) => rule.name), Name].join(', ')
@@ -89,7 +89,7 @@ async function deleted(context: DoctorContext): Promise<Answer[]> {
   const seen = new Set<string>()
   const search = async (name: string | undefined): Promise<void> => {
     if (name === undefined || seen.has(name)) return
-    const top = await StackContents.list(clients, name)
+    const top = await context.stack(name)
     for (const stack of [top, ...(await top.nested()).stacks].filter((one) => !seen.has(one.name))) {
       seen.add(stack.name)
       answers.push(...(await deletedIn(stack, context)))
@@ -122,19 +122,17 @@ async function alarmsOfMissingConsumers(context: DoctorContext): Promise<string[
 }
 
 async function deletedIn(stack: StackContents, context: DoctorContext): Promise<Answer[]> {
-  const { classic, custom } = outboxBuses(context.outbox)
+  const { custom } = outboxBuses(context.outbox)
   const answers: Answer[] = []
-  if (classic !== undefined) {
-    const rules = await context.rules.rules(classic)
-    for (const [name, bus = 'default'] of consumerRules(stack).map((id) => id.split('|').reverse()))
-      if (busName(bus) === busName(classic) && !rules.some(({ Name }) => Name === name))
-        answers.push(
-          problem(
-            `The consumer's rule ${name} on ${busName(bus)} was deleted`,
-            `create it again as the template of ${stack.name} has it, ${REPLAY}`,
-          ),
-        )
-  }
+  const rules = await context.rules()
+  for (const { name, bus } of consumerRulesIn(stack, context.outbox))
+    if (!rules.some(({ Name }) => Name === name))
+      answers.push(
+        problem(
+          `The consumer's rule ${name} on ${bus} was deleted`,
+          `create it again as the template of ${stack.name} has it, ${REPLAY}`,
+        ),
+      )
   if (custom !== undefined) {
     // The check `subscribers` reports those of the outbox's stack.
     const { all, inStack } = await context.subscribers()
@@ -143,21 +141,4 @@ async function deletedIn(stack: StackContents, context: DoctorContext): Promise<
         answers.push(problem(`The subscriber ${arn} was deleted`, `replace it in ${stack.name}, ${REPLAY}`))
   }
   return answers
-}
-
-/** A consumer's rule has an undelivered queue beside it. Its physical ID is `<bus>|<rule>`, or only its name. */
-function consumerRules(stack: StackContents): string[] {
-  const owners = stack.resources.flatMap(
-    ({ LogicalResourceId = '' }) => /^(.+)UndeliveredQueue[0-9A-F]{8}$/.exec(LogicalResourceId)?.[1] ?? [],
-  )
-  return stack.physicalIds(
-    'AWS::Events::Rule',
-    ({ LogicalResourceId = '', ResourceStatus = '' }) =>
-      !ResourceStatus.startsWith('DELETE_') &&
-      owners.some((owner) => LogicalResourceId.slice(0, -8) === `${owner}Rule`),
-  )
-}
-
-function busName(nameOrArn: string): string {
-  return nameOrArn.replace(/^arn:.*?:event-bus\//, '')
 }

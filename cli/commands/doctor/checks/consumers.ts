@@ -4,9 +4,10 @@ import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { whyUnseen } from '../../shared/consumers/consumer.js'
 import { gapAdvice } from '../../shared/consumers/consumer-hint.js'
-import type { ConsumerStatus } from '../../shared/consumers/consumer-status.js'
+import { type ConsumerStatus, readConsumers } from '../../shared/consumers/consumer-status.js'
+import { findConsumers } from '../../shared/deployment/find-consumers.js'
 import { ageText, plural, shellWord } from '../../text.js'
-import { type Answer, type Check, ok, problem, unknown } from '../check.js'
+import { type Answer, type Check, ok, problem, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 const RUNBOOK = {
@@ -32,8 +33,24 @@ export const consumerMessages: Check = {
     if (findings.length === 0 && consumers.length > 0)
       findings.push(ok(`${consumers.map(({ name }) => name).join(', ')}: no dead letters`))
     for (const consumer of consumers) findings.push(...(await backlogOf(consumer, context)))
-    return findings
+    const others = await ofUnsubscribed(context).catch((error: unknown) => [
+      unknown(
+        `Cannot look for consumers without a rule of their own: ${whyUnseen(error, context.options, 'outbox.grantOperate')}`,
+      ),
+    ])
+    return [...findings, ...others]
   },
+}
+
+/** These may get their events from another outbox, so their trouble is only a warning for this one. */
+async function ofUnsubscribed(context: DoctorContext): Promise<Answer[]> {
+  const routes = (await findConsumers(context)).routes.filter(({ link }) => link !== 'subscribed')
+  const read = await readConsumers(context, { routes, unread: [] }, context.options)
+  return read.flatMap(({ status }) => {
+    const findings = findingsOf(status, true)
+    if (findings.length === 0) return ok(`${status.name}: no dead letters`)
+    return findings.map((one) => (one.result === 'problem' ? warning(one.what, one.mend ?? '') : one))
+  })
 }
 
 export function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer[] {

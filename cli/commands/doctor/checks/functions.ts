@@ -1,9 +1,9 @@
 import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { functionVariable } from '../../shared/aws/find-outbox.js'
+import type { OutboxFunctions } from '../../shared/deployment/deployment.js'
 import { ageText } from '../../text.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
-import type { OutboxFunctions } from '../context.js'
 import { isSweeperPaused } from './pause.js'
 
 const OF_ALL = ['name', 'tableName', 'partitionKey', 'sortKey', 'ttlAttribute'] as const

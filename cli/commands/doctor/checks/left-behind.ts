@@ -1,10 +1,9 @@
-import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError } from '../../errors.js'
 import { COUNT_LAG } from '../../shared/aws/unseen-messages.js'
 import { type Consumer, whyUnseen } from '../../shared/consumers/consumer.js'
-import { type ConsumerRoute, findConsumers } from '../../shared/deployment/routes.js'
+import { type ConsumerRoute, subscribedRoutes } from '../../shared/deployment/routes.js'
 import { type Contents, inspect } from '../../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../../shared/leftovers/describe.js'
 import { type FoundLeftovers, findLeftovers } from '../../shared/leftovers/find-leftovers.js'
@@ -71,16 +70,15 @@ export function inboxesFirst(findings: readonly Finding[]): readonly Finding[] {
 async function stillListening(
   leftovers: readonly Leftover[],
   known: readonly ConsumerRoute[],
-  { clients, outbox, rules, clock }: DoctorContext,
+  context: DoctorContext,
 ): Promise<Answer[]> {
+  const { clock } = context
   const answers: Answer[] = []
   // Later, another outbox may have that source.
   for (const { address, leftAt } of leftovers.filter(
     (one) => one.kind === 'source' && clock.now() - one.leftAt < RECENT,
   )) {
-    const environment = { ...outbox.environment, [ENVIRONMENT.source]: address }
-    const { routes = [] } =
-      (await findConsumers(clients, { ...outbox, environment }, rules).catch(() => undefined)) ?? {}
+    const { routes = [] } = (await subscribedRoutes(context, address).catch(() => undefined)) ?? {}
     for (const { name } of routes.filter((one) => !known.some(({ queueArn }) => queueArn === one.queueArn)))
       answers.push(
         problem(

@@ -3,10 +3,9 @@ import type { Rule } from '@aws-sdk/client-eventbridge'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
-import type { AwsClients } from '../../shared/aws/clients.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
-import { rulesOf, targetsOf } from '../../shared/aws/rules.js'
+import type { Deployment } from '../../shared/deployment/deployment.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 import { checkUndelivered } from './subscribers.js'
 
@@ -28,7 +27,7 @@ export const classicRules: Check = {
     const subscribed = all
       .filter(({ eventBusArn }) => eventBusArn === custom)
       .map(({ targetArn }) => targetArn)
-    const routes = await routesOf(context.clients, classic)
+    const routes = await routesOf(context)
     const moved = routes.filter(({ targetArn }) => subscribed.includes(targetArn))
     const source = context.outbox.environment[ENVIRONMENT.source]
     const left = routes.filter(
@@ -94,10 +93,10 @@ function leftBehind({ rule, targetArn, sources }: Route, migration: string, isFo
   return sources === undefined ? unknown(what, fix) : problem(what, fix)
 }
 
-async function routesOf(clients: AwsClients, bus: string): Promise<Route[]> {
+async function routesOf({ rules, targets }: Deployment): Promise<Route[]> {
   const routes: Route[] = []
-  for (const rule of (await rulesOf(clients, bus)).filter(receivesEvents))
-    for (const { Arn = '', DeadLetterConfig } of await targetsOf(clients, bus, rule))
+  for (const rule of (await rules()).filter(receivesEvents))
+    for (const { Arn = '', DeadLetterConfig } of await targets(rule))
       routes.push({
         rule: rule.Name ?? '',
         targetArn: Arn,

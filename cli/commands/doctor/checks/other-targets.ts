@@ -5,9 +5,11 @@ import { consumerIn } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { isDenied } from '../../errors.js'
-import type { CustomBusApi, Subscriber } from '../../shared/aws/custom-bus.js'
+import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
-import { readBusRules, sharedConsumers } from '../../shared/deployment/listeners.js'
+import type { Deployment } from '../../shared/deployment/deployment.js'
+import { findConsumers } from '../../shared/deployment/find-consumers.js'
+import { rulesBeside, subscribersBeside } from '../../shared/deployment/listeners.js'
 import { asRulePattern, CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { matchPatterns } from '../../shared/events/pattern-match.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
@@ -21,17 +23,12 @@ export const otherRules: Check = {
     const consumers = await context.consumers().catch(() => undefined)
     // After `migration: 'publish'`, the check `migration` reports the rules that are left.
     if (classic === undefined || migration === 'publish' || consumers === undefined) return []
-    const rules = await readBusRules(
-      context.rules,
-      context.outbox,
-      (rule) => rule.isEnabled && rule.getsOurEvents,
-    )
-    const shared = await sharedConsumers(context, context.rules, rules, consumers.routes)
-    const queues = new Set([...consumers.routes, ...shared].map(({ queueArn }) => queueArn))
+    const { routes } = await findConsumers(context)
+    const rules = (await rulesBeside(context, routes)).filter(({ isEnabled }) => isEnabled)
     const findings = rules.flatMap(({ name, targets = [] }) =>
-      targets.flatMap(({ Arn = '' }) => (queues.has(Arn) ? [] : ofRule(name, Arn))),
+      targets.map(({ Arn = '' }) => ofRule(name, Arn)),
     )
-    const denied = rules.filter(({ targets, isOfConsumer }) => targets === undefined && !isOfConsumer)
+    const denied = rules.filter(({ targets }) => targets === undefined)
     if (denied.length > 0)
       findings.push(
         unknown(
@@ -68,14 +65,9 @@ export const otherSubscribers: Check = {
     const { custom } = outboxBuses(context.outbox)
     const consumers = await context.consumers().catch(() => undefined)
     if (custom === undefined || consumers === undefined) return []
-    const { all, foreign } = await context.subscribers()
-    const api = await context.clients.customBus()
-    const source = context.outbox.environment[ENVIRONMENT.source]
-    const others = all.filter(
-      ({ eventBusArn, targetArn }) =>
-        eventBusArn === custom && !consumers.routes.some(({ queueArn }) => queueArn === targetArn),
-    )
-    const found = await mapConcurrently(others, (one) => ofSubscriber(api, one, source), {
+    const { foreign } = await context.subscribers()
+    const others = await subscribersBeside(context, consumers.routes)
+    const found = await mapConcurrently(others, (one) => ofSubscriber(context, one), {
       concurrency: CONCURRENT_CONSUMERS,
     })
     const findings = [
@@ -87,13 +79,13 @@ export const otherSubscribers: Check = {
 }
 
 async function ofSubscriber(
-  api: CustomBusApi,
+  { outbox, subscriberDetails }: Deployment,
   subscriber: Subscriber,
-  source: string | undefined,
 ): Promise<Answer[]> {
+  const source = outbox.environment[ENVIRONMENT.source]
   const { name, targetArn } = subscriber
   try {
-    const { description, systemFilter } = await api.details(subscriber)
+    const { description, systemFilter } = await subscriberDetails(subscriber)
     const isForOthers = matchPatterns([asRulePattern(systemFilter)], { source }) === 'no'
     if (isForOthers || consumerIn(description) !== undefined) return []
   } catch (error) {

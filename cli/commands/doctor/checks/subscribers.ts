@@ -52,10 +52,12 @@ export const undeliveredEvents: Check = {
     const { custom } = outboxBuses(context.outbox)
     if (custom === undefined) return []
     const { all } = await context.subscribers()
-    const api = await context.clients.customBus()
     const queues = all
       .filter(({ eventBusArn }) => eventBusArn === custom)
-      .map((subscriber) => ({ owner: subscriber.name, arn: () => api.undeliveredQueue(subscriber) }))
+      .map((subscriber) => ({
+        owner: subscriber.name,
+        arn: async () => (await context.subscriberDetails(subscriber)).undeliveredArn,
+      }))
     return checkUndelivered(context, queues, 'fix the cause, then run `outbox recover <consumer>`')
   },
 }

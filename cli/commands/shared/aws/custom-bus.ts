@@ -23,7 +23,7 @@ export interface Subscriber {
   readonly state: string
 }
 
-interface SubscriberDetails {
+export interface SubscriberDetails {
   readonly description?: string
   /** The pattern that it matches against an event's source and type. */
   readonly systemFilter?: string
@@ -89,10 +89,6 @@ export class CustomBusApi {
       dataFilter: filter('DATA'),
       undeliveredArn: subscriber.OnFailureConfiguration?.Arn,
     }
-  }
-
-  async undeliveredQueue(subscriber: Subscriber): Promise<string | undefined> {
-    return (await this.details(subscriber)).undeliveredArn
   }
 
   /** Publishes like the relay, but without metrics. */

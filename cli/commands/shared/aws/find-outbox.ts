@@ -241,11 +241,6 @@ function resourcesOf(
   }
 }
 
-/** The physical IDs of a stack's resources of one type. @throws the SDK's error */
-export async function physicalIds(clients: AwsClients, stack: string, type: string): Promise<string[]> {
-  return (await StackContents.list(clients, stack)).physicalIds(type)
-}
-
 /** All functions of a stack, with their environment. @throws the SDK's error */
 async function stackFunctions(clients: AwsClients, stack: string): Promise<FunctionConfiguration[]> {
   const contents = await StackContents.list(clients, stack)

@@ -21,3 +21,7 @@ export function outboxBuses(outbox: {
   if (custom === undefined || classic === undefined) return { classic, custom }
   return { classic, custom, migration: custom === outbox.eventBusArn ? 'publish' : 'listen' }
 }
+
+export function busName(nameOrArn: string): string {
+  return nameOrArn.replace(/^arn:.*?:event-bus\//, '')
+}

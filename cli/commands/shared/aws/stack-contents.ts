@@ -18,6 +18,7 @@ export class StackContents {
   readonly resources: readonly StackResourceSummary[]
   readonly #clients: AwsClients
   readonly #functions: Map<string, FunctionConfiguration | Error | undefined> = new Map()
+  #nested: Promise<NestedStacks> | undefined
 
   private constructor(clients: AwsClients, name: string, resources: readonly StackResourceSummary[]) {
     this.#clients = clients
@@ -64,7 +65,12 @@ export class StackContents {
   }
 
   /** The stacks below this one, at any depth. @throws the SDK's error */
-  async nested(): Promise<NestedStacks> {
+  nested(): Promise<NestedStacks> {
+    this.#nested ??= this.#listNested()
+    return this.#nested
+  }
+
+  async #listNested(): Promise<NestedStacks> {
     const [stacks, denied]: [StackContents[], string[]] = [[], []]
     const exists = ({ ResourceStatus }: StackResourceSummary): boolean => ResourceStatus !== 'DELETE_COMPLETE'
     for (const arn of this.physicalIds('AWS::CloudFormation::Stack', exists)) {

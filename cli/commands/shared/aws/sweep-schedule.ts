@@ -2,7 +2,7 @@ import { ListSchedulesCommand, type ScheduleSummary } from '@aws-sdk/client-sche
 import { PART } from '../../../../lib/deployed-names.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
-import { StackContents } from './stack-contents.js'
+import type { StackContents } from './stack-contents.js'
 
 /**
  * Finds the stack's schedule that invokes the sweeper. It lists and does not get, because a list shows no schedule's
@@ -14,9 +14,10 @@ import { StackContents } from './stack-contents.js'
 export async function findSweepSchedule(
   clients: AwsClients,
   { stack, sweeperFunctionName }: OutboxResources,
+  listStack: (name: string) => Promise<StackContents>,
 ): Promise<ScheduleSummary | undefined> {
   if (stack === undefined || sweeperFunctionName === undefined) return undefined
-  const contents = await StackContents.list(clients, stack)
+  const contents = await listStack(stack)
   const names = new Set([
     ...contents.physicalIds(TYPE, ({ LogicalResourceId = '' }) =>
       LogicalResourceId.includes(PART.sweepSchedule),

@@ -1,14 +1,18 @@
 import { printable, shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { findConsumers } from '../deployment/routes.js'
+import { deploymentOf } from '../deployment/deployment.js'
+import { findConsumers } from '../deployment/find-consumers.js'
 
 /**
  * For a command that found nothing in the outbox: the event may be a consumer's dead letter. Returns no line if there
  * are no consumers, or if they cannot be listed.
  */
 export async function consumerHints(clients: AwsClients, outbox: OutboxResources): Promise<string[]> {
-  const { routes, unread } = await findConsumers(clients, outbox).catch(() => ({ routes: [], unread: [] }))
+  const { routes, unread } = await findConsumers(deploymentOf(clients, outbox)).catch(() => ({
+    routes: [],
+    unread: [],
+  }))
   if (routes.length + unread.length === 0) return []
   const [only] = routes.length === 1 && unread.length === 0 ? routes : []
   const flag = `--consumer ${only === undefined ? '<name>' : shellWord(only.name)}`

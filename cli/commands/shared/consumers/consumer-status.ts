@@ -1,15 +1,11 @@
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
-import {
-  CONCURRENT_CONSUMERS,
-  type ConsumerRoute,
-  type FoundConsumers,
-  findConsumers,
-} from '../deployment/routes.js'
-import { type Consumer, describeConsumer, NoMapping, whyUnseen } from './consumer.js'
+import type { Deployment } from '../deployment/deployment.js'
+import { findConsumers } from '../deployment/find-consumers.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../deployment/routes.js'
+import { type Consumer, NoMapping, whyUnseen } from './consumer.js'
 
 /** A consumer's message counts, which include messages in flight. Null means unknown. */
 export interface ConsumerStatus {
@@ -52,12 +48,11 @@ const MAX_COUNTED_OBJECTS = 10_000
 
 /** Counts without receiving any message. It never throws, because the rest of a report is useful without consumers. */
 export async function consumerStatuses(
-  clients: AwsClients,
-  outbox: OutboxResources,
+  deployment: Deployment,
   options: OperateOptions,
 ): Promise<ConsumerStatuses> {
   try {
-    const read = await readConsumers(clients, await findConsumers(clients, outbox), options)
+    const read = await readConsumers(deployment, await findConsumers(deployment), options)
     return { consumers: read.map(({ status }) => status), consumersError: null }
   } catch (error) {
     return { consumers: null, consumersError: whyUnseen(error, options, 'outbox.grantOperate') }
@@ -72,11 +67,11 @@ export interface ReadConsumer {
 
 /** It never throws. */
 export async function readConsumers(
-  clients: AwsClients,
+  deployment: Deployment,
   { routes, unread }: FoundConsumers,
   options: OperateOptions,
 ): Promise<ReadConsumer[]> {
-  const read = await mapConcurrently(routes, (route) => readConsumer(clients, route, options), {
+  const read = await mapConcurrently(routes, (route) => readConsumer(deployment, route, options), {
     concurrency: CONCURRENT_CONSUMERS,
   })
   const unknown = unread.map(({ name, error }) => ({ name, ...UNKNOWN, error: whyUnseen(error, options) }))
@@ -84,10 +79,11 @@ export async function readConsumers(
 }
 
 async function readConsumer(
-  clients: AwsClients,
+  deployment: Deployment,
   route: ConsumerRoute,
   options: OperateOptions,
 ): Promise<ReadConsumer> {
+  const { clients } = deployment
   let error: string | null = null
   let hasMapping = true
   const orNull = <T>(reading: Promise<T>): Promise<T | null> =>
@@ -101,7 +97,7 @@ async function readConsumer(
     if (count === null) error ??= 'one of its queues was deleted'
     return count
   }
-  const consumer = await orNull(describeConsumer(clients, route))
+  const consumer = await orNull(deployment.consumer(route))
   const waiting = await depth(queueUrl(clients, route.queueArn))
   const undelivered = await Promise.all(route.undeliveredArns.map((arn) => depth(queueUrl(clients, arn))))
   const queued = consumer && (await depth(Promise.resolve(consumer.deadLetterQueueUrl)))

@@ -9,7 +9,12 @@ import type { AwsClients } from '../aws/clients.js'
 import { functionVariable } from '../aws/find-outbox.js'
 import { listMappings, REPLACE_MAPPING } from '../aws/mappings.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
-import type { ConsumerRoute } from '../deployment/routes.js'
+
+/** What identifies a consumer. Two can have the same name. */
+export interface ConsumerAddress {
+  readonly name: string
+  readonly queueArn: string
+}
 
 /** A deployed consumer. */
 export interface Consumer {
@@ -45,7 +50,7 @@ type Handler = Omit<Consumer, 'name' | 'queueUrl' | 'deadLetterQueueUrl' | 'isFi
 /** Follows a consumer's queue to its dead-letter queue and its function. @throws CliError, the SDK's error */
 export async function describeConsumer(
   clients: AwsClients,
-  { name, queueArn }: Pick<ConsumerRoute, 'name' | 'queueArn'>,
+  { name, queueArn }: ConsumerAddress,
 ): Promise<Consumer> {
   const url = queueUrl(clients, queueArn)
   const attributes = await queueAttributes(clients, url)

@@ -4,6 +4,7 @@ import type { ExitCode, Terminal } from '../../terminal.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { withOutbox } from '../aws/with-outbox.js'
+import { deploymentOf } from '../deployment/deployment.js'
 import { namedConsumer } from '../deployment/find-consumers.js'
 import { DeadLetters } from './dead-letters.js'
 
@@ -15,7 +16,7 @@ export function withLetters(
   work: (source: DeadLetters, outbox: OutboxResources) => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const run = async (clients: AwsClients, outbox: OutboxResources): Promise<ExitCode> => {
-    const consumer = await namedConsumer(clients, outbox, name, options)
+    const consumer = await namedConsumer(deploymentOf(clients, outbox), name, options)
     const source = new DeadLetters(
       clients,
       consumer,

@@ -1,44 +1,179 @@
-import { CliError } from '../../errors.js'
+// How every command finds consumers: through the bus, and through the outbox's stack.
+
+import { CliError, isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { shellWord } from '../../text.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { queueAttributes } from '../aws/queues.js'
-import { type Consumer, describeConsumer, whyUnseen } from '../consumers/consumer.js'
-import { findConsumer } from '../consumers/consumer-queue.js'
-import { findConsumers } from './routes.js'
+import { queueUrl } from '../aws/queues.js'
+import { type Consumer, whyUnseen } from '../consumers/consumer.js'
+import { type ConsumerQueue, describeQueue, queueName } from '../consumers/consumer-queue.js'
+import type { Deployment } from './deployment.js'
+import { isQueueOf, readBusRules } from './listeners.js'
+import { type ConsumerRoute, type FoundConsumers, subscribedRoutes } from './routes.js'
+import { queueInStack, sharesItsStack, unconnectedRoutes } from './stack-consumers.js'
+
+export interface FoundRoute extends ConsumerRoute {
+  /**
+   * - `subscribed`: its own rule or subscriber takes the outbox's source.
+   * - `shared`: it is another source's consumer, and one of the user's rules also sends it this source's events.
+   * - `unconnected`: only the outbox's stack knows it, because its rule is gone or is on another bus.
+   */
+  readonly link: 'subscribed' | 'shared' | 'unconnected'
+  /** Its `patterns`, and those of the user's rules that send it this source's events. */
+  readonly allPatterns: readonly unknown[]
+}
 
 /**
- * Finds the consumer on the bus. With `--consumer-stack`, it looks in that stack instead, as `replay --to` does. That
- * also finds a consumer whose rule is gone, or is on another bus.
+ * The outbox's consumers in this account.
+ *
+ * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
+ */
+export async function findConsumers(deployment: Deployment): Promise<FoundConsumers<FoundRoute>> {
+  const { routes: subscribed, unread: unreadOnBus } = await subscribedRoutes(deployment)
+  const unread = [...unreadOnBus]
+  const rules = await readBusRules(deployment, ({ getsOurEvents }) => getsOurEvents)
+  // A shared bus can have many, so these are read only if something is left to explain.
+  const ofAnySource = async (): Promise<readonly ConsumerRoute[]> =>
+    (await subscribedRoutes(deployment, null)).routes
+
+  const otherQueues = rules
+    .flatMap(({ targets = [] }) => targets.map(({ Arn }) => Arn))
+    .filter((arn) => arn?.split(':')[2] === 'sqs' && !isQueueOf(subscribed, arn))
+  const shared =
+    otherQueues.length === 0
+      ? []
+      : (await ofAnySource()).filter(({ queueArn }) => otherQueues.includes(queueArn))
+
+  const has = (routes: readonly ConsumerRoute[], queue: string): boolean =>
+    routes.some(({ undeliveredArns }) => undeliveredArns.map(queueName).includes(queue))
+  const inStack = await unconnectedRoutes(
+    deployment,
+    async (queue) => has(subscribed, queue) || has(await ofAnySource(), queue),
+  ).catch((error: unknown) => {
+    unread.push({ name: `stack ${deployment.outbox.stack}`, error })
+    return []
+  })
+  const unconnected = inStack.filter(
+    ({ name, queueArn }) =>
+      !isQueueOf([...subscribed, ...shared], queueArn) && !unread.some((one) => one.name === name),
+  )
+
+  const linked = (link: FoundRoute['link'], routes: readonly ConsumerRoute[]): FoundRoute[] =>
+    routes.map((route) => {
+      const filling = rules.filter(({ targets = [] }) => targets.some(({ Arn }) => Arn === route.queueArn))
+      return { ...route, link, allPatterns: [...route.patterns, ...filling.map(({ pattern }) => pattern)] }
+    })
+  return {
+    routes: [
+      ...linked('subscribed', subscribed),
+      ...linked('shared', shared),
+      ...linked('unconnected', unconnected),
+    ],
+    unread,
+  }
+}
+
+/**
+ * The consumer with this name. It asks the bus, and then the outbox's stack. With `--consumer-stack`, it asks only that
+ * stack.
  *
  * @throws CliError when there is no such consumer, or there are several
  * @throws the SDK's error
  */
 export async function namedConsumer(
-  clients: AwsClients,
-  outbox: OutboxResources,
+  deployment: Deployment,
   name: string,
   options: ConsumerOptions,
 ): Promise<Consumer> {
-  const { consumerStack: stack, toQueue } = options
-  if (stack !== undefined) {
-    const { queueUrl } = await findConsumer(clients, { name, stack, queueUrl: toQueue })
-    const attributes = await queueAttributes(clients, Promise.resolve(queueUrl))
-    return describeConsumer(clients, { name, queueArn: attributes?.['QueueArn'] ?? queueUrl })
+  const { outbox } = deployment
+  const { consumerStack, toQueue } = options
+  const queueArn =
+    consumerStack === undefined
+      ? await orElse(queueOfRoute(deployment, name, options), async () =>
+          outbox.stack === undefined || (await sharesItsStack(deployment))
+            ? undefined
+            : queueInStack(deployment, outbox.stack, name, toQueue),
+        )
+      : await queueInStack(deployment, consumerStack, name, toQueue)
+  return deployment.consumer({ name, queueArn })
+}
+
+/**
+ * The queue of the consumer with this name, for a command that only sends to it. It asks the same two places, but the
+ * outbox's stack first, because a role that may replay need not be able to read the bus.
+ *
+ * @returns also the stack, if that is where it was found
+ * @throws CliError when there is no such consumer, or there are several
+ * @throws the SDK's error
+ */
+export async function namedQueue(
+  deployment: Deployment,
+  name: string,
+  options: ConsumerOptions,
+): Promise<{ readonly queue: ConsumerQueue; readonly stack?: string }> {
+  const { clients, outbox } = deployment
+  const { consumerStack, toQueue } = options
+  const inStack = async (stack: string): Promise<Located> => ({
+    arn: await queueInStack(deployment, stack, name, toQueue),
+    stack,
+  })
+  const onBus = async (): Promise<Located> => ({
+    arn: await queueOfRoute(deployment, name, options, toQueue),
+  })
+  const locate = (): Promise<Located> => {
+    if (consumerStack !== undefined) return inStack(consumerStack)
+    return outbox.stack === undefined ? onBus() : orElse(inStack(outbox.stack), onBus)
   }
-  const { routes, unread } = await findConsumers(clients, outbox)
-  const [route, other] = routes.filter((one) => one.name === name)
+  const { arn, stack } = await locate()
+  return { queue: await describeQueue(clients, await queueUrl(clients, arn)), stack }
+}
+
+interface Located {
+  readonly arn: string
+  readonly stack?: string
+}
+
+/** The bus has the name, but not for exactly one consumer that can be read. Looking elsewhere would be a guess. */
+class UnclearName extends CliError {}
+
+/** If neither search finds it, the user gets the first one's advice. */
+async function orElse<T>(first: Promise<T>, second: () => Promise<T | undefined>): Promise<T> {
+  const isMiss = (error: unknown): boolean => error instanceof CliError && !(error instanceof UnclearName)
+  try {
+    return await first
+  } catch (error) {
+    if (!isMiss(error)) throw error
+    const found = await second().catch((other: unknown): undefined => {
+      if (!isMiss(other) && !isDenied(other)) throw other
+    })
+    if (found === undefined) throw error
+    return found
+  }
+}
+
+/** A consumer that subscribes to the outbox's source comes before any other with its name. */
+async function queueOfRoute(
+  deployment: Deployment,
+  name: string,
+  options: ConsumerOptions,
+  queue?: string,
+): Promise<string> {
+  const isWanted = (one: ConsumerRoute): boolean =>
+    one.name === name && (queue === undefined || queueName(queue) === queueName(one.queueArn))
+  const subscribed = await subscribedRoutes(deployment)
+  const { routes, unread }: FoundConsumers = subscribed.routes.some(isWanted)
+    ? subscribed
+    : await findConsumers(deployment)
+  const [route, other] = routes.filter(isWanted)
   const namesake = unread.find((one) => one.name === name)
   if (route !== undefined && (other ?? namesake) !== undefined)
-    throw new CliError(`Several consumers are named ${name}: choose one with --consumer-stack <name>`)
-  if (route !== undefined) return describeConsumer(clients, route)
+    throw new UnclearName(`Several consumers are named ${name}: choose one with --consumer-stack <name>`)
+  if (route !== undefined) return route.queueArn
   if (namesake !== undefined)
-    throw new CliError(`Cannot read the consumer ${name}: ${whyUnseen(namesake.error, options)}`)
+    throw new UnclearName(`Cannot read the consumer ${name}: ${whyUnseen(namesake.error, options)}`)
   const names = [...new Set(routes.map((one) => one.name))].join(', ') || 'none'
   const [first] = unread
   throw new CliError(
-    `Found no consumer ${shellWord(name)} on the bus of ${outbox.name}. Found: ${names}. ` +
+    `Found no consumer ${shellWord(name)}${queue === undefined ? '' : ` with the queue ${queue}`} on the bus of ${deployment.outbox.name}. Found: ${names}. ` +
       (first === undefined
         ? 'If it listens to another bus, use --consumer-stack <name>'
         : `Cannot read ${unread.map((one) => one.name).join(', ')}: ${whyUnseen(first.error, options)}`),

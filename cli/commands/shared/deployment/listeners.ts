@@ -1,4 +1,4 @@
-// Reads the rules of the outbox's classic bus, to find who gets its events besides its consumers.
+// The user's own rules and subscribers: who gets the outbox's events besides its consumers, and what else fills their queues.
 
 import type { Rule, Target } from '@aws-sdk/client-eventbridge'
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
@@ -8,12 +8,11 @@ import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { isDenied } from '../../errors.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
-import { outboxBuses } from '../aws/outbox-buses.js'
-import type { RuleCache } from '../aws/rules.js'
+import type { Subscriber } from '../aws/custom-bus.js'
+import { queueAttributes, queueUrl } from '../aws/queues.js'
 import { matchPatterns } from '../events/pattern-match.js'
-import { CONCURRENT_CONSUMERS, type ConsumerRoute, findConsumers } from './routes.js'
+import type { Deployment } from './deployment.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, subscribersOnBus } from './routes.js'
 
 interface RuleFacts {
   readonly name: string
@@ -34,18 +33,15 @@ export interface BusRule extends RuleFacts {
 
 /** It makes one call for each wanted rule. @throws the SDK's error */
 export async function readBusRules(
-  cache: RuleCache,
-  outbox: OutboxResources,
+  deployment: Deployment,
   isWanted: (rule: RuleFacts) => boolean = () => true,
 ): Promise<BusRule[]> {
-  const { classic } = outboxBuses(outbox)
-  if (classic === undefined) return []
-  const source = outbox.environment[ENVIRONMENT.source]
+  const source = deployment.outbox.environment[ENVIRONMENT.source]
   const read = async (rule: Rule): Promise<BusRule[]> => {
     const facts = factsOf(rule, source)
     if (!isWanted(facts)) return []
     try {
-      const targets = await cache.targets(classic, rule)
+      const targets = await deployment.targets(rule)
       return [
         { ...facts, targets: targets.filter(({ Id }) => !facts.isOfConsumer || Id !== CONSUMER_TARGET_ID) },
       ]
@@ -55,7 +51,7 @@ export async function readBusRules(
       return [{ ...facts, denial: error }]
     }
   }
-  const rules = (await cache.rules(classic)).filter(mayCarryEvents)
+  const rules = (await deployment.rules()).filter(mayCarryEvents)
   return (await mapConcurrently(rules, read, { concurrency: CONCURRENT_CONSUMERS })).flat()
 }
 
@@ -81,17 +77,74 @@ function mayCarryEvents({ Name, EventPattern, ManagedBy }: Rule): boolean {
   return isPlainObject(pattern) && String(pattern['source']) !== HEARTBEAT.source && !isOfArchive
 }
 
-/** Other sources' consumers that also get this source's events, through a second rule. @throws the SDK's error */
-export async function sharedConsumers(
-  { clients, outbox }: { readonly clients: AwsClients; readonly outbox: OutboxResources },
-  cache: RuleCache,
-  rules: readonly BusRule[],
-  known: readonly ConsumerRoute[],
-): Promise<ConsumerRoute[]> {
-  const queues = new Set(rules.flatMap(({ targets = [] }) => targets.map(({ Arn }) => Arn)))
-  for (const { queueArn } of known) queues.delete(queueArn)
-  if (![...queues].some((arn) => arn?.split(':')[2] === 'sqs')) return []
-  const environment = { ...outbox.environment, [ENVIRONMENT.source]: undefined }
-  const { routes } = await findConsumers(clients, { ...outbox, environment }, cache)
-  return routes.filter(({ queueArn }) => queues.has(queueArn))
+/**
+ * The rules that can send the outbox's events to something else than these consumers, with only those targets. A rule
+ * whose targets cannot be listed is among them, unless it is a consumer's.
+ *
+ * @throws the SDK's error
+ */
+export async function rulesBeside(
+  deployment: Deployment,
+  routes: readonly ConsumerRoute[],
+): Promise<BusRule[]> {
+  const rules = await readBusRules(deployment, ({ getsOurEvents }) => getsOurEvents)
+  return rules
+    .map((rule) => ({ ...rule, targets: rule.targets?.filter(({ Arn }) => !isQueueOf(routes, Arn)) }))
+    .filter(({ targets, isOfConsumer }) => (targets === undefined ? !isOfConsumer : targets.length > 0))
+}
+
+/** This account's subscribers on the outbox's bus whose target is none of these consumers. @throws the SDK's error */
+export async function subscribersBeside(
+  deployment: Deployment,
+  routes: readonly ConsumerRoute[],
+): Promise<Subscriber[]> {
+  return (await subscribersOnBus(deployment)).filter(({ targetArn }) => !isQueueOf(routes, targetArn))
+}
+
+export function isQueueOf(routes: readonly ConsumerRoute[], arn: string | undefined): boolean {
+  return routes.some(({ queueArn }) => queueArn === arn)
+}
+
+/** A consumer's route, with every rule that fills its queue. */
+export interface FullRoute extends ConsumerRoute {
+  /** The patterns whose events may arrive without their source. One that is not known is undefined. */
+  readonly unsourced: readonly unknown[]
+}
+
+/** The queue's policy also shows the rules whose targets cannot be listed, and those of other buses. */
+export async function withOtherRules(deployment: Deployment, route: ConsumerRoute): Promise<FullRoute> {
+  const { clients } = deployment
+  const rules = await readBusRules(deployment)
+  const allowed = await queueAttributes(clients, queueUrl(clients, route.queueArn)).then(
+    (attributes) => sendersInPolicy(attributes?.['Policy']),
+    () => [UNKNOWN_SENDER],
+  )
+  const toQueue = ({ targets = [] }: BusRule): Target[] => targets.filter(({ Arn }) => Arn === route.queueArn)
+  const listed = rules.filter((rule) => toQueue(rule).length > 0)
+  const unlisted = rules.filter(({ arn = '', targets }) => targets === undefined && allowed.includes(arn))
+  const cutting = listed.filter((rule) =>
+    toQueue(rule).some(({ Input, InputPath, InputTransformer }) => Input ?? InputPath ?? InputTransformer),
+  )
+  const elsewhere = allowed.filter((arn) => !rules.some((rule) => rule.arn === arn)).map(() => undefined)
+  const patternsOf = (some: readonly BusRule[]): unknown[] => some.map(({ pattern }) => pattern)
+  const others = [...patternsOf([...cutting, ...unlisted]), ...elsewhere]
+  // The construct passes the whole event, except to a FIFO queue.
+  const losesSources = route.queueArn.endsWith('.fifo') || others.length > 0
+  return {
+    ...route,
+    patterns: [...route.patterns, ...patternsOf([...listed, ...unlisted])],
+    unsourced: losesSources ? [...route.patterns, ...others] : [],
+  }
+}
+
+const RULE_ARN = /(?<=")arn:[\w-]+:events:[\w-]+:\d+:rule\/[^"*?]+(?=")/g
+const UNKNOWN_SENDER = '*'
+
+/** The ARNs of the allowed rules. For a queue with a key, the CDK's target allows every rule and names none. */
+function sendersInPolicy(text: string | undefined): string[] {
+  const policy = parseJson(text)
+  return [isPlainObject(policy) ? policy['Statement'] : []]
+    .flat()
+    .filter((statement) => isPlainObject(statement) && statement['Effect'] === 'Allow')
+    .flatMap((statement) => JSON.stringify(statement).match(RULE_ARN) ?? [UNKNOWN_SENDER])
 }

@@ -5,29 +5,28 @@ import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.j
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { groupBy, mapConcurrently } from '../../../../lib/util/collections.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
-import type { AwsClients } from '../aws/clients.js'
-import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
+import type { Subscriber } from '../aws/custom-bus.js'
+import { requireResource } from '../aws/find-outbox.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
-import { RuleCache } from '../aws/rules.js'
+import type { ConsumerAddress } from '../consumers/consumer.js'
+import type { Deployment } from './deployment.js'
 
 /** A consumer, as its rule and its subscriber describe it. During a migration, it has both. */
-export interface ConsumerRoute {
-  readonly name: string
-  readonly queueArn: string
+export interface ConsumerRoute extends ConsumerAddress {
   readonly undeliveredArns: readonly string[]
   /** The parsed event pattern of each route. A subscriber's filters have the shape of a rule's pattern here. */
   readonly patterns: readonly unknown[]
 }
 
-/** A rule or subscriber that could not be read. */
+/** A rule, subscriber or stack that could not be read. */
 interface UnreadRoute {
-  /** The consumer's name if it is known, or else the subscriber's. */
+  /** The consumer's name if it is known, or else the subscriber's or the stack's. */
   readonly name: string
   readonly error: unknown
 }
 
-export interface FoundConsumers {
-  readonly routes: readonly ConsumerRoute[]
+export interface FoundConsumers<Route = ConsumerRoute> {
+  readonly routes: readonly Route[]
   readonly unread: readonly UnreadRoute[]
 }
 
@@ -36,23 +35,19 @@ type Found = ConsumerRoute | UnreadRoute
 export const CONCURRENT_CONSUMERS = 5
 
 /**
- * The consumers of the outbox's source in this account, sorted by name. If the source is not known, these are all
- * consumers on the bus.
+ * The consumers in this account that subscribe to a source, sorted by name.
  *
+ * @param source null for all consumers on the bus. @default - the outbox's, or all if that is not known
  * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
  */
-export async function findConsumers(
-  clients: AwsClients,
-  outbox: OutboxResources,
-  cache: RuleCache = new RuleCache(clients),
+export async function subscribedRoutes(
+  deployment: Deployment,
+  source: string | null = deployment.outbox.environment[ENVIRONMENT.source] ?? null,
 ): Promise<FoundConsumers> {
-  requireResource(outbox, 'eventBusArn')
-  const { classic, custom } = outboxBuses(outbox)
-  const source = outbox.environment[ENVIRONMENT.source]
-  const found = [
-    ...(classic === undefined ? [] : await byRules(cache, classic, source)),
-    ...(custom === undefined ? [] : await bySubscribers(clients, custom, source)),
-  ].sort((a, b) => a.name.localeCompare(b.name))
+  requireResource(deployment.outbox, 'eventBusArn')
+  const found = [...(await byRules(deployment, source)), ...(await bySubscribers(deployment, source))].sort(
+    (a, b) => a.name.localeCompare(b.name),
+  )
   const byQueue = groupBy(
     found.filter((one) => 'queueArn' in one),
     ({ queueArn }) => queueArn,
@@ -68,14 +63,14 @@ export async function findConsumers(
   }
 }
 
-async function byRules(cache: RuleCache, bus: string, source: string | undefined): Promise<Found[]> {
+async function byRules(deployment: Deployment, source: string | null): Promise<Found[]> {
   const found = await mapConcurrently(
-    await cache.rules(bus),
+    await deployment.rules(),
     async (rule): Promise<Found[]> => {
       const name = consumerIn(rule.Description)
       if (name === undefined || !mayMatch(rule.EventPattern, 'source', source)) return []
       try {
-        const targets = await cache.targets(bus, rule)
+        const targets = await deployment.targets(rule)
         const target = targets.find(({ Id }) => Id === CONSUMER_TARGET_ID)
         if (target?.Arn === undefined) return []
         return [route(name, target.Arn, target.DeadLetterConfig?.Arn, parseJson(rule.EventPattern))]
@@ -88,15 +83,21 @@ async function byRules(cache: RuleCache, bus: string, source: string | undefined
   return found.flat()
 }
 
-async function bySubscribers(clients: AwsClients, bus: string, source: string | undefined): Promise<Found[]> {
-  const api = await clients.customBus()
+/** This account's subscribers on the outbox's custom bus. @throws the SDK's error */
+export async function subscribersOnBus({ outbox, accountSubscribers }: Deployment): Promise<Subscriber[]> {
+  const { custom } = outboxBuses(outbox)
+  return custom === undefined
+    ? []
+    : (await accountSubscribers()).filter(({ eventBusArn }) => eventBusArn === custom)
+}
+
+async function bySubscribers(deployment: Deployment, source: string | null): Promise<Found[]> {
   const found = await mapConcurrently(
-    (await api.subscribers()).filter(
-      ({ eventBusArn, targetArn }) => eventBusArn === bus && targetArn.split(':')[2] === 'sqs',
-    ),
+    (await subscribersOnBus(deployment)).filter(({ targetArn }) => targetArn.split(':')[2] === 'sqs'),
     async (subscriber): Promise<Found[]> => {
       try {
-        const { description, systemFilter, dataFilter, undeliveredArn } = await api.details(subscriber)
+        const { description, systemFilter, dataFilter, undeliveredArn } =
+          await deployment.subscriberDetails(subscriber)
         const name = consumerIn(description)
         if (name === undefined || !mayMatch(systemFilter, 'aws:Source', source)) return []
         return [route(name, subscriber.targetArn, undeliveredArn, asRulePattern(systemFilter, dataFilter))]
@@ -136,9 +137,9 @@ export function asRulePattern(systemFilter: string = '{}', dataFilter: string = 
 }
 
 /** False only if the pattern lists other sources, as for another outbox's consumer on a shared bus. */
-function mayMatch(patternText: string | undefined, field: string, source: string | undefined): boolean {
+function mayMatch(patternText: string | undefined, field: string, source: string | null): boolean {
   const pattern = parseJson(patternText)
   const sources = isPlainObject(pattern) ? pattern[field] : undefined
-  if (source === undefined || !Array.isArray(sources)) return true
+  if (source === null || !Array.isArray(sources)) return true
   return sources.some((one) => typeof one !== 'string' || one === source)
 }

@@ -14,20 +14,23 @@ import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { getItems } from '../aws/get-items.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
-import { describeConsumer, whyUnseen } from '../consumers/consumer.js'
+import { whyUnseen } from '../consumers/consumer.js'
 import { DeadLetters } from '../consumers/dead-letters.js'
 import type { ShownLetter } from '../consumers/letter.js'
-import type { ConsumerRoute } from '../deployment/routes.js'
+import type { Deployment } from '../deployment/deployment.js'
+import type { FoundRoute } from '../deployment/find-consumers.js'
 import type { AggregateSearch } from '../events/find-events.js'
 
 export interface ConsumerEvidence {
   readonly name: string
-  /** Those of its rule and its subscriber. One that could not be read is undefined. */
+  /** Those of the rules and the subscriber that fill its queue. One that could not be read is undefined. */
   readonly patterns: readonly unknown[]
   /** Why nothing else is known about it. */
   readonly error?: string
   readonly inbox?: InboxTable
   readonly hasHold?: boolean
+  /** It is another source's consumer, so its dead letters may be of that source's aggregates. */
+  readonly isShared?: boolean
   /** Its dead letters, or at least those of the events in question. */
   readonly letters: readonly ShownLetter[]
   /** Why there may be more of those. */
@@ -51,23 +54,25 @@ export function unreadConsumer(name: string, error: string, patterns: readonly u
 
 /** It never throws. */
 export async function readEvidence(
-  clients: AwsClients,
-  route: ConsumerRoute,
+  deployment: Deployment,
+  route: FoundRoute,
   options: AggregateSearch,
 ): Promise<ConsumerEvidence> {
-  const { name, patterns, queueArn, undeliveredArns } = route
+  const { clients } = deployment
+  const { name, allPatterns: patterns, queueArn, undeliveredArns } = route
   const { aggregateType, aggregateId } = options.aggregate
   const depth = async (arn: string): Promise<number> =>
     (await queueDepth(clients, queueUrl(clients, arn))) ?? 0
   let source: DeadLetters | undefined
   try {
-    source = new DeadLetters(clients, await describeConsumer(clients, route), options, systemClock)
+    source = new DeadLetters(clients, await deployment.consumer(route), options, systemClock)
     const queued = await depth(queueArn)
     const undelivered = await Promise.all(undeliveredArns.map(depth))
     const { letters, gaps } = await source.survey({ filters: { aggregate: options.aggregate } })
     return {
       name,
       patterns,
+      isShared: route.link === 'shared',
       inbox: source.consumer.inbox,
       hasHold: source.consumer.hasHold,
       letters: letters

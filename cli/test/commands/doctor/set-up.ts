@@ -13,7 +13,7 @@ import type { Finding } from '../../../commands/doctor/check.js'
 import type { DoctorContext } from '../../../commands/doctor/context.js'
 import { CHECKS, examine } from '../../../commands/doctor/doctor.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
-import { RuleCache } from '../../../commands/shared/aws/rules.js'
+import { deploymentOf } from '../../../commands/shared/deployment/deployment.js'
 
 export const MINUTE = 60_000
 export const HOUR = 60 * MINUTE
@@ -142,8 +142,7 @@ export async function runCheck(
       .resolves({ Items: [{ pk: 'OUTBOX#Order#1', sk: 'e', obShard, obDue }] })
   }
   const context: DoctorContext = {
-    clients,
-    outbox: {
+    ...deploymentOf(clients, {
       name: 'outbox',
       tableName: 'table',
       keys: { partitionKey: 'pk', sortKey: 'sk' },
@@ -153,7 +152,7 @@ export async function runCheck(
       stack: 'Shop',
       deadLetterQueueUrl: notices === undefined ? undefined : 'dead-letters',
       environment: bucket === undefined ? {} : { OUTBOX_ARCHIVE_BUCKET: bucket },
-    },
+    }),
     options: {},
     region: 'us-east-1',
     clock: new FakeClock(),
@@ -175,7 +174,6 @@ export async function runCheck(
       isComplete: true,
     }),
     subscribers: async () => ({ all: [], inStack: [], foreign: [] }),
-    rules: new RuleCache(clients),
     consumers: async () => ({ routes: [], read: [] }),
     alarms: async () => new Alarms([], []),
     sample: async () => ({

@@ -187,7 +187,8 @@ describe('other rules', () => {
       [{ Name: 'bank', EventPattern: '{"source":["bank"]}' }, fn],
       [{ Name: 'schedule', EventPattern: undefined }, fn],
     ] as const
-    expect(await run('other rules', { rules })).toEqual({ text: 'ok none', calls: 3 })
+    // The disabled rule is read too, because it can lead to another source's consumer that has our dead letters.
+    expect(await run('other rules', { rules })).toEqual({ text: 'ok none', calls: 4 })
   })
 
   it.each<[string | Error, RegExp]>([

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge'
 import { mockClient } from 'aws-sdk-client-mock'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import { namedConsumer } from '../../../../commands/shared/deployment/find-consumers.js'
-import { findConsumers } from '../../../../commands/shared/deployment/routes.js'
+import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { findConsumers, namedConsumer } from '../../../../commands/shared/deployment/find-consumers.js'
 
 const outboxOf = (environment: Record<string, string>) => ({
   name: 'outbox',
@@ -43,13 +43,15 @@ function sharedBus() {
 }
 
 it("finds only the consumers of the outbox's source", async () => {
-  expect(await findConsumers(sharedBus(), outboxOf({ OUTBOX_SOURCE: 'shop' }))).toEqual({
+  expect(await findConsumers(deploymentOf(sharedBus(), outboxOf({ OUTBOX_SOURCE: 'shop' })))).toEqual({
     routes: [
       {
         name: 'Mail',
         queueArn: 'queue of ours',
         undeliveredArns: ['undelivered'],
         patterns: [{ source: ['shop'] }],
+        allPatterns: [{ source: ['shop'] }],
+        link: 'subscribed',
       },
     ],
     unread: [],
@@ -57,7 +59,7 @@ it("finds only the consumers of the outbox's source", async () => {
 })
 
 it('does not guess between two consumers with one name', async () => {
-  await expect(namedConsumer(sharedBus(), outboxOf({}), 'Mail', {})).rejects.toThrow(
+  await expect(namedConsumer(deploymentOf(sharedBus(), outboxOf({})), 'Mail', {})).rejects.toThrow(
     'Several consumers are named Mail: choose one with --consumer-stack <name>',
   )
 })
@@ -74,6 +76,16 @@ it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0'])('recognises the rules that %s depl
     .resolves({ Rules })
     .on(ListTargetsByRuleCommand)
     .callsFake(({ Rule }) => ({ Targets: [{ Id: Resources[Rule].Properties.Targets[0].Id, Arn: Rule }] }))
-  const { routes } = await findConsumers(clients, outboxOf({}))
+  const { routes } = await findConsumers(deploymentOf(clients, outboxOf({})))
   expect(routes.map(({ name }) => name)).toEqual(['Fifo', 'Hold', 'Inbox', 'Standard'])
+})
+
+it('reads nothing until it is asked, and each part only once', async () => {
+  const clients = sharedBus()
+  const send = vi.spyOn(clients.events, 'send')
+  const deployment = deploymentOf(clients, outboxOf({ OUTBOX_SOURCE: 'shop' }))
+  expect(send).not.toHaveBeenCalled()
+  await Promise.all([findConsumers(deployment), findConsumers(deployment)])
+  // The list of rules, and the targets of the two that take this source.
+  expect(send).toHaveBeenCalledTimes(3)
 })

@@ -2,8 +2,9 @@ import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-even
 import { GetQueueAttributesCommand, GetQueueUrlCommand } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import { findListeners } from '../../../../commands/erase/listeners.js'
-import { Notes } from '../../../../commands/erase/notes.js'
+import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { withOtherRules } from '../../../../commands/shared/deployment/listeners.js'
+import { subscribedRoutes } from '../../../../commands/shared/deployment/routes.js'
 import { setUpDeadLetters } from '../consumers/set-up.js'
 
 const RULE = 'arn:aws:events:us-east-1:111111111111:rule/bus/mail'
@@ -13,7 +14,7 @@ const FROM_ANY_RULE = { Effect: 'Allow', Principal: { Service: 'events.amazonaws
 
 /** The bus has only the consumer's rule. */
 async function unsourced(queue: string, Statement: object[] | Error) {
-  const { source, outbox, clock, sqs } = setUpDeadLetters([])
+  const { source, outbox, sqs } = setUpDeadLetters([])
   const events = mockClient(source.clients.events)
   const rule = { Name: 'mail', Arn: RULE, Description: 'Events for the consumer Mail' }
   events.on(ListRulesCommand).resolves({ Rules: [{ ...rule, EventPattern: JSON.stringify(SHOP) }] })
@@ -24,17 +25,14 @@ async function unsourced(queue: string, Statement: object[] | Error) {
     if (Statement instanceof Error) throw Statement
     return { Attributes: { Policy: JSON.stringify({ Statement }) } }
   })
-  const aggregate = { aggregateType: 'Order', aggregateId: '1' }
   const eventBusArn = 'arn:aws:events:us-east-1:111111111111:event-bus/bus'
-  const { routes } = await findListeners({
-    clients: source.clients,
-    outbox: { ...outbox, eventBusArn, environment: { OUTBOX_SOURCE: 'shop' } },
-    aggregate,
-    options: {},
-    clock,
-    notes: new Notes(aggregate),
+  const deployment = deploymentOf(source.clients, {
+    ...outbox,
+    eventBusArn,
+    environment: { OUTBOX_SOURCE: 'shop' },
   })
-  return routes[0]?.unsourced
+  const [route] = (await subscribedRoutes(deployment)).routes
+  return route && (await withOtherRules(deployment, route)).unsourced
 }
 
 it("knows that only a FIFO consumer's rule leaves out the source", async () => {

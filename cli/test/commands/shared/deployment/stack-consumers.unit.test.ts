@@ -8,7 +8,10 @@ import { GetQueueAttributesCommand, GetQueueUrlCommand, SQSClient } from '@aws-s
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import { type ConsumerQueue, findConsumer } from '../../../../commands/shared/consumers/consumer-queue.js'
+import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
+import type { ConsumerQueue } from '../../../../commands/shared/consumers/consumer-queue.js'
+import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { namedQueue } from '../../../../commands/shared/deployment/find-consumers.js'
 
 const FUNCTION = 'arn:aws:lambda:eu-west-1:111122223333:function:f'
 const SHIPPING = { name: 'Shipping', stack: 'Shop' }
@@ -16,10 +19,10 @@ const urlOf = (queue: string): string => `https://sqs.eu-west-1.amazonaws.com/11
 /** The functions that the last call of `findIn` read. */
 let readFunctions: string[] = []
 
-/** Calls `findConsumer` on a stack whose consumer Shipping reads these queues and has these variables. */
+/** Calls `namedQueue` on a stack whose consumer Shipping reads these queues and has these variables. */
 async function findIn(
   queues: readonly string[],
-  wanted: Parameters<typeof findConsumer>[1] = SHIPPING,
+  wanted: { name: string; stack: string; queueUrl?: string } = SHIPPING,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<ConsumerQueue> {
   readFunctions = []
@@ -62,10 +65,13 @@ async function findIn(
     .callsFake(({ QueueName }) => ({ QueueUrl: urlOf(QueueName) }))
     .on(GetQueueAttributesCommand)
     .resolves({})
-  return findConsumer({ ...awsClients({}), cloudFormation, lambda, sqs }, wanted)
+  const deployment = deploymentOf({ ...awsClients({}), cloudFormation, lambda, sqs }, {} as OutboxResources)
+  return (
+    await namedQueue(deployment, wanted.name, { consumerStack: wanted.stack, toQueue: wanted.queueUrl })
+  ).queue
 }
 
-describe('findConsumer', () => {
+describe('a consumer in a named stack', () => {
   it('returns the only queue that the function reads', async () => {
     expect(await findIn(['ShippingQueue'])).toMatchObject({ queueUrl: urlOf('ShippingQueue') })
   })

@@ -1,0 +1,137 @@
+// One command's view of what is deployed.
+
+import { DescribeTableCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
+import {
+  ListRulesCommand,
+  ListTargetsByRuleCommand,
+  type Rule,
+  type Target,
+} from '@aws-sdk/client-eventbridge'
+import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import type { ScheduleSummary } from '@aws-sdk/client-scheduler'
+import { paginate } from '../../../../lib/aws/paginate.js'
+import { isNotFound } from '../../../../lib/errors.js'
+import { CliError } from '../../errors.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { Subscriber, SubscriberDetails } from '../aws/custom-bus.js'
+import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
+import { findRelayMapping, type Mapping } from '../aws/mappings.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
+import { StackContents } from '../aws/stack-contents.js'
+import { findSweepSchedule } from '../aws/sweep-schedule.js'
+import { type Consumer, type ConsumerAddress, describeConsumer } from '../consumers/consumer.js'
+
+/**
+ * Each part is read when it is first asked for, and only once. So a command needs only the rights for what it asks. It
+ * has settings, and no counts: whatever a command changes or waits for, it must read itself.
+ *
+ * Every part can throw the SDK's error.
+ */
+export interface Deployment {
+  readonly clients: AwsClients
+  readonly outbox: OutboxResources
+  /** @throws ResourceNotFoundException when the table does not exist; the SDK's error */
+  readonly table: () => Promise<TableDescription>
+  /** The relay's mapping, if it has one. @throws CliError when its ID is unknown; the SDK's error */
+  readonly mapping: () => Promise<Mapping | undefined>
+  /** Undefined without a stack, or if it was deleted. @throws the SDK's error */
+  readonly sweepSchedule: () => Promise<ScheduleSummary | undefined>
+  /** The relay, sweeper and redrive functions, if they exist. @throws CliError without a stack */
+  readonly functions: () => Promise<OutboxFunctions>
+  readonly stack: (name: string) => Promise<StackContents>
+  /** The rules of the classic bus. There are none without one, or if it was deleted. */
+  readonly rules: () => Promise<readonly Rule[]>
+  readonly targets: (rule: Rule) => Promise<readonly Target[]>
+  /** This account's subscribers, on all custom buses. */
+  readonly accountSubscribers: () => Promise<readonly Subscriber[]>
+  readonly subscriberDetails: (subscriber: Subscriber) => Promise<SubscriberDetails>
+  /** A consumer's queues, function and inbox. @throws CliError when a part of it is gone */
+  readonly consumer: (address: ConsumerAddress) => Promise<Consumer>
+}
+
+/** It reads nothing yet. A command calls this once, and passes the result on. */
+export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Deployment {
+  const bus = (): string | undefined => outboxBuses(outbox).classic
+  const stack = onceEach((name: string) => StackContents.list(clients, name))
+  return {
+    clients,
+    outbox,
+    table: once(async () => {
+      const { Table } = await clients.dynamodb.send(new DescribeTableCommand({ TableName: outbox.tableName }))
+      return Table ?? {}
+    }),
+    mapping: once(async () =>
+      findRelayMapping(clients, { ...outbox, relayMappingId: requireResource(outbox, 'relayMappingId') }),
+    ),
+    sweepSchedule: once(() => findSweepSchedule(clients, outbox, stack)),
+    functions: once(() => functionsOf(clients, outbox)),
+    stack,
+    rules: once(() => rulesOf(clients, bus())),
+    // A rule has at most five targets, so there is one page.
+    targets: onceEach(async ({ Name }: Rule) => {
+      const { Targets = [] } = await clients.events.send(
+        new ListTargetsByRuleCommand({ EventBusName: bus(), Rule: Name }),
+      )
+      return Targets
+    }),
+    accountSubscribers: once(async () => (await clients.customBus()).subscribers()),
+    subscriberDetails: onceEach(async (subscriber: Subscriber) =>
+      (await clients.customBus()).details(subscriber),
+    ),
+    consumer: onceEach(
+      (address: ConsumerAddress) => describeConsumer(clients, address),
+      ({ name, queueArn }) => `${name} ${queueArn}`,
+    ),
+  }
+}
+
+async function rulesOf({ events }: AwsClients, EventBusName: string | undefined): Promise<Rule[]> {
+  const rules: Rule[] = []
+  if (EventBusName === undefined) return rules
+  const pages = paginate('NextToken', (NextToken?: string) =>
+    events.send(new ListRulesCommand({ EventBusName, NextToken })),
+  )
+  try {
+    for await (const { Rules = [] } of pages) rules.push(...Rules)
+  } catch (error) {
+    // `doctor` reports the bus itself.
+    if (!isNotFound(error)) throw error
+  }
+  return rules
+}
+
+export interface OutboxFunctions {
+  readonly relay?: FunctionConfiguration
+  readonly sweeper?: FunctionConfiguration
+  readonly redrive?: FunctionConfiguration
+}
+
+async function functionsOf({ lambda }: AwsClients, outbox: OutboxResources): Promise<OutboxFunctions> {
+  const { relayFunctionName, sweeperFunctionName, redriveFunctionName, stack } = outbox
+  if (stack === undefined) throw new CliError('Cannot find the functions. Use --stack <name>')
+  const read = async (FunctionName: string | undefined): Promise<FunctionConfiguration | undefined> =>
+    FunctionName === undefined
+      ? undefined
+      : lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
+  return {
+    relay: await read(relayFunctionName),
+    sweeper: await read(sweeperFunctionName),
+    redrive: await read(redriveFunctionName),
+  }
+}
+
+export function once<T>(read: () => Promise<T>): () => Promise<T> {
+  return onceEach<void, T>(read, () => undefined)
+}
+
+function onceEach<Input, T>(
+  read: (input: Input) => Promise<T>,
+  idOf: (input: Input) => unknown = (input) => input,
+): (input: Input) => Promise<T> {
+  const answers = new Map<unknown, Promise<T>>()
+  return (input) => {
+    const answer = answers.get(idOf(input)) ?? read(input)
+    answers.set(idOf(input), answer)
+    return answer
+  }
+}

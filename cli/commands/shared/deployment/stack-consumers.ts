@@ -1,0 +1,230 @@
+// Finds consumers through a stack, which also knows those whose rule is gone or is on another bus.
+
+import type { StackResourceSummary } from '@aws-sdk/client-cloudformation'
+import { type FunctionConfiguration, GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
+import { CONSUMER_MARK, OUTBOX_MARK, PART, pathOf, withoutHash } from '../../../../lib/deployed-names.js'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { isNotFound } from '../../../../lib/errors.js'
+import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { CliError, isDenied } from '../../errors.js'
+import { shellWord } from '../../text.js'
+import type { AwsClients } from '../aws/clients.js'
+import { functionVariable, type OutboxResources } from '../aws/find-outbox.js'
+import { busName, outboxBuses } from '../aws/outbox-buses.js'
+import type { StackContents } from '../aws/stack-contents.js'
+import { queueName } from '../consumers/consumer-queue.js'
+import type { Deployment } from './deployment.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute } from './routes.js'
+
+/**
+ * The ARN of the queue that a consumer's rule fills. It finds the function by the consumer name in its environment, then
+ * uses the stack's mappings, because Lambda does not list an alias's mappings with the function.
+ *
+ * A function can read several queues. A consumer that holds messages has the right one in its environment. For any
+ * other, the user must choose.
+ *
+ * @throws CliError when there is no such consumer, or the consumer or queue is ambiguous
+ * @throws the SDK's error
+ */
+export async function queueInStack(
+  deployment: Deployment,
+  stack: string,
+  name: string,
+  requested?: string,
+): Promise<string> {
+  const consumers = await searchConsumers(deployment, stack, name)
+  const [fn, other] = consumers.filter(({ consumer }) => consumer === name)
+  const names = [...new Set(consumers.map(({ consumer }) => consumer))].sort().join(', ')
+  if (fn === undefined)
+    throw new CliError(
+      `Stack ${stack} has no consumer ${shellWord(name)}: ${names === '' ? 'it has none' : `it has ${names}`}. ` +
+        'Use --consumer-stack if it is in another stack',
+    )
+  if (other !== undefined)
+    throw new CliError(
+      `Stack ${stack} has two consumers named ${name}: give one of them another \`consumerName\``,
+    )
+  const arns = fn.queueArns
+  const wanted = requested ?? fn.ownQueueUrl
+  const [arn, another] =
+    wanted === undefined ? arns : arns.filter((each) => queueName(each) === queueName(wanted))
+  const queues = arns.map(queueName).join(', ')
+  if (arns.length === 0)
+    throw new CliError(
+      `Consumer ${name} of stack ${stack} reads no queue, so events cannot be sent to it directly`,
+    )
+  if (arn === undefined)
+    throw new CliError(
+      `Expected ${requested === undefined ? `its ${ENVIRONMENT.consumerQueueUrl}` : '--to-queue'} to be a queue that consumer ${name} of stack ${stack} reads, ` +
+        `got ${wanted}. It reads ${queues}. Pass one of their URLs with --to-queue`,
+    )
+  if (another !== undefined)
+    throw new CliError(
+      `Consumer ${name} of stack ${stack} reads several queues: choose the one that its rule fills with --to-queue <url>. They are ${queues}`,
+    )
+  return arn
+}
+
+/**
+ * The outbox's consumers in its own stacks to which its bus does not lead. A stack can also have consumers of other
+ * outboxes. So this takes only those inside the outbox's construct, or whose rule was on the bus of the only outbox.
+ *
+ * @param isOnBus whether a rule or subscriber has this undelivered queue
+ * @throws the SDK's error
+ */
+export async function unconnectedRoutes(
+  deployment: Deployment,
+  isOnBus: (queue: string) => Promise<boolean>,
+): Promise<ConsumerRoute[]> {
+  const { clients, outbox } = deployment
+  const stacks = await outboxStacks(deployment)
+  const routes: ConsumerRoute[] = []
+  for (const stack of stacks) {
+    const outboxes = outboxesIn([stack])
+    const ownerOf = (id: string = ''): string | undefined => outboxes.find((prefix) => id.startsWith(prefix))
+    const ours = ownerOf(
+      stack.resources.find((one) => one.PhysicalResourceId === outbox.sweeperFunctionName)?.LogicalResourceId,
+    )
+    const rules = outboxesIn(stacks).length > 1 ? [] : consumerRulesIn(stack, outbox)
+    for (const [prefix, queues] of consumersIn(stack)) {
+      const isOurs =
+        (ours !== undefined && ownerOf(prefix) === ours) || rules.some((rule) => rule.prefix === prefix)
+      if (!isOurs || (await Promise.all(queues.map(isOnBus))).includes(true)) continue
+      const [reader] = await queueReaders(clients, stack, isPart(prefix, PART.mapping))
+      const [queueArn] = reader?.queueArns ?? []
+      if (reader === undefined || queueArn === undefined) continue
+      const undeliveredArns = queues.map((queue) => queueArn.replace(/[^:]+$/, queue))
+      routes.push({ name: reader.consumer, queueArn, undeliveredArns, patterns: [undefined] })
+    }
+  }
+  return routes
+}
+
+/** Whether a consumer in the outbox's stack could belong to another outbox there. @throws the SDK's error */
+export async function sharesItsStack(deployment: Deployment): Promise<boolean> {
+  return outboxesIn(await outboxStacks(deployment)).length > 1
+}
+
+/** The consumers' rules that the stack has created on the outbox's classic bus. They may have been deleted since. */
+export function consumerRulesIn(
+  stack: StackContents,
+  outbox: OutboxResources,
+): { readonly prefix: string; readonly name: string; readonly bus: string }[] {
+  const { classic } = outboxBuses(outbox)
+  return [...consumersIn(stack).keys()].flatMap((prefix) =>
+    stack.physicalIds('AWS::Events::Rule', isPart(prefix, PART.rule)).flatMap((id) => {
+      // The physical ID is `<bus>|<rule>`, or only the name.
+      const [name = '', bus = 'default'] = id.split('|').reverse()
+      return classic !== undefined && busName(bus) === busName(classic)
+        ? { prefix, name, bus: busName(bus) }
+        : []
+    }),
+  )
+}
+
+async function outboxStacks({ outbox, stack }: Deployment): Promise<StackContents[]> {
+  if (outbox.stack === undefined) return []
+  const root = await stack(outbox.stack)
+  return [root, ...(await root.nested()).stacks]
+}
+
+/** How the logical IDs of each outbox begin, longest first. */
+function outboxesIn(stacks: readonly StackContents[]): string[] {
+  return stacks
+    .flatMap(({ resources }) => resources)
+    .flatMap(({ LogicalResourceId = '' }) => OUTBOX_MARK.exec(LogicalResourceId)?.[1] ?? [])
+    .sort((a, b) => b.length - a.length)
+}
+
+/** The names of each consumer's undelivered queues, by how its logical IDs begin. */
+function consumersIn({ resources }: StackContents): Map<string, string[]> {
+  const consumers = new Map<string, string[]>()
+  for (const { LogicalResourceId = '', PhysicalResourceId = '' } of resources) {
+    const prefix = CONSUMER_MARK.exec(LogicalResourceId)?.[1]
+    if (prefix) consumers.set(prefix, [...(consumers.get(prefix) ?? []), queueName(PhysicalResourceId)])
+  }
+  return consumers
+}
+
+type ResourceTest = (resource: StackResourceSummary) => boolean
+
+function isPart(prefix: string, part: string): ResourceTest {
+  return ({ LogicalResourceId, ResourceStatus = '' }) =>
+    !ResourceStatus.startsWith('DELETE_') && withoutHash(LogicalResourceId) === pathOf(prefix, part)
+}
+
+interface StackConsumer {
+  readonly consumer: string
+  readonly ownQueueUrl?: string
+  /** The queues that its function reads. */
+  readonly queueArns: readonly string[]
+}
+
+/**
+ * The consumers to choose from. A stack's own come before those of its nested stacks. Only if no function that reads a
+ * queue has the name does it read the others.
+ */
+async function searchConsumers(
+  deployment: Deployment,
+  stack: string,
+  name: string,
+): Promise<StackConsumer[]> {
+  const { clients } = deployment
+  const isNamed = ({ consumer }: StackConsumer): boolean => consumer === name
+  const root = await deployment.stack(stack)
+  const own = await queueReaders(clients, root)
+  if (own.some(isNamed)) return own
+  const nested: StackConsumer[] = []
+  for (const one of (await root.nested()).stacks) nested.push(...(await queueReaders(clients, one)))
+  if (nested.some(isNamed)) return nested
+  const functions = await root.functions()
+  root.assertReadable()
+  return [...functions.flatMap((fn) => consumerOf(fn, [])), ...nested]
+}
+
+async function queueReaders(
+  clients: AwsClients,
+  stack: StackContents,
+  isWanted?: ResourceTest,
+): Promise<StackConsumer[]> {
+  const mappings = (
+    await mappingsOf(clients, stack.physicalIds('AWS::Lambda::EventSourceMapping', isWanted))
+  ).filter(({ sourceArn }) => sourceArn.split(':')[2] === 'sqs')
+  // An alias or a version comes after the function's name.
+  const queuesOf = (arn = ''): string[] =>
+    mappings.flatMap(({ functionArn, sourceArn }) =>
+      `${functionArn}:`.startsWith(`${arn}:`) ? sourceArn : [],
+    )
+  const names = new Set(mappings.map(({ functionArn }) => functionArn.split(':')[6]))
+  const functions = await stack.functions(({ PhysicalResourceId }) => names.has(PhysicalResourceId))
+  return functions.flatMap((fn) => consumerOf(fn, queuesOf(fn.FunctionArn)))
+}
+
+function consumerOf(fn: FunctionConfiguration, queueArns: readonly string[]): StackConsumer[] {
+  const consumer = functionVariable(fn, ENVIRONMENT.consumerName)
+  const ownQueueUrl = functionVariable(fn, ENVIRONMENT.consumerQueueUrl)
+  return consumer === undefined ? [] : [{ consumer, ownQueueUrl, queueArns }]
+}
+
+async function mappingsOf(
+  clients: AwsClients,
+  ids: readonly string[],
+): Promise<{ readonly functionArn: string; readonly sourceArn: string }[]> {
+  const found = await mapConcurrently(
+    ids,
+    async (UUID) => {
+      try {
+        const { FunctionArn = '', EventSourceArn = '' } = await clients.lambda.send(
+          new GetEventSourceMappingCommand({ UUID }),
+        )
+        return { functionArn: FunctionArn, sourceArn: EventSourceArn }
+      } catch (error) {
+        // Replaying to this consumer does not require access to the rest of the stack.
+        if (isDenied(error) || isNotFound(error)) return undefined
+        throw error
+      }
+    },
+    { concurrency: CONCURRENT_CONSUMERS },
+  )
+  return found.filter((mapping) => mapping !== undefined)
+}

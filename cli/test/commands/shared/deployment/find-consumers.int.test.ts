@@ -1,0 +1,161 @@
+import { DeleteRuleCommand, EventBridgeClient, RemoveTargetsCommand } from '@aws-sdk/client-eventbridge'
+import { SendMessageCommand } from '@aws-sdk/client-sqs'
+import { Stack } from 'aws-cdk-lib'
+import { Rule } from 'aws-cdk-lib/aws-events'
+import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
+import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { eventBridgeEvent } from 'serverless-outbox/testing'
+import { describe, expect, it } from 'vitest'
+import { setUpCliCloud } from '../../../../../test/support/cli/cli-cloud.js'
+import { runCli } from '../../../../../test/support/cli/run-cli.js'
+import { readRows, untilSettled } from '../../../../../test/support/cloud/rows.js'
+import { useShortPolls } from '../../erase/short-polls.js'
+import { addFunction, signIn } from '../../set-up.js'
+
+useShortPolls()
+
+/** In the outbox's stack, in another stack, another outbox's with a second rule, and one whose rule was deleted. */
+const CONSUMERS = ['Near', 'Far', 'Shared', 'Cut']
+
+const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
+  const { eventBus } = outbox
+  const [other, roles] = [new Stack(shop.node.root, 'Other'), new Stack(shop.node.root, 'Roles')]
+  const bank = new TransactionalOutbox(other, 'Outbox', { source: 'bank', eventBus, monitoring: false })
+  const add = (owner: TransactionalOutbox, name: string, stack: Stack) =>
+    owner.addConsumer(name, {
+      events: ['ThingHappened'],
+      handler: addFunction(stack, `${name}Handler`),
+      ...(stack !== Stack.of(owner) && { scope: stack }),
+    })
+  const shared = add(bank, 'Shared', other)
+  new Rule(other, 'FromShop', {
+    eventBus,
+    eventPattern: { source: ['shop'] },
+    targets: [new SqsQueue(shared.queue)],
+  })
+  const consumers = [
+    add(outbox, 'Near', shop),
+    add(outbox, 'Far', other),
+    shared,
+    add(outbox, 'Cut', shop),
+    add(bank, 'Foreign', other),
+  ]
+  // A stack with two outboxes. One has two consumers with the same name.
+  const cards = new TransactionalOutbox(new Stack(shop.node.root, 'Twins'), 'Cards', {
+    source: 'cards',
+    monitoring: false,
+  })
+  const twins = Stack.of(cards)
+  add(new TransactionalOutbox(twins, 'Loans', { source: 'loans', monitoring: false }), 'OfLoans', twins)
+  for (const stack of [twins, new Stack(shop.node.root, 'MoreTwins')])
+    cards.addConsumer('Twin', {
+      events: ['ThingHappened'],
+      handler: addFunction(stack, 'TwinHandler'),
+      scope: stack,
+    })
+  const grant = (id: string, method: 'grantOperate' | 'grantReplay' | 'grantPause' | 'grantErase') => {
+    const role = addFunction(roles, id)
+    outbox[method === 'grantErase' ? method : 'grantOperate'](role)
+    for (const consumer of consumers) consumer[method](role)
+    return role
+  }
+  grant('Operator', 'grantOperate')
+  grant('Replayer', 'grantReplay')
+  grant('Pauser', 'grantPause')
+  grant('Eraser', 'grantErase')
+  grant('Blind', 'grantReplay').addToRolePolicy(
+    new PolicyStatement({ effect: Effect.DENY, actions: ['events:List*', 'lambda:List*'], resources: ['*'] }),
+  )
+})
+const { cloud, queues } = setup
+const events = new EventBridgeClient(cloud.clientConfig)
+const [EventBusName, Name] = cloud.physicalId('Shop/Outbox/Cut/Rule').split('|')
+await events.send(new RemoveTargetsCommand({ EventBusName, Rule: Name, Ids: ['Target0'] }))
+await events.send(new DeleteRuleCommand({ EventBusName, Name }))
+events.destroy()
+const event = await setup.write('1')
+await untilSettled(cloud, async () =>
+  (await readRows(setup)).every(({ obStatus }) => obStatus === 'PUBLISHED'),
+)
+const AGGREGATE = `${event.aggregateType}/1`
+
+async function run(role: string, words: string, stack: string = 'Shop') {
+  await signIn(cloud, role === 'admin' ? undefined : `Roles/${role}`)
+  const where = `--stack ${stack} --json --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
+  const { code, out, error } = await runCli(`${words} ${where}`.split(' '))
+  return { code, error, json: JSON.parse(out || '{}') }
+}
+
+const namesOf = (list: { name: string }[]): string[] => list.map(({ name }) => name).sort()
+
+describe.each(CONSUMERS)('the consumer %s', (name) => {
+  it.each([
+    ['Replayer', `replay --aggregate ${AGGREGATE} --dry-run --to`],
+    ['Operator', 'list --status dead --consumer'],
+    ['Operator', 'recover --dry-run'],
+    ['Pauser', 'pause --dry-run --consumer'],
+  ])('is found by the %s with `%s`', async (role, words) => {
+    const { code, error } = await run(role, `${words} ${name}`)
+    expect(code, error).toBe(0)
+  })
+})
+
+it('replays to a consumer in another stack, and can read that record again', async () => {
+  expect(await run('Replayer', `replay --aggregate ${AGGREGATE} --to Far --yes`)).toMatchObject({
+    code: 0,
+    json: { to: 'Far', sent: 1 },
+  })
+  expect((await run('Replayer', 'replay --history')).json.replays).toMatchObject([{ to: 'Far' }])
+})
+
+it('replays with a role that may not read the bus', async () => {
+  for (const to of ['Near', 'Cut', 'Far --consumer-stack Other'])
+    expect((await run('Blind', `replay --aggregate ${AGGREGATE} --dry-run --to ${to}`)).code).toBe(0)
+})
+
+it("does not take another outbox's consumer, or one outside the named stack", async () => {
+  for (const to of ['Foreign', 'Far --consumer-stack Shop']) {
+    expect((await run('Replayer', `replay --aggregate ${AGGREGATE} --dry-run --to ${to}`)).code).toBe(1)
+    expect((await run('Pauser', `pause --dry-run --consumer ${to}`)).code).toBe(1)
+  }
+  expect(namesOf((await run('admin', 'status', 'Other')).json.consumers)).toEqual(['Foreign', 'Shared'])
+})
+
+it('does not guess between two consumers with one name, or between the outboxes of a stack', async () => {
+  const ofCards = (words: string) => run('admin', `${words} --outbox Cards`, 'Twins')
+  for (const [name, code] of [
+    ['Twin', 1],
+    ['OfLoans', 1],
+    ['Twin --consumer-stack Twins', 0],
+  ])
+    expect((await ofCards(`pause --dry-run --consumer ${name}`)).code).toBe(code)
+  expect(namesOf((await ofCards('status')).json.consumers)).toEqual(['Twin', 'Twin'])
+})
+
+it('lists them all in `status` and `history`', async () => {
+  expect(namesOf((await run('Operator', 'status')).json.consumers)).toEqual(CONSUMERS.toSorted())
+  const { consumers } = (await run('Operator', `history ${AGGREGATE}`)).json.events[0]
+  expect(namesOf(consumers)).toEqual(CONSUMERS.toSorted())
+  expect(consumers).not.toContainEqual(expect.objectContaining({ state: 'notMeant' }))
+})
+
+it('finds the dead letters of those without a rule of their own, in `doctor` and `erase`', async () => {
+  const MessageBody = JSON.stringify(eventBridgeEvent(event, { source: 'shop' }))
+  for (const path of ['Other/Outbox/Shared', 'Shop/Outbox/Cut'])
+    await queues.send(
+      new SendMessageCommand({ QueueUrl: cloud.physicalId(`${path}/DeadLetterQueue`), MessageBody }),
+    )
+  const { findings } = (await run('Operator', 'doctor')).json
+  for (const name of ['Shared', 'Cut'])
+    expect(findings).toContainEqual(
+      expect.objectContaining({ check: 'consumers', isWarning: true, what: expect.stringContaining(name) }),
+    )
+  const { places } = (await run('Eraser', `erase ${AGGREGATE} --dry-run`)).json
+  expect(places.filter(({ place }: { place: string }) => place.startsWith('consumer'))).toMatchObject([
+    { place: 'consumer Far', events: 0 },
+    { place: 'consumer Near', events: 0 },
+    { place: 'consumer Shared', events: 1 },
+    { place: 'consumer Cut', events: 1 },
+  ])
+})
