@@ -33,7 +33,7 @@ const COMPARISONS: readonly Comparison[] = [
 const STARTS = 21
 
 /** Measures the bundle size and load time of the outbox's functions, a writer and a consumer without an inbox. */
-export async function coldStart({ bundler, log }: BenchRun): Promise<readonly Figure[]> {
+export async function coldStart({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   const variables = functionVariables('http://127.0.0.1:1')
   const figures: Figure[] = []
   for (const { name, entry, baseline } of COMPARISONS) {
@@ -42,7 +42,7 @@ export async function coldStart({ bundler, log }: BenchRun): Promise<readonly Fi
     const baselineBundle = await bundler.bundle(baseline.entry)
     const times: number[] = []
     const baselineTimes: number[] = []
-    for (let start = 0; start < STARTS; start += 1) {
+    for (let start = 0; start < (isTiny ? 1 : STARTS); start += 1) {
       times.push(await importTime(bundle, variables))
       baselineTimes.push(await importTime(baselineBundle, variables))
     }

@@ -26,7 +26,7 @@ type Start = (name: string) => Promise<FunctionProcess>
 type Times = Readonly<Record<string, readonly number[]>>
 
 /** Compares ways to skip duplicates, for a batch of ten new events that each write one item. */
-export async function consumer({ bundler, log }: BenchRun): Promise<readonly Figure[]> {
+export async function consumer({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   // The stub remembers nothing, so every event is new.
   const services = await startServices({ dynamodb: stubTable([]) })
   const variables = functionVariables(services.endpoint)
@@ -45,9 +45,10 @@ export async function consumer({ bundler, log }: BenchRun): Promise<readonly Fig
       const { size } = await stat(await bundler.bundle(entryOf(name)))
       counts.push(figure(`${name}: calls`, calls), figure(`${name}: bundle`, size / 1_024, 'KiB'))
     }
-    const warm = await measureCpu(workloads)
+    const warm = await measureCpu(workloads, { isTiny })
     log('Starting the consumers …')
-    return [...counts, ...compare('CPU', warm), ...compare('cold start', await coldStarts(start, batch))]
+    const cold = await coldStarts(start, batch, isTiny ? 1 : STARTS)
+    return [...counts, ...compare('CPU', warm), ...compare('cold start', cold)]
   } finally {
     await Promise.all(Object.values(workloads).map(({ fn }) => fn.stop()))
     await services.stop()
@@ -55,9 +56,9 @@ export async function consumer({ bundler, log }: BenchRun): Promise<readonly Fig
 }
 
 /** The CPU time from the start of a process to the end of its first batch. The handlers take turns. Milliseconds. */
-async function coldStarts(start: Start, batch: unknown): Promise<Times> {
+async function coldStarts(start: Start, batch: unknown, rounds: number): Promise<Times> {
   const times: Record<string, number[]> = {}
-  for (let round = 0; round < STARTS; round += 1)
+  for (let round = 0; round < rounds; round += 1)
     for (const name of NAMES) {
       const fn = await start(name)
       const { totalCpuMilliseconds } = await fn.invoke(batch)

@@ -24,21 +24,21 @@ export async function customBus(run: BenchRun): Promise<readonly Figure[]> {
   run.log('Relaying to both kinds of bus …')
   return [
     ...(await withRelays(run, { batchSize: 1 }, callsAndCpu)),
-    ...(await withRelays(run, { batchSize: 100 }, callsAndCpu)),
+    ...(run.isTiny ? [] : await withRelays(run, { batchSize: 100 }, callsAndCpu)),
     ...(await withRelays(run, { batchSize: 100, latency: LATENCY }, backlogRate)),
     ...prices(),
   ]
 }
 
 async function withRelays(
-  { bundler }: BenchRun,
+  run: BenchRun,
   { batchSize, latency }: { readonly batchSize: number; readonly latency?: number },
-  measure: (relays: Relays, services: BenchServices, batchSize: number) => Promise<Figure[]>,
+  measure: (run: BenchRun, relays: Relays, services: BenchServices, batchSize: number) => Promise<Figure[]>,
 ): Promise<Figure[]> {
   const { event, rows } = await streamBatch(0, batchSize)
   const services = await startServices({ dynamodb: stubTable(rows), latency })
   const start = (variables: Readonly<Record<string, string>>): Promise<FunctionProcess> =>
-    bundler.start({
+    run.bundler.start({
       entry: 'lambdas/relay.ts',
       variables: { ...functionVariables(services.endpoint), ...variables },
     })
@@ -50,14 +50,19 @@ async function withRelays(
   }
   try {
     for (const name of NAMES) await relays[name].invoke(event)
-    return await measure(relays, services, batchSize)
+    return await measure(run, relays, services, batchSize)
   } finally {
     await Promise.all(NAMES.map((name) => relays[name].stop()))
     await services.stop()
   }
 }
 
-async function callsAndCpu(relays: Relays, services: BenchServices, events: number): Promise<Figure[]> {
+async function callsAndCpu(
+  run: BenchRun,
+  relays: Relays,
+  services: BenchServices,
+  events: number,
+): Promise<Figure[]> {
   const figures: Figure[] = []
   for (const name of NAMES) {
     const before = services.consumption()
@@ -66,16 +71,20 @@ async function callsAndCpu(relays: Relays, services: BenchServices, events: numb
     figures.push(figure(`batches of ${events}, AWS calls per event: ${name}`, value))
   }
   const invocations = events === 1 ? 50 : 5
-  const times = await measureCpu(byName((name) => ({ fn: relays[name], invocations, events })))
+  const times = await measureCpu(
+    byName((name) => ({ fn: relays[name], invocations, events })),
+    run,
+  )
   return [...figures, ...compareWithClassic(`batches of ${events}, CPU per event`, 'ms', times)]
 }
 
-async function backlogRate(relays: Relays, services: BenchServices): Promise<Figure[]> {
+async function backlogRate(run: BenchRun, relays: Relays, services: BenchServices): Promise<Figure[]> {
   const rates = byName((): number[] => [])
-  for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round += 1)
+  const [warmUps, rounds] = run.isTiny ? [0, 1] : [WARM_UP_ROUNDS, ROUNDS]
+  for (let round = -warmUps; round < rounds; round += 1)
     for (const name of NAMES) {
       const before = services.accepted()
-      const { milliseconds } = await relays[name].run(10)
+      const { milliseconds } = await relays[name].run(run.isTiny ? 1 : 10)
       if (round >= 0) rates[name].push(((services.accepted() - before) / milliseconds) * 1_000)
     }
   return compareWithClassic(`backlog at ${LATENCY} ms per call`, 'events/s', rates)

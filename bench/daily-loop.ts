@@ -13,6 +13,7 @@ import { type BenchRun, type Figure, figure, median, ratio } from './shared/benc
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const FOLDERS = ['bin', 'cli', 'examples', 'lambdas', 'lib', 'local', 'scripts']
 const FILES = ['cdk.json', 'package.json', 'package-lock.json', 'tsconfig.json']
+const PLAIN_SYNTH = ['--app', 'npx tsx bin/app.ts', '--build', 'npm run --silent build:handlers']
 const ROUNDS = 3
 
 const NAMES = {
@@ -27,7 +28,7 @@ const NAMES = {
 type Step = keyof typeof NAMES
 
 /** How long you wait after a change to the example. It edits a copy of the repository. */
-export async function dailyLoop({ log }: BenchRun): Promise<readonly Figure[]> {
+export async function dailyLoop({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   const times = new Map<Step, number[]>()
   const time = async (step: Step, work: () => Promise<unknown>): Promise<void> => {
     const start = performance.now()
@@ -39,12 +40,19 @@ export async function dailyLoop({ log }: BenchRun): Promise<readonly Figure[]> {
     for (const name of [...FOLDERS, ...FILES])
       await cp(join(ROOT, name), join(copy, name), { recursive: true })
     await symlink(join(ROOT, 'node_modules'), join(copy, 'node_modules'))
-    // Fills the caches of tsx and the operating system, which would otherwise slow down the first measurement.
-    await synth(copy)
-    for (let round = 1; round <= ROUNDS; round += 1) {
-      log(`Editing the example, round ${round} of ${ROUNDS} …`)
-      await timeSynths(copy, time)
+    if (isTiny) {
+      log('Editing the example …')
+      // The other synths differ only in what they validate and find in the cache.
+      await time('plain', () => synth(copy, PLAIN_SYNTH, { CDK_VALIDATION: 'false' }))
       await timeWatch(copy, time)
+    } else {
+      // Fills the caches of tsx and the operating system, which would otherwise slow down the first measurement.
+      await synth(copy)
+      for (let round = 1; round <= ROUNDS; round += 1) {
+        log(`Editing the example, round ${round} of ${ROUNDS} …`)
+        await timeSynths(copy, time)
+        await timeWatch(copy, time)
+      }
     }
   } finally {
     await rm(copy, { recursive: true })
@@ -60,8 +68,7 @@ export async function dailyLoop({ log }: BenchRun): Promise<readonly Figure[]> {
 type Timer = (step: Step, work: () => Promise<unknown>) => Promise<void>
 
 async function timeSynths(copy: string, time: Timer): Promise<void> {
-  const plain = ['--app', 'npx tsx bin/app.ts', '--build', 'npm run --silent build:handlers']
-  await time('plain', () => synth(copy, plain, { OUTBOX_BUNDLE_CACHE: 'off', CDK_VALIDATION: 'true' }))
+  await time('plain', () => synth(copy, PLAIN_SYNTH, { OUTBOX_BUNDLE_CACHE: 'off', CDK_VALIDATION: 'true' }))
   await rm(join(copy, 'build/.cache'), { recursive: true, force: true })
   await time('cold', () => synth(copy))
   await editHandler(copy)

@@ -10,6 +10,8 @@ import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
 const TASKS: readonly Task[] = ['list', 'show', 'history', 'redrive', 'keeper']
 const PLACES: readonly Place[] = ['bucket', 'queue']
 const COUNTS = [1_000, 10_000]
+/** More than `list` shows. */
+const TINY_COUNT = 30
 
 const ENTRY = fileURLToPath(new URL('dead-letters/run-task.ts', import.meta.url))
 /** Inside the project, so that the bundle finds its dependencies. */
@@ -18,7 +20,7 @@ const BUILD = fileURLToPath(new URL('../build', import.meta.url))
 const FLAGS = ['--max-old-space-size=256', '--max-semi-space-size=2']
 
 /** Counts the AWS calls and the peak memory of the commands and the keeper, each in a process of its own. */
-export async function deadLetters({ log }: BenchRun): Promise<readonly Figure[]> {
+export async function deadLetters({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   await mkdir(BUILD, { recursive: true })
   const folder = await mkdtemp(join(BUILD, 'dead-letters-'))
   const outfile = join(folder, 'run-task.mjs')
@@ -34,7 +36,7 @@ export async function deadLetters({ log }: BenchRun): Promise<readonly Figure[]>
     })
     for (const place of PLACES)
       for (const task of TASKS)
-        for (const count of COUNTS) {
+        for (const count of isTiny ? [TINY_COUNT] : COUNTS) {
           const name = `${task}, ${count} letters in the ${place}`
           log(`Measuring ${name} …`)
           const { stdout } = await promisify(execFile)(process.execPath, [

@@ -41,10 +41,13 @@ const WARM_UPS = 60
 const GAP = 25
 /** Lambda polls each shard four times a second. https://docs.aws.amazon.com/lambda/latest/dg/with-ddb.html */
 const POLL_INTERVAL = 250
+/** Ends the wait for an event that will never arrive. Milliseconds. */
+const TIME_LIMIT = 120_000
 const SEED = 1
 
-async function measureDelay({ bundler, log }: BenchRun): Promise<Record<'relay' | 'bare', Delays>> {
-  log(`Sending ${EVENTS} events through the relay, and as many through a bare function …`)
+async function measureDelay({ bundler, log, isTiny }: BenchRun): Promise<Record<'relay' | 'bare', Delays>> {
+  const [warmUps, events] = isTiny ? [0, 3] : [WARM_UPS, EVENTS]
+  log(`Sending ${events} events through the relay, and as many through a bare function …`)
   const pipelines: Pipeline[] = []
   const services = await startServices({
     onAccepted: (details) => {
@@ -67,11 +70,13 @@ async function measureDelay({ bundler, log }: BenchRun): Promise<Record<'relay' 
     const polling = pipelines.map((pipeline, index) =>
       poll(pipeline, (index * POLL_INTERVAL) / 2, stopped.signal),
     )
-    await write(pipelines)
-    while (pipelines.some((pipeline) => !pipeline.isDone)) await sleep(POLL_INTERVAL)
+    await write(pipelines, warmUps + events)
+    const deadline = performance.now() + TIME_LIMIT
+    while (pipelines.some((pipeline) => !pipeline.isDone) && performance.now() < deadline)
+      await sleep(POLL_INTERVAL)
     stopped.abort()
     await Promise.all(polling)
-    return { relay: delaysOf(relayed), bare: delaysOf(direct) }
+    return { relay: delaysOf(relayed, warmUps), bare: delaysOf(direct, warmUps) }
   } finally {
     await Promise.all([relay.stop(), bare.stop()])
     dynamodb.destroy()
@@ -81,9 +86,9 @@ async function measureDelay({ bundler, log }: BenchRun): Promise<Record<'relay' 
 }
 
 /** Writes to the pipelines in turn, so that load on the machine affects both equally. */
-async function write(pipelines: readonly Pipeline[]): Promise<void> {
+async function write(pipelines: readonly Pipeline[], events: number): Promise<void> {
   const random = seededRandom(SEED)
-  for (let index = 0; index < WARM_UPS + EVENTS; index += 1) {
+  for (let index = 0; index < events; index += 1) {
     const order = index % 2 === 0 ? pipelines : pipelines.toReversed()
     for (const pipeline of order) await pipeline.write(index)
     await sleep(GAP * (1 + random()))
@@ -115,7 +120,7 @@ interface Timestamps {
   acceptedAt?: number
 }
 
-/** How long each event addCapacity. Milliseconds. */
+/** How long each event took. Milliseconds. */
 interface Delays {
   /** From the record in the stream to the bus. */
   readonly fromStream: readonly number[]
@@ -124,10 +129,10 @@ interface Delays {
 }
 
 /** @throws Error if an event has not reached the bus */
-function delaysOf({ timestamps }: Pipeline): Delays {
+function delaysOf({ timestamps }: Pipeline, warmUps: number): Delays {
   const fromStream: number[] = []
   const fromInvocation: number[] = []
-  for (const { visibleAt, invokedAt, acceptedAt } of [...timestamps.values()].slice(WARM_UPS)) {
+  for (const { visibleAt, invokedAt, acceptedAt } of [...timestamps.values()].slice(warmUps)) {
     if (visibleAt === undefined || invokedAt === undefined || acceptedAt === undefined)
       throw new Error('An event did not reach the bus')
     // The poller may see the record before the writer gets its response.

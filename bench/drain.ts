@@ -15,7 +15,8 @@ const TASKS: readonly Omit<DrainSettings, 'rows'>[] = [
 export async function drain(run: BenchRun): Promise<readonly Figure[]> {
   const figures: Figure[] = []
   // The first run only warms up the disk cache and this process. Its result is discarded.
-  await measureDrain(run, { task: 'deliver', rows: Math.min(1_000, ...run.drainRows), failingShare: 0 })
+  if (!run.isTiny)
+    await measureDrain(run, { task: 'deliver', rows: Math.min(1_000, ...run.drainRows), failingShare: 0 })
   for (const task of TASKS) {
     const name = task.failingShare === 0 ? task.task : `${task.task}, ${task.failingShare * 100} % failing`
     const rates: number[] = []

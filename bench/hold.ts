@@ -24,8 +24,8 @@ const POLL_INTERVAL = 200
 const TIME_LIMIT = 600_000
 
 /** How fast a consumer with `hold` handles one aggregate's backlog, shuffled and in order. */
-export async function hold({ log }: BenchRun): Promise<readonly Figure[]> {
-  const versions = Array.from({ length: EVENTS }, (_, index) => index + 1)
+export async function hold({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
+  const versions = Array.from({ length: isTiny ? 5 : EVENTS }, (_, index) => index + 1)
   const random = seededRandom(SEED)
   const shuffledVersions = versions
     .map((version) => ({ version, rank: random() }))
@@ -34,7 +34,7 @@ export async function hold({ log }: BenchRun): Promise<readonly Figure[]> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-bench-hold-'))
   try {
     const assembly = await synthesise(folder)
-    log(`Handling ${EVENTS} events of one aggregate in order, and then shuffled …`)
+    log(`Handling ${versions.length} events of one aggregate in order, and then shuffled …`)
     const inOrder = await eventsPerSecond(assembly, versions)
     const shuffled = await eventsPerSecond(assembly, shuffledVersions)
     return [
@@ -83,11 +83,11 @@ async function eventsPerSecond(assembly: string, versions: readonly number[]): P
     const start = performance.now()
     for (const Entries of chunk(entries, 10))
       await sqs.sendMessageBatch({ QueueUrl: cloud.physicalId('Bench/Counter/Queue'), Entries: [...Entries] })
-    while ((await dynamodb.getItem(position)).Item?.['obVersion']?.N !== String(EVENTS)) {
+    while ((await dynamodb.getItem(position)).Item?.['obVersion']?.N !== String(versions.length)) {
       if (performance.now() - start > TIME_LIMIT) throw new Error('The backlog did not drain')
       await sleep(POLL_INTERVAL)
     }
-    return (EVENTS / (performance.now() - start)) * 1_000
+    return (versions.length / (performance.now() - start)) * 1_000
   } finally {
     await cloud.stop()
     sqs.destroy()

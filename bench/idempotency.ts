@@ -9,7 +9,7 @@ import { ORDERS } from './write.js'
 const INVOCATIONS = 100
 
 /** Compares a request's first call without a key, with one, and inside Powertools' idempotency utility. */
-export async function idempotency({ bundler, log }: BenchRun): Promise<readonly Figure[]> {
+export async function idempotency({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   log('Writing orders with idempotency keys …')
   let calls = 0
   // The stub remembers nothing, so every request is a first call.
@@ -35,11 +35,12 @@ export async function idempotency({ bundler, log }: BenchRun): Promise<readonly 
   }
 
   try {
-    const { plain, keyed, powertools } = await measureCpu({
+    const workloads = {
       plain: await start('without a key', 'transact'),
       keyed: await start('with a key', 'transact-with-key'),
       powertools: await start('inside Powertools', 'transact-in-powertools'),
-    })
+    }
+    const { plain, keyed, powertools } = await measureCpu(workloads, { isTiny })
     return [
       ...figures,
       figure('CPU without a key', median(plain), 'ms'),

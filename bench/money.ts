@@ -5,7 +5,7 @@ import { countUnits } from './units.js'
 /** Prices what the part `units` counts, and prints the tables of docs/cost.md. The figures are those of its first table. */
 export async function money(run: BenchRun): Promise<readonly Figure[]> {
   const tables = costTables(await countUnits(run))
-  for (const table of tables) run.log(`\n${markdown(table)}\n`)
+  if (!run.isTiny) for (const table of tables) run.log(`\n${markdown(table)}\n`)
   return tables
     .slice(0, 1)
     .flatMap(({ header, rows }) =>

@@ -14,7 +14,8 @@ import { stubTable } from './shared/stubs.js'
 
 /** Reports the relay's CPU time and AWS calls per event. */
 export async function relay(run: BenchRun): Promise<readonly Figure[]> {
-  const measured = await pMap(BATCH_SIZES, (size) => measureBatches(run, size), { concurrency: 1 })
+  const sizes = run.isTiny ? [TINY_BATCH_SIZE] : BATCH_SIZES
+  const measured = await pMap(sizes, (size) => measureBatches(run, size), { concurrency: 1 })
   return measured.flatMap(({ batchSize, cpu, callsPerEvent }) => {
     const batch = `batches of ${batchSize}`
     return [
@@ -38,6 +39,7 @@ interface RelayFigures {
 }
 
 const BATCH_SIZES = [1, 100, 1_000]
+const TINY_BATCH_SIZE = 10
 /** Events per round. A round has at least one full batch. */
 const EVENTS = 500
 /** The most invocations per round. This limit applies when a batch has one event. */
@@ -47,7 +49,7 @@ const PLAIN_EVENTS = 100
 /** How many distinct batches are used. */
 const BATCHES = 3
 
-async function measureBatches({ bundler, log }: BenchRun, batchSize: number): Promise<RelayFigures> {
+async function measureBatches({ bundler, log, isTiny }: BenchRun, batchSize: number): Promise<RelayFigures> {
   log(`Relaying batches of ${batchSize} …`)
   const batches = await Promise.all(
     Array.from({ length: BATCHES }, (_, number) => streamBatch(number, batchSize)),
@@ -80,7 +82,7 @@ async function measureBatches({ bundler, log }: BenchRun, batchSize: number): Pr
     await relay.run(invocations)
     const consumed = consumedBetween(before, services.consumption(), invocations * batchSize)
     const round = { invocations: Math.min(INVOCATIONS, Math.ceil(EVENTS / batchSize)), events: batchSize }
-    const cpu = await measureCpu({
+    const workloads = {
       relay: { fn: relay, ...round },
       readyMade: { fn: readyMade, ...round },
       plain: {
@@ -88,7 +90,8 @@ async function measureBatches({ bundler, log }: BenchRun, batchSize: number): Pr
         invocations: batchSize < PLAIN_EVENTS ? round.invocations : 1,
         events: Math.min(PLAIN_EVENTS, batchSize),
       },
-    })
+    }
+    const cpu = await measureCpu(workloads, { isTiny })
     return {
       batchSize,
       cpu,
@@ -113,7 +116,7 @@ const ROUNDS = 9
  */
 export async function backlog(run: BenchRun): Promise<readonly Figure[]> {
   const figures: Figure[] = []
-  for (const batchSize of BACKLOG_BATCH_SIZES) {
+  for (const batchSize of run.isTiny ? [TINY_BATCH_SIZE] : BACKLOG_BATCH_SIZES) {
     run.log(`Relaying a backlog in batches of ${batchSize} …`)
     const { relay, readyMade } = await eventsPerSecond(run, batchSize)
     const name = `batches of ${batchSize}, ${LATENCY} ms per call`
@@ -126,7 +129,7 @@ export async function backlog(run: BenchRun): Promise<readonly Figure[]> {
 }
 
 async function eventsPerSecond(
-  { bundler }: BenchRun,
+  { bundler, isTiny }: BenchRun,
   batchSize: number,
 ): Promise<Record<'relay' | 'readyMade', number[]>> {
   const { event, rows } = await streamBatch(0, batchSize)
@@ -147,10 +150,11 @@ async function eventsPerSecond(
     await functions.readyMade.load([recorded.take()])
     recorded.stop()
     const rates: Record<keyof typeof functions, number[]> = { relay: [], readyMade: [] }
-    for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round += 1)
+    const [warmUps, rounds] = isTiny ? [0, 1] : [WARM_UP_ROUNDS, ROUNDS]
+    for (let round = -warmUps; round < rounds; round += 1)
       for (const name of ['relay', 'readyMade'] as const) {
         const before = services.accepted()
-        const { milliseconds } = await functions[name].run(EVENTS_PER_ROUND / batchSize)
+        const { milliseconds } = await functions[name].run(isTiny ? 1 : EVENTS_PER_ROUND / batchSize)
         if (round >= 0) rates[name].push(((services.accepted() - before) / milliseconds) * 1_000)
       }
     return rates

@@ -12,25 +12,29 @@ const CLI = 'dist/bin/outbox.js'
 const ROUNDS = 11
 
 /** Measures how long the built CLI takes to respond, and how long the built package takes to import. */
-export async function startUp({ log }: BenchRun): Promise<readonly Figure[]> {
-  log('Building the package …')
-  await node(['--import', 'tsx', 'scripts/build.ts'])
+export async function startUp({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
+  // A tiny run uses the last build, because a new one would delete dist/ while other steps of CI use it.
+  if (!isTiny) {
+    log('Building the package …')
+    await node(['--import', 'tsx', 'scripts/build.ts'])
+  }
+  const rounds = isTiny ? 1 : ROUNDS
   log('Starting the CLI …')
   return [
-    await extraStartTime('--version'),
-    await extraStartTime('--help'),
-    await localStatus(),
-    ...(await packageImport()),
+    await extraStartTime('--version', rounds),
+    await extraStartTime('--help', rounds),
+    await localStatus(rounds),
+    ...(await packageImport(rounds)),
   ]
 }
 
-async function extraStartTime(flag: string): Promise<Figure> {
-  const [own = [], bare = []] = await timeInTurns([CLI, flag], ['-e', '0'])
+async function extraStartTime(flag: string, rounds: number): Promise<Figure> {
+  const [own = [], bare = []] = await timeInTurns(rounds, [CLI, flag], ['-e', '0'])
   const value = median(own) - median(bare)
   return figure(`outbox ${flag}: time on top of Node's own start`, value, 'ms')
 }
 
-async function localStatus(): Promise<Figure> {
+async function localStatus(rounds: number): Promise<Figure> {
   // The constructs need the handlers that were just built.
   const { App, Stack } = await import('aws-cdk-lib')
   const { TransactionalOutbox } = await import('serverless-outbox/cdk')
@@ -43,7 +47,7 @@ async function localStatus(): Promise<Figure> {
     const cloud = await LocalCloud.start({ assembly })
     try {
       await registerRunningCloud(assembly, cloud)
-      const [times = []] = await timeInTurns([CLI, 'status', '--local', assembly])
+      const [times = []] = await timeInTurns(rounds, [CLI, 'status', '--local', assembly])
       return figure('outbox status --local', median(times), 'ms')
     } finally {
       await cloud.stop()
@@ -53,8 +57,9 @@ async function localStatus(): Promise<Figure> {
   }
 }
 
-async function packageImport(): Promise<Figure[]> {
+async function packageImport(rounds: number): Promise<Figure[]> {
   const [own = [], sdk = []] = await timeInTurns(
+    rounds,
     ['--input-type=module', '-e', "import 'serverless-outbox'"],
     ['--input-type=module', '-e', "import '@aws-sdk/client-dynamodb'; import '@aws-sdk/lib-dynamodb'"],
   )
@@ -67,9 +72,9 @@ async function packageImport(): Promise<Figure[]> {
 }
 
 /** Milliseconds from start to exit for each command. They take turns, so that other load affects them equally. */
-async function timeInTurns(...commands: (readonly string[])[]): Promise<number[][]> {
+async function timeInTurns(rounds: number, ...commands: (readonly string[])[]): Promise<number[][]> {
   const runs = commands.map((args): { args: readonly string[]; times: number[] } => ({ args, times: [] }))
-  for (let round = 0; round < ROUNDS; round += 1)
+  for (let round = 0; round < rounds; round += 1)
     for (const { args, times } of runs) {
       const start = performance.now()
       await node(args)

@@ -1,5 +1,6 @@
 import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
 import { totalCalls } from './shared/meter.js'
+import { assertCurrent } from './units/compare.js'
 import { BATCHES, type Counts, recordCounts, recordedCounts } from './units/counts.js'
 import { measureSteps } from './units/steps.js'
 import { countStacks } from './units/whole-stack.js'
@@ -24,10 +25,12 @@ export async function units(run: BenchRun): Promise<readonly Figure[]> {
 
 let counted: Promise<Counts> | undefined
 
-/** Counts once for both parts that need it, and records the result in `units/counts.json`. */
+/** Counts once for both parts that need it, and records the result in `units/counts.json`. A tiny run only compares it. */
 export function countUnits(run: BenchRun): Promise<Counts> {
   counted ??= (async () => {
-    recordCounts({ ...(await countStacks(run)), steps: await measureSteps(run) })
+    const counts = { ...(await countStacks(run)), steps: await measureSteps(run) }
+    if (run.isTiny) assertCurrent(recordedCounts(), counts)
+    else recordCounts(counts)
     return recordedCounts()
   })()
   return counted

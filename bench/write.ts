@@ -13,7 +13,7 @@ const INVOCATIONS = 200
 export const ORDERS: readonly NewOrder[] = Array.from({ length: 20 }, (_, index) => order(index))
 
 /** Measures the CPU time that `outbox.transact` adds to its SDK call, for an order and one event. */
-export async function write({ bundler, log }: BenchRun): Promise<readonly Figure[]> {
+export async function write({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   log('Writing orders …')
   const transactions: TransactWriteCommandInput[] = []
   let isRecording = true
@@ -33,10 +33,11 @@ export async function write({ bundler, log }: BenchRun): Promise<readonly Figure
     await outbox.run(ORDERS.length)
     isRecording = false
     await raw.load(transactions)
-    const times = await measureCpu({
+    const workloads = {
       outbox: { fn: outbox, invocations: INVOCATIONS, events: 1 },
       raw: { fn: raw, invocations: INVOCATIONS, events: 1 },
-    })
+    }
+    const times = await measureCpu(workloads, { isTiny })
     return [
       figure('CPU of a transaction', median(times.outbox), 'ms'),
       figure('CPU of the raw call', median(times.raw), 'ms'),

@@ -7,6 +7,8 @@ export interface BenchRun {
   readonly log: (line: string) => void
   /** The backlog sizes, in rows, that the `drain` part measures. */
   readonly drainRows: readonly number[]
+  /** Does only enough to show that the part works: one small round, without a warm-up. The times mean nothing. */
+  readonly isTiny: boolean
 }
 
 /** One measured number. */

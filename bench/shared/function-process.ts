@@ -83,6 +83,8 @@ export class FunctionProcess {
   }
 
   async stop(): Promise<void> {
+    // After a crash, disconnecting would throw, and hide the crash's own error.
+    if (!this.#child.connected) return
     const exited = once(this.#child, 'exit')
     this.#child.disconnect()
     await exited
@@ -187,16 +189,18 @@ const ROUNDS = 25
  */
 export async function measureCpu<Name extends string>(
   workloads: Readonly<Record<Name, Workload>>,
+  { isTiny }: { readonly isTiny: boolean },
 ): Promise<Readonly<Record<Name, readonly number[]>>> {
   const names = Object.keys(workloads) as Name[]
   const times = Object.fromEntries(names.map((name) => [name, [] as number[]])) as Record<Name, number[]>
-  for (const name of names) {
+  for (const name of isTiny ? [] : names) {
     const { fn, invocations } = workloads[name]
     assertNoFailures((await fn.run(WARM_UPS * invocations)).result)
   }
-  for (let round = 0; round < ROUNDS; round += 1) {
+  for (let round = 0; round < (isTiny ? 1 : ROUNDS); round += 1) {
     for (const name of names) {
-      const { fn, invocations, events } = workloads[name]
+      const { fn, events } = workloads[name]
+      const invocations = isTiny ? 1 : workloads[name].invocations
       const { cpuMilliseconds, result } = await fn.run(invocations)
       assertNoFailures(result)
       times[name].push(cpuMilliseconds / (invocations * events))

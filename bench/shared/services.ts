@@ -25,6 +25,7 @@ export interface BenchServices {
   readonly accepted: () => number
   /** Rows that were deleted. */
   readonly deleted: () => number
+  /** @throws Error if a call had no stub. The function may have gone on without it, which would falsify the figures. */
   readonly stop: () => Promise<void>
 }
 
@@ -83,6 +84,7 @@ export async function startServices(options: ServicesOptions = {}): Promise<Benc
     throw new Error(`The benchmark has no stub for ${request.method} ${request.url} ${target}`)
   }
 
+  let failure: unknown
   const server = createServer((request, response) => {
     respond(request).then(
       ({ statusCode, headers, body, after }) => {
@@ -91,6 +93,7 @@ export async function startServices(options: ServicesOptions = {}): Promise<Benc
       },
       (error: unknown) => {
         console.error(error)
+        if (request.complete) failure ??= error
         response.destroy()
       },
     )
@@ -107,6 +110,7 @@ export async function startServices(options: ServicesOptions = {}): Promise<Benc
       server.closeAllConnections()
       server.close()
       await dynamodb.stop()
+      if (failure !== undefined) throw failure
     },
   }
 }

@@ -38,6 +38,9 @@ export const BATCHES: Readonly<Record<Load, Batches>> = {
 export type Rate = 1 | 100 | 1000
 export type Load = Rate | 'full'
 
+/** The only load that a tiny run counts. */
+export const TINY_LOAD: Load = 100
+
 /** What a template has that is billed without any traffic. */
 export interface TemplateCounts {
   readonly alarms: number
@@ -75,7 +78,7 @@ export interface Counts {
 
 const FILE = new URL('counts.json', import.meta.url)
 
-/** The counts of the last run. A test compares the cost page with them. */
+/** The counts of the last run at full size. A test compares the cost page with them. */
 export function recordedCounts(): Counts {
   return JSON.parse(readFileSync(FILE, 'utf8'))
 }

@@ -36,6 +36,7 @@ export interface EventConsumption {
 }
 
 const ROWS = 1_000
+const TINY_ROWS = 10
 const BATCH_SIZE = 100
 /** How many messages the redrive function receives per invocation. */
 const REDRIVE_BATCH_SIZE = 10
@@ -54,7 +55,7 @@ export async function measureSteps(run: BenchRun): Promise<EventConsumption> {
     chunk(rows, REDRIVE_BATCH_SIZE).map((batch) => ({ Records: batch.map(redriveMessage) })),
   )
   return {
-    write: await measureWrite(),
+    write: await measureWrite(run.isTiny ? TINY_ROWS : TRANSACTIONS),
     relay,
     relayToArchive,
     sweep: await measureStep(run, { entry: 'lambdas/sweeper.ts', state: 'handedOver' }, () => [{}]),
@@ -75,14 +76,14 @@ interface Step {
   /** The state of the rows when the step begins. */
   readonly state: RowState
   readonly hasArchive?: boolean
-  /** @default ROWS */
+  /** @default - depends on the size of the run */
   readonly rows?: number
 }
 
 /** Returns the step's consumption per row, or its total if there are no rows. */
 async function measureStep(
-  { bundler }: BenchRun,
-  { entry, state, hasArchive = false, rows = ROWS }: Step,
+  { bundler, isTiny }: BenchRun,
+  { entry, state, hasArchive = false, rows = isTiny ? TINY_ROWS : ROWS }: Step,
   payloads: (rows: readonly Row[]) => readonly unknown[],
 ): Promise<Consumption> {
   return withTable({ isMetered: true }, async (services) => {
@@ -103,7 +104,7 @@ async function measureStep(
 const TRANSACTIONS = 100
 
 /** Measures what an event adds to a transaction, by comparing transactions with and without one. */
-function measureWrite(): Promise<Consumption> {
+function measureWrite(transactions: number): Promise<Consumption> {
   return withTable({ isMetered: true }, async ({ endpoint, consumption }) => {
     const client = new DynamoDBClient(clientConfig(endpoint))
     const outbox = new Outbox({
@@ -113,18 +114,18 @@ function measureWrite(): Promise<Consumption> {
     })
     const change = (id: string) => ({ Item: { pk: `ORDER#${id}`, sk: 'ORDER', text: 'x'.repeat(100) } })
     const start = consumption()
-    for (let index = 0; index < TRANSACTIONS; index += 1)
+    for (let index = 0; index < transactions; index += 1)
       await outbox.transact((tx) => tx.put(change(`${index}-alone`)))
     const alone = consumption()
-    for (let index = 0; index < TRANSACTIONS; index += 1)
+    for (let index = 0; index < transactions; index += 1)
       await outbox.transact((tx) => {
         tx.put(change(`${index}-with`))
         tx.publish(sampleEvent(index, `${index}`))
       })
     const withEvent = consumption()
     client.destroy()
-    const without = consumedBetween(start, alone, TRANSACTIONS)
-    const both = consumedBetween(alone, withEvent, TRANSACTIONS)
+    const without = consumedBetween(start, alone, transactions)
+    const both = consumedBetween(alone, withEvent, transactions)
     // The event adds no call, because it is written in the same transaction as the data.
     return {
       calls: {},

@@ -26,17 +26,17 @@ const DAY_SECONDS = 24 * 60 * 60
 type Add = (role: Role, used: Partial<Usage>) => void
 export type Item = Record<string, AttributeValue>
 
-/** Counts what the given functions use during `work`, and divides it by `events`. */
+/** Counts what the given functions use during `work`, and divides it by `per`, a number of events or hours. */
 export async function countUsage(
   cloud: LocalCloud,
-  { roles, events = 1 }: { readonly roles: readonly Role[]; readonly events?: number },
+  { roles, per }: { readonly roles: readonly Role[]; readonly per: number },
   work: () => Promise<void>,
 ): Promise<UsageByRole> {
   const totals: Partial<Record<Role, Usage>> = {}
   const add: Add = (role, used) => {
     if (!roles.includes(role)) return
     const total = { ...(totals[role] ?? NOTHING) }
-    for (const [unit, count] of Object.entries(used)) total[unit as keyof Usage] += count / events
+    for (const [unit, count] of Object.entries(used)) total[unit as keyof Usage] += count / per
     totals[role] = total
   }
   const keyOf = (item: Item): string => `${item['pk']?.S} ${item['sk']?.S}`
@@ -90,9 +90,9 @@ function addCall({ caller, service, operation, input, consumedCapacity }: Record
   else throw new Error(`The benchmark has no price for ${service}:${operation}`)
 }
 
-/** Invocations are counted where they begin. */
+/** Invocations are counted where they begin. EventBridge charges for events, and not for reading a bus or a rule. */
 function isFree(service: string, operation: string): boolean {
-  return service === 'lambda' || operation === 'DescribeEventBus'
+  return service === 'lambda' || (service === 'events' && /^(Describe|List)/.test(operation))
 }
 
 /** An item without a TTL is the app's own. */

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { App, type Stack } from 'aws-cdk-lib'
 import { Code } from 'aws-cdk-lib/aws-lambda'
+import { KEEPER_INTERVAL } from '../../lib/cdk/schedule.js'
 import { itemBytes } from '../../lib/store/item-bytes.js'
 import { LocalCloud } from '../../local/cloud/index.js'
 import { handlerBundle } from '../../scripts/handler-bundle.js'
@@ -16,6 +17,7 @@ import {
   type Counts,
   type MetricCounts,
   type StackCounts,
+  TINY_LOAD,
   type UsageByRole,
 } from './counts.js'
 import {
@@ -36,7 +38,7 @@ const DATA = { customerId: 'customer-1', totalCents: 1_000, note: 'x'.repeat(145
 const FEWEST_EVENTS = 24
 
 /** Runs the README's stack and a hand-written one in the local cloud, and counts everything that AWS would bill. */
-export async function countStacks({ log }: BenchRun): Promise<Omit<Counts, 'steps'>> {
+export async function countStacks({ log, isTiny }: BenchRun): Promise<Omit<Counts, 'steps'>> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-bench-'))
   try {
     for (const handler of HANDLERS) {
@@ -48,7 +50,7 @@ export async function countStacks({ log }: BenchRun): Promise<Omit<Counts, 'step
     const count = (name: string, build: (app: App, codeOf: CodeOf) => Stack): Promise<StackCounts> => {
       log(`Counting the ${name} stack from request to effect …`)
       const outdir = join(folder, name)
-      return countStack(build(new App({ outdir }), codeOf), outdir)
+      return countStack(build(new App({ outdir }), codeOf), outdir, isTiny)
     }
     const outbox = await count('outbox', outboxStack)
     const handWritten = await count('hand-written', handWrittenStack)
@@ -58,22 +60,27 @@ export async function countStacks({ log }: BenchRun): Promise<Omit<Counts, 'step
   }
 }
 
-async function countStack(stack: Stack, assembly: string): Promise<StackCounts> {
+async function countStack(stack: Stack, assembly: string, isTiny: boolean): Promise<StackCounts> {
   const template = countTemplate(stack)
   // One shard without disorder, so that every batch is as large as the mapping allows.
   const streams = { shards: 1, recordsPerShard: 0, delayedTransactions: 0 }
   const cloud = await LocalCloud.start({ assembly, streams })
   try {
     await cloud.quiet()
-    const idleHour = await countUsage(cloud, { roles: ['sweeper', 'keeper'] }, () =>
-      cloud.clock.advance('1h'),
+    // The count starts and ends between scheduled runs. Otherwise it would include part of the keeper's first run.
+    await cloud.clock.advance('10s')
+    const hours = isTiny ? KEEPER_INTERVAL.toHours({ integral: false }) : 1
+    const idleHour = await countUsage(cloud, { roles: ['sweeper', 'keeper'], per: hours }, () =>
+      cloud.clock.advance(hours * 3_600_000),
     )
     const idle = await countMetrics(cloud)
+    // A tiny run counts one small batch, which stands in for every load.
+    const tiny = isTiny ? await countEvent(cloud, BATCHES[TINY_LOAD], 1) : undefined
     const event = {
-      1: await countEvent(cloud, BATCHES[1]),
-      100: await countEvent(cloud, BATCHES[100]),
-      1000: await countEvent(cloud, BATCHES[1000]),
-      full: await countEvent(cloud, BATCHES.full),
+      1: tiny ?? (await countEvent(cloud, BATCHES[1])),
+      100: tiny ?? (await countEvent(cloud, BATCHES[100])),
+      1000: tiny ?? (await countEvent(cloud, BATCHES[1000])),
+      full: tiny ?? (await countEvent(cloud, BATCHES.full)),
     }
     const rowBytes = Math.max(...(await storedItems(cloud)).map(itemBytes))
     const rowOverheadBytes = rowBytes - JSON.stringify(DATA).length
@@ -84,14 +91,14 @@ async function countStack(stack: Stack, assembly: string): Promise<StackCounts> 
 }
 
 /** Lets events pile up before the relay, and then before the consumer, so that both get batches of the given sizes. */
-async function countEvent(cloud: LocalCloud, batches: Batches): Promise<UsageByRole> {
-  const events = Math.max(FEWEST_EVENTS, batches.relay)
+async function countEvent(cloud: LocalCloud, batches: Batches, fewest = FEWEST_EVENTS): Promise<UsageByRole> {
+  const events = Math.max(fewest, batches.relay)
   const shipments = async (): Promise<number> =>
     (await storedItems(cloud)).filter((item) => item['sk']?.S === 'SHIPMENT').length
   const before = await shipments()
   await updateMapping(cloud, 'Relay', { Enabled: false })
   await updateMapping(cloud, CONSUMER_NAME, { Enabled: false })
-  const usage = await countUsage(cloud, { roles: ['writer', 'relay', 'consumer'], events }, async () => {
+  const usage = await countUsage(cloud, { roles: ['writer', 'relay', 'consumer'], per: events }, async () => {
     const writer = resourceNamed(cloud, 'AWS::Lambda::Function', 'Writer')
     for (let index = 0; index < events; index += 1)
       await cloud.invoke(writer.logicalId, { orderId: randomUUID(), ...DATA })
