@@ -2,6 +2,7 @@ import { Duration, type Stack } from 'aws-cdk-lib'
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus, Rule } from 'aws-cdk-lib/aws-events'
 import type { CfnEventSourceMapping, CfnFunction } from 'aws-cdk-lib/aws-lambda'
+import type { Schedule } from 'aws-cdk-lib/aws-scheduler'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { allowEventBridge } from '../../lib/cdk/bus.js'
 import { encryptedQueue } from '../../lib/cdk/queue.js'
@@ -22,7 +23,7 @@ const WRITES = [
   'UpdateItem',
 ].map((action) => `dynamodb:${action}`)
 
-/** Adds what the checks of the classic bus need. There are three outboxes, so that breaking one disturbs no other check. */
+/** Adds what the checks of the classic bus need. There are four outboxes, so that breaking one disturbs no other check. */
 export function addAcceptanceResources(stack: Stack): void {
   const main = mainOutbox(stack)
   const blocked = blockedOutbox(stack)
@@ -30,7 +31,7 @@ export function addAcceptanceResources(stack: Stack): void {
 
   const writer = probeFunction(stack, 'Writer')
   const arrivals = new Queue(stack, 'Arrivals', encryptedQueue(undefined))
-  addOutputs(stack, { Arrivals: arrivals.queueUrl, Region: stack.region })
+  addOutputs(stack, { Arrivals: arrivals.queueUrl, Region: stack.region, StackName: stack.stackName })
   for (const outbox of [main, blocked, broken]) {
     outbox.grantWrite(writer.grantPrincipal)
     copyEvents(outbox, arrivals)
@@ -39,7 +40,9 @@ export function addAcceptanceResources(stack: Stack): void {
   // This table has no policy, so only the denials of `grantWrite` can stop the writer there.
   allow(writer, WRITES, [blocked.table.tableArn])
 
+  pausedOutbox(stack).grantWrite(writer.grantPrincipal)
   addStoppedConsumer(stack, broken)
+  addDisconnectedConsumer(stack, broken)
   addNeighbour(stack, main, blocked)
   main.grantOperate(probeFunction(stack, 'Operator'))
   probeFunction(stack, 'Relay', main.relayFunction.role)
@@ -61,6 +64,8 @@ function mainOutbox(stack: Stack): TransactionalOutbox {
   })
   recordEffects(standard)
   addOutputs(stack, {
+    MainSweeper: outbox.sweeperFunction.functionName,
+    StandardKeeper: standard.retries?.keeperFunction.functionName,
     StandardStalled: outbox.monitoring?.monitorConsumer(standard).consumerStalled.alarmName,
   })
   recordEffects(
@@ -100,6 +105,29 @@ function brokenOutbox(stack: Stack): TransactionalOutbox {
   const relay = outbox.relayFunction.node.defaultChild as CfnFunction
   relay.handler = 'missing.handler'
   return outbox
+}
+
+/** A check stops its sweeper for four minutes. */
+function pausedOutbox(stack: Stack): TransactionalOutbox {
+  const outbox = new TransactionalOutbox(stack, 'Paused', { source: SOURCE, monitoring: false })
+  outbox.grantPause(probeFunction(stack, 'Pauser'))
+  const schedule = outbox.node.findChild('SweepSchedule') as Schedule
+  addOutputs(stack, { PausedTable: outbox.table.tableName, PausedSchedule: schedule.scheduleName })
+  return outbox
+}
+
+/** A check breaks its rule. It has `retry`, because that gives it a keeper. */
+function addDisconnectedConsumer(stack: Stack, outbox: TransactionalOutbox): void {
+  const consumer = outbox.addConsumer('Disconnected', {
+    handler: probeFunction(stack, 'DisconnectedConsumer'),
+    events: ['Disconnected'],
+    retry: {},
+  })
+  addOutputs(stack, {
+    DisconnectedRule: consumer.rule.ruleArn,
+    DisconnectedKeeper: consumer.retries?.keeperFunction.functionName,
+    DisconnectedStalled: outbox.monitoring?.monitorConsumer(consumer).consumerStalled.alarmName,
+  })
 }
 
 /** Its mapping is disabled, so its queue holds whatever a check leaves there. */

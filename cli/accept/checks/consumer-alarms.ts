@@ -29,13 +29,13 @@ const stoppedQueue = shared(async (context): Promise<void> => {
   await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: 'waits' }))
 })
 
-async function alarmOf(context: CheckContext, output: string): Promise<MetricAlarm> {
+export async function alarmOf(context: CheckContext, output: string): Promise<MetricAlarm> {
   const [alarm] = await readAlarms(context, [context.output(output)])
   return alarm
 }
 
 /** The recent values of one of the metrics in an alarm's expression. */
-function valuesOf(context: CheckContext, alarm: MetricAlarm, id: string): Promise<number[]> {
+export function valuesOf(context: CheckContext, alarm: MetricAlarm, id: string): Promise<number[]> {
   const Metrics = alarm.Metrics?.filter(({ Id }) => Id === id).map((query) => ({
     ...query,
     ReturnData: true,

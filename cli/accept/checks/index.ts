@@ -4,10 +4,13 @@ import { BUS_CHECKS } from './bus.js'
 import { CONSUMER_ALARM_CHECKS } from './consumer-alarms.js'
 import { CONSUMER_CHECKS } from './consumers.js'
 import { DELIVERY_CHECKS } from './delivery.js'
+import { KEEPER_CHECKS } from './keeper.js'
 import { OUTAGE_CHECKS } from './outages.js'
+import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
 import { RECOVERY_CHECKS } from './recovery.js'
 import { RETRY_CHECKS } from './retries.js'
+import { STACK_EVENT_VARIABLES } from './stack-events.js'
 import { STREAM_CHECKS } from './stream.js'
 import { TABLE_CHECKS } from './table.js'
 
@@ -24,4 +27,7 @@ export const CHECKS: readonly Check[] = [
   ...BUS_CHECKS,
   ...ALARM_CHECKS,
   ...CONSUMER_ALARM_CHECKS,
+  ...KEEPER_CHECKS,
+  ...PAUSE_CHECKS,
+  STACK_EVENT_VARIABLES,
 ]

@@ -7,7 +7,7 @@ import { oneAtATime, poll, shared } from './context.js'
 export class ProbeFailed extends CannotRun {}
 
 /** New policies and rules take a moment to apply everywhere, even after CloudFormation has finished. */
-const SETTLE_TIME = 30_000
+export const SETTLE_TIME = 30_000
 const settled = shared(({ clock }) => clock.sleep(SETTLE_TIME))
 
 /** Probes run one at a time, which leaves most of a new account's ten concurrent executions for the outboxes. */

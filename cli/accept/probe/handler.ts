@@ -12,6 +12,7 @@ const api: ProbeApi = {
   commit: (request) => commit(table, request),
   call: async (calls) => (await import('./calls.js')).makeCalls(table, calls),
   replay: async (request) => (await import('./calls.js')).replay(request),
+  switchSchedule: async (request) => (await import('./schedule.js')).switchSchedule(request),
 }
 
 interface ProbeRequest {

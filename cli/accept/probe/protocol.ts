@@ -9,6 +9,8 @@ export interface ProbeApi {
   readonly call: (calls: readonly Call[]) => Promise<CallResult[]>
   /** Sends the whole archive to the bus, and returns the IDs of its events. */
   readonly replay: (request: ReplayRequest) => Promise<string[]>
+  /** Returns whether the schedule has reached the goal. */
+  readonly switchSchedule: (request: SwitchRequest) => Promise<boolean>
 }
 
 /** The source of every outbox in the stack. */
@@ -94,6 +96,12 @@ export interface ReplayRequest {
   readonly bucket: string
   readonly outboxName: string
   readonly eventBusArn: string
+}
+
+export interface SwitchRequest {
+  /** The schedule's name. */
+  readonly name: string
+  readonly goal: 'paused' | 'running'
 }
 
 /** A consumer appends one to the item `EFFECTS#<aggregateId>` of its inbox table each time it handles an event. */

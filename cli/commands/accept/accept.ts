@@ -82,7 +82,7 @@ function planLines({ name, stacks, obstacle, skipped }: Plan, target: Target): s
     ['Bucket', `${name}, for code and templates`],
     ['Stacks', stacks.flatMap(stackNames).sort().join(', ')],
     ...counts.map((count) => ['', count] as const),
-    ['Cost', isLocal ? 'none' : `at most ${MAX_COST}, plus about 2 USD if AWS Config records this account`],
+    ['Cost', isLocal ? 'none' : `at most ${MAX_COST}, plus about 3 USD if AWS Config records this account`],
   ])
   if (obstacle !== undefined) lines.push(`Skipping ${plural(skipped.length, 'check')}. ${obstacle.reason}`)
   return lines

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
-import { App, type CfnResource, Stack } from 'aws-cdk-lib'
+import { App, type CfnResource, Duration, Stack } from 'aws-cdk-lib'
 import { beforeAll, expect, it } from 'vitest'
 import type { OutboxConsumer, TransactionalOutbox } from '../../../../lib/cdk/index.js'
+import { functionSchedule } from '../../../../lib/cdk/schedule.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { simulatedAuthoriser } from '../../../../local/cloud/iam/simulator/simulated-authoriser.js'
 import { AwsError, type Interceptor, jsonResponse, LocalCloud } from '../../../../local/cloud/index.js'
@@ -39,6 +40,11 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['alarm-consumer-stalled', 'fail', 'OK'],
   ['metric-consumer-gap', 'fail', 'not reported'],
   ['alarm-consumer-new-dead-letters', 'fail', 'SQS counted no message'],
+  ['keeper-rule-broken', 'fail', 'lost target was not reported'],
+  ['keeper-rule-intact', 'fail', 'disconnected'],
+  ['schedule-pause', 'fail', 'did not wait'],
+  ['schedule-settings', 'fail', 'changed Description'],
+  ['stack-event-variables', 'fail', 'MainSweeper: other values'],
 ]
 
 function sabotage(stack: Stack): void {
@@ -65,6 +71,9 @@ function sabotage(stack: Stack): void {
     resource(alarm).addPropertyOverride('MetricName', 'Misspelt')
   resource('Broken/Stopped/Alarms/ConsumerStalled').addPropertyOverride('Threshold', 3)
   resource('Broken/Stopped/Queue').addPropertyOverride('RedrivePolicy.maxReceiveCount', 1000)
+  // Like a schedule that keeps running although it is disabled.
+  const { sweeperFunction: target } = at('Paused') as TransactionalOutbox
+  functionSchedule(stack, 'Second', { description: 'Never paused', interval: Duration.minutes(1), target })
 }
 
 const misbehave: Interceptor = async ({ operation, caller, input }, next) => {
@@ -86,6 +95,20 @@ const misbehave: Interceptor = async ({ operation, caller, input }, next) => {
   return next()
 }
 
+const misreport: Interceptor = async ({ operation, caller, input }, next) => {
+  if (operation === 'ListTargetsByRule' && caller.kind === 'function') {
+    if (caller.name.includes('Disconnected')) throw new AwsError('AccessDeniedException', 'Not on this rule.')
+    return jsonResponse({ Targets: [] })
+  }
+  if (operation === 'UpdateSchedule') return next({ ...input, Description: undefined })
+  if (operation === 'DescribeStackEvents') {
+    const response = await next()
+    const mappingId = new RegExp(`(${ENVIRONMENT.relayMappingId}[^,]*?)[0-9a-f-]{36}`, 'g')
+    return { ...response, body: Buffer.from(String(response.body).replace(mappingId, '$1****')) }
+  }
+  return next()
+}
+
 let results: readonly CheckResult[]
 
 beforeAll(async () => {
@@ -101,6 +124,7 @@ beforeAll(async () => {
   })
   try {
     cloud.intercept(misbehave)
+    cloud.intercept(misreport)
     // The checks have to get past these two: a new account's throttling, and a permission that applies late.
     cloud.faults.inject({
       service: 'lambda',

@@ -1,0 +1,107 @@
+// A keeper checks its consumer's rule. If it may not read the rule, it only logs a warning, so no alarm would show that.
+
+import {
+  DisableRuleCommand,
+  EventBridgeClient,
+  ListTargetsByRuleCommand,
+  PutTargetsCommand,
+  RemoveTargetsCommand,
+} from '@aws-sdk/client-eventbridge'
+import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
+import { parseRuleArn } from '../../../lib/util/rule-arn.js'
+import { CannotRun, type Check, type CheckContext } from '../check.js'
+import { METRIC_DELAY } from './cloudwatch.js'
+import { alarmOf, valuesOf } from './consumer-alarms.js'
+import { type Patience, poll, shared } from './context.js'
+import { SETTLE_TIME } from './probe.js'
+
+const DEPENDENTS = [
+  'lib/destination/connection-check.ts',
+  'lib/cdk/consumer/connection.ts',
+  'docs/guarantees.md',
+]
+
+type Consumer = 'Standard' | 'Disconnected'
+
+/** A metric that exists shows a new value sooner than its first. */
+const NEXT_VALUE: Patience = { ...METRIC_DELAY, within: 180 }
+
+/** Its schedule would take longer than the run. */
+async function runKeeper({ client, clock, output }: CheckContext, consumer: Consumer): Promise<void> {
+  const command = new InvokeCommand({ FunctionName: output(`${consumer}Keeper`) })
+  await clock.sleep(SETTLE_TIME)
+  const { FunctionError, Payload } = await client(LambdaClient).send(command)
+  if (FunctionError !== undefined)
+    throw new CannotRun(`The keeper of ${consumer} failed. ${Payload?.transformToString()}`)
+}
+
+/** How many runs have found a fault, according to the metric that `consumer-stalled` reads. */
+async function reports(context: CheckContext, consumer: Consumer): Promise<number> {
+  const values = await valuesOf(context, await alarmOf(context, `${consumer}Stalled`), 'cut')
+  return values.reduce((sum, value) => sum + value, 0)
+}
+
+async function isReported(context: CheckContext, patience: Patience): Promise<boolean> {
+  const before = await reports(context, 'Disconnected')
+  await runKeeper(context, 'Disconnected')
+  return poll(context, patience, async () => (await reports(context, 'Disconnected')) > before, Boolean)
+}
+
+function ruleOf({ output }: CheckContext): { EventBusName: string | undefined; Rule: string | undefined } {
+  const { bus, name } = parseRuleArn(output('DisconnectedRule')) ?? {}
+  return { EventBusName: bus, Rule: name }
+}
+
+function assertChanged({ FailedEntries = [] }: { readonly FailedEntries?: readonly object[] }): void {
+  if (FailedEntries.length > 0)
+    throw new CannotRun(`EventBridge did not change the rule's target. ${JSON.stringify(FailedEntries)}`)
+}
+
+/** Removes the rule's target for a while, and returns whether the keeper reported that. */
+const lostTarget = shared(async (context): Promise<boolean> => {
+  const rule = ruleOf(context)
+  const events = context.client(EventBridgeClient)
+  const { Targets = [] } = await events.send(new ListTargetsByRuleCommand(rule))
+  assertChanged(
+    await events.send(new RemoveTargetsCommand({ ...rule, Ids: Targets.flatMap(({ Id }) => Id ?? []) })),
+  )
+  const wasReported = await isReported(context, METRIC_DELAY)
+  assertChanged(await events.send(new PutTargetsCommand({ ...rule, Targets })))
+  return wasReported
+})
+
+/** Long enough for the reports of other runs to show, once one has. Milliseconds. */
+const LATE_REPORTS = 60_000
+
+export const KEEPER_CHECKS: readonly Check[] = [
+  {
+    id: 'keeper-rule-broken',
+    kind: 'requirement',
+    assumption:
+      "A keeper may read its consumer's rule. It reports a lost target and a disabled rule in the metric that the alarm reads.",
+    dependents: DEPENDENTS,
+    expected: 'both reported',
+    run: async (context) => {
+      if (!(await lostTarget(context))) return 'the lost target was not reported'
+      await context.clock.sleep(LATE_REPORTS)
+      const { EventBusName, Rule: Name } = ruleOf(context)
+      await context.client(EventBridgeClient).send(new DisableRuleCommand({ EventBusName, Name }))
+      return (await isReported(context, NEXT_VALUE)) ? 'both reported' : 'the disabled rule was not reported'
+    },
+  },
+  {
+    id: 'keeper-rule-intact',
+    kind: 'requirement',
+    assumption:
+      "A keeper finds its consumer's queue among the targets of a working rule, and reports nothing.",
+    dependents: DEPENDENTS,
+    expected: 'nothing reported',
+    run: async (context) => {
+      const [reportsShow] = await Promise.all([lostTarget(context), runKeeper(context, 'Standard')])
+      await context.clock.sleep(LATE_REPORTS)
+      if ((await reports(context, 'Standard')) > 0) return 'reported as disconnected'
+      if (!reportsShow) throw new CannotRun('A broken rule is not reported either. See keeper-rule-broken.')
+      return 'nothing reported'
+    },
+  },
+]
