@@ -163,7 +163,7 @@ export function busWithoutExport(scope: Construct, eventBus: IEventBus): IEventB
 }
 
 /** The name that a bus of this app has in the template, or `fallback` if only the deployment knows it. */
-export function finalBusName(eventBus: IEventBus, fallback: string): string {
+export function finalBusName(eventBus: IEventBus | CfnEventBus, fallback: string): string {
   return Lazy.uncachedString({
     produce: () => {
       const name = finalProperty(eventBus, 'name')

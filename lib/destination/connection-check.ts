@@ -30,7 +30,9 @@ export async function checkConnection(options: ConnectionCheckOptions): Promise<
   const report = async (kind: string, read: Promise<Fault>): Promise<boolean> => {
     const fault = await read.catch((error: unknown): Fault => {
       if (isNotFound(error)) return 'was deleted'
-      telemetry.warn(`Could not check the consumer's ${kind}`, { errorCode: errorName(error) })
+      const lacksKey = error instanceof Error && /\bkms\b/i.test(error.message)
+      const fix = lacksKey ? ": the keeper needs kms:Decrypt on the bus's key" : ''
+      telemetry.warn(`Could not check the consumer's ${kind}${fix}`, { errorCode: errorName(error) })
       return undefined
     })
     if (fault !== undefined) telemetry.error(`The consumer's ${kind} ${fault}`, {})

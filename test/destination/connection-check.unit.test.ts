@@ -61,3 +61,10 @@ it('only warns if it cannot read the rule', async () => {
     lines: ["Could not check the consumer's rule"],
   })
 })
+
+it("names the bus's key if that is what it lacks", async () => {
+  const denied = new Error('User: keeper is not authorized to perform: kms:Decrypt')
+  expect((await check(denied, { ruleArn: `${RULE}/Mail` })).lines).toEqual([
+    expect.stringContaining('kms:Decrypt'),
+  ])
+})

@@ -4,6 +4,7 @@
 import { type CfnResource, Lazy, Stack, Token } from 'aws-cdk-lib'
 import { CfnRule, type IEventBus, type IRule } from 'aws-cdk-lib/aws-events'
 import { Grant } from 'aws-cdk-lib/aws-iam'
+import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { IConstruct } from 'constructs'
@@ -13,6 +14,7 @@ import { finalBusName } from '../bus.js'
 import { variableIfItFits } from '../limits/variables.js'
 import { finalProperty } from '../synth/final-values.js'
 import { resourceOf } from '../synth/resource-type.js'
+import { grantBusKey } from './bus-key.js'
 import { namesBus, targetOf } from './own-rule.js'
 import type { ConsumerSubscriber } from './subscriber.js'
 
@@ -20,25 +22,35 @@ interface Connection {
   readonly queue: IQueue
   readonly handler: LambdaFunction
   readonly keeper?: LambdaFunction
+  readonly keeperKey?: IKey
   /** The user's own rule, if there is one. */
   readonly classic?: { readonly rule: IRule; readonly isOwn: boolean; readonly eventBus: IEventBus }
   readonly subscriber?: ConsumerSubscriber
 }
 
-export function watchConnection({ queue, handler, keeper, classic, subscriber }: Connection): void {
+export function watchConnection({
+  queue,
+  handler,
+  keeper,
+  keeperKey,
+  classic,
+  subscriber,
+}: Connection): void {
   if (classic !== undefined) {
     const variable = ENVIRONMENT.consumerExpectsNoRule
     const value = (): string | undefined => (isRuleExpected(classic, queue) ? undefined : 'true')
     handler.addEnvironment(variable, variableIfItFits(handler, variable, value))
   }
   if (keeper === undefined) return
-  if (classic !== undefined && resourceOf(classic.rule, CfnRule) !== undefined)
-    watch(keeper, classic.rule, {
+  if (classic !== undefined && resourceOf(classic.rule, CfnRule) !== undefined) {
+    const isChecked = watch(keeper, classic.rule, {
       arn: classic.rule.ruleArn,
       variable: ENVIRONMENT.keeperRuleArn,
       actions: ['events:DescribeRule', 'events:ListTargetsByRule'],
       isOn: () => fills(classic.rule, queue),
     })
+    if (isChecked !== undefined) grantBusKey(keeper, { ...classic, keeperKey, isChecked })
+  }
   if (subscriber !== undefined)
     watch(keeper, subscriber, {
       arn: subscriber.subscriberArn,
@@ -84,15 +96,22 @@ interface Watched {
   readonly isOn: () => boolean
 }
 
-function watch(keeper: LambdaFunction, route: IConstruct, { arn, variable, actions, isOn }: Watched): void {
+/** @returns a function that says at synth whether the keeper checks the route, or undefined if it never can */
+function watch(
+  keeper: LambdaFunction,
+  route: IConstruct,
+  { arn, variable, actions, isOn }: Watched,
+): (() => boolean) | undefined {
   // A reference to another stack would need an export.
-  if (Stack.of(route) !== Stack.of(keeper)) return
+  if (Stack.of(route) !== Stack.of(keeper)) return undefined
+  const isChecked = (): boolean => isOn() && !waitsFor(route, keeper)
   const arnOr = (otherwise: string | undefined): string =>
-    Lazy.uncachedString({ produce: () => (isOn() && !waitsFor(route, keeper) ? arn : otherwise) })
+    Lazy.uncachedString({ produce: () => (isChecked() ? arn : otherwise) })
   keeper.addEnvironment(variable, arnOr(undefined))
   // A statement cannot be taken back at synth, and must name something.
   const nothing = Stack.of(keeper).formatArn({ service: 'events', resource: 'rule', resourceName: 'none' })
   Grant.addToPrincipal({ grantee: keeper, actions, resourceArns: [arnOr(nothing)] })
+  return isChecked
 }
 
 /** The user's own rule may depend on the whole consumer. A reference back to it would then be circular. */

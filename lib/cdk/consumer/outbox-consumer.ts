@@ -190,6 +190,7 @@ export class OutboxConsumer extends ConsumerMetrics {
       queue: this.queue,
       handler: handlerFunction,
       keeper,
+      keeperKey: settings.encryptionKey,
       classic: eventBus && { rule: ownRule ?? this.rule, isOwn: ownRule !== undefined, eventBus },
       subscriber: this.subscriber,
     })

@@ -1,0 +1,80 @@
+import { Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { EventBus } from 'aws-cdk-lib/aws-events'
+import { type IKey, Key } from 'aws-cdk-lib/aws-kms'
+import { AwsSolutionsChecks } from 'cdk-nag'
+import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
+import { expect, it } from 'vitest'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { override, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+
+type Props = (stack: Stack) => TransactionalOutboxProps
+const env = { region: 'eu-west-1' }
+const ARN = 'arn:aws:kms:eu-west-1:111122223333:key/imported'
+
+const ownBus =
+  (keyOf: (stack: Stack) => IKey | undefined): Props =>
+  (stack) => ({ eventBus: new EventBus(stack, 'Bus', { eventBusName: 'company', kmsKey: keyOf(stack) }) })
+const newKey = (stack: Stack): IKey => new Key(stack, 'Key')
+const encryptedOutbox: Props = (stack) => ({ encryptionKey: newKey(stack) })
+
+function setUp(props: Props, isApart = false) {
+  const { stack, outbox } = setUpOutboxStack((shop) => ({ ...props(shop), monitoring: false }), { env })
+  const scope = isApart ? new Stack(stack.node.root, 'Other', { env }) : stack
+  const consumer = outbox.addConsumer('Mail', {
+    events: ['Paid'],
+    retry: true,
+    handler: handlerFunction(scope),
+    scope,
+  })
+  const statements = (): string[] => {
+    const { PolicyDocument } = resource(
+      Template.fromStack(scope),
+      'AWS::IAM::Policy',
+      'MailKeeperRole',
+    ).Properties
+    const all = (PolicyDocument as { Statement: object[] }).Statement.map((one) => JSON.stringify(one))
+    return all.filter((text) => text.includes('kms:EncryptionContext'))
+  }
+  return { stack, scope, consumer, statements }
+}
+
+it.each<[string, Props, string]>([
+  ['in its stack', ownBus(newKey), '"Resource":{"Fn::GetAtt":["Key'],
+  ['that is imported', ownBus((stack) => Key.fromKeyArn(stack, 'Key', ARN)), `"Resource":"${ARN}"`],
+])("the keeper may decrypt the bus's rules with a key %s", (_, props, key) => {
+  const statements = setUp(props).statements()
+  expect(statements).toEqual([expect.stringContaining(key)])
+  expect(statements[0]).toMatch(/"Action":"kms:Decrypt".+:event-bus\/company"/)
+})
+
+it.each<[string, Props]>([
+  ['the bus has no key', ownBus(() => undefined)],
+  ['it has that key already', encryptedOutbox],
+])('the keeper gains nothing if %s', (_, props) => {
+  expect(setUp(props).statements()).toEqual([])
+})
+
+it("a keeper in another stack gets the outbox's key without an export or a cdk-nag finding", () => {
+  const { stack, scope, statements } = setUp(encryptedOutbox, true)
+  expect(statements()).toEqual([expect.stringMatching(/:event-bus\/Shop-Outbox-\w+".+:key\/\*"/)])
+  expect(Template.fromStack(stack).findOutputs('*')).toEqual({})
+  // Version 2 reads the template.
+  Template.fromStack(scope).hasResource('AWS::IAM::Policy', {
+    Metadata: {
+      cdk_nag: {
+        rules_to_suppress: [{ applies_to: ['Resource::arn:<AWS::Partition>:kms:eu-west-1:*:key/*'] }],
+      },
+    },
+  })
+  const findings = JSON.stringify(new AwsSolutionsChecks().validateScope(scope))
+  expect(findings).toContain('Other/Handler')
+  expect(findings).not.toContain('KeeperRole')
+})
+
+it('a keeper that does not check its rule does not wait for the key', () => {
+  const { stack, consumer, statements } = setUp(ownBus(newKey))
+  override(consumer.rule, 'State', 'DISABLED')
+  override(stack.node.findChild('Key'), 'Description', consumer.retries?.keeperFunction.functionName)
+  expect(statements()).toEqual([expect.stringContaining(':key/none')])
+})
