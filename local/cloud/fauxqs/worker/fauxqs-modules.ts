@@ -19,6 +19,16 @@ export type SqsAction = (
   request: { readonly headers: Readonly<Record<string, string>> },
 ) => JsonRecord
 
+interface S3ActionRequest {
+  readonly params: { readonly bucket: string }
+  readonly query: Readonly<Record<string, string>>
+}
+
+interface S3ActionReply {
+  readonly header: (name: string, value: string) => void
+  readonly status: (code: number) => { readonly send: (body: string) => void }
+}
+
 /** Why SQS refuses a call or an entry of a batch. */
 export interface Refusal {
   readonly Code: string
@@ -51,6 +61,8 @@ export interface FauxqsModules {
   readonly S3Store: new () => S3Store
   /** Loads the HTTP framework behind S3. That takes longer than everything else, so it only happens on demand. */
   readonly buildApp: (options: BuildAppOptions) => Promise<FauxqsApp>
+  /** Answers ListObjects and ListObjectsV2 without that framework. */
+  readonly listObjects: (request: S3ActionRequest, reply: S3ActionReply, store: S3Store) => void
   readonly snsStore: Stores['snsStore']
   readonly SqsError: SqsErrorConstructor
   readonly QueueDoesNotExistError: new () => SqsError
@@ -89,9 +101,10 @@ export const EMULATOR_OPERATIONS: readonly string[] = [
  */
 export async function loadFauxqs(fauxqsUrl: string): Promise<FauxqsModules> {
   const load = async (path: string) => import(new URL(path, fauxqsUrl).href)
-  const [sqsStore, s3Store, snsStore, errors, sqsTypes, md5, actions] = await Promise.all([
+  const [sqsStore, s3Store, s3List, snsStore, errors, sqsTypes, md5, actions] = await Promise.all([
     load('./sqs/sqsStore.js'),
     load('./s3/s3Store.js'),
+    load('./s3/actions/listObjects.js'),
     load('./sns/snsStore.js'),
     load('./common/errors.js'),
     load('./sqs/sqsTypes.js'),
@@ -107,6 +120,7 @@ export async function loadFauxqs(fauxqsUrl: string): Promise<FauxqsModules> {
     SqsStore: sqsStore.SqsStore,
     S3Store: s3Store.S3Store,
     buildApp: async (options) => (await load('')).buildApp(options),
+    listObjects: s3List.listObjects,
     snsStore: new snsStore.SnsStore(),
     SqsError: errors.SqsError,
     QueueDoesNotExistError: errors.QueueDoesNotExistError,

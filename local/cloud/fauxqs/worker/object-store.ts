@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import type { S3Request, S3Response } from '../worker-message.js'
 import type { FauxqsApp, FauxqsModules, S3Object, S3Store } from './fauxqs-modules.js'
 
@@ -55,6 +56,9 @@ export class ObjectStore {
       const { queryBucket } = await import('./bucket-queries.js')
       return queryBucket(this.#store, this.#region, path.replaceAll('/', ''), searchParams)
     }
+    // A listing does not need the app either. Often, it is all that a function asks of its bucket.
+    const bucket = path.replace(/^\/|\/$/g, '')
+    if (request.method === 'GET' && this.#store.hasBucket(bucket)) return this.#list(bucket, searchParams)
     const creates =
       (request.method === 'PUT' && !searchParams.has('uploadId')) ||
       (request.method === 'POST' && searchParams.has('uploads'))
@@ -64,6 +68,24 @@ export class ObjectStore {
     if (creates && statusCode === 200) this.#kept.set(path, storedHeaders(request.headers))
     const reads = (request.method === 'GET' || request.method === 'HEAD') && statusCode < 400
     return { statusCode, headers: { ...headers, ...(reads ? this.#kept.get(path) : {}) }, body }
+  }
+
+  #list(bucket: string, query: URLSearchParams): Promise<S3Response> {
+    const headers: Record<string, string> = {
+      'x-amz-request-id': randomBytes(8).toString('hex').toUpperCase(),
+    }
+    return new Promise((resolve) => {
+      this.#modules.listObjects(
+        { params: { bucket }, query: Object.fromEntries(query) },
+        {
+          header: (name, value) => Object.assign(headers, { [name]: value }),
+          status: (statusCode) => ({
+            send: (text) => resolve({ statusCode, headers, body: new TextEncoder().encode(text) }),
+          }),
+        },
+        this.#store,
+      )
+    })
   }
 
   async #inject({ method, url, headers, body }: S3Request): Promise<S3Response> {
