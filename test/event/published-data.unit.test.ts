@@ -8,10 +8,11 @@ import { z } from 'zod'
 import { dataSchema } from '../../cli/contracts/data-schema.js'
 import { createConsumer, defineEvent, type OutboxEvent, on, type Upcast } from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox } from '../../lib/testing/index.js'
-import { capturedOutput } from '../support/output.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 const output = capturedOutput()
+emittedWarnings()
 
 const define = (schema: StandardSchemaV1, upcast?: Upcast) =>
   defineEvent('Paid', { version: upcast === undefined ? 1 : 2, aggregateType: 'Order', schema, upcast })

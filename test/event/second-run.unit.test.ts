@@ -4,7 +4,11 @@ import { z } from 'zod'
 import { hashOf, readSecondRun } from '../../lib/event/second-run.js'
 import { defineEvent } from '../../lib/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
+import { emittedWarnings } from '../support/output.js'
 import { toCents, toIso } from '../support/transforms.js'
+
+// Some of these schemas are meant to refuse their own result, which `create` warns of.
+emittedWarnings()
 
 const create = (schema: StandardSchemaV1, data: unknown) =>
   defineEvent('Paid', { version: 1, aggregateType: 'Order', schema }).create({ aggregateId: '1', data })

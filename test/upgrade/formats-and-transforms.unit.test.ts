@@ -5,7 +5,7 @@ import { detailSchema } from '../../cli/contracts/detail-schema.js'
 import * as current from '../../lib/index.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
 import { releaseCode } from '../support/earlier-releases.js'
-import { capturedOutput } from '../support/output.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from '../support/transforms.js'
 
 // Every writer's schema meets every consumer's, with and without `upcast`, across the releases.
@@ -14,6 +14,7 @@ type Release = typeof current
 type Fields = Record<'total' | 'at', Field>
 
 capturedOutput()
+emittedWarnings()
 const first = await releaseCode('0.1.0')
 const second = await releaseCode('0.2.0')
 
