@@ -80,7 +80,12 @@ interface MarkdownPage {
   readonly codes: readonly string[]
 }
 
+/** Hundreds of links lead to the same few pages. */
+const parsed = new Map<string, MarkdownPage>()
+
 function parsePage(path: string): MarkdownPage {
+  const known = parsed.get(path)
+  if (known !== undefined) return known
   const slugger = new GithubSlugger()
   const links: string[] = []
   const anchors = new Set<string>()
@@ -91,7 +96,9 @@ function parsePage(path: string): MarkdownPage {
     if (token.type === 'heading') anchors.add(slugger.slug(plainText(token)))
     if (token.type === 'codespan') codes.push(String(token['text']))
   })
-  return { links, anchors, codes }
+  const page = { links, anchors, codes }
+  parsed.set(path, page)
+  return page
 }
 
 /** Removes a heading's markup, as GitHub does for the anchor. */
