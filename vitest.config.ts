@@ -41,11 +41,21 @@ const V8_FLAGS = [
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1000000'] : []),
 ]
 
+/** The CDK would record a stack trace for each resource, which takes a tenth of a synth and which no test reads. */
+const CDK_CONTEXT = { 'aws:cdk:disable-creation-stack-traces': true }
+
 /** Tests that only synthesise. */
 const CONSTRUCTS = [
   'test/cdk/**/*.unit.test.ts',
   'test/deployment/**/*.unit.test.ts',
   'test/upgrade/**/*.unit.test.ts',
+]
+
+/** Simulations that need no engine, but take too long for `npm test`. */
+const SIMULATIONS = [
+  'test/bench/many-dead-letters.unit.test.ts',
+  'test/interleaving/in-memory.unit.test.ts',
+  'test/model/{runs,mutations}.unit.test.ts',
 ]
 
 const ISOLATED = testFiles(source('.')).filter(
@@ -55,10 +65,12 @@ const ISOLATED = testFiles(source('.')).filter(
 /** The one run in the local cloud that is part of `npm test`. */
 const END_TO_END = 'test/examples/minimal.int.test.ts'
 
-function unitTests(
-  name: string,
-  options: { include: string[]; exclude?: string[]; isolate?: true },
-): TestProjectInlineConfiguration {
+/** These only catch hangs. Some tests take over half a minute on a busy machine. */
+const LONG_TIMEOUTS = { testTimeout: 120_000, hookTimeout: 120_000 }
+
+type Options = TestProjectInlineConfiguration['test']
+
+function unitTests(name: string, options: Options): TestProjectInlineConfiguration {
   // Most take milliseconds, but some try hundreds of random cases, on a machine that may be busy.
   return { extends: true, test: { name, maxWorkers: 2, isolate: false, testTimeout: 20_000, ...options } }
 }
@@ -69,23 +81,22 @@ function unitTests(
  */
 function integrationTests(
   name: string,
-  groupOrder: number,
   include: string[],
+  options?: Options,
 ): TestProjectInlineConfiguration {
   return {
     extends: true,
     test: {
       name,
       include,
-      // One more than CI has cores, because these tests often wait for a function, a long poll or npm. Group 0 runs
-      // together with the unit tests, so it must have their number.
-      maxWorkers: groupOrder === 0 ? 2 : 3,
+      // One more than CI has cores, because these tests often wait for a function, a long poll or npm.
+      maxWorkers: 3,
       isolate: false,
-      // Runs the projects one after the other.
-      sequence: { groupOrder },
-      // These only catch hangs. Some tests take over half a minute on a busy machine.
-      testTimeout: 120_000,
-      hookTimeout: 120_000,
+      // They run after the unit tests. They are all one group, so no worker waits for the last file of a project.
+      sequence: { groupOrder: 1 },
+      setupFiles: ['test/support/runner/quick-cold-starts.ts'],
+      ...LONG_TIMEOUTS,
+      ...options,
     },
   }
 }
@@ -114,13 +125,12 @@ const config: ViteUserConfig = defineConfig({
       AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
       // The CDK's template validation takes seconds to load its WebAssembly engine. test/deployment runs it instead.
       CDK_VALIDATION: 'false',
-      // The CDK would record a stack trace for each resource, which takes a tenth of a synth and which no test reads.
-      CDK_CONTEXT_JSON: JSON.stringify({ 'aws:cdk:disable-creation-stack-traces': true }),
+      CDK_CONTEXT_JSON: JSON.stringify(CDK_CONTEXT),
     },
     setupFiles: [
       'test/support/runner/leave-nothing-behind.ts',
       'test/support/runner/seed.ts',
-      'test/support/runner/quick-bundling.ts',
+      'test/support/runner/quick-synths.ts',
       ...(isUneven ? ['test/support/runner/uneven-latency.ts'] : []),
     ],
     // .ci/run adds up the results of its runs.
@@ -129,20 +139,25 @@ const config: ViteUserConfig = defineConfig({
     projects: [
       unitTests('unit', {
         include: ['test/**/*.unit.test.ts', '{cli,local}/test/**/*.unit.test.ts'],
-        exclude: [...CONSTRUCTS, ...ISOLATED],
+        exclude: [...CONSTRUCTS, ...ISOLATED, ...SIMULATIONS],
       }),
-      unitTests('unit-isolated', { include: ISOLATED, isolate: true }),
-      unitTests('constructs', { include: CONSTRUCTS }),
-      integrationTests('end-to-end', 0, [END_TO_END]),
-      integrationTests('integration-guarantees', 1, ['test/guarantees/**/*.int.test.ts']),
-      integrationTests('integration-local', 2, ['local/test/**/*.int.test.ts']),
-      integrationTests('integration', 3, [
+      unitTests('unit-isolated', { include: ISOLATED, exclude: SIMULATIONS, isolate: true }),
+      unitTests('constructs', {
+        include: CONSTRUCTS,
+        // Nothing runs these apps, so they need no copies of the functions' code.
+        env: { CDK_CONTEXT_JSON: JSON.stringify({ ...CDK_CONTEXT, 'aws:cdk:disable-asset-staging': true }) },
+      }),
+      unitTests('end-to-end', { include: [END_TO_END], ...LONG_TIMEOUTS }),
+      integrationTests('integration-guarantees', ['test/guarantees/**/*.int.test.ts']),
+      integrationTests('integration-local', ['local/test/**/*.int.test.ts']),
+      integrationTests('integration', [
         'test/!(guarantees|interleaving)/**/*.int.test.ts',
         'cli/test/**/*.int.test.ts',
         `!${END_TO_END}`,
       ]),
       // These tests mock modules, which would affect other files in the same process. So they get their own project.
-      integrationTests('integration-interleaving', 4, ['test/interleaving/**/*.int.test.ts']),
+      integrationTests('integration-interleaving', ['test/interleaving/**/*.int.test.ts']),
+      integrationTests('integration-simulations', SIMULATIONS, { isolate: true }),
     ],
   },
 })

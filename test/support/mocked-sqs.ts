@@ -2,11 +2,7 @@ import type { SQSClient } from '@aws-sdk/client-sqs'
 import type { AwsClientStub } from 'aws-sdk-client-mock'
 import { afterAll, afterEach, beforeEach, vi } from 'vitest'
 
-/**
- * Makes every SQS call succeed at the start of each test, and restores variables and timers after it.
- *
- * Call `mockClient(SQSClient)` in the test file itself, because that is what gives the file a separate process.
- */
+/** Makes every SQS call succeed at the start of each test, and restores variables and timers after it. */
 export function setUpSqs(sqs: AwsClientStub<SQSClient>): AwsClientStub<SQSClient> {
   beforeEach(() => {
     sqs.reset()

@@ -21,8 +21,9 @@ const LONG = [
 ]
 
 /**
- * Starts the slowest files first, so that the run does not end with one busy worker. In a clean clone, Vitest has no
- * timings and starts with the largest files, but the slowest ones are small.
+ * Starts each project's slowest files first, so that the run does not end with one busy worker. In a clean clone, Vitest has no
+ * timings and starts with the largest files, but the slowest ones are small. A project's files stay together, because a
+ * worker's process ends when the next file belongs to another project.
  */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -30,6 +31,8 @@ export class LongestFirst extends BaseSequencer {
       const at = LONG.findIndex((path) => moduleId.endsWith(path))
       return at < 0 ? LONG.length : at
     }
-    return (await super.sort(files)).toSorted((one, other) => place(one) - place(other))
+    return (await super.sort(files)).toSorted(
+      (one, other) => one.project.name.localeCompare(other.project.name) || place(one) - place(other),
+    )
   }
 }

@@ -12,7 +12,9 @@ export function testFiles(root: string): string[] {
   )
 }
 
-/** Test files share a process, which halves their time. Those that replace modules or mock a whole class cannot. */
+/** Test files share a process, which halves their time. Those that replace modules or leave a class mocked cannot. */
 export function needsOwnProcess(file: string): boolean {
-  return /vi\.(mock|resetModules)\(|mockClient\([A-Z]/.test(readFileSync(file, 'utf8'))
+  const code = readFileSync(file, 'utf8')
+  const leavesMock = /(?<!setUpSqs\()mockClient\([A-Z]/.test(code) && !code.includes('.restore()')
+  return leavesMock || /vi\.(mock|resetModules)\(/.test(code)
 }

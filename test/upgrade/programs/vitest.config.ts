@@ -59,7 +59,7 @@ function projects(
     // The release's folder has a new path each time, so cached bundles would only pile up.
     env: { ...main.test?.env, OUTBOX_BUNDLE_CACHE: 'off' },
     execArgv: main.test?.execArgv,
-    setupFiles: ['leave-nothing-behind', 'seed', 'quick-bundling'].map((name) =>
+    setupFiles: ['leave-nothing-behind', 'seed', 'quick-synths', 'quick-cold-starts'].map((name) =>
       here(`../../support/runner/${name}.ts`),
     ),
     // Node loads the build itself, as it does from a user's node_modules.
