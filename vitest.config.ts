@@ -72,7 +72,10 @@ type Options = TestProjectInlineConfiguration['test']
 
 function unitTests(name: string, options: Options): TestProjectInlineConfiguration {
   // Most take milliseconds, but some try hundreds of random cases, on a machine that may be busy.
-  return { extends: true, test: { name, maxWorkers: 2, isolate: false, testTimeout: 20_000, ...options } }
+  return {
+    extends: true,
+    test: { name, maxWorkers: 2, isolate: false, testTimeout: 20_000, hookTimeout: 20_000, ...options },
+  }
 }
 
 /**
