@@ -109,6 +109,16 @@ it('replays to a consumer in another stack, and can read that record again', asy
   expect((await run('Replayer', 'replay --history')).json.replays).toMatchObject([{ to: 'Far' }])
 })
 
+it('resumes a replay to a consumer that was found through the bus', async () => {
+  // This role finds the consumer, but may not send to it.
+  const stopped = await run('Pauser', `replay --aggregate ${AGGREGATE} --to Far --yes`)
+  expect(stopped).toMatchObject({ code: 1, json: { sent: 0 } })
+  expect(await run('Replayer', `replay --resume ${stopped.json.id} --yes`)).toMatchObject({
+    code: 0,
+    json: { to: 'Far', sent: 1 },
+  })
+})
+
 it('replays with a role that may not read the bus', async () => {
   for (const to of ['Near', 'Cut', 'Far --consumer-stack Other'])
     expect((await run('Blind', `replay --aggregate ${AGGREGATE} --dry-run --to ${to}`)).code).toBe(0)
