@@ -61,7 +61,7 @@ describe('with 100,000 dead letters in the bucket', () => {
     const events = Array.from({ length: 20 }, (_, place) => ({ eventId: eventIdOf(place) }))
     expect(json).toMatchObject({ events, more: true, mayLackOlder: false })
     expect(hints?.[0]).toContain('There are 2000 or more')
-    expect(letters).toMatchObject({ downloads: 21, calls: 25 })
+    expect(letters).toMatchObject({ downloads: 21, calls: 26 })
   })
 
   it('show downloads only the last one', async () => {

@@ -61,7 +61,7 @@ export async function copyInbox({ clients, leftover, now, tally, isInterrupted }
 }
 
 /** The projection leaves out the user's own attributes, and the payloads of held events. */
-async function* formerItems(
+export async function* formerItems(
   { documents }: AwsClients,
   { former: { tableName, keys, ttlAttribute } }: Inboxes,
   name: string,

@@ -9,6 +9,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
+import type { Consumer } from '../shared/consumers/consumer.js'
 import { type ConsumerQueue, queueName } from '../shared/consumers/consumer-queue.js'
 import { deploymentOf } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
@@ -56,23 +57,32 @@ export interface Recovered {
   readonly complete: boolean
 }
 
+interface FoundSubscription extends Omit<Subscription, 'findRepeats'> {
+  readonly describe: () => Promise<Consumer>
+}
+
 /** Empties a subscriber's undelivered queue into its consumer's queue. */
-export function recover(run: RecoverRun, custom: string): Operation<RecoverPlan & Subscription, Recovered> {
+export function recover(
+  run: RecoverRun,
+  custom: string,
+): Operation<RecoverPlan & FoundSubscription, Recovered> {
   return {
-    select: async (feedback) => {
-      const subscription = await findSubscription(run, custom, feedback)
+    select: async () => {
+      const subscription = await findSubscription(run, custom)
       const records = (await queueDepth(run.clients, Promise.resolve(subscription.undeliveredUrl))) ?? 0
       return { ...subscription, name: run.name, records }
     },
-    apply: (plan, feedback) => sendUndelivered(run, plan, feedback),
+    apply: async (plan, feedback) => {
+      const findRepeats = await repeatsFor(run, plan.describe(), feedback)
+      return sendUndelivered(run, { ...plan, findRepeats }, feedback)
+    },
   }
 }
 
 async function findSubscription(
   { clients, outbox, name, options }: RecoverRun,
   custom: string,
-  feedback: Feedback,
-): Promise<Subscription> {
+): Promise<FoundSubscription> {
   const deployment = deploymentOf(clients, outbox)
   const { queue: consumer } = await namedQueue(deployment, name, options)
   const subscriber = (await subscribersOnBus(deployment)).find(
@@ -83,9 +93,8 @@ async function findSubscription(
     throw new CliError(
       `Consumer ${name} has no subscriber with an undelivered queue on ${custom}. Check --stack and --outbox, or run \`outbox doctor\``,
     )
-  const described = deployment.consumer({ name, queueArn: subscriber.targetArn })
-  const findRepeats = await repeatsFor({ clients, outbox, options }, described, feedback)
-  return { eventBusArn: custom, consumer, findRepeats, undeliveredUrl: await queueUrl(clients, arn) }
+  const describe = (): Promise<Consumer> => deployment.consumer({ name, queueArn: subscriber.targetArn })
+  return { eventBusArn: custom, consumer, describe, undeliveredUrl: await queueUrl(clients, arn) }
 }
 
 /** @throws the SDK's error */

@@ -1,6 +1,7 @@
 // While a deployment renames a consumer, an event can be handled under the former name and also wait for the new one.
 // Until the former inbox is copied, only that inbox knows that the event is a duplicate.
 
+import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../lib/consumer/inbox/inbox-store.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { errorLine, isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
@@ -12,10 +13,14 @@ import { leftoverText } from '../shared/leftovers/describe.js'
 import { findLeftovers } from '../shared/leftovers/find-leftovers.js'
 import { type Leftover, recoverText, reportedUntil } from '../shared/leftovers/leftover.js'
 import { readInbox } from '../shared/outcomes/evidence.js'
+import { formerItems } from './copy-inbox.js'
 import type { RecoverOptions } from './options.js'
 
-/** Finds the events that would take effect again. Returns, by event ID, why each must stay. */
+/** Finds the events that would take effect again. Returns, by event ID, why each must stay. @throws the SDK's error */
 export type FindRepeats = (eventIds: readonly string[]) => Promise<ReadonlyMap<string, string>>
+
+/** A scan keeps only what was handled since this long before the deployment, so that it fits into memory. Milliseconds. */
+const LOOK_BACK = 3_600_000
 
 interface Search {
   readonly clients: AwsClients
@@ -27,16 +32,20 @@ interface Search {
 export async function repeatsFor(
   search: Search,
   consumer: Consumer | Promise<Consumer>,
-  { note }: Feedback,
+  feedback: Feedback,
 ): Promise<FindRepeats> {
   const onError = (error: unknown): Leftover[] => {
-    if (!isDenied(error)) note(`Cannot look for a former inbox: ${errorLine(error, search.options)}`)
+    if (!isDenied(error)) feedback.note(`Cannot look for a former inbox: ${errorLine(error, search.options)}`)
     return []
   }
   const inboxes = await Promise.resolve(consumer)
     .then((one) => uncopiedInboxes(search, one, onError))
     .catch(onError)
-  return (eventIds) => repeatsIn(search, inboxes, eventIds)
+  const finders = inboxes.map((leftover) => repeatsIn(search, leftover, feedback))
+  return async (eventIds) => {
+    const found = await Promise.all(finders.map((find) => find(eventIds)))
+    return new Map(found.flatMap((repeats) => [...repeats]))
+  }
 }
 
 async function uncopiedInboxes(
@@ -57,28 +66,61 @@ async function uncopiedInboxes(
 }
 
 /** An event that today's inbox has too is harmless, because the consumer skips it. */
-export async function repeatsIn(
+export function repeatsIn(
   { clients, options }: Omit<Search, 'outbox'>,
-  leftovers: readonly Leftover[],
-  eventIds: readonly string[],
-): ReturnType<FindRepeats> {
-  const repeats = new Map<string, string>()
-  for (const leftover of leftovers) {
-    const { address, consumer = '', inboxes } = leftover
-    const former = await readInbox(clients, { name: address, inbox: inboxes?.former }, eventIds, options)
-    const current = await readInbox(clients, { name: consumer, inbox: inboxes?.current }, eventIds, options)
-    const place = leftoverText(leftover)
-    for (const [at, eventId] of eventIds.entries()) {
-      const record = current[at]?.kind === 'handled' ? undefined : former[at]
-      if (record?.kind === 'handled')
-        repeats.set(
-          eventId,
-          `only ${place} knows that it was handled, so it would take effect again. First run ${recoverText(leftover)}. ` +
-            `If ${consumer} is meant to start over, replay its events first instead`,
-        )
-      if (record?.kind === 'unread' && !isDenied(record.cause))
-        repeats.set(eventId, `cannot read ${place}: ${record.error}`)
-    }
+  leftover: Leftover,
+  feedback: Feedback,
+): FindRepeats {
+  const { address, consumer = '', inboxes } = leftover
+  const why =
+    `only ${leftoverText(leftover)} knows that it was handled, so it would take effect again. First run ${recoverText(leftover)}. ` +
+    `If ${consumer} is meant to start over, replay its events first instead`
+  let scanned: WasHandled | undefined
+  const handledBefore = async (eventIds: readonly string[]): Promise<string[]> => {
+    if (scanned !== undefined) return eventIds.filter(scanned)
+    const records = await readInbox(clients, { name: address, inbox: inboxes?.former }, eventIds, options)
+    const [first] = records
+    if (first?.kind !== 'unread') return eventIds.filter((_, at) => records[at]?.kind === 'handled')
+    if (!isDenied(first.cause)) throw first.cause
+    scanned = await scanFormerInbox(clients, leftover, feedback)
+    return eventIds.filter(scanned)
   }
-  return repeats
+  return async (eventIds) => {
+    const handled = await handledBefore(eventIds)
+    const current = await readInbox(clients, { name: consumer, inbox: inboxes?.current }, handled, options)
+    return new Map(
+      handled.filter((_, at) => current[at]?.kind !== 'handled').map((eventId) => [eventId, why]),
+    )
+  }
+}
+
+type WasHandled = (eventId: string) => boolean
+
+/** The grants allow reading by key only under today's name, but `grantRecover` allows a scan. */
+async function scanFormerInbox(
+  clients: AwsClients,
+  leftover: Leftover,
+  { note, isInterrupted }: Feedback,
+): Promise<WasHandled> {
+  const { address, inboxes } = leftover
+  if (inboxes === undefined) return () => false
+  const { keys, ttlAttribute } = inboxes.former
+  // An outside effect's record has no time but its expiry.
+  const earliestExpiry = (reportedUntil(leftover) - LOOK_BACK) / 1_000
+  const handled = new Set<unknown>()
+  note(`Scanning ${leftoverText(leftover)} for events that were already handled`)
+  try {
+    for await (const items of formerItems(clients, inboxes, address)) {
+      if (isInterrupted()) break
+      for (const item of items) {
+        const isDone = INBOX_ATTRIBUTE.handledAt in item || item[INBOX_ATTRIBUTE.effectStatus] === 'COMPLETED'
+        if (isDone && Number(item[ttlAttribute]) >= earliestExpiry) handled.add(item[keys.partitionKey])
+      }
+    }
+  } catch (error) {
+    if (!isDenied(error)) throw error
+    note('That needs `grantRecover`. An event that came while the consumer was renamed may take effect again')
+  }
+  return (eventId) =>
+    [inboxKey, effectKey].some((keyOf) => handled.has(keyOf(address, eventId, keys)[keys.partitionKey]))
 }

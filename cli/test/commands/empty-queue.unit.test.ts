@@ -128,7 +128,7 @@ it.each<[Queue, number]>([
   const eventBusArn = 'arn:aws:events:us-east-1:1:event-busv2/shop/1'
   const subscription = {
     eventBusArn,
-    consumer: BOOKS,
+    consumer: { ...BOOKS, maxMessageBytes: 1_024 },
     undeliveredUrl: 'queue',
     findRepeats: async () => new Map(),
   }

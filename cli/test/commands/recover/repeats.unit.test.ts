@@ -1,7 +1,8 @@
-import { BatchGetCommand } from '@aws-sdk/lib-dynamodb'
+import { BatchGetCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
+import { UNATTENDED } from '../../../commands/operation.js'
 import { repeatsIn } from '../../../commands/recover/repeats.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { Leftover } from '../../../commands/shared/leftovers/leftover.js'
@@ -19,26 +20,51 @@ const FORMER: Leftover = {
 }
 const effect = (status: string) => ({
   ...effectKey('Old', 'e1', keys),
+  ttl: 60,
   [INBOX_ATTRIBUTE.effectStatus]: status,
 })
+const record = (name: string) => ({ ...inboxKey(name, 'e1', keys), ttl: 60, [INBOX_ATTRIBUTE.handledAt]: '' })
+const DENIED = Object.assign(new Error(), { name: 'AccessDeniedException' })
 
-it.each<[string, boolean, object[] | string]>([
-  ['only the former inbox has it', true, [inboxKey('Old', 'e1', keys)]],
-  ['its outside effect ended under the former name', true, [effect('COMPLETED')]],
-  ['its outside effect only started', false, [effect('INPROGRESS')]],
-  [
-    'both inboxes have it, as after a rebuild',
-    false,
-    [inboxKey('Old', 'e1', keys), inboxKey('New', 'e1', keys)],
-  ],
-  ['no inbox has it', false, []],
-  ['the read fails', true, 'ThrottlingException'],
-  ['the role may not read', false, 'AccessDeniedException'],
-])('if %s, an event stays: %s', async (_, stays, answer) => {
+function setUp() {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(clients.close)
-  const table = mockClient(clients.documents)
-  if (typeof answer === 'string') table.rejects({ name: answer })
-  else table.on(BatchGetCommand).resolves({ Responses: { inbox: answer } })
-  expect((await repeatsIn({ clients, options: {} }, [FORMER], ['e1'])).has('e1')).toBe(stays)
+  const note = vi.fn()
+  const find = repeatsIn({ clients, options: {} }, FORMER, { ...UNATTENDED, note })
+  return {
+    table: mockClient(clients.documents).rejects(DENIED),
+    note,
+    stays: async () => (await find(['e1'])).has('e1'),
+  }
+}
+
+describe.each(['get', 'scan'])('with a role that may %s the former records', (way) => {
+  it.each<[string, boolean, object[]]>([
+    ['only the former inbox has it', true, [record('Old')]],
+    ['its outside effect ended under the former name', true, [effect('COMPLETED')]],
+    ['its outside effect only started', false, [effect('INPROGRESS')]],
+    ['both inboxes have it, as after a rebuild', false, [record('Old'), record('New')]],
+    ['no inbox has it', false, []],
+  ])('if %s, an event stays: %s', async (_, expected, Items) => {
+    const { table, stays } = setUp()
+    table.on(ScanCommand).resolves({ Items })
+    table.on(BatchGetCommand).callsFake(async (input) => {
+      if (way === 'scan' && JSON.stringify(input).includes('#Old#')) throw DENIED
+      return { Responses: { inbox: Items } }
+    })
+    expect([await stays(), await stays()]).toEqual([expected, expected])
+    expect(table.commandCalls(ScanCommand)).toHaveLength(way === 'scan' ? 1 : 0)
+  })
+})
+
+it('names the grant, and holds nothing back, if the role may read nothing', async () => {
+  const { stays, note } = setUp()
+  expect(await stays()).toBe(false)
+  expect(note).toHaveBeenLastCalledWith(expect.stringContaining('grantRecover'))
+})
+
+it('does not take a failed read for an empty inbox', async () => {
+  const { table, stays } = setUp()
+  table.on(BatchGetCommand).rejects(new Error('Throttled'))
+  await expect(stays()).rejects.toThrow('Throttled')
 })
