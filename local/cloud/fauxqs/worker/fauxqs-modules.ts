@@ -1,5 +1,6 @@
 import type { BuildAppOptions } from 'fauxqs'
 import type { JsonRecord } from '../../core/json.js'
+import type { S3Routes } from './s3-routes.js'
 import { VALID_TEXT } from './send-messages.js'
 
 type Stores = NonNullable<BuildAppOptions['stores']>
@@ -10,7 +11,6 @@ export type SqsMessage = SqsQueue['messages'][number]
 export type ReceivedMessage = ReturnType<SqsQueue['dequeue']>[number]
 export type S3Store = Stores['s3Store']
 export type S3Object = ReturnType<S3Store['getObject']>
-export type FauxqsApp = Awaited<ReturnType<typeof import('fauxqs')['buildApp']>>
 
 /** An SQS action of the emulator. Only ReceiveMessage returns a promise, and it is told not to wait. */
 export type SqsAction = (
@@ -18,16 +18,6 @@ export type SqsAction = (
   store: SqsStore,
   request: { readonly headers: Readonly<Record<string, string>> },
 ) => JsonRecord
-
-interface S3ActionRequest {
-  readonly params: { readonly bucket: string }
-  readonly query: Readonly<Record<string, string>>
-}
-
-interface S3ActionReply {
-  readonly header: (name: string, value: string) => void
-  readonly status: (code: number) => { readonly send: (body: string) => void }
-}
 
 /** Why SQS refuses a call or an entry of a batch. */
 export interface Refusal {
@@ -59,11 +49,8 @@ export interface FauxqsModules {
     ): SqsMessage
   }
   readonly S3Store: new () => S3Store
-  /** Loads the HTTP framework behind S3. That takes longer than everything else, so it only happens on demand. */
-  readonly buildApp: (options: BuildAppOptions) => Promise<FauxqsApp>
-  /** Answers ListObjects and ListObjectsV2 without that framework. */
-  readonly listObjects: (request: S3ActionRequest, reply: S3ActionReply, store: S3Store) => void
-  readonly snsStore: Stores['snsStore']
+  /** Loads S3's actions. Many runs never use their buckets, so this only happens on demand. */
+  readonly addS3Routes: (routes: S3Routes, store: S3Store) => Promise<void>
   readonly SqsError: SqsErrorConstructor
   readonly QueueDoesNotExistError: new () => SqsError
   /** By operation: `SendMessage`. */
@@ -101,11 +88,9 @@ export const EMULATOR_OPERATIONS: readonly string[] = [
  */
 export async function loadFauxqs(fauxqsUrl: string): Promise<FauxqsModules> {
   const load = async (path: string) => import(new URL(path, fauxqsUrl).href)
-  const [sqsStore, s3Store, s3List, snsStore, errors, sqsTypes, md5, actions] = await Promise.all([
+  const [sqsStore, s3Store, errors, sqsTypes, md5, actions] = await Promise.all([
     load('./sqs/sqsStore.js'),
     load('./s3/s3Store.js'),
-    load('./s3/actions/listObjects.js'),
-    load('./sns/snsStore.js'),
     load('./common/errors.js'),
     load('./sqs/sqsTypes.js'),
     load('./common/md5.js'),
@@ -119,9 +104,7 @@ export async function loadFauxqs(fauxqsUrl: string): Promise<FauxqsModules> {
   return {
     SqsStore: sqsStore.SqsStore,
     S3Store: s3Store.S3Store,
-    buildApp: async (options) => (await load('')).buildApp(options),
-    listObjects: s3List.listObjects,
-    snsStore: new snsStore.SnsStore(),
+    addS3Routes: async (routes, store) => (await load('./s3/s3Router.js')).registerS3Routes(routes, store),
     SqsError: errors.SqsError,
     QueueDoesNotExistError: errors.QueueDoesNotExistError,
     actions: new Map(actions),

@@ -1,16 +1,7 @@
-import { randomBytes } from 'node:crypto'
 import type { S3Request, S3Response } from '../worker-message.js'
-import type { FauxqsApp, FauxqsModules, S3Object, S3Store } from './fauxqs-modules.js'
+import type { FauxqsModules, S3Object, S3Store } from './fauxqs-modules.js'
+import { S3Routes } from './s3-routes.js'
 
-/** Connection headers, and headers that the gateway has already handled and the emulator would handle again. */
-const NOT_FORWARDED = new Set([
-  'host',
-  'connection',
-  'keep-alive',
-  'transfer-encoding',
-  'content-length',
-  'expect',
-])
 /** Headers that are stored with an object and returned with it. The emulator itself only stores the content type. */
 const STORED_HEADERS = ['content-encoding', 'content-language', 'content-disposition', 'cache-control']
 
@@ -26,7 +17,7 @@ export class ObjectStore {
   readonly #region: string
   /** The stored headers of each object, by path. */
   readonly #kept = new Map<string, Readonly<Record<string, string>>>()
-  #app: FauxqsApp | undefined
+  #routes: S3Routes | undefined
   #latest: Promise<unknown> = Promise.resolve()
 
   constructor(modules: FauxqsModules, region: string) {
@@ -47,7 +38,7 @@ export class ObjectStore {
   async #handle(request: S3Request): Promise<S3Response> {
     const { pathname, searchParams } = new URL(request.url, 'http://s3')
     const path = decodeURIComponent(pathname)
-    // Creating a bucket does not need the HTTP app, which is slow to load. Many runs never use their buckets.
+    // Creating a bucket does not load the routes.
     if (request.method === 'PUT' && BUCKET_URL.test(request.url)) {
       this.#store.createBucket(path.slice(1))
       return { statusCode: 200, headers: { location: path }, body: new Uint8Array() }
@@ -56,59 +47,24 @@ export class ObjectStore {
       const { queryBucket } = await import('./bucket-queries.js')
       return queryBucket(this.#store, this.#region, path.replaceAll('/', ''), searchParams)
     }
-    // A listing does not need the app either. Often, it is all that a function asks of its bucket.
-    const bucket = path.replace(/^\/|\/$/g, '')
-    if (request.method === 'GET' && this.#store.hasBucket(bucket)) return this.#list(bucket, searchParams)
     const creates =
       (request.method === 'PUT' && !searchParams.has('uploadId')) ||
       (request.method === 'POST' && searchParams.has('uploads'))
     const refusal = creates ? refusedWrite(request.headers, this.#etag(path)) : undefined
     if (refusal !== undefined) return refusal
-    const { statusCode, headers, body } = await this.#inject(request)
+    const { statusCode, headers, body } = await this.#route(request)
     if (creates && statusCode === 200) this.#kept.set(path, storedHeaders(request.headers))
     const reads = (request.method === 'GET' || request.method === 'HEAD') && statusCode < 400
     return { statusCode, headers: { ...headers, ...(reads ? this.#kept.get(path) : {}) }, body }
   }
 
-  #list(bucket: string, query: URLSearchParams): Promise<S3Response> {
-    const headers: Record<string, string> = {
-      'x-amz-request-id': randomBytes(8).toString('hex').toUpperCase(),
+  async #route(request: S3Request): Promise<S3Response> {
+    if (this.#routes === undefined) {
+      const routes = new S3Routes()
+      await this.#modules.addS3Routes(routes, this.#store)
+      this.#routes = routes
     }
-    return new Promise((resolve) => {
-      this.#modules.listObjects(
-        { params: { bucket }, query: Object.fromEntries(query) },
-        {
-          header: (name, value) => Object.assign(headers, { [name]: value }),
-          status: (statusCode) => ({
-            send: (text) => resolve({ statusCode, headers, body: new TextEncoder().encode(text) }),
-          }),
-        },
-        this.#store,
-      )
-    })
-  }
-
-  async #inject({ method, url, headers, body }: S3Request): Promise<S3Response> {
-    const { buildApp, SqsStore, snsStore } = this.#modules
-    this.#app ??= await buildApp({
-      logger: false,
-      stores: { sqsStore: new SqsStore(), snsStore, s3Store: this.#store },
-    })
-    const forwarded = Object.entries(headers).filter(([name]) => !NOT_FORWARDED.has(name))
-    const response = await this.#app.inject({
-      method: method as 'POST',
-      url,
-      headers: { ...Object.fromEntries(forwarded), host: 'localhost' },
-      ...(body.length === 0 ? {} : { payload: Buffer.from(body) }),
-    })
-    const answered: Record<string, string> = {}
-    for (const [name, value] of Object.entries(response.headers)) {
-      if (value !== undefined && !NOT_FORWARDED.has(name)) answered[name] = String(value)
-    }
-    // The response to HEAD gives the length of the object, not of its own body.
-    const length = response.headers['content-length']
-    if (method === 'HEAD' && length !== undefined) answered['content-length'] = String(length)
-    return { statusCode: response.statusCode, headers: answered, body: response.rawPayload }
+    return this.#routes.answer(request)
   }
 
   /** Undefined if there is no such object. */
