@@ -28,6 +28,7 @@ import { AccessKeys } from './gateway/access-keys.js'
 import { serviceBackend } from './gateway/backend.js'
 import { Gateway } from './gateway/gateway.js'
 import { inMemoryHandler } from './gateway/in-memory-handler.js'
+import { scopeOnlySigner } from './gateway/unsigned.js'
 import type { Grant } from './iam/grants.js'
 import { createIam } from './iam/iam.js'
 import type { PolicyRegistry } from './iam/policy-registry.js'
@@ -142,6 +143,7 @@ export async function startLocalCloud(
       endpoint,
       region,
       credentials: keys.of(caller),
+      signer: scopeOnlySigner({ credentials: keys.of(caller), region }),
       requestHandler: inMemoryHandler((request) => gateway.answer(request)),
     }),
     authorise: iam.authorise,
@@ -309,6 +311,8 @@ function hasTables(stacks: readonly StackArtifact[]): boolean {
  * https://docs.aws.amazon.com/sdkref/latest/guide/settings-reference.html
  */
 const SERVICE_CLIENT_SETTINGS = {
+  /** These clients never change their middleware. */
+  cacheMiddleware: true,
   defaultsMode: 'standard',
   /** Callers retry on the cloud's clock; the SDK would wait in real time. */
   maxAttempts: 1,

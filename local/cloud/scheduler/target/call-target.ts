@@ -5,6 +5,7 @@ import { asRecord, parseJson } from '../../core/json.js'
 import type { LocalEnvironment, ServiceClientConfig } from '../../core/resource-provider.js'
 import type { Caller } from '../../core/service.js'
 import { invokeFunction, type QueueSender, recordDelivery } from '../../events/targets/deliver.js'
+import { unsignedAuthorization } from '../../gateway/unsigned.js'
 import type { ScheduleTarget } from './schedule-target.js'
 
 export interface CallEnvironment {
@@ -102,7 +103,7 @@ function jsonRequest(
 ): HttpRequest {
   const { signingName = service, target = service, version = '1.0' } = JSON_SERVICES[service] ?? {}
   const headers = {
-    authorization: authorization(signingName, config),
+    authorization: unsignedAuthorization(signingName, config),
     'content-type': `application/x-amz-json-${version}`,
     'x-amz-target': `${target}.${operation}`,
   }
@@ -120,17 +121,11 @@ function invokeRequest(payload: string, config: ServiceClientConfig): HttpReques
     method: 'POST',
     path: `/2015-03-31/functions/${encodeURIComponent(FunctionName)}/invocations`,
     headers: {
-      authorization: authorization('lambda', config),
+      authorization: unsignedAuthorization('lambda', config),
       ...(typeof InvocationType === 'string' && { 'x-amz-invocation-type': InvocationType }),
     },
     body: typeof Payload === 'string' ? Payload : '',
   })
-}
-
-/** Builds a header without a real signature. The gateway only reads the scope: who signed, and for which service. */
-function authorization(signingName: string, { credentials, region }: ServiceClientConfig): string {
-  const scope = `${credentials.accessKeyId}/19700101/${region}/${signingName}/aws4_request`
-  return `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host, Signature=none`
 }
 
 function errorOf(statusCode: number, headers: Readonly<Record<string, string>>, body: string): AwsError {
