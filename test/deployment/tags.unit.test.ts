@@ -1,4 +1,3 @@
-import { loadAwsServiceSpecSync } from '@aws-cdk/aws-service-spec'
 import { App, Stack, Tags } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
@@ -8,7 +7,7 @@ import { expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 
 import { asTemplate } from './cloudformation/deployed-template.js'
-import { unsettableProperties } from './cloudformation/schemas.js'
+import { database, unsettableProperties } from './cloudformation/schemas.js'
 
 const TAG = { Key: 'team', Value: 'orders' }
 
@@ -38,10 +37,9 @@ function resources(tag: (app: App) => void) {
 }
 
 it('Tags.of(app) reaches every resource that CloudFormation can tag', () => {
-  const specification = loadAwsServiceSpecSync()
   const taggable = resources((app) => Tags.of(app).add(TAG.Key, TAG.Value)).flatMap(
     ([id, { Type, Properties }]) => {
-      const { properties, tagInformation } = specification
+      const { properties, tagInformation } = database
         .lookup('resource', 'cloudFormationType', 'equals', Type)
         .only()
       const name =

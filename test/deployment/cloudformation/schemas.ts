@@ -1,5 +1,5 @@
 import { loadAwsServiceSpecSync } from '@aws-cdk/aws-service-spec'
-import type { PropertyType, ResourceProperties } from '@aws-cdk/service-spec-types'
+import type { PropertyType, ResourceProperties, SpecDatabase } from '@aws-cdk/service-spec-types'
 import { App, CloudFormationValidatePlugin } from 'aws-cdk-lib'
 import { isRecord, type JsonRecord } from '../../../local/cloud/core/json.js'
 import type { DeployedTemplate } from './deployed-template.js'
@@ -35,7 +35,8 @@ export function schemaErrors(paths: readonly string[]): ReadonlyMap<string, read
   return errors
 }
 
-const database = loadAwsServiceSpecSync()
+/** CloudFormation's resource types. They also take seconds to load. */
+export const database: SpecDatabase = loadAwsServiceSpecSync()
 
 /** Finds what the CDK's validation misses: read-only properties, and a list where a map belongs. */
 export function unsettableProperties({ resources }: DeployedTemplate): string[] {
