@@ -191,7 +191,7 @@ function expiresAfter({ retry, retention }: TriesOptions): number {
  */
 function longestLife(
   retry: ConsumerRetrySettings,
-  { maxReceiveCount, visibilityTimeout, hold }: TriesOptions,
+  { maxReceiveCount, formerReceiveCount, visibilityTimeout, hold }: TriesOptions,
 ): number {
   const crash = seconds(visibilityTimeout)
   const allWaits = Math.max(retrySeconds(retry), hold === undefined ? 0 : seconds(hold.deadline))
@@ -199,7 +199,17 @@ function longestLife(
     seconds(retry.backoffCap),
     hold === undefined ? 0 : Math.ceil(usualHoldWait(seconds(hold.retryAfter), seconds(hold.deadline), true)),
   )
-  return Math.min(allWaits + maxReceiveCount * crash, maxReceiveCount * Math.max(crash, oneWait))
+  const oneTry = Math.max(crash, seconds(retry.backoffCap))
+  // Only a held event's checks are further apart, and they end at its deadline. Some settings of 0.3.0 need that closer
+  // count. A definition does without it, because its defaults are chosen by this sum, and must not change.
+  const checks =
+    hold === undefined || formerReceiveCount === undefined
+      ? maxReceiveCount
+      : Math.min(maxReceiveCount, Math.ceil(seconds(hold.deadline) / Math.max(1, oneWait)) + 1)
+  return Math.min(
+    allWaits + maxReceiveCount * crash,
+    maxReceiveCount * oneTry + checks * Math.max(0, oneWait - oneTry),
+  )
 }
 
 /** S3's lifecycle rules count whole days. */

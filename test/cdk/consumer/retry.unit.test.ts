@@ -156,6 +156,18 @@ describe('`retry` with `hold`', () => {
     expect(Number(variables(template(), 'Handler')['OUTBOX_CONSUMER_MAX_RECEIVE_COUNT'])).toBeGreaterThan(151)
   })
 
+  it('accepts a retention that fits because only a few checks take longer than a crash', () => {
+    const { template } = setUpConsumerStack({
+      ...HELD,
+      visibilityTimeout: Duration.seconds(144),
+      retention: Duration.hours(29),
+      hold: { deadline: Duration.minutes(32), retryAfter: Duration.seconds(77) },
+      retry: { giveUpAfter: Duration.hours(5), backoffCap: Duration.seconds(64) },
+    })
+    // As with 0.3.0.
+    expect(variables(template(), 'Handler')['OUTBOX_CONSUMER_MAX_RECEIVE_COUNT']).toBe('611')
+  })
+
   it('synth warns about a deadline that ends before the retries do', () => {
     const { stack } = setUpConsumerStack({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
     expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
