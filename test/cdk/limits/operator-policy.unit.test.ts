@@ -160,7 +160,11 @@ describe('the rights to look for leftovers', () => {
       const operator = managed(stack)
       new TransactionalOutbox(stack, 'Outbox', { monitoring: false })[grant](operator)
       operator.addStatements(statementOf(characters))
-      return JSON.stringify(Template.fromStack(stack).findResources('AWS::IAM::ManagedPolicy'))
+      // cdk-nag 2 runs before the statements are left out, so its suppressions always name the patterns.
+      return JSON.stringify(
+        Template.fromStack(stack).findResources('AWS::IAM::ManagedPolicy'),
+        (key, value) => (key === 'cdk_nag' ? undefined : value),
+      )
     }
     expect(rendered(0)).toContain('DescribeStackEvents')
     expect(rendered(4_000)).not.toMatch(/DescribeStack|Shop-\*|null/)
