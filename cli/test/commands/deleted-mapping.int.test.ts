@@ -1,6 +1,8 @@
 // Someone deletes a mapping, and later creates another by hand. The grants still name the first. The tests run in order.
 
 import { Lambda } from '@aws-sdk/client-lambda'
+import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
+import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { afterAll, beforeEach, expect, it, vi } from 'vitest'
 import { systemClock } from '../../../lib/util/clock.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
@@ -11,6 +13,7 @@ import { addFunction, signIn } from './set-up.js'
 
 const { cloud, write } = await setUpCliCloud({ monitoring: false }, (stack, outbox) => {
   const mail = outbox.addConsumer('Mail', { events: [thingHappened], handler: addFunction(stack, 'Handler') })
+  mail.handler.addEventSource(new SqsEventSource(new Queue(stack, 'Returns')))
   const operator = addFunction(stack, 'Operator')
   for (const owner of [outbox, mail]) {
     owner.grantOperate(operator)
@@ -43,6 +46,9 @@ async function mappingFindings(): Promise<Finding[]> {
 it("the sweeper delivers within minutes once the relay's mapping is gone", async () => {
   await lambda.deleteEventSourceMapping({ UUID: relay.UUID })
   await cloud.clock.advance('1m')
+  const asSweeper = new Lambda(await cloud.clientConfigAs('Shop/Outbox/Sweeper'))
+  const read = asSweeper.getEventSourceMapping({ UUID: relay.UUID }).finally(() => asSweeper.destroy())
+  await expect(read).rejects.toMatchObject({ name: 'AccessDeniedException' })
   await write('a')
   await cloud.clock.advance('4m')
   await signIn(cloud)
@@ -98,10 +104,18 @@ it("a consumer's mapping is reported when it is gone, and found when it was crea
     { result: 'problem', mend: RUNBOOK },
   ])
 
+  // The function's other queue must not be taken for the consumer's.
+  await signIn(cloud)
+  const guess = await runInShop(cloud, 'pause --consumer Mail --consumer-stack Shop --yes'.split(' '))
+  expect(guess).toMatchObject({ code: 1, error: expect.stringContaining('--to-queue') })
+
+  await signIn(cloud, 'Shop/Operator')
   const { UUID: id } = await lambda.createEventSourceMapping({ ...old, FunctionName: old.FunctionArn })
   await cloud.clock.advance('10s')
   const pause = 'pause --consumer Mail --yes'
-  expect(await run(pause, 1)).toMatchObject({ error: RUNBOOK, parts: [{ id, state: 'running' }] })
+  const inStack = `${pause} --consumer-stack Shop --to-queue ${cloud.physicalId('Shop/Outbox/Mail/Queue')}`
+  for (const command of [pause, inStack])
+    expect(await run(command, 1)).toMatchObject({ error: RUNBOOK, parts: [{ id, state: 'running' }] })
   await signIn(cloud)
-  expect(await run(pause)).toMatchObject({ parts: [{ id, state: 'paused' }] })
+  expect(await run(inStack)).toMatchObject({ parts: [{ id, state: 'paused' }] })
 })

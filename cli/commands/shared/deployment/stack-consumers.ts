@@ -10,6 +10,7 @@ import { CliError, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import { functionVariable, type OutboxResources } from '../aws/find-outbox.js'
+import { listMappings } from '../aws/mappings.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from '../consumers/consumer-queue.js'
@@ -44,7 +45,7 @@ export async function queueInStack(
     throw new CliError(
       `Stack ${stack} has two consumers named ${name}: give one of them another \`consumerName\``,
     )
-  const arns = fn.queueArns
+  const arns = fn.mayLackMapping ? await listedQueues(deployment.clients, fn) : fn.queueArns
   const wanted = requested ?? fn.ownQueueUrl
   const [arn, another] =
     wanted === undefined ? arns : arns.filter((each) => queueName(each) === queueName(wanted))
@@ -62,7 +63,25 @@ export async function queueInStack(
     throw new CliError(
       `Consumer ${name} of stack ${stack} reads several queues: choose the one that its rule fills with --to-queue <url>. They are ${queues}`,
     )
+  // If the consumer's own mapping is gone, the function's only queue is another one.
+  if (fn.mayLackMapping && wanted === undefined)
+    throw new CliError(
+      `A mapping of stack ${stack} is gone or cannot be read. If ${queues} is the queue of consumer ${name}, pass its URL with --to-queue`,
+    )
   return arn
+}
+
+/** Adds the queues of mappings that were created by hand. */
+async function listedQueues(
+  clients: AwsClients,
+  { functionArn, queueArns }: StackConsumer,
+): Promise<string[]> {
+  const mappings = await listMappings(clients, { FunctionName: functionArn }).catch((error: unknown) => {
+    if (isDenied(error)) return []
+    throw error
+  })
+  const listed = mappings.flatMap(({ EventSourceArn: arn }) => (arn?.split(':')[2] === 'sqs' ? arn : []))
+  return [...new Set([...queueArns, ...listed])]
 }
 
 /**
@@ -158,6 +177,9 @@ interface StackConsumer {
   readonly ownQueueUrl?: string
   /** The queues that its function reads. */
   readonly queueArns: readonly string[]
+  readonly functionArn?: string
+  /** Whether its own mapping may have been deleted. */
+  readonly mayLackMapping: boolean
 }
 
 /**
@@ -179,7 +201,7 @@ async function searchConsumers(
   if (nested.some(isNamed)) return nested
   const functions = await root.functions()
   root.assertReadable()
-  return [...functions.flatMap((fn) => consumerOf(fn, [])), ...nested]
+  return [...functions.flatMap((fn) => consumerOf(fn, [], true)), ...nested]
 }
 
 async function queueReaders(
@@ -187,9 +209,9 @@ async function queueReaders(
   stack: StackContents,
   isWanted?: ResourceTest,
 ): Promise<StackConsumer[]> {
-  const mappings = (
-    await mappingsOf(clients, stack.physicalIds('AWS::Lambda::EventSourceMapping', isWanted))
-  ).filter(({ sourceArn }) => sourceArn.split(':')[2] === 'sqs')
+  const ids = stack.physicalIds('AWS::Lambda::EventSourceMapping', isWanted)
+  const { readable, isOneGone } = await mappingsOf(clients, ids)
+  const mappings = readable.filter(({ sourceArn }) => sourceArn.split(':')[2] === 'sqs')
   // An alias or a version comes after the function's name.
   const queuesOf = (arn = ''): string[] =>
     mappings.flatMap(({ functionArn, sourceArn }) =>
@@ -197,19 +219,29 @@ async function queueReaders(
     )
   const names = new Set(mappings.map(({ functionArn }) => functionArn.split(':')[6]))
   const functions = await stack.functions(({ PhysicalResourceId }) => names.has(PhysicalResourceId))
-  return functions.flatMap((fn) => consumerOf(fn, queuesOf(fn.FunctionArn)))
+  return functions.flatMap((fn) => consumerOf(fn, queuesOf(fn.FunctionArn), isOneGone))
 }
 
-function consumerOf(fn: FunctionConfiguration, queueArns: readonly string[]): StackConsumer[] {
+function consumerOf(
+  fn: FunctionConfiguration,
+  queueArns: readonly string[],
+  mayLackMapping: boolean,
+): StackConsumer[] {
   const consumer = functionVariable(fn, ENVIRONMENT.consumerName)
   const ownQueueUrl = functionVariable(fn, ENVIRONMENT.consumerQueueUrl)
-  return consumer === undefined ? [] : [{ consumer, ownQueueUrl, queueArns }]
+  return consumer === undefined
+    ? []
+    : [{ consumer, ownQueueUrl, queueArns, functionArn: fn.FunctionArn, mayLackMapping }]
 }
 
 async function mappingsOf(
   clients: AwsClients,
   ids: readonly string[],
-): Promise<{ readonly functionArn: string; readonly sourceArn: string }[]> {
+): Promise<{
+  readonly readable: { readonly functionArn: string; readonly sourceArn: string }[]
+  readonly isOneGone: boolean
+}> {
+  let isOneGone = false
   const found = await mapConcurrently(
     ids,
     async (UUID) => {
@@ -219,6 +251,7 @@ async function mappingsOf(
         )
         return { functionArn: FunctionArn, sourceArn: EventSourceArn }
       } catch (error) {
+        isOneGone ||= isNotFound(error)
         // Replaying to this consumer does not require access to the rest of the stack.
         if (isDenied(error) || isNotFound(error)) return undefined
         throw error
@@ -226,5 +259,5 @@ async function mappingsOf(
     },
     { concurrency: CONCURRENT_CONSUMERS },
   )
-  return found.filter((mapping) => mapping !== undefined)
+  return { readable: found.filter((mapping) => mapping !== undefined), isOneGone }
 }

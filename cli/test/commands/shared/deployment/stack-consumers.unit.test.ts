@@ -3,6 +3,7 @@ import {
   GetEventSourceMappingCommand,
   GetFunctionConfigurationCommand,
   LambdaClient,
+  ListEventSourceMappingsCommand,
 } from '@aws-sdk/client-lambda'
 import { GetQueueAttributesCommand, GetQueueUrlCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
@@ -55,6 +56,8 @@ async function findIn(
       const Variables = FunctionName === 'f' ? { OUTBOX_CONSUMER_NAME: 'Shipping', ...variables } : {}
       return { FunctionArn: FUNCTION.replace(/f$/, FunctionName), Environment: { Variables } }
     })
+    .on(ListEventSourceMappingsCommand)
+    .resolves({})
     .on(GetEventSourceMappingCommand)
     .callsFake(({ UUID }) => ({
       FunctionArn: FUNCTION,
