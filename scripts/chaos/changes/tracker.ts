@@ -1,11 +1,12 @@
 import type { LocalCloud, RecordedCall } from 'serverless-outbox/local'
 import { groupBy } from '../../../lib/util/collections.js'
 import { sentMessages } from '../../../local/cloud/recording/spy-log.js'
-import { MINUTE } from '../../../local/cloud/time/clock.js'
+import { MINUTE, SECOND } from '../../../local/cloud/time/clock.js'
 import { effectsOf, pathsOf } from '../consumers.js'
 import { committedEvents, eventIdOf } from '../parse-calls.js'
 import { byConsumer, CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 import type { Effects, Place, Waiting } from './checks.js'
+import { hasSubscribers } from './connection.js'
 import type { Shapes } from './consumers.js'
 
 /** An event's arrival in a queue or a bucket. */
@@ -24,6 +25,9 @@ interface Resource {
   /** For a consumer's queue, the URL of its dead-letter queue. */
   readonly deadLetterQueue?: string
 }
+
+/** For this long, a new subscriber in the local cloud misses events, as one on AWS can. */
+const ACTIVATION = 30 * SECOND
 
 const KINDS = {
   Queue: 'queue',
@@ -44,6 +48,8 @@ export class Tracker {
   /** By event ID, oldest first. */
   readonly #arrivals = new Map<string, Arrival[]>()
   readonly #resources = new Map<string, Resource>()
+  /** A consumer that was added again is owed events only once its subscriber is active. A replaced one is owed all. */
+  readonly #owedFrom = byConsumer(() => 0)
   readonly #cloud: LocalCloud
   readonly #depth: (queueUrl: string) => Promise<number>
   #subscribed: readonly ConsumerName[] = []
@@ -68,6 +74,9 @@ export class Tracker {
   }
 
   deployed(shapes: Shapes): void {
+    for (const name of CONSUMERS)
+      if (this.#shapes?.[name].isRemoved === true && hasSubscribers(this.#cloud))
+        this.#owedFrom[name] = this.#cloud.clock.now() + ACTIVATION
     this.#shapes = shapes
     this.#subscribed = CONSUMERS.filter((name) => shapes[name].isRemoved !== true)
     for (const [ref, resource] of this.#resources)
@@ -142,9 +151,11 @@ export class Tracker {
   #onCall(call: RecordedCall): void {
     const { operation, input, errorCode } = call
     if (errorCode !== undefined) return
-    if (operation === 'TransactWriteItems')
-      for (const [eventId] of committedEvents(input))
-        this.#committed.set(eventId, { at: this.#cloud.clock.now(), owedBy: this.#subscribed })
+    if (operation === 'TransactWriteItems') {
+      const at = this.#cloud.clock.now()
+      const owedBy = this.#subscribed.filter((name) => at >= this.#owedFrom[name])
+      for (const [eventId] of committedEvents(input)) this.#committed.set(eventId, { at, owedBy })
+    }
     // A kept letter's key has the ID of its event.
     if (operation === 'PutObject')
       for (const part of String(input['Key']).split('_')) this.#arrive(part, String(input['Bucket']))
