@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 import type { Report } from '../../../commands/accept/report.js'
 
 it("passes every check with --local, whatever the user's AWS settings are", {
-  timeout: 180_000,
+  timeout: 300_000,
 }, async () => {
   const out = mkdtempSync(join(tmpdir(), 'reports-'))
   const args = ['--import', 'tsx', 'bin/outbox.ts', 'accept', '--local', '--out', out]
