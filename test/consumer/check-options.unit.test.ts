@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
 import { on } from '../../lib/consumer/message/subscription.js'
-import { type ConsumerOptions } from '../../lib/consumer/setup/consumer-options.js'
+import type { ConsumerOptions } from '../../lib/consumer/setup/consumer-options.js'
 import { anythingGoes, orderPaid } from '../support/events.js'
 import { thrownBy } from '../support/thrown-by.js'
 

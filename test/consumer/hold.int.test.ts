@@ -2,7 +2,7 @@ import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
 import { on } from '../../lib/consumer/message/subscription.js'
-import { type HoldSettings } from '../../lib/consumer/setup/consumer-options.js'
+import type { HoldSettings } from '../../lib/consumer/setup/consumer-options.js'
 import type { OutboxEvent } from '../../lib/event/define-event.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'

@@ -1,7 +1,7 @@
 import { GetCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { type ConsumerHandler, createConsumer } from '../../lib/consumer/create-consumer.js'
 import { type ConsumedEvent, on } from '../../lib/consumer/message/subscription.js'
-import { type TransactionalConsumerOptions } from '../../lib/consumer/setup/consumer-options.js'
+import type { TransactionalConsumerOptions } from '../../lib/consumer/setup/consumer-options.js'
 import type { Transaction } from '../../lib/outbox/transaction.js'
 import type { EngineTable } from './dynamodb-engine.js'
 import { orderCancelled, orderPaid } from './events.js'

@@ -1,6 +1,6 @@
 import type { AggregateName } from '../arguments.js'
-import { type ShownLetter } from '../shared/consumers/letter.js'
-import { type JudgedEvent } from '../shared/outcomes/outcome.js'
+import type { ShownLetter } from '../shared/consumers/letter.js'
+import type { JudgedEvent } from '../shared/outcomes/outcome.js'
 import { SimilarNames } from './similar-names.js'
 
 export interface PublishedEvent extends JudgedEvent {

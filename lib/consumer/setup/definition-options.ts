@@ -7,7 +7,7 @@ import { warnOnce } from '../../util/warn-once.js'
 import { deliveryOf, withDelivery } from '../message/delivery.js'
 import { type ConsumedEvent, on, type Subscription } from '../message/subscription.js'
 import { assertConsumerOptions } from './check-options.js'
-import { type ConsumerOptions, type HoldSettings } from './consumer-options.js'
+import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
 import {
   type ConsumerDefinition,
   type ConsumerOrder,

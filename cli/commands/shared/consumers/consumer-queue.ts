@@ -1,6 +1,5 @@
 import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import type { AwsClients } from '../aws/clients.js'
-import { queueUrl } from '../aws/queues.js'
 
 /** A consumer's queue and its limits. */
 export interface ConsumerQueue {

@@ -6,7 +6,7 @@ import { START } from '../../../../test/support/fake-clock.js'
 import { Notes } from '../../../commands/erase/notes.js'
 import { queuePlace } from '../../../commands/erase/queue-place.js'
 import { UNATTENDED } from '../../../commands/operation.js'
-import { type ShownLetter } from '../../../commands/shared/consumers/letter.js'
+import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import { setUpDeadLetters } from '../shared/consumers/set-up.js'
 
 const HOUR = 3_600_000
