@@ -1,6 +1,8 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Act } from './app.js'
+
+/** Runs an action and shows its result. @param meanwhile shown while it runs */
+export type Act = (action: string, input?: object, meanwhile?: string) => Promise<void>
 
 export interface ActionButtonProps {
   readonly run: Act

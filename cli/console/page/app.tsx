@@ -2,6 +2,7 @@ import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { ageText } from '../../commands/text.js'
 import type { ConsoleState } from '../console-state.js'
+import type { Act } from './action-button.js'
 import { clockText, useNow } from './clock.js'
 import { act, type Outcome, useConsoleState } from './connection.js'
 import { DeliveryList } from './delivery-list.js'
@@ -11,9 +12,6 @@ import { OpenedEventPanel } from './opened-event-panel.js'
 import { Pipeline } from './pipeline.js'
 import { QueueList } from './queue-list.js'
 import { Toolbar } from './toolbar.js'
-
-/** Runs an action and shows its result. @param meanwhile shown while it runs */
-export type Act = (action: string, input?: object, meanwhile?: string) => Promise<void>
 
 export function App(): JSX.Element {
   const { state, isConnected } = useConsoleState()

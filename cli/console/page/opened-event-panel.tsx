@@ -2,8 +2,7 @@ import type { JSX } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { printableLines } from '../../commands/text.js'
 import type { OpenedEvent } from '../console-state.js'
-import { ActionButton } from './action-button.js'
-import type { Act } from './app.js'
+import { type Act, ActionButton } from './action-button.js'
 import { clockText } from './clock.js'
 
 export interface OpenedEventPanelProps {

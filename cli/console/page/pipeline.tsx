@@ -1,8 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { ageText } from '../../commands/text.js'
 import type { LaneState, OutboxState } from '../console-state.js'
-import { ActionButton } from './action-button.js'
-import type { Act } from './app.js'
+import { type Act, ActionButton } from './action-button.js'
 
 interface PipelineProps {
   readonly outbox: OutboxState

@@ -1,8 +1,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ConsoleState } from '../console-state.js'
-import { ActionButton } from './action-button.js'
-import type { Act } from './app.js'
+import { type Act, ActionButton } from './action-button.js'
 
 interface ToolbarProps {
   readonly state: ConsoleState
