@@ -23,8 +23,10 @@ function codeOf(file: string): string {
 
 /** The code of a file, and of the helpers that it imports from its own folder. */
 function programOf(file: string): string {
-  const helpers = [...readFileSync(file, 'utf8').matchAll(/^import (?!type )[^']+'(\.\/.+)\.js'$/gm)]
-  return [codeOf(file), ...helpers.map(([, name]) => programOf(join(dirname(file), `${name}.ts`)))].join('\n')
+  const imports = [...readFileSync(file, 'utf8').matchAll(/^import (?!type )[^']+'(\.\/.+)\.js'$/gm)]
+  // A test can quote a function's code, whose imports start from another folder.
+  const helpers = imports.map(([, name]) => join(dirname(file), `${name}.ts`)).filter(existsSync)
+  return [codeOf(file), ...helpers.map(programOf)].join('\n')
 }
 
 /**
