@@ -8,7 +8,7 @@ import { CfnKey, type IKey } from 'aws-cdk-lib/aws-kms'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { finalBusName } from '../bus.js'
 import { acknowledgeWildcards } from '../synth/cdk-nag.js'
-import { referencedConstruct } from '../synth/final-values.js'
+import { finalProperty, referencedConstruct } from '../synth/final-values.js'
 import { isResource, resourceOf } from '../synth/resource-type.js'
 
 interface CheckedRule {
@@ -31,7 +31,10 @@ export function grantBusKey(
   if (bus?.kmsKeyIdentifier === undefined || bus.kmsKeyIdentifier === keeperKey?.keyArn) return
   const stack = Stack.of(keeper)
   const arn = keyArnIn(stack, bus.kmsKeyIdentifier) ?? anyKey(keeper)
-  // A keeper that checks the rule already waits for the key. For any other, a reference to it could close a cycle.
+  // A keeper waits for the key already if it checks a rule that refers to the bus. Otherwise a reference could close a cycle.
+  const isReference = isResource(referencedConstruct(arn), CfnKey)
+  const isSafe = (): boolean =>
+    isChecked() && !(isReference && typeof finalProperty(rule, 'eventBusName') === 'string')
   const nothing = stack.formatArn({ service: 'kms', resource: 'key', resourceName: 'none' })
   const busArn = stack.formatArn({
     service: 'events',
@@ -41,7 +44,7 @@ export function grantBusKey(
   keeper.addToRolePolicy(
     new PolicyStatement({
       actions: ['kms:Decrypt'],
-      resources: [Lazy.uncachedString({ produce: () => (isChecked() ? arn : nothing) })],
+      resources: [Lazy.uncachedString({ produce: () => (isSafe() ? arn : nothing) })],
       conditions: { StringLike: { 'kms:EncryptionContext:aws:events:event-bus:arn': busArn } },
     }),
   )

@@ -4,7 +4,7 @@
 import { CfnResource, Stack } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { beforeTemplate, renderResource } from './cdk-internals.js'
-import { existsWith } from './deployment-order.js'
+import { member } from './final-values.js'
 
 type Pair = readonly [later: IConstruct, earlier: IConstruct]
 
@@ -33,7 +33,8 @@ function addDependencies(stack: Stack, pairs: readonly Pair[]): void {
     const [later, earlier] = pair.map(({ node: { defaultChild } }) =>
       resources.find((one) => one === defaultChild),
     )
-    if (later === undefined || earlier === undefined || !existsWith(earlier, later)) continue
+    if (later === undefined || earlier === undefined) continue
+    if (![undefined, conditionOf(later)].includes(conditionOf(earlier))) continue
     const reached = new Set([earlier])
     // The loop also visits what it adds.
     for (const resource of reached) for (const next of needsOf(resource)) reached.add(next)
@@ -43,6 +44,11 @@ function addDependencies(stack: Stack, pairs: readonly Pair[]): void {
     if (typeof later.addResourceDependency === 'function') later.addResourceDependency(earlier)
     else later.addDependency(earlier)
   }
+}
+
+/** A resource must not wait for one that a condition may leave out. This also sees a condition from a raw override. */
+function conditionOf(resource: CfnResource): unknown {
+  return member(Object.values(renderResource(resource).Resources)[0], 'Condition')
 }
 
 /** Any mention of a logical ID counts, which covers references, `DependsOn`, `Fn::Sub` and raw overrides. */

@@ -16,7 +16,7 @@ export function deployApart(earlier: CfnResource, later: CfnResource): void {
 }
 
 /** A resource should not depend on one that a condition may leave out. */
-export function existsWith({ cfnOptions: { condition } }: CfnResource, dependent: CfnResource): boolean {
+function existsWith({ cfnOptions: { condition } }: CfnResource, dependent: CfnResource): boolean {
   return condition === undefined || condition === dependent.cfnOptions.condition
 }
 

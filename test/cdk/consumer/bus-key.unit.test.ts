@@ -72,9 +72,12 @@ it("a keeper in another stack gets the outbox's key without an export or a cdk-n
   expect(findings).not.toContain('KeeperRole')
 })
 
-it('a keeper that does not check its rule does not wait for the key', () => {
+it.each([
+  ['is not checked', 'State', 'DISABLED'],
+  ['names its bus as text', 'EventBusName', 'company'],
+])('a keeper does not wait for the key if its rule %s', (_, property, value) => {
   const { stack, consumer, statements } = setUp(ownBus(newKey))
-  override(consumer.rule, 'State', 'DISABLED')
+  override(consumer.rule, property, value)
   override(stack.node.findChild('Key'), 'Description', consumer.retries?.keeperFunction.functionName)
   expect(statements()).toEqual([expect.stringContaining(':key/none')])
 })

@@ -52,6 +52,12 @@ it.each<[string, (outbox: TransactionalOutbox, monitoring: OutboxMonitoring) => 
     },
     [RULE, POLICY],
   ],
+  [
+    'gives the rule a condition through an override',
+    (_, { node }) =>
+      (node.findChild('HeartbeatRule').node.defaultChild as CfnResource).addOverride('Condition', 'IsOn'),
+    [POLICY, ALARM],
+  ],
   ['removes the schedule', ({ node }) => node.tryRemoveChild('SweepSchedule'), []],
 ])('a dependency is left out if the app %s', (_, change, expected) => {
   const { stack, outbox } = setUpOutboxStack({ monitoring: false })
