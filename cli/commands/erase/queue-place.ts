@@ -47,17 +47,14 @@ export function queuePlace(
     if (events.length < meant.length) notChecked('its inbox knows an event without metadata by another ID')
     if (events.length === 0) return NOTHING
     try {
-      const queue = await readQueue(erasure, { ...consumer, inbox, patterns }, events, feedback)
-      const { held, unfinished, unrecorded, setAside } = queue
-      // A dead letter that has gone since the plan was probably redriven.
-      const queued = [...unfinished, ...unrecorded.filter(({ eventId }) => wasDead.has(eventId))]
-      const unsure = unrecorded.filter(({ eventId }) => !wasDead.has(eventId))
+      const queue = await readQueue(erasure, { ...consumer, inbox, patterns }, { events, wasDead }, feedback)
+      const { held, unfinished: queued, unrecorded: unsure, setAside, passed } = queue
       for (const { eventId } of notes.dead.get(consumer.queueUrl) ?? []) wasDead.add(eventId)
       for (const { eventId } of [...held, ...queued]) notes.awaited.add(eventId)
       if (setAside.length > 0)
-        notChecked(
-          'it has messages. An event that is dead, dropped or passed over may be one of them, if it was late or you have replayed it',
-        )
+        notChecked('it has messages. If you have replayed a dead or dropped event, it may be one of them')
+      if (passed.length > 0)
+        notChecked('its position has passed some events without a record. A late copy may still arrive')
       if (unsure.length > 0)
         notChecked(
           'it has no record of some events, which it may have ignored. A queued copy may still arrive',
@@ -84,7 +81,7 @@ export function queuePlace(
   }
 }
 
-type Group = 'held' | 'unfinished' | 'unrecorded' | 'setAside'
+type Group = 'held' | 'unfinished' | 'unrecorded' | 'setAside' | 'passed'
 
 /** What each outcome means for an erasure. Without a group, the consumer is done with the event. */
 const GROUPS: Readonly<Record<OutcomeKind, Group | undefined>> = {
@@ -99,8 +96,20 @@ const GROUPS: Readonly<Record<OutcomeKind, Group | undefined>> = {
   unread: 'unrecorded',
   dead: 'setAside',
   dropped: 'setAside',
-  skipped: 'setAside',
-  passed: 'setAside',
+  skipped: 'unfinished',
+  passed: 'passed',
+}
+
+/** A dead letter that has gone since the plan without a record was probably redriven, wherever the position is. */
+function groupOf(kind: OutcomeKind, wasDead: boolean): Group | undefined {
+  const isSilent = kind === 'ignored' || kind === 'passed' || GROUPS[kind] === 'unrecorded'
+  return wasDead && isSilent ? 'unfinished' : GROUPS[kind]
+}
+
+interface Sought {
+  readonly events: readonly PublishedEvent[]
+  /** The IDs of those that were dead letters at an earlier check. */
+  readonly wasDead: ReadonlySet<string | null>
 }
 
 /** The events that can be in the queue. */
@@ -116,7 +125,7 @@ interface InQueue extends Readonly<Record<Group, readonly PublishedEvent[]>> {
 async function readQueue(
   { clients, outbox, aggregate, options, clock, notes }: Erasure,
   consumer: Consumer & Required<Pick<ConsumerEvidence, 'inbox' | 'patterns'>>,
-  events: readonly PublishedEvent[],
+  { events, wasDead }: Sought,
   { progress }: Feedback,
 ): Promise<InQueue> {
   const url = Promise.resolve(consumer.queueUrl)
@@ -139,7 +148,7 @@ async function readQueue(
     const { outcomes, unread } = await readOutcomes(clients, evidence, facts, options)
     // The inbox is still worth checking for a role that may not read positions.
     for (const { part, error } of unread) if (part !== 'position' || !isDenied(error)) throw error
-    const groups = outcomes.map(({ kind }) => GROUPS[kind])
+    const groups = outcomes.map(({ kind }, at) => groupOf(kind, wasDead.has(events[at]?.eventId ?? '')))
     const of = (group: Group): PublishedEvent[] =>
       events.filter(
         ({ publishedAt }, at) => groups[at] === group && (group === 'held' || publishedAt >= since),
@@ -152,6 +161,7 @@ async function readQueue(
         unfinished: of('unfinished').filter(mayBeQueued),
         unrecorded: of('unrecorded').filter(mayBeQueued),
         setAside: depth === 0 ? [] : of('setAside'),
+        passed: of('passed'),
         lifetime,
       }
     progress(() => `Waiting up to a minute for SQS to count the queue of ${consumer.name}`)

@@ -29,6 +29,7 @@ async function check({
   type = 'Paid',
   effect = '',
   droppedBy = '',
+  skippedFor = '',
   isDead = false,
   hasHold = true,
   reached = 0,
@@ -50,7 +51,8 @@ async function check({
   table.on(GetCommand).resolves({ Item: reached === 0 ? undefined : stored })
   const aggregate = { aggregateType: 'Order', aggregateId: '1' }
   const outboxDrop = { ...aggregate, consumer: droppedBy, eventId: 'e1' }
-  if (readsRecords) table.on(QueryCommand).resolves({ Items: [{ outboxDrop }] })
+  const outboxSkip = { ...aggregate, consumer: skippedFor, from: null, to: { version: 3, index: 0 } }
+  if (readsRecords) table.on(QueryCommand).resolves({ Items: [{ outboxDrop }, { outboxSkip }] })
   else table.on(QueryCommand).rejects(new Error('denied'))
   const notes = new Notes(aggregate)
   const publish = (eventId: string, publishedAt: number) =>
@@ -88,6 +90,7 @@ it.each([
   ['has begun an outside effect', { effect: 'INPROGRESS' }],
   ['the position has not reached, even with --undelivered', { ...GO_AHEAD, reached: 1 }],
   ['has begun an effect, even with --undelivered', { ...GO_AHEAD, hasHold: false, effect: 'INPROGRESS' }],
+  ['an operator has skipped', { reached: 3, skippedFor: 'Mail' }],
   ['only another consumer has dropped', { droppedBy: 'Ledger' }],
 ])('waits for an unhandled event that %s', async (_, facts) => {
   expect(await isAwaited(facts)).toBe(true)
@@ -147,8 +150,17 @@ it.each([
   expect(notes.notChecked).toMatchObject([{ place: 'queue of Mail' }])
 })
 
-it('waits for a dead letter that was redriven after the plan, although nothing records it', async () => {
-  const { find, notes } = await check({ ...GO_AHEAD, hasHold: false, isDead: true })
+it('says that a passed event may still arrive, also while the count is 0', async () => {
+  const { gaps, notes } = await check({ reached: 3, countedAfter: 60_000 })
+  expect([gaps, notes.notChecked]).toMatchObject([[], [{ place: 'queue of Mail' }]])
+})
+
+it.each([
+  ['nothing records it', { hasHold: false }],
+  ['it is at the position', { reached: 2 }],
+  ['the position has passed it, and the count lags', { reached: 3, countedAfter: 60_000 }],
+])('waits for a dead letter that was redriven after the plan, although %s', async (_, facts) => {
+  const { find, notes } = await check({ ...GO_AHEAD, ...facts, isDead: true })
   notes.dead.clear()
   expect((await find()).gaps).toHaveLength(1)
   expect([...notes.awaited]).toEqual(['e1'])
