@@ -2,8 +2,9 @@
 // Until the former inbox is copied, only that inbox knows that the event is a duplicate.
 
 import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../lib/consumer/inbox/inbox-store.js'
+import { errorName, isNotFound } from '../../../lib/errors.js'
 import { systemClock } from '../../../lib/util/clock.js'
-import { errorLine, isDenied } from '../errors.js'
+import { CliError, errorLine, isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -28,14 +29,31 @@ interface Search {
   readonly options: RecoverOptions
 }
 
-/** It never throws, because a role that may only send events must still be able to recover them. */
+/** Another run would not help: a right is missing, or there is no such stack or resource. */
+function isLasting(error: unknown): boolean {
+  return (
+    isDenied(error) ||
+    isNotFound(error) ||
+    error instanceof CliError ||
+    errorName(error) === 'ValidationError'
+  )
+}
+
+/**
+ * A role that may only send events must still be able to recover them, so a lasting obstacle is only noted.
+ *
+ * @throws any other error of the SDK
+ */
 export async function repeatsFor(
   search: Search,
   consumer: Consumer | Promise<Consumer>,
   feedback: Feedback,
 ): Promise<FindRepeats> {
   const onError = (error: unknown): Leftover[] => {
-    if (!isDenied(error)) feedback.note(`Cannot look for a former inbox: ${errorLine(error, search.options)}`)
+    if (!isLasting(error)) throw error
+    feedback.note(
+      `Cannot look for a former inbox, so if you have renamed the consumer, an event may take effect again: ${errorLine(error, search.options)}`,
+    )
     return []
   }
   const inboxes = await Promise.resolve(consumer)

@@ -3,8 +3,10 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { UNATTENDED } from '../../../commands/operation.js'
-import { repeatsIn } from '../../../commands/recover/repeats.js'
+import { repeatsFor, repeatsIn } from '../../../commands/recover/repeats.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
+import type { Consumer } from '../../../commands/shared/consumers/consumer.js'
 import type { Leftover } from '../../../commands/shared/leftovers/leftover.js'
 
 const keys = { partitionKey: 'pk' }
@@ -67,4 +69,31 @@ it('does not take a failed read for an empty inbox', async () => {
   const { table, stays } = setUp()
   table.on(BatchGetCommand).rejects(new Error('Throttled'))
   await expect(stays()).rejects.toThrow('Throttled')
+})
+
+describe('the search for a former inbox', () => {
+  async function notesOf(stack: string | undefined, name: string): Promise<unknown[]> {
+    const clients = awsClients({ region: 'us-east-1' })
+    onTestFinished(clients.close)
+    mockClient(clients.cloudFormation).rejects({ name })
+    const outbox = { stack, environment: {} } as OutboxResources
+    const note = vi.fn()
+    await repeatsFor({ clients, outbox, options: {} }, { name: 'New', inbox } as Consumer, {
+      ...UNATTENDED,
+      note,
+    })
+    return note.mock.calls
+  }
+
+  it('fails if it is throttled', async () => {
+    await expect(notesOf('Shop', 'Throttling')).rejects.toMatchObject({ name: 'Throttling' })
+  })
+
+  it.each([
+    ['Shop', 'AccessDenied'],
+    ['Shop', 'ValidationError'],
+    [undefined, 'Throttling'],
+  ])('goes on with a note if the stack is %s and CloudFormation answers %s', async (stack, name) => {
+    expect(await notesOf(stack, name)).toHaveLength(1)
+  })
 })
