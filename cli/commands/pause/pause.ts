@@ -28,6 +28,7 @@ export interface Plan {
   /** In the order in which they are switched. */
   readonly parts: readonly Part[]
   readonly otherReaders: readonly string[]
+  readonly otherMappings?: readonly string[]
   /** Only for a pause. */
   readonly limits?: Limits
 }
@@ -54,14 +55,14 @@ export function pauseOrResume(
       `outbox.grantOperate(role)\` and \`${consumer === null ? 'outbox' : 'consumer'}.grantPause`,
     )
   const select = async (): Promise<Plan> => {
-    const { switches, otherReaders, limits } =
+    const { switches, limits, ...others } =
       consumer === null
-        ? await deliveryTarget(clients, outbox)
+        ? await deliveryTarget(clients, outbox, goal)
         : await consumerTarget(clients, await namedConsumer(deploymentOf(clients, outbox), consumer, options))
     const parts: Part[] = []
     for (const one of goal === 'paused' ? switches : switches.toReversed())
       parts.push({ ...one, state: await one.read(), isChanged: false })
-    const plan = { goal, outbox: outbox.name, consumer, parts, otherReaders }
+    const plan = { goal, outbox: outbox.name, consumer, parts, ...others }
     return goal === 'paused' ? { ...plan, limits: await limits(clock.now()) } : plan
   }
   return {

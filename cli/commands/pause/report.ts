@@ -83,10 +83,10 @@ function limitLines({ limits }: Plan): string[] {
   return lines
 }
 
-function readerLines({ goal, otherReaders }: Plan): string[] {
+function readerLines({ goal, otherReaders, otherMappings = [] }: Plan): string[] {
   return goal === 'paused'
     ? otherReaders.map((name) => `The function ${name} also reads this queue, and keeps taking its messages.`)
-    : []
+    : otherMappings.map((id) => `The relay's mapping ${id} is not the stack's, so it stays as it is.`)
 }
 
 function pauseHints({ consumer }: Plan): string[] {

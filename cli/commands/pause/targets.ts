@@ -11,13 +11,15 @@ import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { queueName } from '../shared/consumers/consumer-queue.js'
 import { deploymentOf } from '../shared/deployment/deployment.js'
-import { mappingSwitch, type Switch, sweeperSwitch } from './switches.js'
+import { type Goal, mappingSwitch, type Switch, sweeperSwitch } from './switches.js'
 
 export interface Target {
   /** In the order in which a pause stops them. They start in the reverse order. */
   readonly switches: readonly Switch[]
   /** Other functions that keep taking messages from a consumer's queue. */
   readonly otherReaders: readonly string[]
+  /** The relay's mappings that a resume leaves as they are. */
+  readonly otherMappings?: readonly string[]
   /** @throws the SDK's error */
   readonly limits: (now: number) => Promise<Limits>
 }
@@ -39,7 +41,11 @@ export interface Limits {
  *
  * @throws CliError, the SDK's error
  */
-export async function deliveryTarget(clients: AwsClients, outbox: OutboxResources): Promise<Target> {
+export async function deliveryTarget(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  goal: Goal,
+): Promise<Target> {
   const { stack, relayFunctionName, sweeperFunctionName, environment } = outbox
   if (stack === undefined) throw new CliError("Cannot find the sweeper's schedule. Use --stack <name>")
   const schedule = await deploymentOf(clients, outbox).sweepSchedule()
@@ -49,7 +55,9 @@ export async function deliveryTarget(clients: AwsClients, outbox: OutboxResource
     )
   const UUID = requireResource(outbox, 'relayMappingId')
   const mappings = await relayMappings(clients, UUID, relayFunctionName)
-  const ids = mappings.length === 0 ? [UUID] : mappings.flatMap((mapping) => mapping.UUID ?? [])
+  const found = mappings.flatMap((mapping) => mapping.UUID ?? [])
+  // Beside the stack's mapping, another one would publish each event twice.
+  const ids = found.length === 0 || (goal === 'running' && found.includes(UUID)) ? [UUID] : found
   return {
     switches: [
       sweeperSwitch(clients, schedule, sweeperFunctionName),
@@ -62,6 +70,7 @@ export async function deliveryTarget(clients: AwsClients, outbox: OutboxResource
       ),
     ],
     otherReaders: [],
+    otherMappings: found.filter((id) => !ids.includes(id)),
     limits: async (now) => {
       const [mapping] = mappings
       const maxAge = mapping?.MaximumRecordAgeInSeconds ?? -1

@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { FakeClock } from '../../../../test/support/fake-clock.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import { type Part, pauseOrResume } from '../../../commands/pause/pause.js'
+import { PAUSE_PRINTER } from '../../../commands/pause/report.js'
 import type { Goal, SwitchState } from '../../../commands/pause/switches.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
@@ -84,4 +85,23 @@ it('does not call it a pause if the mapping vanishes meanwhile, because a deploy
   expect(await apply('paused', { relay: ['running', 'absent'], sweeper: [] })).toMatchObject({
     error: expect.stringContaining('replaced'),
   })
+})
+
+it("pauses every mapping of the relay, but resumes only the stack's and names the other", async () => {
+  const clients = awsClients({ region: 'us-east-1' })
+  onTestFinished(clients.close)
+  const schedule = { ResourceType: 'AWS::Scheduler::Schedule', PhysicalResourceId: 'sweep' }
+  mockClient(clients.cloudFormation).callsFake(() => ({ StackResourceSummaries: [schedule] }))
+  const Target = { Arn: 'arn:aws:lambda:us-east-1:1:function:sweeper' }
+  mockClient(clients.scheduler).resolves({ Schedules: [{ Name: 'sweep', Target }] })
+  mockClient(clients.lambda).callsFake(({ UUID }) =>
+    UUID ? { UUID, State: 'Disabled' } : { EventSourceMappings: [{ UUID: 'stale' }, { UUID: 'own' }] },
+  )
+  const names = { relayMappingId: 'own', relayFunctionName: 'relay', sweeperFunctionName: 'sweeper' }
+  const outbox = { ...names, stack: 'Shop', environment: {} } as OutboxResources
+  const planOf = (goal: Goal) => pauseOrResume(goal, clients, outbox, {}, new FakeClock()).select(UNATTENDED)
+  expect((await planOf('paused')).parts.map(({ id }) => id)).toEqual(['sweep', 'own', 'stale'])
+  const resume = await planOf('running')
+  expect(resume.parts.map(({ id }) => id)).toEqual(['own', 'sweep'])
+  expect(PAUSE_PRINTER.intro?.(resume)).toEqual([expect.stringContaining('stale')])
 })
