@@ -41,9 +41,11 @@ interface Queue {
   readonly stale?: number
   /** The counts are 0 until the first poll. */
   readonly isCountedLate?: boolean
+  /** The visible messages come one a minute. */
+  readonly trickles?: boolean
 }
 
-function setUp({ visible = 0, hidden = 0, emptyPolls = 0, stale = 0, isCountedLate }: Queue) {
+function setUp({ visible = 0, hidden = 0, emptyPolls = 0, stale = 0, isCountedLate, trickles }: Queue) {
   skipWaits(() => 0)
   const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   const sqs = mockClient(SQSClient)
@@ -61,6 +63,8 @@ function setUp({ visible = 0, hidden = 0, emptyPolls = 0, stale = 0, isCountedLa
   sqs.onAnyCommand().resolves({})
   sqs.on(ReceiveMessageCommand).callsFake(() => {
     polls += 1
+    if (trickles)
+      return { Messages: unread.splice(0, systemClock.now() / 60_000 - (visible - unread.length)) }
     return polls > emptyPolls ? { Messages: unread.splice(0, 10) } : {}
   })
   sqs.on(DeleteMessageBatchCommand).callsFake(({ Entries }) => {
@@ -109,6 +113,13 @@ describe('`recover --from`', () => {
   it('does not wait if the counts agree', async () => {
     await recover({ visible: 5 }, true)
     expect(systemClock.sleep).not.toHaveBeenCalled()
+  })
+
+  it('ends although a message stays hidden and new ones keep coming', async () => {
+    expect(await recover({ visible: 60, hidden: 1, trickles: true }, false)).toMatchObject({
+      moved: 3,
+      complete: false,
+    })
   })
 
   it('stops waiting when it is interrupted', async () => {

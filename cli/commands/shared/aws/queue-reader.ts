@@ -8,7 +8,7 @@ import type { Clock } from '../../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../../lib/util/collections.js'
 import type { Feedback } from '../../operation.js'
 import type { AwsClients } from './clients.js'
-import { confirmEmpty } from './unseen-messages.js'
+import { COUNT_LAG, confirmEmpty } from './unseen-messages.js'
 
 /** The most messages that SQS accepts or returns in one call. */
 export const BATCH = 10
@@ -16,6 +16,8 @@ export const BATCH = 10
 /** A long queue is read with up to this many calls at once. */
 export const READERS = 10
 const LONG_QUEUE = 100
+/** Each new message ends a wait for the counts. After this much waiting in all, a reader begins no other. Milliseconds. */
+const WAIT_BUDGET = 2 * COUNT_LAG
 
 interface ReaderOptions {
   readonly url: string
@@ -43,6 +45,7 @@ export class QueueReader {
   readonly #options: ReaderOptions
   /** The receipt handles by message ID. A long queue's bodies would not fit into memory. */
   readonly #held: Map<string | undefined, string | undefined> = new Map()
+  #waited = 0
 
   constructor(clients: AwsClients, options: ReaderOptions) {
     this.#clients = clients
@@ -64,8 +67,13 @@ export class QueueReader {
       return messages.length > 0
     }
     const queue = { url, isFifo: url.endsWith('.fifo'), seen: this.held }
-    const unseen = (await poll()) ? 0 : await confirmEmpty(this.#clients, queue, { ...options, waits, poll })
-    this.unseen = messages.length > 0 ? 0 : unseen
+    this.unseen = 0
+    if (await poll()) return messages
+    const start = options.clock.now()
+    const confirmation = { ...options, waits: waits && this.#waited < WAIT_BUDGET, poll }
+    const unseen = await confirmEmpty(this.#clients, queue, confirmation)
+    this.#waited += options.clock.now() - start
+    if (messages.length === 0) this.unseen = unseen
     return messages
   }
 
