@@ -125,6 +125,15 @@ export function isNotFound(error: unknown): boolean {
   return errorName(error) === 'ResourceNotFoundException'
 }
 
+/**
+ * Lambda authorises a read of a deleted event source mapping against `*`, which no grant covers. A denial that names
+ * the mapping says nothing about its state.
+ */
+export function isMappingGone(error: unknown): boolean {
+  const isDenied = error instanceof Error && errorName(error).startsWith('AccessDenied')
+  return isDenied ? /resource: "?\*/.test(error.message) : isNotFound(error)
+}
+
 /** Whether DynamoDB rejected a single write because its condition failed. */
 export function isConditionFailure(error: unknown): boolean {
   return errorName(error) === 'ConditionalCheckFailedException'

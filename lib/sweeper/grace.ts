@@ -1,5 +1,5 @@
 import { GetEventSourceMappingCommand, type LambdaClient } from '@aws-sdk/client-lambda'
-import { errorName, isNotFound } from '../errors.js'
+import { isMappingGone } from '../errors.js'
 import type { Clock } from '../util/clock.js'
 
 export interface GraceOptions {
@@ -90,17 +90,9 @@ export class LambdaRelayMapping implements RelayMapping {
       const { State, LastModified } = await client.send(new GetEventSourceMappingCommand({ UUID: mappingId }))
       return { isStopped: State === 'Disabled', changedAt: LastModified?.getTime() }
     } catch (error) {
-      if (isGone(error)) return { isStopped: true }
+      // After any other error the relay may be running, and taking its rows would break their order.
+      if (isMappingGone(error)) return { isStopped: true }
       throw error
     }
   }
-}
-
-/**
- * Lambda authorises a read of a deleted mapping against `*`, which the sweeper's grant does not cover. A denial that
- * names the mapping says nothing about its state, and taking rows from a running relay would break their order.
- */
-function isGone(error: unknown): boolean {
-  const isDenied = error instanceof Error && errorName(error).startsWith('AccessDenied')
-  return isDenied ? /resource: "?\*/.test(error.message) : isNotFound(error)
 }

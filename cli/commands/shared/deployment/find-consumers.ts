@@ -9,7 +9,7 @@ import { type ConsumerQueue, describeQueue, queueName } from '../consumers/consu
 import type { Deployment } from './deployment.js'
 import { isQueueOf, readBusRules } from './listeners.js'
 import { type ConsumerRoute, type FoundConsumers, subscribedRoutes } from './routes.js'
-import { queueInStack, sharesItsStack, unconnectedRoutes } from './stack-consumers.js'
+import { queueInStack, unconnectedRoutes } from './stack-consumers.js'
 
 export interface FoundRoute extends ConsumerRoute {
   /**
@@ -73,8 +73,8 @@ export async function findConsumers(deployment: Deployment): Promise<FoundConsum
 }
 
 /**
- * The consumer with this name. It asks the bus, and then the outbox's stack. With `--consumer-stack`, it asks only that
- * stack.
+ * The outbox's consumer with this name. Being in the outbox's stack is not enough, because another outbox's can be there
+ * too. With `--consumer-stack`, it asks only that stack.
  *
  * @throws CliError when there is no such consumer, or there are several
  * @throws the SDK's error
@@ -84,22 +84,17 @@ export async function namedConsumer(
   name: string,
   options: ConsumerOptions,
 ): Promise<Consumer> {
-  const { outbox } = deployment
   const { consumerStack, toQueue } = options
   const queueArn =
     consumerStack === undefined
-      ? await orElse(queueOfRoute(deployment, name, options), async () =>
-          outbox.stack === undefined || (await sharesItsStack(deployment))
-            ? undefined
-            : queueInStack(deployment, outbox.stack, name, toQueue),
-        )
+      ? await queueOfRoute(deployment, name, options)
       : await queueInStack(deployment, consumerStack, name, toQueue)
   return deployment.consumer({ name, queueArn })
 }
 
 /**
- * The queue of the consumer with this name, for a command that only sends to it. It asks the same two places, but the
- * outbox's stack first, because a role that may replay need not be able to read the bus.
+ * The queue of the consumer with this name, for a command that only sends to it. It asks the outbox's stack before
+ * the bus, because a role that may replay need not be able to read the bus.
  *
  * @returns also the stack, if that is where it was found
  * @throws CliError when there is no such consumer, or there are several
@@ -136,7 +131,7 @@ interface Located {
 class UnclearName extends CliError {}
 
 /** If neither search finds it, the user gets the first one's advice. */
-async function orElse<T>(first: Promise<T>, second: () => Promise<T | undefined>): Promise<T> {
+async function orElse<T>(first: Promise<T>, second: () => Promise<T>): Promise<T> {
   const isMiss = (error: unknown): boolean => error instanceof CliError && !(error instanceof UnclearName)
   try {
     return await first

@@ -4,7 +4,7 @@ import type { StackResourceSummary } from '@aws-sdk/client-cloudformation'
 import { type FunctionConfiguration, GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { CONSUMER_MARK, OUTBOX_MARK, PART, pathOf, withoutHash } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { isNotFound } from '../../../../lib/errors.js'
+import { isMappingGone, isNotFound } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
@@ -119,11 +119,6 @@ export async function unconnectedRoutes(
   return routes
 }
 
-/** Whether a consumer in the outbox's stack could belong to another outbox there. @throws the SDK's error */
-export async function sharesItsStack(deployment: Deployment): Promise<boolean> {
-  return outboxesIn(await outboxStacks(deployment)).length > 1
-}
-
 /** The consumers' rules that the stack has created on the outbox's classic bus. They may have been deleted since. */
 export function consumerRulesIn(
   stack: StackContents,
@@ -204,22 +199,27 @@ async function searchConsumers(
   return [...functions.flatMap((fn) => consumerOf(fn, [], true)), ...nested]
 }
 
+const MAPPING = 'AWS::Lambda::EventSourceMapping'
+
 async function queueReaders(
   clients: AwsClients,
   stack: StackContents,
   isWanted?: ResourceTest,
 ): Promise<StackConsumer[]> {
-  const ids = stack.physicalIds('AWS::Lambda::EventSourceMapping', isWanted)
+  const ids = stack.physicalIds(MAPPING, isWanted)
   const { readable, isOneGone } = await mappingsOf(clients, ids)
   const mappings = readable.filter(({ sourceArn }) => sourceArn.split(':')[2] === 'sqs')
-  // An alias or a version comes after the function's name.
-  const queuesOf = (arn = ''): string[] =>
-    mappings.flatMap(({ functionArn, sourceArn }) =>
-      `${functionArn}:`.startsWith(`${arn}:`) ? sourceArn : [],
-    )
   const names = new Set(mappings.map(({ functionArn }) => functionArn.split(':')[6]))
   const functions = await stack.functions(({ PhysicalResourceId }) => names.has(PhysicalResourceId))
-  return functions.flatMap((fn) => consumerOf(fn, queuesOf(fn.FunctionArn), isOneGone))
+  const ownIds = [...consumersIn(stack).keys()].flatMap((prefix) =>
+    stack.physicalIds(MAPPING, isPart(prefix, PART.mapping)),
+  )
+  return functions.flatMap((fn) => {
+    // An alias or a version comes after the function's name.
+    const its = mappings.filter(({ functionArn }) => `${functionArn}:`.startsWith(`${fn.FunctionArn}:`))
+    const queueArns = its.map(({ sourceArn }) => sourceArn)
+    return consumerOf(fn, queueArns, isOneGone && !its.some(({ id }) => ownIds.includes(id)))
+  })
 }
 
 function consumerOf(
@@ -238,7 +238,7 @@ async function mappingsOf(
   clients: AwsClients,
   ids: readonly string[],
 ): Promise<{
-  readonly readable: { readonly functionArn: string; readonly sourceArn: string }[]
+  readonly readable: { readonly id: string; readonly functionArn: string; readonly sourceArn: string }[]
   readonly isOneGone: boolean
 }> {
   let isOneGone = false
@@ -249,9 +249,9 @@ async function mappingsOf(
         const { FunctionArn = '', EventSourceArn = '' } = await clients.lambda.send(
           new GetEventSourceMappingCommand({ UUID }),
         )
-        return { functionArn: FunctionArn, sourceArn: EventSourceArn }
+        return { id: UUID, functionArn: FunctionArn, sourceArn: EventSourceArn }
       } catch (error) {
-        isOneGone ||= isNotFound(error)
+        isOneGone ||= isMappingGone(error)
         // Replaying to this consumer does not require access to the rest of the stack.
         if (isDenied(error) || isNotFound(error)) return undefined
         throw error

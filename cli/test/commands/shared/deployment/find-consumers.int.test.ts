@@ -54,6 +54,8 @@ const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
       handler: addFunction(stack, 'TwinHandler'),
       scope: stack,
     })
+  const pay = new Stack(shop.node.root, 'Pay')
+  add(new TransactionalOutbox(pay, 'Outbox', { source: 'pay', monitoring: false }), 'OfPay', shop)
   const grant = (id: string, method: 'grantOperate' | 'grantReplay' | 'grantPause' | 'grantErase') => {
     const role = addFunction(roles, id)
     outbox[method === 'grantErase' ? method : 'grantOperate'](role)
@@ -130,6 +132,14 @@ it("does not take another outbox's consumer, or one outside the named stack", as
     expect((await run('Pauser', `pause --dry-run --consumer ${to}`)).code).toBe(1)
   }
   expect(namesOf((await run('admin', 'status', 'Other')).json.consumers)).toEqual(['Foreign', 'Shared'])
+})
+
+it("does not drop for another outbox's consumer in this stack, but can replay to it", async () => {
+  expect(await run('admin', 'drop --consumer OfPay --all --yes')).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('--consumer-stack'),
+  })
+  expect((await run('admin', `replay --aggregate ${AGGREGATE} --dry-run --to OfPay`)).code).toBe(0)
 })
 
 it('does not guess between two consumers with one name, or between the outboxes of a stack', async () => {

@@ -46,6 +46,7 @@ async function findIn(
           : [
               summary('AWS::Lambda::Function', 'f'),
               summary('AWS::Lambda::Function', 'route'),
+              summary('AWS::SQS::Queue', 'ShippingUndeliveredQueue0123ABCD'),
               ...queues.map((queue) => summary('AWS::Lambda::EventSourceMapping', queue)),
             ],
     }))
@@ -59,10 +60,10 @@ async function findIn(
     .on(ListEventSourceMappingsCommand)
     .resolves({})
     .on(GetEventSourceMappingCommand)
-    .callsFake(({ UUID }) => ({
-      FunctionArn: FUNCTION,
-      EventSourceArn: `arn:aws:sqs:eu-west-1:111122223333:${UUID}`,
-    }))
+    .callsFake(({ UUID }) => {
+      if (UUID.startsWith('denied')) throw Object.assign(new Error(UUID), { name: 'AccessDeniedException' })
+      return { FunctionArn: FUNCTION, EventSourceArn: `arn:aws:sqs:eu-west-1:111122223333:${UUID}` }
+    })
   mockClient(sqs)
     .on(GetQueueUrlCommand)
     .callsFake(({ QueueName }) => ({ QueueUrl: urlOf(QueueName) }))
@@ -111,6 +112,17 @@ describe('a consumer in a named stack', () => {
     await expect(findIn(queues, withQueue('Billing'))).rejects.toThrow(
       `Expected --to-queue to be a queue that consumer Shipping of stack Shop reads, got ${urlOf('Billing')}. It reads Commands, ShippingQueue`,
     )
+  })
+
+  it("does not take the function's other queue if a denial shows that a mapping is gone", async () => {
+    await expect(findIn(['Commands', 'denied on resource: *'])).rejects.toThrow('--to-queue')
+  })
+
+  it.each([
+    ['ShippingMapping0123ABCD', 'denied on resource: *'],
+    ['ShippingQueue', 'denied on resource: arn'],
+  ])('takes the queue of %s although another mapping is %s', async (own, other) => {
+    expect(await findIn([own, other])).toMatchObject({ queueUrl: urlOf(own) })
   })
 
   it('fails if the function reads no queue', async () => {
