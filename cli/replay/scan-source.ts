@@ -1,11 +1,11 @@
 import { type DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
 import type { KeyNames } from '../../lib/environment.js'
 import { keyAttributes, type RowKey, rowIdentity } from '../../lib/store/row.js'
+import { eventIdOf, inEventOrder, scanRows } from '../../lib/store/scan-rows.js'
 import { chunk } from '../../lib/util/collections.js'
 import { mayMatchFilters, type ReplayFilters } from './filters.js'
 import { ReplayError } from './replay-plan.js'
 import { rowItem } from './row-source.js'
-import { eventIdOf, inEventOrder, scanRows } from './scan-rows.js'
 import type { ReplaySource, SourceItem } from './source.js'
 
 export interface ScanSourceOptions {

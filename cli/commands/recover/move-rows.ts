@@ -14,7 +14,7 @@ import {
   shardKey,
   shardOf,
 } from '../../../lib/store/row.js'
-import { inEventOrder } from '../../replay/scan-rows.js'
+import { inEventOrder } from '../../../lib/store/scan-rows.js'
 import type { Feedback } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'

@@ -1,11 +1,11 @@
 // Finds rows that are in no index.
 
 import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { paginate } from '../../lib/aws/paginate.js'
-import type { KeyNames } from '../../lib/environment.js'
-import { PARTITION_PREFIX } from '../../lib/store/layout.js'
-import type { IndexCursor } from '../../lib/store/owner-index.js'
-import { keyOf, type RowKey } from '../../lib/store/row.js'
+import { paginate } from '../aws/paginate.js'
+import type { KeyNames } from '../environment.js'
+import { PARTITION_PREFIX } from './layout.js'
+import type { IndexCursor } from './owner-index.js'
+import { keyOf, type RowKey } from './row.js'
 
 export interface FoundRows {
   readonly keys: readonly RowKey[]
