@@ -244,9 +244,10 @@ it("keeps a rewritten object's events before newer ones in a replay", async () =
 })
 
 it.each(RELEASES)('writes objects that release %s reads', async (version) => {
-  const folder = checkOut(version, ['lib'])
+  const tree = RELEASES.indexOf(version) < RELEASES.indexOf('0.4.0') ? 'lib' : 'cli'
+  const folder = checkOut(version, ['lib', `${tree}/replay`])
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const release = await import(join(folder, 'lib/replay/archive-source.ts'))
+  const release = await import(join(folder, tree, 'replay/archive-source.ts'))
   const bucket = filledBucket()
   await erase(bucket, 'ann')
   expect(await read(new release.ArchiveSource(place(bucket)))).toEqual(['bob-1', 'cy-1', 'cy-2'])
