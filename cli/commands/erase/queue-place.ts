@@ -52,7 +52,9 @@ export function queuePlace(
       for (const { eventId } of notes.dead.get(consumer.queueUrl) ?? []) wasDead.add(eventId)
       for (const { eventId } of [...held, ...queued]) notes.awaited.add(eventId)
       if (setAside.length > 0)
-        notChecked('it has messages. If you have replayed a dead or dropped event, it may be one of them')
+        notChecked(
+          'it has messages. A dead, dropped or ignored event may be one of them, if it was replayed or is late',
+        )
       if (passed.length > 0)
         notChecked('its position has passed some events without a record. A late copy may still arrive')
       if (unsure.length > 0)
@@ -86,7 +88,6 @@ type Group = 'held' | 'unfinished' | 'unrecorded' | 'setAside' | 'passed'
 /** What each outcome means for an erasure. Without a group, the consumer is done with the event. */
 const GROUPS: Readonly<Record<OutcomeKind, Group | undefined>> = {
   handled: undefined,
-  ignored: undefined,
   notMeant: undefined,
   unpublished: undefined,
   held: 'held',
@@ -94,6 +95,7 @@ const GROUPS: Readonly<Record<OutcomeKind, Group | undefined>> = {
   ahead: 'unfinished',
   unrecorded: 'unrecorded',
   unread: 'unrecorded',
+  ignored: 'setAside',
   dead: 'setAside',
   dropped: 'setAside',
   skipped: 'unfinished',
@@ -135,7 +137,7 @@ async function readQueue(
   // The bus may try for a day before the queue's retention begins. The inbox forgets an event after its TTL.
   const lifetime = Math.min(retention + DAY, consumer.inbox.ttlSeconds * 1_000)
   const since = Math.max(Number(attributes?.['CreatedTimestamp'] ?? 0) * 1_000, clock.now() - lifetime)
-  // If the records cannot be read, no event counts as dropped.
+  // If the records cannot be read, no event counts as dropped, and a passed one may have been skipped.
   const records = await recordsOf(clients, outbox, aggregate).catch(() => undefined)
   const hasRestarted = consumer.hasHold === true && restartsIn(events).firsts.length > 0
   const letters = notes.dead.get(consumer.queueUrl) ?? []
@@ -148,7 +150,9 @@ async function readQueue(
     const { outcomes, unread } = await readOutcomes(clients, evidence, facts, options)
     // The inbox is still worth checking for a role that may not read positions.
     for (const { part, error } of unread) if (part !== 'position' || !isDenied(error)) throw error
-    const groups = outcomes.map(({ kind }, at) => groupOf(kind, wasDead.has(events[at]?.eventId ?? '')))
+    const groups = outcomes
+      .map(({ kind }) => (kind === 'passed' && records === undefined ? 'unrecorded' : kind))
+      .map((kind, at) => groupOf(kind, wasDead.has(events[at]?.eventId ?? '')))
     const of = (group: Group): PublishedEvent[] =>
       events.filter(
         ({ publishedAt }, at) => groups[at] === group && (group === 'held' || publishedAt >= since),
@@ -181,7 +185,7 @@ function findingOf(
   const gaps: string[] = []
   if (awaited.length > 0)
     gaps.push(
-      `${awaited.join(' and ')} may still reach the handler. \`outbox history\` shows why. Run it again once each is handled or dead`,
+      `${awaited.join(' and ')} may still reach the handler. \`outbox history\` shows why. Run it again once each is handled or dead, or the queue is empty`,
     )
   if (unsure.length > 0 && options.undelivered !== true) {
     const end = unsure.reduce((last, { publishedAt }) => Math.max(last, publishedAt), 0) + lifetime

@@ -106,7 +106,6 @@ it.each([
   ['is a dead letter', { isDead: true }],
   ['is at the position', { reached: 2 }],
   ['the position has passed', { reached: 3 }],
-  ['the position has passed, when skips cannot be read', { reached: 3, readsRecords: false }],
   ['was dropped', { droppedBy: 'Mail' }],
 ])('does not wait for an event that %s', async (_, facts) => {
   expect(await isAwaited(facts)).toBe(false)
@@ -130,6 +129,7 @@ it('says that it cannot find held copies once the events are erased', async () =
 
 it.each([
   ['dead', { isDead: true }],
+  ['previously ignored', { reached: 2 }],
   ['dropped', { droppedBy: 'Mail' }],
 ])('says that a replay may have put a %s event into a queue that has messages', async (_, facts) => {
   expect((await check(facts)).notes.notChecked).toEqual([
@@ -140,6 +140,7 @@ it.each([
 
 it.each([
   ['a consumer without order may have ignored', { hasHold: false }],
+  ['may have been skipped, because the skips cannot be read', { reached: 3, readsRecords: false }],
   ['a later one may have overtaken', { hasHold: false, reached: 3 }],
   ['a filter may have excluded', { filter: { city: [{ wildcard: 'B*n' }] } }],
   ['is below a position from before the versions started again', { reached: 3, hasRestarted: true }],
