@@ -58,6 +58,10 @@ export async function deliveryTarget(
   const found = mappings.flatMap((mapping) => mapping.UUID ?? [])
   // Beside the stack's mapping, another one would publish each event twice.
   const ids = found.length === 0 || (goal === 'running' && found.includes(UUID)) ? [UUID] : found
+  if (goal === 'running' && ids.length > 1)
+    throw new CliError(
+      `Expected one mapping of the relay, got ${ids.join(', ')}. None is the stack's: see docs/operations.md#replace-a-deleted-mapping`,
+    )
   return {
     switches: [
       sweeperSwitch(clients, schedule, sweeperFunctionName),

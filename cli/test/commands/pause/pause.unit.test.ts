@@ -87,19 +87,30 @@ it('does not call it a pause if the mapping vanishes meanwhile, because a deploy
   })
 })
 
-it("pauses every mapping of the relay, but resumes only the stack's and names the other", async () => {
+/** The stack's mapping is `own`. */
+function setUpMappings(...ids: string[]) {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(clients.close)
   const schedule = { ResourceType: 'AWS::Scheduler::Schedule', PhysicalResourceId: 'sweep' }
   mockClient(clients.cloudFormation).callsFake(() => ({ StackResourceSummaries: [schedule] }))
   const Target = { Arn: 'arn:aws:lambda:us-east-1:1:function:sweeper' }
   mockClient(clients.scheduler).resolves({ Schedules: [{ Name: 'sweep', Target }] })
-  mockClient(clients.lambda).callsFake(({ UUID }) =>
-    UUID ? { UUID, State: 'Disabled' } : { EventSourceMappings: [{ UUID: 'stale' }, { UUID: 'own' }] },
-  )
+  mockClient(clients.lambda).callsFake(({ UUID }) => {
+    if (UUID === undefined) return { EventSourceMappings: ids.map((id) => ({ UUID: id })) }
+    if (!ids.includes(UUID)) throw Object.assign(new Error(), { name: 'ResourceNotFoundException' })
+    return { UUID, State: 'Disabled' }
+  })
   const names = { relayMappingId: 'own', relayFunctionName: 'relay', sweeperFunctionName: 'sweeper' }
   const outbox = { ...names, stack: 'Shop', environment: {} } as OutboxResources
-  const planOf = (goal: Goal) => pauseOrResume(goal, clients, outbox, {}, new FakeClock()).select(UNATTENDED)
+  return (goal: Goal) => pauseOrResume(goal, clients, outbox, {}, new FakeClock()).select(UNATTENDED)
+}
+
+it("does not choose between two mappings to resume if the stack's is gone", async () => {
+  await expect(setUpMappings('one', 'two')('running')).rejects.toThrow('one, two')
+})
+
+it("pauses every mapping of the relay, but resumes only the stack's and names the other", async () => {
+  const planOf = setUpMappings('stale', 'own')
   expect((await planOf('paused')).parts.map(({ id }) => id)).toEqual(['sweep', 'own', 'stale'])
   const resume = await planOf('running')
   expect(resume.parts.map(({ id }) => id)).toEqual(['own', 'sweep'])
