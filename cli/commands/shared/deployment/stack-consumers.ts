@@ -186,13 +186,15 @@ async function searchConsumers(
   stack: string,
   name: string,
 ): Promise<StackConsumer[]> {
-  const { clients } = deployment
+  const { clients, outbox } = deployment
+  const isNotRelays: ResourceTest = ({ PhysicalResourceId }) => PhysicalResourceId !== outbox.relayMappingId
   const isNamed = ({ consumer }: StackConsumer): boolean => consumer === name
   const root = await deployment.stack(stack)
-  const own = await queueReaders(clients, root)
+  const own = await queueReaders(clients, root, isNotRelays)
   if (own.some(isNamed)) return own
   const nested: StackConsumer[] = []
-  for (const one of (await root.nested()).stacks) nested.push(...(await queueReaders(clients, one)))
+  for (const one of (await root.nested()).stacks)
+    nested.push(...(await queueReaders(clients, one, isNotRelays)))
   if (nested.some(isNamed)) return nested
   const functions = await root.functions()
   root.assertReadable()
