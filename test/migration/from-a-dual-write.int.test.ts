@@ -133,7 +133,8 @@ it('at the end, a repeat and a duplicate have one effect, a failing handler noti
   const repair = cloud.faults.inject({ ...fault, kind: 'error', code: 'ResourceNotFoundException' })
   const { repeat } = await checkOut()
   await repeat()
-  await cloud.clock.advance('25m')
+  // The alarm needs a failure after the 15th minute, and the random wait before that try can take another 15.
+  await cloud.clock.advance('32m')
   const cloudWatch = new CloudWatchClient(cloud.clientConfig)
   onTestFinished(() => cloudWatch.destroy())
   const { MetricAlarms } = await cloudWatch.send(new DescribeAlarmsCommand({ StateValue: 'ALARM' }))
