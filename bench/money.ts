@@ -2,7 +2,10 @@ import { costTables, markdown } from './money/tables.js'
 import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
 import { countUnits } from './units.js'
 
-/** Prices what the part `units` counts, and prints the tables of docs/cost.md. The figures are those of its first table. */
+/**
+ * Prices what the part `units` counts, and prints the tables for docs/cost.md and bench/README.md. The figures are
+ * those of the first table.
+ */
 export async function money(run: BenchRun): Promise<readonly Figure[]> {
   const tables = costTables(await countUnits(run))
   if (!run.isTiny) for (const table of tables) run.log(`\n${markdown(table)}\n`)

@@ -7,6 +7,7 @@ export const PAGES: readonly string[] = [
   'CONTRIBUTING.md',
   'SECURITY.md',
   'CHANGELOG.md',
+  'bench/README.md',
   'cli/README.md',
   'lib/README.md',
   'local/README.md',
