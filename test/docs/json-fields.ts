@@ -15,9 +15,9 @@ const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
   history: ['isIgnored'] satisfies (keyof ConsumerOutcome)[],
 }
 
-/** The fields that docs/cli.md lists, by command and then by place, such as `events[].consumers[]`. */
+/** The fields that docs/cli-json.md lists, by command and then by place, such as `events[].consumers[]`. */
 export const LISTED_FIELDS: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>> = new Map(
-  [...readFileSync('docs/cli.md', 'utf8').matchAll(TABLE)].map(([, command = '', rows = '']) => [
+  [...readFileSync('docs/cli-json.md', 'utf8').matchAll(TABLE)].map(([, command = '', rows = '']) => [
     command,
     fieldsByPlace(rows),
   ]),
@@ -38,7 +38,7 @@ function fieldsByPlace(rows: string): Map<string, string[]> {
 /** Expects a command's real document to have the fields that the docs list, and no others. */
 export function expectListedFields(command: string, document: object): void {
   const places = LISTED_FIELDS.get(command)
-  if (places === undefined) throw new Error(`docs/cli.md has no table for \`${command} --json\``)
+  if (places === undefined) throw new Error(`docs/cli-json.md has no table for \`${command} --json\``)
   const optional = OPTIONAL[command] ?? []
   const marked = [...places.values()].flat().filter((field) => field.endsWith('?'))
   expect(marked, command).toEqual(optional.map((field) => `${field}?`))

@@ -91,7 +91,7 @@ it.each(COMMANDS)('the commands in $page print what the page shows', async ({ pa
   }
 })
 
-describe('the JSON fields in docs/cli.md', () => {
+describe('the JSON fields in docs/cli-json.md', () => {
   const ids = {
     dead: '',
     dropped: '',
