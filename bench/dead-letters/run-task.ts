@@ -11,6 +11,7 @@ import { DeadLetterBucket } from '../../lib/dead-letter/dead-letter-bucket.js'
 import { Keeper } from '../../lib/dead-letter/keeper.js'
 import type { TelemetrySink } from '../../lib/telemetry/sink.js'
 import { systemClock } from '../../lib/util/clock.js'
+import { peakMegabytes } from '../shared/peak-memory.js'
 import { eventIdOf, MemoryLetters } from './memory-letters.js'
 
 export type Task = 'list' | 'show' | 'history' | 'redrive' | 'keeper'
@@ -81,5 +82,5 @@ const TASKS: Readonly<Record<Task, () => Promise<boolean>>> = {
 
 if (!(await TASKS[task]())) throw new Error(`The task ${task} did not find its letters`)
 const { calls, downloads } = letters
-const measured: Measured = { calls, downloads, peakMegabytes: process.resourceUsage().maxRSS / 1024 }
+const measured: Measured = { calls, downloads, peakMegabytes: peakMegabytes() }
 console.log(JSON.stringify(measured))

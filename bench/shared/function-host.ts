@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Session } from 'node:inspector/promises'
+import { peakMegabytes } from './peak-memory.js'
 
 // The program that stands in for Lambda's runtime. It loads one handler, and invokes it when `FunctionProcess` asks.
 
@@ -60,15 +60,9 @@ function report(milliseconds: number, cpuMilliseconds: number, result?: unknown)
     milliseconds,
     cpuMilliseconds,
     totalCpuMilliseconds,
-    peakMegabytes: peakKilobytes() / 1_024,
+    peakMegabytes: peakMegabytes(),
     result,
   }
-}
-
-/** On Linux, `maxRSS` starts at the parent's value, so it would report the benchmark's own memory. */
-function peakKilobytes(): number {
-  if (process.platform !== 'linux') return process.resourceUsage().maxRSS
-  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1])
 }
 
 async function runWithProfiler(invocations: number, path: string): Promise<RunReport> {
