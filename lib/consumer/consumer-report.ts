@@ -68,7 +68,7 @@ export class ConsumerReport {
     if (handled.order === 'old') this.#telemetry.count(CONSUMER_METRIC.late, 1)
     if (handled.breaksHold)
       this.#telemetry.warn(
-        "An event was handled out of order despite `hold`, because its version is not above its aggregate's position. That is expected after a " +
+        "An event was handled out of order despite the consumer's `order`, because its version is not above its aggregate's position. That is expected after a " +
           'skip or a replay. If the aggregate was created again, its order stays off until you run `outbox skip --back`',
         logged({ metadata }),
       )

@@ -6,6 +6,7 @@ import type { KeyNames } from '../environment.js'
 import { OutboxError, type OutboxErrorDetails } from '../errors.js'
 import { backoff } from '../util/backoff.js'
 import type { Clock } from '../util/clock.js'
+import { sharedState } from '../util/shared-state.js'
 import { CommitAttempts } from './commit-attempts.js'
 import { assertTransactionFits } from './preflight.js'
 import type { EventPut, TransactItem, Transaction } from './transaction.js'
@@ -20,6 +21,19 @@ export interface CommitOptions {
   readonly random: () => number
 }
 
+/** What differs if a transaction belongs to a consumer's handler. */
+interface HandlerCommit {
+  /** How many actions the inbox has added before the handler's. */
+  readonly inboxActions: number
+  /** Awaited before each try. */
+  readonly beforeSend: (options: CommitOptions) => Promise<void> | undefined
+}
+
+/** They are kept beside the transactions, because the consumer's `outbox` can come from another copy of this package. */
+export function handlerCommits(): WeakMap<Transaction, HandlerCommit> {
+  return sharedState('handler commits', () => new WeakMap())
+}
+
 /**
  * Sends the collected writes and the event rows in one TransactWriteItems call. An empty transaction is not sent.
  *
@@ -29,11 +43,12 @@ export interface CommitOptions {
  * @throws the SDK's error otherwise
  */
 export async function commit(
-  { actions, events }: Transaction,
+  transaction: Transaction,
   puts: readonly EventPut[],
   options: CommitOptions,
   record?: TransactItem,
 ): Promise<void> {
+  const { actions, events } = transaction
   const { tableName, keys, client } = options
   const hasRecord = record !== undefined
   const items = hasRecord ? [...actions, ...puts, record] : [...actions, ...puts]
@@ -45,7 +60,8 @@ export async function commit(
     eventId,
     eventType,
   }))
-  await transactWrite({ items, events: eventActions, hasRecord }, options)
+  const handler = handlerCommits().get(transaction)
+  await transactWrite({ items, events: eventActions, hasRecord, handler }, options)
 }
 
 /** Other transactions hold their locks for only milliseconds. Six tries take about a second. */
@@ -76,7 +92,10 @@ async function transactWrite(transaction: SentTransaction, options: CommitOption
   const input = { TransactItems: [...transaction.items], ClientRequestToken: randomUUID() }
   const attempts = new CommitAttempts(client, input)
   try {
-    await withRetries(() => attempts.send(), options)
+    await withRetries(async () => {
+      if (transaction.handler !== undefined) await transaction.handler.beforeSend(options)
+      await attempts.send()
+    }, options)
   } catch (error) {
     const { mayHaveCommitted } = attempts
     const { unmarshallOptions } = client.config.translateConfig ?? {}
@@ -125,12 +144,18 @@ interface SentTransaction {
   readonly events: readonly EventAction[]
   /** Whether the last item is the record of an idempotency key. */
   readonly hasRecord: boolean
+  readonly handler: HandlerCommit | undefined
 }
 
 interface FailedTransaction extends SentTransaction {
   readonly mayHaveCommitted: boolean
   readonly unmarshallOptions?: unmarshallOptions
 }
+
+const BUSY_ITEM = '. If this happens often, see docs/scaling.md#one-hot-item'
+const READ_AND_DECIDE =
+  '. A handler cannot catch this. Let it read the item and decide, and return without a write if there is nothing to ' +
+  'do. With `attempts`, it runs again at once. See docs/guide/03-consume.md#change-a-shared-item'
 
 /**
  * Explains which action cancelled a transaction, and why. If no OutboxError code fits, it returns the SDK's error with
@@ -161,14 +186,16 @@ function transactionError(error: unknown, transaction: FailedTransaction): unkno
   if (contended >= 0)
     return new OutboxError(
       'CONFLICT',
-      `Another transaction was writing the item of ${describe(items, contended)}, ` +
-        `and all retries failed; ${outcome(transaction, '. Run the operation again')}`,
+      `Another transaction was writing the item of ${describe(transaction, contended)}, ` +
+        `and all retries failed; ${outcome(transaction, isHandlers(transaction, contended) ? BUSY_ITEM : '. Run the operation again')}`,
       { path: `actions[${contended}]`, action: contended },
       { cause: error },
     )
 
   const explained = reasons.flatMap(({ Code, Message }, index) =>
-    Code === undefined || Code === 'None' ? [] : [`${describe(items, index)}: ${Code}: ${Message ?? ''}`],
+    Code === undefined || Code === 'None'
+      ? []
+      : [`${describe(transaction, index)}: ${Code}: ${Message ?? ''}`],
   )
   if (explained.length > 0) error.message = `${error.message}; ${explained.join('; ')}`
   return error
@@ -186,14 +213,16 @@ function conditionFailed(
   transaction: FailedTransaction,
   { index, old }: { readonly index: number; readonly old: CancellationReason['Item'] },
 ): OutboxError {
-  const { items, unmarshallOptions } = transaction
+  const { items, handler, unmarshallOptions } = transaction
   const item = old === undefined ? undefined : readItem(old, unmarshallOptions)
   let known = ' and there is no such item'
-  if (item !== undefined) known = ' (see `details.item` for the current item)'
+  // A handler cannot catch this error, so it is read in the log, which has no `details`.
+  if (item !== undefined) known = handler ? '' : ' (see `details.item` for the current item)'
   else if (!isOldItemAsked(items[index])) known = ''
+  const advice = isHandlers(transaction, index) ? READ_AND_DECIDE : ''
   return new OutboxError(
     'CONDITION_FAILED',
-    `The condition of ${describe(items, index)} failed${known}; ${outcome(transaction)}`,
+    `The condition of ${describe(transaction, index)} failed${known}; ${outcome(transaction, advice)}`,
     hidden({ path: `actions[${index}]`, action: index }, item),
     { cause: withoutItems(cause) },
   )
@@ -241,7 +270,19 @@ function duplicateEvent(
   )
 }
 
-function describe(items: readonly TransactItem[], index: number): string {
+function isHandlers({ handler }: SentTransaction, index: number): boolean {
+  return handler !== undefined && index >= handler.inboxActions
+}
+
+function nameOf({ handler }: SentTransaction, index: number): string {
+  if (handler === undefined) return `action ${index}`
+  return index < handler.inboxActions
+    ? "the inbox's action"
+    : `the handler's action ${index - handler.inboxActions}`
+}
+
+function describe(transaction: SentTransaction, index: number): string {
+  const { items } = transaction
   const [kind, action] = Object.entries(items[index] ?? {})[0] ?? ['an action', undefined]
-  return `action ${index} (${kind} in table \`${(action as { TableName?: string } | undefined)?.TableName}\`)`
+  return `${nameOf(transaction, index)} (${kind} in table \`${(action as { TableName?: string } | undefined)?.TableName}\`)`
 }

@@ -84,15 +84,20 @@ function assertActionFits(item: TransactItem, index: number, limits: Transaction
   return bytes
 }
 
+/** The sorted names of each table's key attributes. */
+export type KeysOfTables = ReadonlyMap<string, readonly string[]>
+
 /**
  * Finds each table's key names. They are configured for the outbox's table. For other tables, they come from any action
  * that has a `Key`.
+ *
+ * @param names what is known already. It is updated and returned.
  */
-function keyNamesOfTables(
+export function keyNamesOfTables(
   items: readonly TransactItem[],
-  limits: TransactionLimits,
+  limits: Pick<TransactionLimits, 'tableName' | 'keys'>,
+  names: Map<string, readonly string[]> = new Map(),
 ): Map<string, readonly string[]> {
-  const names = new Map<string, readonly string[]>()
   for (const { Update, Delete, ConditionCheck } of items) {
     const action = Update ?? Delete ?? ConditionCheck
     if (action?.TableName !== undefined && action.Key !== undefined)
@@ -103,7 +108,8 @@ function keyNamesOfTables(
   return names
 }
 
-function identityOf(item: TransactItem, keysOfTables: Map<string, readonly string[]>): string | undefined {
+/** A text that is the same for all actions on one item, or undefined if the item's key is not known. */
+export function identityOf(item: TransactItem, keysOfTables: KeysOfTables): string | undefined {
   const { Put, Update, Delete, ConditionCheck } = item
   const action = Put ?? Update ?? Delete ?? ConditionCheck
   if (action?.TableName === undefined) return undefined

@@ -97,7 +97,7 @@ async function outcomeInRecord<Result>(
 }
 
 /** Whether another writer was faster, and it is certain that this one wrote nothing. */
-function wasOvertaken(error: unknown): boolean {
+export function wasOvertaken(error: unknown): boolean {
   if (mayHaveCommitted(error)) return false
   return isOutboxError(error, 'CONDITION_FAILED') || isOutboxError(error, 'CONFLICT')
 }

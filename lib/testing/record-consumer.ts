@@ -62,7 +62,10 @@ export interface RecordConsumerOptions extends RecorderOptions {
 /** The settings of `recordConsumer` with a definition: those of `createConsumer`, and those of the recorder's outbox. */
 export interface RecordDefinitionOptions
   extends RecorderOptions,
-    Pick<ConsumerHandlerOptions, 'onError' | 'onReplay' | 'onUnknown' | 'concurrency'> {}
+    Pick<
+      ConsumerHandlerOptions<'transaction'>,
+      'onError' | 'onReplay' | 'onUnknown' | 'concurrency' | 'attempts'
+    > {}
 
 /**
  * The older form, without a definition.
@@ -112,10 +115,20 @@ type OlderForm = ConsumerOptions | ((outbox: Outbox) => ConsumerOptions)
 function recordDefinition(
   definition: ConsumerDefinition,
   handlers: unknown,
-  { onError, onReplay, onUnknown, concurrency, ...options }: RecordDefinitionOptions,
+  { onError, onReplay, onUnknown, concurrency, attempts, ...options }: RecordDefinitionOptions,
 ): RecordedConsumer {
   const { tracing, contextSigner, clock, random } = options
-  const handlerOptions = { onError, onReplay, onUnknown, concurrency, tracing, contextSigner, clock, random }
+  const handlerOptions = {
+    onError,
+    onReplay,
+    onUnknown,
+    concurrency,
+    attempts,
+    tracing,
+    contextSigner,
+    clock,
+    random,
+  }
   const setupOf = (outbox: Outbox): ConsumerSetup => {
     // The handler that `createConsumer` returns takes two arguments. It is passed on, to be refused.
     const isFactory = typeof handlers === 'function' && handlers.length < 2

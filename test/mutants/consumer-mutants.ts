@@ -159,8 +159,8 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   {
     without: 'the difference between a conflict and a duplicate',
     file: 'lib/consumer/inbox/transactional-inbox.ts',
-    text: "!isOurs || !isOutboxError(error, 'CONDITION_FAILED')",
-    instead: '!isOurs || !isOutboxError(error)',
+    text: "isOutboxError(error, 'CONDITION_FAILED') ?",
+    instead: 'isOutboxError(error) ?',
     killedBy: 'test/consumer/transactional-inbox.int.test.ts',
   },
   {

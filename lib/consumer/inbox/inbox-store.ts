@@ -47,6 +47,10 @@ export class InboxStore {
     this.#table = table
   }
 
+  get table(): InboxTable {
+    return this.#table
+  }
+
   /** Reads an event's record, and the position of `aggregate` if one is given. @throws as `InboxReader` does */
   async read(eventId: string, aggregate?: Aggregate): Promise<Remembered> {
     const { keys } = this.#table
@@ -155,7 +159,7 @@ function readTime(item: Item | undefined, name: string): number | undefined {
   return Date.parse(String(item?.[name])) || undefined
 }
 
-function readPosition(item: Item | undefined): Position | undefined {
+export function readPosition(item: Item | undefined): Position | undefined {
   if (item === undefined) return undefined
   return {
     version: Number(item[INBOX_ATTRIBUTE.version]),
@@ -190,7 +194,7 @@ export function effectKey(consumer: string, eventId: string, keys: KeyNames): Re
 }
 
 /** The key of the item that stores the highest position that the consumer has handled for an aggregate. */
-function orderKey(consumer: string, aggregate: Aggregate, keys: KeyNames): Record<string, string> {
+export function orderKey(consumer: string, aggregate: Aggregate, keys: KeyNames): Record<string, string> {
   const prefix = `${ORDER_PREFIX}${consumer}#`
   const id = `${aggregate.aggregateType}#${aggregate.aggregateId}`
   const key = prefix + id

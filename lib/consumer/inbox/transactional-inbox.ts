@@ -1,10 +1,13 @@
 import { isOutboxError, OutboxError } from '../../errors.js'
 import type { OutboxEvent } from '../../event/define-event.js'
-import { type CommitOptions, commit } from '../../outbox/commit.js'
+import { type CommitOptions, commit, handlerCommits } from '../../outbox/commit.js'
+import { keyNamesOfTables } from '../../outbox/preflight.js'
+import { wasOvertaken } from '../../outbox/run-work.js'
 import { fillTransaction } from '../../outbox/running-transactions.js'
 import { type PutAction, Transaction } from '../../outbox/transaction.js'
 import { backoff } from '../../util/backoff.js'
 import type { Clock } from '../../util/clock.js'
+import type { Invocation } from '../message/invocation.js'
 import type { Metadata } from '../message/message.js'
 import {
   type EventOrder,
@@ -16,6 +19,7 @@ import {
   type Start,
 } from '../message/order.js'
 import type { InboxStore, Remembered } from './inbox-store.js'
+import { Lines, Turn } from './turns.js'
 
 export interface TransactionalInboxOptions {
   readonly store: InboxStore
@@ -29,7 +33,18 @@ export interface TransactionalInboxOptions {
   readonly isDeployed?: boolean
   /** Holds an event back while earlier ones are missing. @default - every event is handled when it arrives */
   readonly holdFrom?: Start
+  /** How often an effect may run if its own writes lose a race. @default 1 */
+  readonly attempts?: number
 }
+
+/** The invocation that an event is part of, and the signal that aborts when the event's time is up. */
+interface Running {
+  readonly invocation: Invocation
+  readonly signal: AbortSignal
+}
+
+/** `overtaken`: another worker has moved the aggregate's position. `lost`: a conflict, or the effect's own condition. */
+type Race = { readonly kind: 'overtaken' | 'lost'; readonly error: unknown }
 
 /** Runs the handler. A transactional inbox passes the transaction and the event's order. */
 export type Effect = (tx?: Transaction, order?: EventOrder) => unknown
@@ -53,6 +68,8 @@ interface Standing extends Remembered {
 const MAX_TRIES = 10
 const BASE_DELAY = 25
 const MAX_DELAY = 1_000
+/** The waits between an effect's attempts stay short, because other events may be waiting for their turn. */
+const MAX_ATTEMPT_DELAY = 100
 
 /**
  * Runs an effect once per event. The effect's writes, the record that the event was handled, and the aggregate's
@@ -60,18 +77,37 @@ const MAX_DELAY = 1_000
  */
 export class TransactionalInbox {
   readonly #options: TransactionalInboxOptions
+  readonly #lines = new WeakMap<Invocation, Lines>()
+  /** The key names of all tables whose keys have shown in a commit. */
+  readonly #keys: Map<string, readonly string[]>
   #saidUnordered = false
 
   constructor(options: TransactionalInboxOptions) {
     this.#options = options
+    this.#keys = keyNamesOfTables([], options.store.table)
+  }
+
+  get attempts(): number {
+    return this.#options.attempts ?? 1
   }
 
   /**
    * @throws any error from the effect or the transaction (OutboxError or the SDK's). Nothing was written, unless only
    * the response was lost. The next delivery detects that case.
    */
-  handle(metadata: Metadata, effect: Effect): Promise<Handled> {
-    return this.#commit(metadata, effect)
+  async handle(metadata: Metadata, effect: Effect, running?: Running): Promise<Handled> {
+    const turn = running && this.#turnIn(running)
+    try {
+      return await this.#commit(metadata, effect, turn)
+    } finally {
+      turn?.end()
+    }
+  }
+
+  #turnIn({ invocation, signal }: Running): Turn {
+    const lines = this.#lines.get(invocation) ?? new Lines(() => invocation.timeForHandlers())
+    this.#lines.set(invocation, lines)
+    return new Turn(lines, signal)
   }
 
   /** Moves the aggregate's position past an event without recording it, so that a replay can still handle it. */
@@ -136,21 +172,34 @@ export class TransactionalInbox {
     })
   }
 
-  async #commit(metadata: Metadata, effect: Effect | undefined): Promise<Handled> {
+  async #commit(metadata: Metadata, effect: Effect | undefined, turn?: Turn): Promise<Handled> {
     const { clock, random } = this.#options
     if (metadata.aggregateVersion !== undefined) await this.#recordUnordered()
-    for (let tries = 1; ; tries += 1) {
-      const handled = await this.#try(metadata, effect)
-      if (handled.kind !== 'overtaken') return handled
-      if (tries >= MAX_TRIES) throw handled.error
-      await clock.sleep(backoff({ tries, base: BASE_DELAY, cap: MAX_DELAY, random }))
+    const limits = { overtaken: MAX_TRIES, lost: this.attempts }
+    const races = { overtaken: 0, lost: 0 }
+    const wait = (tries: number, cap: number) =>
+      clock.sleep(backoff({ tries, base: BASE_DELAY, cap, random }))
+    for (;;) {
+      const handled = await this.#try(metadata, effect, turn)
+      if (!('error' in handled)) return handled
+      races[handled.kind] += 1
+      if (races[handled.kind] >= limits[handled.kind]) throw handled.error
+      if (handled.kind === 'overtaken') {
+        turn?.end()
+        await wait(races.overtaken, MAX_DELAY)
+      } else {
+        // The first race is usually lost to a neighbour, which has finished. Later ones are lost to other invocations.
+        if (races.lost > 1) await wait(races.lost - 1, MAX_ATTEMPT_DELAY)
+        turn?.keepForRerun()
+      }
     }
   }
 
   async #try(
     metadata: Metadata,
     effect: Effect | undefined,
-  ): Promise<Handled | { readonly kind: 'overtaken'; readonly error: unknown }> {
+    turn: Turn | undefined,
+  ): Promise<Handled | Race> {
     const { store, transact, clock, holdFrom } = this.#options
     const { isHandled, highest, movedAt, position, order, missing } = await this.#read(metadata)
     if (isHandled) return { kind: 'duplicate' }
@@ -169,15 +218,21 @@ export class TransactionalInbox {
     try {
       await transact(async (tx) => {
         for (const { put } of actions) tx.put(put)
+        handlerCommits().set(tx, {
+          inboxActions: actions.length,
+          beforeSend: (table) => turn?.take(tx.actions, keyNamesOfTables(tx.actions, table, this.#keys)),
+        })
         await effect?.(tx, order)
         isOurs = true
       })
       return { kind: 'handled', order, breaksHold: holdFrom !== undefined && order === 'old' }
     } catch (error) {
-      if (!isOurs || !isOutboxError(error, 'CONDITION_FAILED')) throw error
-      const kind = actions[error.details.action ?? -1]?.ifFailed
+      if (!isOurs) throw error
+      const failed = isOutboxError(error, 'CONDITION_FAILED') ? error.details.action : undefined
+      const kind = actions[failed ?? -1]?.ifFailed
       if (kind === 'duplicate') return { kind }
       if (kind === 'overtaken') return { kind, error }
+      if (wasOvertaken(error)) return { kind: 'lost', error }
       throw error
     }
   }

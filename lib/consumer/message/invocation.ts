@@ -38,12 +38,12 @@ export class Invocation implements InvocationContext {
 
   /** Whether the next event can be expected to finish. */
   hasTimeForEvent(): boolean {
-    return this.#timeForHandlers() > this.#expected
+    return this.timeForHandlers() > this.#expected
   }
 
   /** @throws whatever the work throws, and OutOfTime when the reserve begins */
   async runEvent<Result>(work: Work<Result>): Promise<Result> {
-    const before = this.#timeForHandlers()
+    const before = this.timeForHandlers()
     let slowestBefore = this.#slowest
     try {
       return await within(before, work)
@@ -52,7 +52,7 @@ export class Invocation implements InvocationContext {
       if (error instanceof OutOfTime) slowestBefore = before
       throw error
     } finally {
-      const took = before - this.#timeForHandlers()
+      const took = before - this.timeForHandlers()
       this.#slowest = Math.max(this.#slowest, took)
       this.#expected = Math.max(this.#expected, Math.min(slowestBefore, took))
     }
@@ -61,7 +61,7 @@ export class Invocation implements InvocationContext {
   /** For an event without a batch. No other message needs the response, so the work is awaited even after its signal. */
   async runOnlyEvent<Result>(work: Work<Result>): Promise<Result> {
     const controller = new AbortController()
-    const timer = setTimeout(() => controller.abort(tooSlow()), this.#timeForHandlers())
+    const timer = setTimeout(() => controller.abort(tooSlow()), this.timeForHandlers())
     try {
       return await work(controller.signal)
     } finally {
@@ -75,7 +75,7 @@ export class Invocation implements InvocationContext {
    * @throws whatever the work throws, and OutOfTime
    */
   beforeEvent<Result>(work: Work<Result>): Promise<Result> {
-    return within(this.#timeForHandlers() / 2, work)
+    return within(this.timeForHandlers() / 2, work)
   }
 
   /**
@@ -101,7 +101,8 @@ export class Invocation implements InvocationContext {
     )
   }
 
-  #timeForHandlers(): number {
+  /** The milliseconds until the reserve begins. */
+  timeForHandlers(): number {
     return this.getRemainingTimeInMillis() - this.#reserve
   }
 }

@@ -1,6 +1,6 @@
 import { invalidOption } from '../../errors.js'
 import { assertTracing } from '../../telemetry/tracing.js'
-import { isObject } from '../../util/guards.js'
+import { isBetween, isObject } from '../../util/guards.js'
 import type { ConsumerOptions } from './consumer-options.js'
 
 type Name = keyof ConsumerOptions
@@ -20,6 +20,7 @@ const KNOWN: Readonly<Record<Name, true>> = {
   random: true,
   reportBatchItemFailures: true,
   tracing: true,
+  attempts: true,
 }
 const MAX_CONCURRENCY = 100
 const NO_TRANSACTION = "take `event` only: the transaction `tx` needs `inbox: { effects: 'transaction' }`"
@@ -57,6 +58,18 @@ export function assertConsumerOptions(options: ConsumerOptions): void {
     throw invalidOption('reportBatchItemFailures', 'be true or false', reportBatchItemFailures)
   assertTracing(options.tracing)
   assertHold(options)
+  assertAttempts(options)
+}
+
+function assertAttempts({ attempts, inbox }: ConsumerOptions): void {
+  if (attempts === undefined) return
+  if (inbox?.effects !== 'transaction')
+    throw invalidOption(
+      'attempts',
+      "be absent without `effects: 'transaction'`, because a second run would repeat the handler's effects",
+    )
+  if (!isBetween(attempts, 1, Number.MAX_SAFE_INTEGER))
+    throw invalidOption('attempts', 'be a whole number, 1 or more', attempts)
 }
 
 function assertEvents({ events, inbox, allEventsOf, onUnknown }: ConsumerOptions): void {

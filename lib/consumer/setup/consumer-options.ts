@@ -142,6 +142,7 @@ export interface PlainConsumerOptions extends CommonOptions {
   readonly inbox?: OutsideEffectsSettings
   readonly allEventsOf?: never
   readonly hold?: never
+  readonly attempts?: never
 }
 
 /** Options for a consumer whose writes commit together with its inbox. */
@@ -161,6 +162,13 @@ export type TransactionalConsumerOptions = CommonOptions & {
     | ((event: ConsumedEvent, tx: Transaction) => unknown)
   /** Records each handled event in the same transaction as the handler's writes. */
   readonly inbox: TransactionalInboxSettings
+  /**
+   * How many times a handler may run in one delivery. It runs again, with a new `tx`, if one of its conditions fails or
+   * another transaction was writing the same item. That is not logged or counted as a failure. So do your reads inside
+   * the handler. It never runs again at once if it throws.
+   * @default 1
+   */
+  readonly attempts?: number
 } & (
     | { readonly allEventsOf?: never; readonly hold?: never }
     | {

@@ -70,6 +70,13 @@ export interface ConsumerHandlerOptions<Effects extends ConsumerEffects = Consum
    */
   readonly outbox?: Effects extends 'transaction' ? Outbox : "`outbox` needs effects: 'transaction'"
   /**
+   * How many times a handler may run in one delivery. It runs again, with a new `tx`, if one of its conditions fails or
+   * another transaction was writing the same item. That is not logged or counted as a failure. So do your reads inside
+   * the handler. It never runs again at once if it throws.
+   * @default 1
+   */
+  readonly attempts?: Effects extends 'transaction' ? number : "`attempts` needs effects: 'transaction'"
+  /**
    * Reads and writes the inbox, and sends the transactions.
    * @default - a new client, configured by the environment, that tries again after 2 seconds of silence
    */

@@ -164,6 +164,7 @@ const OPTIONS: Readonly<Record<keyof ConsumerHandlerOptions, true>> = {
   reportBatchItemFailures: true,
   clock: true,
   random: true,
+  attempts: true,
 }
 
 /** Checks the options that are not passed on as they are. */
