@@ -25,13 +25,19 @@ export async function findHeld(
 ): Promise<HeldEvent[]> {
   const distinct = [...new Map(places.map((place) => [`${place.version}.${place.index}`, place])).values()]
   const keys = distinct.map((place) => heldKey(inbox, aggregate, place))
-  const items = await getItems(clients, inbox.table, keys, [
-    HELD_ATTRIBUTE.eventId,
-    HELD_ATTRIBUTE.validUntil,
-  ])
-  return distinct.flatMap((place, at) =>
-    Number(items[at]?.[HELD_ATTRIBUTE.validUntil]) > now
-      ? [{ eventId: String(items[at]?.[HELD_ATTRIBUTE.eventId]), place }]
-      : [],
+  const ids = await heldIdsAt(clients, inbox.table, keys, now)
+  return distinct.flatMap((place, at) => (ids[at] === undefined ? [] : [{ eventId: ids[at], place }]))
+}
+
+/** The ID of the event that is held under each `heldKey`. @throws the SDK's error */
+export async function heldIdsAt(
+  clients: AwsClients,
+  table: InboxTable,
+  keys: readonly Record<string, string>[],
+  now: number,
+): Promise<(string | undefined)[]> {
+  const items = await getItems(clients, table, keys, [HELD_ATTRIBUTE.eventId, HELD_ATTRIBUTE.validUntil])
+  return items.map((item) =>
+    Number(item?.[HELD_ATTRIBUTE.validUntil]) > now ? String(item?.[HELD_ATTRIBUTE.eventId]) : undefined,
   )
 }

@@ -9,7 +9,6 @@ import {
 } from '../../../../lib/consumer/inbox/inbox-store.js'
 import type { Position } from '../../../../lib/consumer/message/order.js'
 import { systemClock } from '../../../../lib/util/clock.js'
-import { chunk } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { getItems } from '../aws/get-items.js'
@@ -28,6 +27,8 @@ export interface ConsumerEvidence {
   /** Why nothing else is known about it. */
   readonly error?: string
   readonly inbox?: InboxTable
+  /** The kind of its inbox, if its construct says so. */
+  readonly effects?: string
   readonly hasHold?: boolean
   /** It is another source's consumer, so its dead letters may be of that source's aggregates. */
   readonly isShared?: boolean
@@ -41,8 +42,11 @@ export interface ConsumerEvidence {
 }
 
 export type InboxRecord =
-  /** An inbox for outside effects does not store the time. */
-  | { readonly kind: 'handled'; readonly at?: string }
+  /**
+   * An inbox for outside effects does not store the time. The consumer itself does not see a record that
+   * `isOfFormerEffects`, so it would run that event again.
+   */
+  | { readonly kind: 'handled'; readonly at?: string; readonly isOfFormerEffects?: true }
   /** The handler has started an outside effect. `until` is when that invocation times out, in milliseconds. */
   | { readonly kind: 'started'; readonly until: number }
   | { readonly kind: 'absent' }
@@ -74,6 +78,7 @@ export async function readEvidence(
       patterns,
       isShared: route.link === 'shared',
       inbox: source.consumer.inbox,
+      effects: source.consumer.effects,
       hasHold: source.consumer.hasHold,
       letters: letters
         .map(({ shown }) => shown)
@@ -102,19 +107,30 @@ const RECORDED: readonly string[] = [
   INBOX_ATTRIBUTE.inProgressUntil,
 ]
 
-/** One record for each ID, in the same order. The events can be of any aggregates. It never throws. */
+/**
+ * One record for each ID, in the same order. The events can be of any aggregates. A consumer's `effects` may have
+ * changed, so either kind of record counts. It never throws.
+ */
 export async function readInbox(
   clients: AwsClients,
-  { name, inbox }: Pick<ConsumerEvidence, 'name' | 'inbox'>,
+  { name, inbox, effects }: Pick<ConsumerEvidence, 'name' | 'inbox' | 'effects'>,
   eventIds: readonly string[],
   options: OperateOptions,
 ): Promise<InboxRecord[]> {
   if (inbox === undefined) return eventIds.map(() => ({ kind: 'absent' }))
-  // Only the handler's code may know its `effects`, so look for both kinds of record.
-  const keys = eventIds.flatMap((id) => [inboxKey(name, id, inbox.keys), effectKey(name, id, inbox.keys)])
+  const records = new Map<string, InboxRecord>()
   try {
-    const items = await getItems(clients, inbox, keys, RECORDED)
-    return chunk(items, 2).map(([handled, effect]) => recordOf(handled, effect))
+    // Today's kind comes first, so an event that was handled usually costs one read.
+    for (const kind of effects === 'outside' ? ['outside', 'transaction'] : ['transaction', 'outside']) {
+      const [keyOf, recordOf] = kind === 'outside' ? [effectKey, effectRecord] : [inboxKey, transactionRecord]
+      const ids = eventIds.filter((id) => records.get(id)?.kind !== 'handled')
+      const keys = ids.map((id) => keyOf(name, id, inbox.keys))
+      const items = await getItems(clients, inbox, keys, RECORDED)
+      const mark = effects === undefined || effects === kind ? {} : ({ isOfFormerEffects: true } as const)
+      for (const [at, id] of ids.entries())
+        if (items[at]) records.set(id, { ...recordOf(items[at]), ...mark })
+    }
+    return eventIds.map((id) => records.get(id) ?? { kind: 'absent' })
   } catch (error) {
     return eventIds.map(() => ({ kind: 'unread', error: whyUnseen(error, options), cause: error }))
   }
@@ -122,13 +138,13 @@ export async function readInbox(
 
 type Item = Readonly<Record<string, unknown>>
 
-function recordOf(handled: Item | undefined, effect: Item | undefined): InboxRecord {
-  if (handled !== undefined) {
-    const at = handled[INBOX_ATTRIBUTE.handledAt]
-    return { kind: 'handled', at: typeof at === 'string' ? at : undefined }
-  }
-  if (effect === undefined) return { kind: 'absent' }
-  return effect[INBOX_ATTRIBUTE.effectStatus] === 'COMPLETED'
+function transactionRecord(item: Item): InboxRecord {
+  const at = item[INBOX_ATTRIBUTE.handledAt]
+  return { kind: 'handled', at: typeof at === 'string' ? at : undefined }
+}
+
+function effectRecord(item: Item): InboxRecord {
+  return item[INBOX_ATTRIBUTE.effectStatus] === 'COMPLETED'
     ? { kind: 'handled' }
-    : { kind: 'started', until: Number(effect[INBOX_ATTRIBUTE.inProgressUntil] ?? 0) }
+    : { kind: 'started', until: Number(item[INBOX_ATTRIBUTE.inProgressUntil] ?? 0) }
 }

@@ -10,7 +10,10 @@ import { matchPatterns } from '../events/pattern-match.js'
 import { comparePlaces } from '../events/places.js'
 import type { ConsumerEvidence, InboxRecord, Progress } from './evidence.js'
 
-export type JudgedEvent = Omit<FoundEvent, 'note'>
+export interface JudgedEvent extends Omit<FoundEvent, 'note'> {
+  /** Milliseconds since the epoch. @default - as early as it can be, which is when it occurred */
+  readonly publishedAt?: number
+}
 
 export interface Facts {
   readonly event: JudgedEvent
@@ -79,10 +82,13 @@ function ofConsumer({ event: { eventId }, consumer, record, drops, now }: Facts)
   const letter = consumer.letters.findLast((one) => one.eventId === eventId)
   if (record.kind === 'handled') {
     const copy = letter === undefined ? '' : '; a copy is a dead letter, which you can drop'
+    const again = record.isOfFormerEffects
+      ? '; its `effects` have changed since, so a replay runs it again'
+      : ''
     return {
       kind: 'handled',
       state: 'handled',
-      note: `${record.at === undefined ? 'says its inbox' : `at ${record.at}`}${copy}`,
+      note: `${record.at === undefined ? 'says its inbox' : `at ${record.at}`}${again}${copy}`,
     }
   }
   if (record.kind === 'started' && record.until > now)
@@ -160,16 +166,17 @@ function ofPosition(facts: Facts): Outcome | undefined {
     return matchPatterns(consumer.patterns, event) === 'yes' ? ofSilence(facts, 'ahead') : undefined
   if (trail.skips === undefined || inboxDoubt(facts) !== undefined) return ofSilence(facts, 'passed')
   const isBefore = (other: Place): boolean => comparePlaces(other, place) < 0
-  const skip = trail.skips.find(
-    ({ consumer: name, from, to }) =>
-      name === consumer.name && (from === null || isBefore(from)) && comparePlaces(place, to) < 0,
-  )
+  const skip = trail.skips.find((one) => one.consumer === consumer.name && passesOver(one, place))
   if (skip !== undefined)
     return ofSilence(facts, 'skipped', `it was skipped at ${skip.skippedAt} by ${skip.skippedBy}`)
   if (comparePlaces(position, place) > 0 && !trail.handled.some(isBefore))
     return ofSilence(facts, 'passed', 'it was ignored, or the consumer started after it')
   const note = 'its position moved past it without a record, so a replay reaches a handler that you add later'
   return { kind: 'ignored', state: 'notHandled', note }
+}
+
+export function passesOver({ from, to }: SkipRecord, place: Place): boolean {
+  return (from === null || comparePlaces(from, place) < 0) && comparePlaces(place, to) < 0
 }
 
 /** The inbox has no record of the event. That proves something only if it would still remember it. */
@@ -179,12 +186,14 @@ function ofSilence(facts: Facts, kind: OutcomeKind, why: string = 'it is not in 
   return { kind, state: doubt === undefined ? 'notHandled' : 'unknown', note }
 }
 
-function inboxDoubt({ event, consumer: { inbox }, record, now }: Facts): string | undefined {
+/** Why it proves nothing that the inbox lacks the event. */
+export function inboxDoubt({ event, consumer: { inbox }, record, now }: Facts): string | undefined {
   if (inbox === undefined) return 'without an inbox, nothing records what it handled'
   if (event.detail !== undefined && metadataIn(event.detail)['eventId'] === undefined)
     return 'the event has no metadata, so its inbox knows it by another ID'
   if (record.kind === 'unread') return `cannot read its inbox: ${record.error}`
-  const isRemembered = now - Date.parse(event.occurredAt ?? '') < inbox.ttlSeconds * 1_000
+  const isRemembered =
+    now - (event.publishedAt ?? Date.parse(event.occurredAt ?? '')) < inbox.ttlSeconds * 1_000
   return isRemembered ? undefined : `its inbox forgets an event after ${ageText(inbox.ttlSeconds)}`
 }
 

@@ -45,13 +45,24 @@ function setUp(served: number = 100) {
     const items = keys.slice(0, served).flatMap((key) => itemOf(key) ?? [])
     return { Responses: { table: items.reverse() }, UnprocessedKeys: { table: { Keys: keys.slice(served) } } }
   })
-  return { table, sleep, read: (ids: string[]) => readInbox(clients, { name: 'Mail', inbox }, ids, {}) }
+  return {
+    table,
+    sleep,
+    read: (ids: string[], effects?: string) => readInbox(clients, { name: 'Mail', inbox, effects }, ids, {}),
+  }
 }
 
 it('reads both kinds of record for 100 events in two calls', async () => {
   const { table, read } = setUp()
   expect(await read(IDS)).toEqual(RECORDS)
   expect(table.calls()).toHaveLength(2)
+})
+
+it("needs one call if today's kind of record is there, and marks one of the other kind", async () => {
+  const { table, read } = setUp()
+  expect(await read(['e1'], 'outside')).toEqual([RECORDS[1]])
+  expect(table.calls()).toHaveLength(1)
+  expect(await read(['e0'], 'outside')).toEqual([{ ...RECORDS[0], isOfFormerEffects: true }])
 })
 
 it('answers for an ID as often as it is given', async () => {
