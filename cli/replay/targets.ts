@@ -181,18 +181,21 @@ export interface QueueTargetOptions {
   readonly eventBusArn: string
   /** Absent when recovering undelivered events. Those are marked as a replay only if a replay first sent them. */
   readonly replayId?: string
+  /** Gets lost events past a FIFO queue's deduplication, which may remember their first delivery. It marks nothing. */
+  readonly resendId?: string
 }
 
 /** One consumer's queue. It gets all selected events, whatever its rule's filter says. */
 export function queueTarget(options: QueueTargetOptions): ReplayTarget {
-  const { client, queueUrl, isFifo, maxMessageBytes, eventBusArn } = options
+  const { client, queueUrl, isFifo, maxMessageBytes, eventBusArn, resendId } = options
   const isClassicFifo = isFifo && !isCustomBusArn(eventBusArn)
   const replayOf = (event: ReplayedEvent): string | undefined => options.replayId ?? event.replayId
   const bodyOf = (event: ReplayedEvent): string =>
     isClassicFifo ? event.detail : envelopeText(event, eventBusArn, replayOf(event) !== undefined)
   const fifoIds = (event: ReplayedEvent): { MessageGroupId: string; MessageDeduplicationId?: string } => {
-    if (isClassicFifo) return { MessageGroupId: event.aggregateId }
-    const { id, aggregate } = outgoing(event, replayOf(event))
+    const { id, aggregate } = outgoing(event, resendId ?? replayOf(event))
+    if (isClassicFifo)
+      return { MessageGroupId: event.aggregateId, ...(resendId && { MessageDeduplicationId: safeId(id) }) }
     return { MessageGroupId: safeId(aggregate), MessageDeduplicationId: safeId(id) }
   }
   const send = async (events: readonly ReplayedEvent[]): Promise<EntryResult[]> => {
