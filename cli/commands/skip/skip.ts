@@ -85,7 +85,7 @@ export function skip(
       const consumer = await namedConsumer(deploymentOf(clients, outbox), options.consumer, options)
       const { name, inbox, hasHold } = consumer
       if (inbox === undefined || hasHold !== true)
-        throw new CliError(`${name} has no \`hold\`, so it does not wait for missing events`)
+        throw new CliError(`${name} is not an ordered consumer, so it does not wait for missing events`)
       return plan({ ...consumer, inbox }, feedback).catch((error: unknown) => refuse(error, options))
     },
     apply: (move, feedback) => write(move, feedback).catch((error: unknown) => refuse(error, options)),

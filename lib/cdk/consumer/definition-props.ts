@@ -52,22 +52,18 @@ export interface DefinedConsumerProps<Effects = ConsumerEffects, Order = Consume
    */
   readonly retry?: ConsumerRetryProps
   /**
-   * How long an early event waits, if the definition has an `order` that waits.
+   * How long an early event waits in an ordered consumer.
    * @default - long enough to outwait an outage, and an earlier event that keeps failing
    */
-  readonly hold?: [Order] extends [undefined | 'report'] ? '`hold` needs an `order` that waits' : HoldProps
+  readonly hold?: [Order] extends [undefined | 'report'] ? '`hold` needs an ordered consumer' : HoldProps
   /**
    * Uses a FIFO queue, which delivers an aggregate's events one after the other. `FifoQueueProps` has its limits. It
    * allows no `maxBatchingWindow`.
    * @default false
    */
-  readonly fifo?: UnlessWaiting<Order, boolean, false | 'an `order` that waits needs a standard queue'>
+  readonly fifo?: UnlessWaiting<Order, boolean, false | 'an ordered consumer needs a standard queue'>
   /** Further conditions that events must match. @default - no filter */
-  readonly filter?: UnlessWaiting<
-    Order,
-    FilterProps,
-    'an `order` that waits needs every event, so no `filter`'
-  >
+  readonly filter?: UnlessWaiting<Order, FilterProps, 'an ordered consumer needs every event, so no `filter`'>
 }
 
 /** Props of `outbox.addConsumer` with a definition. */

@@ -167,7 +167,7 @@ function validateAgainst(definition: ConsumerDefinition, props: GivenConsumerPro
     ],
     [
       !waits && hold !== undefined,
-      "Expected no `hold` without an `order` that waits. Leave it out, or set the definition's `order` to 'fromFirst' or 'fromHere'.",
+      "Expected no `hold` unless the consumer is ordered. Leave it out, or set the definition's `order` to 'fromFirst' or 'fromHere'.",
     ],
     [
       waits && isMalformed(hold),
@@ -175,11 +175,11 @@ function validateAgainst(definition: ConsumerDefinition, props: GivenConsumerPro
     ],
     [
       waits && filter !== undefined,
-      'Expected no `filter` with an `order` that waits: the consumer would wait for events that were filtered out. Leave it out, and let the handlers skip what they do not need.',
+      'Expected no `filter` for an ordered consumer: it would wait for events that were filtered out. Leave it out, and let the handlers skip what they do not need.',
     ],
     [
       waits && Boolean(queue?.fifo ?? fifo),
-      "Expected no FIFO queue with an `order` that waits: it cannot hold one message and go on with the next. Use a standard queue, or set the definition's `order` to 'report'.",
+      "Expected no FIFO queue for an ordered consumer: such a queue cannot hold one message and go on with the next. Use a standard queue, or set the definition's `order` to 'report'.",
     ],
   ]
   return errors.flatMap(([wrong, text]) => (wrong ? [text] : []))

@@ -40,7 +40,10 @@ export function validateShapes(props: ListedEvents, settings: RuleOptions): stri
     ...(definition === undefined || allEventsOf === undefined
       ? []
       : [
-          refuse(waits(settings) ? '`order` that waits' : '`allEventsOf`', '`detail.metadata.aggregateType`'),
+          refuse(
+            waits(settings) ? "`order` other than 'report'" : '`allEventsOf`',
+            '`detail.metadata.aggregateType`',
+          ),
         ]),
     ...(filter === undefined ? [] : [refuse('`filter`', '`detail.metadata` or `detail.data`')]),
     ...(fifo && eventBus !== undefined
@@ -75,7 +78,7 @@ export function missedShapeWarnings(consumers: readonly IConstruct[], settings: 
     {
       id: 'missesShapedEvents',
       text: waits(settings)
-        ? `This consumer does not get \`${missed.type}\`: that event has a \`shape\`, so the rule of an \`order\` that waits finds no aggregate type in it. If it has an \`aggregateVersion\`, later events of its aggregate wait for it in vain. Set the definition's \`order\` to 'report', or pass your own \`queue\` and \`rule\`.`
+        ? `This consumer does not get \`${missed.type}\`: that event has a \`shape\`, so the rule of an ordered consumer finds no aggregate type in it. If it has an \`aggregateVersion\`, later events of its aggregate wait for it in vain. Set the definition's \`order\` to 'report', or pass your own \`queue\` and \`rule\`.`
         : `This consumer does not get \`${missed.type}\`: that event has a \`shape\`, so \`allEventsOf\`, \`filter\` and \`fifo\` find no fields in it. With \`fifo\`, it goes to the undelivered queue. List it in the \`events\` of a consumer without those, or pass your own \`queue\` and \`rule\`.`,
     },
   ]

@@ -203,7 +203,7 @@ function assertOrder({ order, effects, events = [], allEvents }: ConsumerDefinit
   if (allEvents)
     throw invalidOption(
       'allEvents',
-      'be absent with an `order` that waits, which is for one aggregate type: name that type in `allEventsOf`',
+      'be absent for an ordered consumer, which takes one aggregate type: name that type in `allEventsOf`',
     )
   const aggregateTypes = [...new Set(events.map(({ aggregateType }) => aggregateType))]
   if (aggregateTypes.length > 1)

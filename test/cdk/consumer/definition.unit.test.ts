@@ -226,14 +226,14 @@ describe('props beside a definition', () => {
     ],
     [shipping, { inbox: true }, "the definition's `effects` decides whether there is an inbox"],
     [shipping, { inbox: false }, "the definition's `effects` decides whether there is an inbox"],
-    [shipping, { hold: {} }, 'no `hold` without an `order` that waits'],
+    [shipping, { hold: {} }, 'no `hold` unless the consumer is ordered'],
     [shipping, { batchsize: 5 }, 'no `batchsize`: there is no such prop'],
     [shipping, { id: 'Old' }, 'no `id`: only `addConsumer` has that prop'],
     [audit, { inbox: {} }, "no `inbox` with `effects: 'repeatable'`"],
     [ledger, { hold: false }, "the definition's `order` decides whether events wait"],
     [ledger, { hold: { start: 'here' } }, "no `hold.start`: the definition's `order` says"],
-    [ledger, { fifo: true }, 'no FIFO queue with an `order` that waits'],
-    [ledger, { filter }, 'no `filter` with an `order` that waits'],
+    [ledger, { fifo: true }, 'no FIFO queue for an ordered consumer'],
+    [ledger, { filter }, 'no `filter` for an ordered consumer'],
   ])('are refused with one error that has the fix: %#', (definition, props, text) => {
     const [, ...errors] = messageOf(() => setUpDefinedConsumer(definition, props)).split('\n- ')
     expect(errors).toEqual([expect.stringContaining(text)])
@@ -241,7 +241,9 @@ describe('props beside a definition', () => {
 
   it("include no FIFO queue of the user's for an order that waits", () => {
     const props: Props = (stack) => ({ queue: new Queue(stack, 'Mine', { fifo: true }) })
-    expect(messageOf(() => setUpDefinedConsumer(ledger, props))).toContain('no FIFO queue with an `order`')
+    expect(messageOf(() => setUpDefinedConsumer(ledger, props))).toContain(
+      'no FIFO queue for an ordered consumer',
+    )
   })
 })
 
@@ -262,7 +264,7 @@ describe("the checks see a definition's events, and speak of its settings", () =
     )
 
   it.each<readonly [string, ConsumerDefinition, UntypedProps]>([
-    ['`order` that waits', waiting, {}],
+    ["`order` other than 'report'", waiting, {}],
     ['`allEventsOf`', defineConsumer('A', { events: [flat], allEventsOf: 'Order', effects: 'outside' }), {}],
     ['`filter`', defineConsumer('A', { events: [flat], allEvents: true, effects: 'outside' }), { filter }],
   ])('an event with a shape cannot pass our rule with %s', (setting, definition, props) => {
@@ -320,7 +322,7 @@ describe("the checks see a definition's events, and speak of its settings", () =
       })
       return {}
     })
-    expect(warnings).toEqual([expect.stringMatching(/`OrderSent`.*the rule of an `order` that waits/)])
+    expect(warnings).toEqual([expect.stringMatching(/`OrderSent`.*the rule of an ordered consumer/)])
   })
 
   it("`fromHere` cannot start at a custom bus's earliest event", () => {

@@ -182,10 +182,10 @@ describe('with a FIFO consumer that has `retry` and is in another stack', () => 
     ])
   })
 
-  it('skip fails, because the consumer has no `hold`', async () => {
+  it('skip fails, because the consumer is not ordered', async () => {
     expect(await outbox('skip Thing/a --consumer Mail --to 5 --yes')).toMatchObject({
       code: 1,
-      error: expect.stringContaining('Mail has no `hold`'),
+      error: expect.stringContaining('Mail is not an ordered consumer'),
     })
   })
 
