@@ -1,11 +1,11 @@
-// Compares an event with a consumer's pattern. It only decides exact values, `exists`, `anything-but` and `numeric`.
-// For a filter's other operators the answer is `maybe`, because a wrong guess would mislead.
+// Compares an event with a consumer's pattern.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-event-patterns.html
 
-import { chunk } from '../../../../lib/util/collections.js'
+import { groupBy } from '../../../../lib/util/collections.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
+import { entryTest, every, type Match, some, type Test, UNDECIDED } from './pattern-operators.js'
 
-export type Match = 'yes' | 'no' | 'maybe'
+export type { Match }
 
 /** What is known of an event. A field that is undefined could have any value. */
 export interface MatchedEvent {
@@ -14,68 +14,105 @@ export interface MatchedEvent {
   readonly detail?: unknown
 }
 
-/** Whether any of the patterns takes the event. It ignores what a pattern says about replays. */
-export function matchPatterns(patterns: readonly unknown[], { source, type, detail }: MatchedEvent): Match {
-  const fields = Object.entries({ source, 'detail-type': type, detail })
-  return some(
-    patterns.map((pattern) => {
-      if (!isPlainObject(pattern) || '$or' in pattern) return 'maybe'
-      return every(
-        fields
-          .filter(([name]) => name in pattern)
-          .map(([name, value]) => (value === undefined ? 'maybe' : matchValue(pattern[name], value))),
-      )
+type EventTest = (event: MatchedEvent) => Match
+
+/** The list that a pattern has for one field. */
+interface Condition {
+  readonly path: readonly string[]
+  readonly entries: unknown
+}
+
+const compiled = new WeakMap<object, EventTest>()
+
+/** Whether any of the patterns takes the event, when it is not a replay. A pattern is compiled on its first use. */
+export function matchPatterns(patterns: readonly unknown[], event: MatchedEvent): Match {
+  return some(patterns, (pattern) => {
+    if (!isPlainObject(pattern)) return 'maybe'
+    if (!compiled.has(pattern)) compiled.set(pattern, compile(pattern))
+    return compiled.get(pattern)?.(event) ?? 'maybe'
+  })
+}
+
+const ENVELOPE: ReadonlyMap<string, keyof MatchedEvent> = new Map([
+  ['source', 'source'],
+  ['detail-type', 'type'],
+  ['detail', 'detail'],
+])
+
+/** Only a replay has these fields. */
+const REPLAY_MARKS: readonly string[] = ['replay-name', 'resources']
+
+function compile(pattern: object): EventTest {
+  const alternatives = alternativesOf(pattern, []).map((conditions) =>
+    fieldTests(conditions).map(([name, test]): EventTest => {
+      if (REPLAY_MARKS.includes(name) && test(undefined) === 'yes') return () => 'yes'
+      const field = ENVELOPE.get(name)
+      return (event) => (field === undefined || event[field] === undefined ? 'maybe' : test(event[field]))
     }),
   )
+  return (event) => some(alternatives, (tests) => every(tests, (test) => test(event)))
 }
 
-function matchValue(pattern: unknown, value: unknown): Match {
-  if (Array.isArray(value)) return 'maybe'
-  if (Array.isArray(pattern)) return some(pattern.map((allowed) => matchAllowed(allowed, value)))
-  if (!isPlainObject(pattern)) return 'maybe'
-  const fields = isPlainObject(value) ? value : {}
-  return every(
-    Object.entries(pattern).map(([name, inner]) => {
-      // EventBridge treats the name `a.b` like `b` inside `a`, both in patterns and in events.
-      const isDotted = name.includes('.') || Object.keys(fields).some((key) => key.startsWith(`${name}.`))
-      if (isDotted || name === '$or') return 'maybe'
-      return matchValue(inner, Object.hasOwn(fields, name) ? fields[name] : undefined)
-    }),
-  )
+/** Multiplies out each `$or`. EventBridge treats the name `a.b` like `b` inside `a`, in patterns and in events. */
+function alternativesOf(pattern: unknown, path: readonly string[]): Condition[][] {
+  if (!isPlainObject(pattern)) return [[{ path, entries: pattern }]]
+  let alternatives: Condition[][] = [[]]
+  for (const [name, inner] of Object.entries(pattern)) {
+    const choices =
+      name === '$or' && Array.isArray(inner)
+        ? inner.flatMap((branch) => alternativesOf(branch, path))
+        : alternativesOf(inner, [...path, ...name.split('.')])
+    alternatives = alternatives.flatMap((earlier) => choices.map((choice) => [...earlier, ...choice]))
+  }
+  return alternatives
 }
 
-function matchAllowed(allowed: unknown, value: unknown): Match {
-  if (!isPlainObject(allowed)) return allowed === value ? 'yes' : 'no'
-  if (Array.isArray(allowed['numeric'])) return matchRange(allowed['numeric'], value)
-  const excluded = [allowed['anything-but']].flat()
-  if ([value, ...excluded].every((text) => typeof text === 'string'))
-    return excluded.includes(value) ? 'no' : 'yes'
-  if (typeof allowed['exists'] !== 'boolean' || isPlainObject(value)) return 'maybe'
-  return allowed['exists'] === (value !== undefined) ? 'yes' : 'no'
+function fieldTests(conditions: readonly Condition[]): [name: string, test: Test][] {
+  return [...groupBy(conditions, ({ path }) => path[0] ?? '')].map(([name, its]) => {
+    const inner = its.map(({ path, entries }) => ({ path: path.slice(1), entries }))
+    if (inner.every(({ path }) => path.length > 0)) return [name, objectTest(inner)]
+    // Of two lists for one field, EventBridge uses the last. A stack's events need not keep their order.
+    return [name, inner.length === 1 ? listTest(inner[0]?.entries) : UNDECIDED]
+  })
 }
 
-/** @param range pairs of an operator and a limit, such as `['>', 0, '<=', 5]` */
-function matchRange(range: readonly unknown[], value: unknown): Match {
-  return every(
-    chunk(range, 2).map(([operator, limit]) => {
-      if (!isComparable(value) || !isComparable(limit)) return 'maybe'
-      const relation = value === limit ? '=' : value < limit ? '<' : '>'
-      return String(operator).includes(relation) ? 'yes' : 'no'
-    }),
-  )
+/** In a list of objects, one element must meet all conditions. */
+function objectTest(conditions: readonly Condition[]): Test {
+  const tests = fieldTests(conditions)
+  const asksForAbsence = conditions.some(({ entries }) => allowsAbsence(entries))
+  const test: Test = (value) => {
+    if (!Array.isArray(value) || value.length === 0)
+      return every(tests, ([name, inner]) => matchField(value, name, inner))
+    const match = some(value, test)
+    // Whether a field must be absent from one element or from all depends on the other fields' names.
+    return asksForAbsence && match !== every(value, test) ? 'maybe' : match
+  }
+  return test
 }
 
-/** EventBridge compares numbers only within five billion, and to six decimal places. */
-function isComparable(value: unknown): value is number {
-  return typeof value === 'number' && Math.abs(value) <= 5e9 && Number(value.toFixed(6)) === value
+function matchField(object: unknown, name: string, test: Test): Match {
+  if (!isPlainObject(object)) return test(undefined)
+  const own = Object.hasOwn(object, name) ? object[name] : undefined
+  const dotted = Object.keys(object).filter((key) => key[name.length] === '.' && key.startsWith(name))
+  if (dotted.length === 0) return test(own)
+  if (own !== undefined) return 'maybe'
+  return test(Object.fromEntries(dotted.map((key) => [key.slice(name.length + 1), object[key]])))
 }
 
-function some(matches: readonly Match[]): Match {
-  if (matches.includes('yes')) return 'yes'
-  return matches.includes('maybe') ? 'maybe' : 'no'
+/** Only leaves count, so a field that holds an object or an empty list is absent. */
+function listTest(entries: unknown): Test {
+  if (!Array.isArray(entries)) return UNDECIDED
+  const exact = new Set(entries.filter((entry) => !isPlainObject(entry)))
+  const operators = entries.filter(isPlainObject).map(entryTest)
+  const ifAbsent = allowsAbsence(entries) ? 'yes' : 'no'
+  const isLeaf = (value: unknown): boolean => value !== undefined && !isPlainObject(value)
+  return (value) => {
+    const leaves = (Array.isArray(value) ? value.flat(Number.POSITIVE_INFINITY) : [value]).filter(isLeaf)
+    if (leaves.length === 0) return ifAbsent
+    return some(leaves, (leaf) => (exact.has(leaf) ? 'yes' : some(operators, (test) => test(leaf))))
+  }
 }
 
-function every(matches: readonly Match[]): Match {
-  if (matches.includes('no')) return 'no'
-  return matches.includes('maybe') ? 'maybe' : 'yes'
+function allowsAbsence(entries: unknown): boolean {
+  return Array.isArray(entries) && entries.some((entry) => isPlainObject(entry) && entry['exists'] === false)
 }
