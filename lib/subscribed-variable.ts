@@ -1,4 +1,5 @@
-// The variable in which the construct tells a consumer's function what it has subscribed it to.
+// The variable in which the construct tells a consumer's function what it has subscribed it to. The commands read it
+// too, from the stack's events.
 
 import { createHash } from 'node:crypto'
 import { ENVIRONMENT } from './environment.js'
@@ -7,13 +8,19 @@ import { ENVIRONMENT } from './environment.js'
 export interface Subscribed {
   readonly eventTypes?: readonly string[]
   readonly aggregateTypes?: readonly string[]
+  /** The types that have a handler, or `*` for all. Only a definition says that. */
+  readonly handledTypes?: readonly string[] | '*'
 }
 
-/** The variable's value, such as `types=q1Zx.8Kd-`. `undefined` if every type is let through. */
-export function subscribedText({ eventTypes, aggregateTypes }: Subscribed): string | undefined {
+/** The variable's value, such as `types=q1Zx.8Kd-`. `undefined` if there is nothing to say. */
+export function subscribedText({ eventTypes, aggregateTypes, handledTypes }: Subscribed): string | undefined {
   const conditions = new URLSearchParams()
   if (eventTypes !== undefined) conditions.set('types', eventTypes.map(fingerprint).join('.'))
   if (aggregateTypes !== undefined) conditions.set('aggregates', aggregateTypes.map(fingerprint).join('.'))
+  const handled = handledTypes === '*' ? '*' : handledTypes?.map(fingerprint).join('.')
+  // Most consumers handle exactly what they subscribe to, so the list is not repeated.
+  if (handled !== undefined)
+    conditions.set('handles', handled === conditions.get('types') ? 'types' : handled)
   return conditions.toString() || undefined
 }
 
@@ -21,21 +28,35 @@ export function subscribedText({ eventTypes, aggregateTypes }: Subscribed): stri
 export interface SubscribedTests {
   readonly hasEventType?: (name: string) => boolean
   readonly hasAggregateType?: (name: string) => boolean
+  readonly hasHandler?: (type: string) => boolean
 }
 
 /** Skips what it does not understand, because the construct may be of a later release. */
 export function parseSubscribed(environment: Readonly<Record<string, string | undefined>>): SubscribedTests {
   const conditions = new URLSearchParams(environment[ENVIRONMENT.subscribed])
-  const [hasEventType, hasAggregateType] = ['types', 'aggregates'].map((key) => {
+  const [hasEventType, hasAggregateType, hasHandler] = ['types', 'aggregates', 'handles'].map((key) => {
     const list = conditions.get(key)?.split('.')
-    return list && ((name: string) => list.includes(fingerprint(name)))
+    return list && listTest(list)
   })
-  return { hasEventType, hasAggregateType }
+  return {
+    hasEventType,
+    hasAggregateType,
+    hasHandler: conditions.get('handles') === 'types' ? hasEventType : hasHandler,
+  }
+}
+
+/** It hashes each name once, because a command asks for every event. */
+function listTest(list: readonly string[]): (name: string) => boolean {
+  const answers = new Map<string, boolean>()
+  return (name) => {
+    if (!answers.has(name)) answers.set(name, list.includes('*') || list.includes(fingerprint(name)))
+    return answers.get(name) === true
+  }
 }
 
 /**
- * Four characters stand for a name, because all variables of a function share 4 KB. If two names have the same ones, a
- * warning can be missing, but never wrong. Other releases read these too, so don't change how they are made.
+ * Four characters stand for a name, because all variables of a function share 4 KB. One pair of names in 16 million has
+ * the same ones, and then both count as listed. Other releases read these too, so don't change how they are made.
  */
 function fingerprint(name: string): string {
   return createHash('sha256').update(String(name)).digest('base64url').slice(0, 4)

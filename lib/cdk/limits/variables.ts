@@ -26,24 +26,25 @@ export function variablesWarnings(fn: LambdaFunction): Warning[] {
 /** Left free for variables that synth cannot see, such as those of a CloudFormation macro. */
 const VARIABLES_SPARE_BYTES = 512
 
-/** The value of a variable that the function can do without. The variable is left out unless it surely fits. */
+const beingMeasured = new WeakSet<LambdaFunction>()
+
+/** The value of a variable that the function can do without: the first choice that surely fits, or none. */
 export function variableIfItFits(
   fn: LambdaFunction,
   name: string,
-  produce: () => string | undefined,
+  ...choices: (() => string | undefined)[]
 ): string {
-  let isMeasuring = false
   return Lazy.uncachedString({
     produce: () => {
-      // Measuring the function's variables resolves this one too.
-      const value = isMeasuring ? undefined : produce()
-      if (value === undefined) return undefined
-      isMeasuring = true
+      // Measuring the function's variables resolves these too. Only one is long, and it must not displace the other.
+      const values = beingMeasured.has(fn) ? [] : choices.flatMap((produce) => produce() ?? [])
+      if (values.length === 0) return undefined
+      beingMeasured.add(fn)
       try {
-        const bytes = mostVariableBytes(fn) + mostBytes(fn, { [name]: value })
-        return bytes <= VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES ? value : undefined
+        const room = VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES - mostVariableBytes(fn)
+        return values.find((value) => mostBytes(fn, { [name]: value }) <= room)
       } finally {
-        isMeasuring = false
+        beingMeasured.delete(fn)
       }
     },
   })

@@ -8,6 +8,7 @@ import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import type { AwsClients } from '../aws/clients.js'
 import { StackContents } from '../aws/stack-contents.js'
+import { type DeployedRoute, deployedRoute, RULE, SUBSCRIBER } from '../deployment/deployed-route.js'
 
 export interface Resource {
   readonly logicalId: string
@@ -15,23 +16,37 @@ export interface Resource {
   readonly type: string
 }
 
+/** One deployment of a stack, including its rollback. Times are milliseconds since the epoch. */
+export interface StackDeployment {
+  readonly startedAt: number
+  /** Absent while it runs. */
+  readonly endedAt?: number
+  /** The last status that it gave the stack. */
+  readonly status?: string
+}
+
 /** A resource was created, updated, deleted or retained. */
 export interface Change extends Resource {
   readonly status: string
   /** Milliseconds since the epoch. */
   readonly at: number
-  /** The same object for all changes of one deployment, including its rollback. */
-  readonly deployment: { readonly startedAt: number }
-  /** Only for a consumer's function and a sweeper: the outbox's own variables after the change. */
+  /** The same object for all changes of one deployment. */
+  readonly deployment: StackDeployment
+  /** Only for a consumer's function, its keeper and a sweeper: the outbox's own variables after the change. */
   readonly variables?: Readonly<Record<string, string>>
+  /** Only for a rule or subscriber. */
+  readonly route?: DeployedRoute
 }
 
 export interface StackHistory {
   readonly name: string
+  readonly id?: string
   /** What the stack has now. */
   readonly resources: readonly Resource[]
   /** Newest first. */
   readonly changes: readonly Change[]
+  /** Newest first. */
+  readonly deployments: readonly StackDeployment[]
   /** Set if the stack has events before this time that were not read. Milliseconds since the epoch. */
   readonly cutAt?: number
 }
@@ -63,25 +78,42 @@ export async function readHistory(
     clients.cloudFormation.send(new DescribeStackEventsCommand({ StackName: stack, NextToken })),
   )
   let resources: Resource[] | undefined
-  let deployment = { startedAt: now }
+  let id: string | undefined
+  const deployments: StackDeployment[] = []
+  let deployment: { startedAt: number; endedAt?: number; status?: string } = { startedAt: now }
   let [count, at] = [0, now]
   for await (const { StackEvents = [], NextToken } of pages) {
     resources ??= await currentResources(clients, stack)
     for (const event of StackEvents) {
       at = event.Timestamp?.getTime() ?? at
       deployment.startedAt = at
-      const isOfStack = event.PhysicalResourceId === event.StackId
-      if (!isOfStack) changes.push(...changeOf(event, at, deployment))
-      else if (/^[A-Z]+_IN_PROGRESS$/.test(event.ResourceStatus ?? '')) deployment = { startedAt: at }
+      id = event.StackId
+      if (event.PhysicalResourceId !== id) {
+        changes.push(...changeOf(event, at, deployment))
+        continue
+      }
+      const { ResourceStatus: status = '' } = event
+      if (deployment.status === undefined)
+        deployments.push(
+          Object.assign(deployment, { status, endedAt: status.endsWith('_IN_PROGRESS') ? undefined : at }),
+        )
+      if (/^[A-Z]+_IN_PROGRESS$/.test(status)) deployment = { startedAt: at }
     }
     count += 1
     if (!NextToken || reach === 'all') continue
     const isOurs = [...resources, ...changes].some(isMark)
     const goesOn = now - at < RECENT || (isOurs && (count < USUAL_PAGES || lacksEarlierState(changes, now)))
     if (!goesOn || count >= MAX_PAGES[reach])
-      return { name: nameOf(stack), resources, changes, cutAt: isOurs || goesOn ? at : undefined }
+      return {
+        name: nameOf(stack),
+        id,
+        resources,
+        changes,
+        deployments,
+        cutAt: isOurs || goesOn ? at : undefined,
+      }
   }
-  return { name: nameOf(stack), resources: resources ?? [], changes }
+  return { name: nameOf(stack), id, resources: resources ?? [], changes, deployments }
 }
 
 /** A stack's ID contains its name. */
@@ -112,13 +144,14 @@ async function currentResources(clients: AwsClients, stack: string): Promise<Res
     }))
 }
 
-function changeOf(event: StackEvent, at: number, deployment: Change['deployment']): Change[] {
+function changeOf(event: StackEvent, at: number, deployment: StackDeployment): Change[] {
   const { LogicalResourceId = '', PhysicalResourceId, ResourceType: type = '', ResourceStatus = '' } = event
   if (!PhysicalResourceId || !/_(COMPLETE|SKIPPED)$/.test(ResourceStatus)) return []
+  if (![FUNCTION, RULE, SUBSCRIBER].includes(type) && !KEPT_TYPES.test(type)) return []
   const variables = type === FUNCTION ? ourVariables(event.ResourceProperties) : undefined
-  if (variables === undefined && !KEPT_TYPES.test(type)) return []
+  const route = deployedRoute(type, event.ResourceProperties)
   const resource = { logicalId: LogicalResourceId, physicalId: PhysicalResourceId, type }
-  return [{ ...resource, status: ResourceStatus, at, deployment, variables }]
+  return [{ ...resource, status: ResourceStatus, at, deployment, variables, route }]
 }
 
 /** The function's other variables may be secrets, so they are not kept. */
@@ -128,7 +161,8 @@ function ourVariables(properties: string | undefined): Record<string, string> | 
     parseJson(properties),
   )
   if (!isPlainObject(variables)) return undefined
-  if (!(ENVIRONMENT.consumerName in variables || ENVIRONMENT.relayMappingId in variables)) return undefined
+  const marks = [ENVIRONMENT.consumerName, ENVIRONMENT.keeperQueueName, ENVIRONMENT.relayMappingId]
+  if (!marks.some((name) => name in variables)) return undefined
   return Object.fromEntries(
     Object.values(ENVIRONMENT).flatMap((name) =>
       name in variables ? [[name, String(variables[name])]] : [],

@@ -1,0 +1,248 @@
+import { describe, expect, it } from 'vitest'
+import { subscribedText } from '../../../../../lib/subscribed-variable.js'
+import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
+import { hasHandler, owed, wantsNow } from '../../../../commands/shared/deployment/owed.js'
+import { subscriptionOf, timelineOf } from '../../../../commands/shared/deployment/subscription-periods.js'
+import { readHistory } from '../../../../commands/shared/leftovers/stack-history.js'
+
+const QUEUE = 'arn:aws:sqs:eu-west-1:111122223333:mail'
+const CUSTOM_BUS = 'arn:aws:events:eu-west-1:111122223333:event-busv2/shop/1'
+
+const resource = (id: string, ResourceType: string, properties?: object) => ({
+  LogicalResourceId: id,
+  PhysicalResourceId: id,
+  ResourceType,
+  ResourceStatus: 'UPDATE_COMPLETE',
+  ResourceProperties: properties && JSON.stringify(properties),
+})
+type Resource = ReturnType<typeof resource>
+
+const deleted = (one: Resource): Resource => ({
+  ...one,
+  ResourceStatus: 'DELETE_COMPLETE',
+  ResourceProperties: undefined,
+})
+const lambda = (id: string, Variables: object) =>
+  resource(id, 'AWS::Lambda::Function', { Environment: { Variables } })
+const sweeper = (OUTBOX_SOURCE: string, OUTBOX_EVENT_BUS_ARN = 'shop') =>
+  lambda('Sweeper', { OUTBOX_RELAY_MAPPING_ID: 'm', OUTBOX_SOURCE, OUTBOX_EVENT_BUS_ARN })
+const handler = (handledTypes?: string[] | '*', more: object = {}) =>
+  lambda('Handler', {
+    OUTBOX_CONSUMER_NAME: 'Mail',
+    OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: QUEUE,
+    OUTBOX_INBOX_TABLE_NAME: 'inbox',
+    OUTBOX_SUBSCRIBED: subscribedText({ handledTypes }),
+    ...more,
+  })
+const rule = (types: string[], pattern: object = {}, more: object = {}, id = 'Rule') =>
+  resource(id, 'AWS::Events::Rule', {
+    EventBusName: 'shop',
+    EventPattern: { source: ['shop'], 'detail-type': types, ...pattern },
+    Targets: [{ Arn: QUEUE }],
+    ...more,
+  })
+
+/** It takes ten milliseconds, and changes its resources halfway. */
+type Deployed = readonly [startedAt: number, resources: readonly Resource[], status?: string]
+
+function historyOf(StackId: string, deployments: readonly Deployed[]) {
+  const StackEvents = deployments
+    .flatMap(([at, resources, status = 'UPDATE_COMPLETE']) => [
+      { PhysicalResourceId: StackId, ResourceStatus: 'UPDATE_IN_PROGRESS', at },
+      ...resources.map((one) => ({ ...one, at: at + 5 })),
+      { PhysicalResourceId: StackId, ResourceStatus: status, at: at + 10 },
+    ])
+    .map(({ at, ...event }) => ({ ...event, StackId, Timestamp: new Date(at) }))
+    .reverse()
+  const StackResourceSummaries = deployments.flatMap(([, resources]) => resources)
+  const clients = { cloudFormation: { send: async () => ({ StackEvents, StackResourceSummaries }) } }
+  return readHistory(clients as unknown as AwsClients, StackId, { now: 1_000 })
+}
+
+async function setUp(shop: readonly Deployed[], other: readonly Deployed[] = []) {
+  const histories = [
+    await historyOf('Shop', [[0, [sweeper('shop')]], ...shop]),
+    await historyOf('Other', other),
+  ]
+  const timeline = timelineOf(histories, { sweeperFunctionName: 'Sweeper', environment: {} })
+  const subscription = subscriptionOf(timeline, { name: 'Mail', queueArn: QUEUE, stack: 'Shop' }, 250)
+  if (subscription === undefined) throw new Error('no subscription')
+  const debts = (type: string, times: number[], more: object = {}): string[] =>
+    times.map((at) =>
+      Object.values(owed(subscription, { source: 'shop', type, detail: {}, ...more }, at)).join(' '),
+    )
+  return { subscription, debts }
+}
+
+const FIRST: Deployed = [100, [handler(['A']), rule(['A'])]]
+const WITH_B = [handler(['A', 'B']), rule(['A', 'B'])]
+
+describe('a subscription counts', () => {
+  it('from the end of its deployment if it is new, and from the start if it changed', async () => {
+    const { debts } = await setUp([FIRST, [200, WITH_B]])
+    expect(debts('A', [109, 110, 205])).toEqual(['earlier', 'owed', 'owed'])
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+    expect(debts('C', [300])).toEqual(['unwanted'])
+  })
+
+  it("from the start of the parent's deployment in a nested stack", async () => {
+    const nested = [resource('Other', 'AWS::CloudFormation::Stack')]
+    const { debts } = await setUp(
+      [
+        [100, nested],
+        [200, nested],
+      ],
+      [FIRST, [204, WITH_B]],
+    )
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+  })
+
+  it('only for the types that it still has', async () => {
+    const { debts } = await setUp([[50, WITH_B], FIRST])
+    expect(debts('B', [70])).toEqual(['unwanted'])
+  })
+
+  it('not at all if its deployment was rolled back', async () => {
+    const { debts } = await setUp([FIRST, [200, WITH_B, 'UPDATE_ROLLBACK_COMPLETE'], [300, WITH_B]])
+    expect(debts('B', [207, 250, 300])).toEqual(['earlier', 'earlier', 'owed'])
+    expect(debts('A', [207])).toEqual(['owed'])
+  })
+
+  it('not yet while its deployment runs', async () => {
+    const { debts } = await setUp([FIRST, [200, WITH_B, 'UPDATE_COMPLETE_CLEANUP_IN_PROGRESS']])
+    expect([...debts('A', [150]), ...debts('B', [207])]).toEqual(['owed', 'maybe deploying'])
+  })
+
+  it.each([{ State: 'DISABLED' }, { EventBusName: 'far' }])('as new after a rule with %o', async (more) => {
+    const { debts } = await setUp([[50, [handler(['A']), rule(['A'], {}, more)]], FIRST])
+    expect(debts('A', [109, 110])).toEqual(['maybe rule', 'owed'])
+  })
+
+  it('with a rule of another stack, while that exists', async () => {
+    const own = rule(['B'], {}, {}, 'Own')
+    const { debts } = await setUp(
+      [[100, [handler('*'), rule(['A'])]]],
+      [
+        [200, [own]],
+        [300, [deleted(own)]],
+        [400, [own]],
+      ],
+    )
+    expect(debts('B', [150, 250, 350, 450])).toEqual(['earlier', 'owed', 'earlier', 'owed'])
+  })
+
+  it('through the replacement of its rule, and a move to a custom bus', async () => {
+    const replacement = { ...rule(['A']), PhysicalResourceId: 'Second' }
+    const subscriber = resource('Subscriber', 'AWS::EventsV2::Subscriber', {
+      EventBusArn: CUSTOM_BUS,
+      FilterConfiguration: { Filters: [{ Scope: 'SYSTEM_METADATA', Pattern: '{"aws:DetailType":["A"]}' }] },
+      InvokeConfiguration: { TargetArn: QUEUE },
+    })
+    const { debts } = await setUp([
+      FIRST,
+      [200, [replacement, deleted(rule([]))]],
+      [300, [sweeper('shop', CUSTOM_BUS), subscriber, deleted(replacement)]],
+    ])
+    expect(debts('A', [150, 250, 302, 350])).toEqual(['owed', 'owed', 'owed', 'owed'])
+  })
+
+  it("for the rows of the outbox's former source", async () => {
+    const { debts, subscription } = await setUp([
+      FIRST,
+      [200, [sweeper('store'), rule(['A'], { source: ['store'] })]],
+    ])
+    expect(debts('A', [150, 250])).toEqual(['owed', 'owed'])
+    expect(['shop', 'store', 'bank'].map((source) => wantsNow(subscription, { source, type: 'A' }))).toEqual([
+      'yes',
+      'yes',
+      'no',
+    ])
+  })
+})
+
+describe('a handler', () => {
+  it('is owed nothing from before it was added', async () => {
+    const { debts } = await setUp([
+      [100, [handler(['A']), rule(['A', 'B', 'C'])]],
+      [200, [handler(['A', 'B'])]],
+    ])
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+    expect(debts('C', [50, 150])).toEqual(['no-handler false', 'no-handler true'])
+  })
+
+  it('is not assumed, until the function or its keeper names it', async () => {
+    const keeper = lambda('Keeper', {
+      OUTBOX_KEEPER_QUEUE_NAME: 'mail',
+      OUTBOX_SUBSCRIBED: subscribedText({ handledTypes: ['A'] }),
+    })
+    const { debts, subscription } = await setUp([
+      [100, [handler(), rule(['A'])]],
+      [200, [keeper]],
+    ])
+    expect(debts('A', [150, 250])).toEqual(['maybe handlers', 'owed'])
+    expect(hasHandler(subscription, 'B')).toBe(false)
+  })
+})
+
+describe('the inbox', () => {
+  it.each([
+    { OUTBOX_CONSUMER_NAME: 'Post' },
+    { OUTBOX_INBOX_TABLE_NAME: 'old' },
+    { OUTBOX_INBOX_TABLE_NAME: undefined },
+  ])('proves nothing until the end of the deployment after %o', async (former) => {
+    const { debts } = await setUp([FIRST, [200, [handler(['A'], former)]], [300, [handler(['A'])]]])
+    expect(debts('A', [150, 309, 310])).toEqual(['maybe inbox', 'maybe inbox', 'owed'])
+  })
+
+  it('proves nothing about a rename that was rolled back', async () => {
+    const andBack = [handler(['A'], { OUTBOX_CONSUMER_NAME: 'Post' }), handler(['A'])]
+    const { debts } = await setUp([FIRST, [200, andBack, 'UPDATE_ROLLBACK_COMPLETE']])
+    expect(debts('A', [207, 210])).toEqual(['maybe inbox', 'owed'])
+  })
+
+  it('proves nothing from before a move to another stack', async () => {
+    const former = [
+      handler(['A'], { OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: 'old' }),
+      rule(['A'], {}, { Targets: [{ Arn: 'old' }] }),
+    ]
+    const { debts } = await setUp(
+      [
+        [20, former],
+        [50, former.map(deleted)],
+      ],
+      [FIRST],
+    )
+    expect(debts('A', [40, 80, 110])).toEqual(['maybe inbox', 'earlier', 'owed'])
+  })
+
+  it('remembers only as long as its shortest setting in the range', async () => {
+    const keeping = (seconds: number) => [handler(['A'], { OUTBOX_INBOX_TTL_SECONDS: seconds })]
+    const { subscription } = await setUp([FIRST, [150, keeping(1)], [200, keeping(2)], [300, keeping(3)]])
+    expect(subscription.shortestMemory).toBe(2)
+  })
+})
+
+it.each([
+  [['5'], 5, 'maybe filter'],
+  [['5'], '5', 'maybe filter'],
+  [['5'], 6, 'unwanted'],
+  [['true'], true, 'maybe filter'],
+  [[{ 'anything-but': '5' }], 5, 'maybe filter'],
+  [[{ 'anything-but': ['5'] }], 6, 'owed'],
+  [[{ numeric: ['>', '4'] }], 5, 'owed'],
+  [[{ exists: 'false' }], 5, 'unwanted'],
+  [[{ prefix: '5' }], '55', 'owed'],
+  [['5', 6], 5, 'unwanted'],
+])('allows for numbers that became text: %j with %j is %s', async (entries, n, expected) => {
+  const { debts } = await setUp([[100, [handler(['A']), rule(['A'], { detail: { n: entries } })]]])
+  expect(debts('A', [150], { detail: { n } })).toEqual([expected])
+})
+
+it.each([handler(), rule([])])(
+  'never falls back to an older state of the $LogicalResourceId',
+  async (one) => {
+    await expect(setUp([FIRST, [200, [{ ...one, ResourceProperties: '{"cut' }]]])).rejects.toThrow(
+      'no subscription',
+    )
+  },
+)
