@@ -92,6 +92,9 @@ export class RecordedTable {
     )
     // Pass a copy, because the SDK adds its own options to the object.
     this.client = DynamoDBDocumentClient.from(client, { marshallOptions: { ...marshallOptions } })
+    // aws-sdk-client-mock and spies replace `send` on a client's class, and leave the SDK's base class alone. Such a mock
+    // is meant for the user's own reads.
+    this.client.send = Object.getPrototypeOf(DynamoDBDocumentClient.prototype).send
   }
 
   /** Items are unmarshalled here, because this response bypasses the DocumentClient's own unmarshalling. */
