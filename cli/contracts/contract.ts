@@ -8,6 +8,9 @@ export interface Contract {
   readonly names: ContractNames
   /** The schema of the whole `detail`, including the metadata. */
   readonly schema: JsonSchema
+  /** The `detail` that a consumer with this definition accepts. Here, a field with a default is optional. */
+  readonly accepted: JsonSchema
+  readonly hasUpcast: boolean
 }
 
 /** What an event type is called in files and in TypeScript. */
@@ -45,7 +48,7 @@ export class ContractsError extends Error {
 /** The parts of an event definition that go into its contract. */
 export type DescribedEvent = Pick<
   EventDefinition,
-  'type' | 'version' | 'aggregateType' | 'schema' | 'transforms' | 'shape'
+  'type' | 'version' | 'aggregateType' | 'schema' | 'transforms' | 'shape' | 'upcast'
 >
 
 /** The names of the files of one version of an event. */

@@ -5,6 +5,7 @@ import { isPlainObject, parseJson } from '../../lib/util/json.js'
 import { type Change, compatible, incompatible } from './compare/rule.js'
 import { compareSchemas } from './compare/schemas.js'
 import { type Contract, ContractsError, contractFiles, contractNames } from './contract.js'
+import { type ContractWarning, rejectedData, rejectedVersion } from './earlier-events.js'
 import type { JsonSchema } from './schema.js'
 import { typeDeclarations } from './type-declarations.js'
 
@@ -16,6 +17,7 @@ export interface Judgement {
   /** False if consumers of the published contract would break. */
   readonly compatible: boolean
   readonly changes: readonly Change[]
+  readonly warnings: readonly ContractWarning[]
 }
 
 /** A file with its expected content. */
@@ -48,7 +50,10 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
     const text = schemaText(contract.schema)
     const published = await read(folder, file.schema)
     if (published instanceof EncodingError) encodingErrors.push(published)
-    events.push(judge(contract, text, published))
+    const event = judge(contract, text, published)
+    events.push(
+      event.state === 'new' ? { ...event, warnings: rejectedVersion(contract, contracts, names) } : event,
+    )
     files.push(planned(file.schema, text, published))
     const types = await typeDeclarations(contract.schema, contract.names.type)
     files.push(planned(file.types, types, await read(folder, file.types)))
@@ -100,22 +105,22 @@ function schemaText(schema: JsonSchema): string {
   return `${JSON.stringify(schema, undefined, 2)}\n`
 }
 
-function judge({ type, version, schema }: Contract, text: string, published: Published): Judgement {
-  if (published === undefined) return { type, version, state: 'new', compatible: true, changes: [] }
-  if (published === text) return { type, version, state: 'unchanged', compatible: true, changes: [] }
-  const changes = changesOf(published, schema)
-  return {
-    type,
-    version,
-    state: 'changed',
-    compatible: changes.every((change) => change.compatible),
-    changes,
+function judge(contract: Contract, text: string, published: Published): Judgement {
+  const { type, version } = contract
+  if (published === undefined || published === text) {
+    const state = published === undefined ? 'new' : 'unchanged'
+    return { type, version, state, compatible: true, changes: [], warnings: [] }
   }
+  const before = typeof published === 'string' ? parseJson(published) : published
+  const changes = changesOf(before, contract.schema)
+  const isCompatible = changes.every((change) => change.compatible)
+  // An incompatible change needs a new version anyway.
+  const warnings = isCompatible && isPlainObject(before) ? rejectedData(contract, before) : []
+  return { type, version, state: 'changed', compatible: isCompatible, changes, warnings }
 }
 
-function changesOf(published: string | EncodingError, schema: Contract['schema']): readonly Change[] {
-  if (published instanceof EncodingError) return [incompatible('', 'the published file cannot be read')]
-  const before = parseJson(published)
+function changesOf(before: unknown, schema: Contract['schema']): readonly Change[] {
+  if (before instanceof EncodingError) return [incompatible('', 'the published file cannot be read')]
   if (!isPlainObject(before)) return [incompatible('', 'the published file is not a JSON Schema: restore it')]
   const changes = compareSchemas(before, schema)
   return changes.length > 0 ? changes : [compatible('', 'only descriptions or formatting changed')]

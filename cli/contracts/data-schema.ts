@@ -38,6 +38,21 @@ export function dataSchema({ type, version, schema, transforms }: DescribedEvent
   }
 }
 
+/**
+ * The JSON Schema of the data that the definition accepts. A type that JSON Schema cannot express counts as any value. If
+ * the library cannot describe its input at all, the published data stands in for it.
+ */
+export function acceptedSchema(definition: DescribedEvent): JsonSchema {
+  const standard = definition.schema['~standard']
+  if (!hasJsonSchema(standard)) return dataSchema(definition)
+  const libraryOptions = { ...optionsFor(standard.vendor, definition.type), unrepresentable: 'any' }
+  try {
+    return standard.jsonSchema.input({ target: 'draft-2020-12', libraryOptions })
+  } catch {
+    return dataSchema(definition)
+  }
+}
+
 function optionsFor(vendor: string, event: string): Record<string, unknown> | undefined {
   if (vendor === 'zod') return zodOptions(event)
   return vendor === 'arktype' ? arktypeOptions() : undefined

@@ -11,6 +11,7 @@ import {
   contractNames,
   type DescribedEvent,
 } from './contract.js'
+import { acceptedSchema } from './data-schema.js'
 import { detailSchema } from './detail-schema.js'
 
 /**
@@ -21,11 +22,14 @@ export function contractsOf(definitions: readonly DescribedEvent[]): readonly Co
   assertDistinctNames(definitions)
   const contracts: Contract[] = []
   for (const definition of definitions) {
-    const { type, version } = definition
+    const { type, version, upcast } = definition
     const names = contractNames(type)
-    const schema = detailSchema(definition, contractFiles(names.file, version).schema)
+    const id = contractFiles(names.file, version).schema
+    const schema = detailSchema(definition, id)
+    const accepted = detailSchema(definition, id, acceptedSchema(definition))
     const other = contracts.find((contract) => contract.type === type && contract.version === version)
-    if (other === undefined) contracts.push({ type, version, names, schema })
+    if (other === undefined)
+      contracts.push({ type, version, names, schema, accepted, hasUpcast: upcast !== undefined })
     else if (!isDeepStrictEqual(other.schema, schema))
       throw new ContractsError(
         `Expected one definition of event \`${type}\` v${version}, got two with different schemas: raise the \`version\` of the newer one`,

@@ -9,8 +9,12 @@ import type { JsonSchema } from './schema.js'
  * @param id relative, so that it stays valid when the folder moves
  * @throws ContractsError when the data has no JSON Schema
  */
-export function detailSchema(definition: DescribedEvent, id: string): JsonSchema {
-  const { $schema: _, $id: __, $defs, definitions, ...data } = dataSchema(definition)
+export function detailSchema(
+  definition: DescribedEvent,
+  id: string,
+  ofData: JsonSchema = dataSchema(definition),
+): JsonSchema {
+  const { $schema: _, $id: __, $defs, definitions, ...data } = ofData
   const shared = { ...asDefinitions(definitions), ...asDefinitions($defs) }
   const dataAt = definition.shape === undefined ? '#/properties/data' : '#'
   return canonicalSchema({

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
-import type { Change } from '../../contracts/compare/rule.js'
 import type { Judgement, Plan } from '../../contracts/contracts-folder.js'
 import { tidy } from '../arguments.js'
 import { CliError } from '../errors.js'
@@ -98,7 +97,12 @@ function contractsReport(plan: Plan, ok: boolean, written: boolean): ContractsRe
 
 /** The text output. */
 function reportLines({ folder, events, files }: Plan, written: boolean): readonly string[] {
-  const changes = events.flatMap((event) => event.changes.map((change) => changeLine(event, change)))
+  const changes = events.flatMap((event) => [
+    ...event.changes.map(({ path, what, compatible }) =>
+      eventLine(event, path, compatible ? `${what} (compatible)` : what),
+    ),
+    ...event.warnings.map(({ path, what }) => eventLine(event, path, `warning: ${what}`)),
+  ])
   const touched = files
     .filter(({ state }) => state !== 'unchanged')
     .map(({ name, state }) => `${(written ? 'written' : state).padEnd(8)}  ${join(folder, name)}`)
@@ -110,7 +114,7 @@ function reportLines({ folder, events, files }: Plan, written: boolean): readonl
   ]
 }
 
-function changeLine({ type, version }: Judgement, { path, what, compatible }: Change): string {
+function eventLine({ type, version }: Judgement, path: string, what: string): string {
   const where = path === '' ? '' : `${path}: `
-  return `${type} v${version}: ${where}${what}${compatible ? ' (compatible)' : ''}`
+  return `${type} v${version}: ${where}${what}`
 }

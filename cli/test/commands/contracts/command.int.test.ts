@@ -167,6 +167,15 @@ describe('outbox contracts', () => {
     })
   })
 
+  it('warns of a change that rejects earlier events, and still writes it', async () => {
+    const { event, contracts } = await setUp()
+    await contracts(await event('OrderPaid', 1, PAID))
+    const stricter = await event('OrderPaid', 1, `${PAID}.extend({ currency: z.string() })`)
+    const out = expect.stringMatching(/^OrderPaid v1: data.currency: warning: .*`upcast`$/m)
+    expect(await contracts(stricter, '--check')).toMatchObject({ out })
+    expect(await contracts(stricter)).toMatchObject({ code: 0, out, error: '' })
+  })
+
   it('refuses a change that would break consumers, unless --force is given', async () => {
     const { event, contracts, files } = await setUp()
     await contracts(await event('OrderPaid', 1, PAID))
@@ -222,6 +231,7 @@ describe('outbox contracts', () => {
           state: 'changed',
           compatible: false,
           changes: [{ path: 'data.total', what: 'required property removed', compatible: false }],
+          warnings: [],
         },
       ],
       files: [
