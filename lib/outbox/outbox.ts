@@ -6,6 +6,7 @@ import type { OutboxEvent } from '../event/define-event.js'
 import { type CurrentRequest, readRequestContext } from '../event/request-context.js'
 import { invocationTraceHeader, wellFormedTraceHeader } from '../event/trace.js'
 import { type Clock, systemClock } from '../util/clock.js'
+import { isObject } from '../util/guards.js'
 import { commit } from './commit.js'
 import { noteCommitted } from './committed-events.js'
 import { outboxRows } from './event-rows.js'
@@ -19,6 +20,7 @@ import {
 } from './outbox-options.js'
 import { assertEventFits } from './preflight.js'
 import { Repeats } from './repeats.js'
+import { warnOfUnstorableResult } from './request-json.js'
 import { RequestRecord } from './request-record.js'
 import { type Filled, runWork } from './run-work.js'
 import { fillTransaction, transactionForEnqueue } from './running-transactions.js'
@@ -102,6 +104,7 @@ export class Outbox {
     options?: TransactOptions,
   ): Promise<Result> {
     const { idempotency, attempts = 1, onRepeat } = checkedTransactOptions(options)
+    const lacksOptionalKey = idempotency === undefined && isObject(options) && 'idempotency' in options
     const settings = {
       ...this.#readSettings(),
       client: this.#client,
@@ -111,8 +114,10 @@ export class Outbox {
     const request = this.#currentRequest()
     const fill = async (): Promise<Filled<Result>> => {
       const transaction = new Transaction(settings.tableName)
+      const result = await fillTransaction(this, transaction, work)
+      if (lacksOptionalKey) warnOfUnstorableResult(result, transaction.events[0]?.eventType)
       return {
-        result: await fillTransaction(this, transaction, work),
+        result,
         transaction,
         commit: async (record) => {
           await commit(transaction, await this.#puts(transaction.events, request), settings, record)

@@ -18,6 +18,8 @@ type WarningCode =
   | 'OUTBOX_MISSING_AGGREGATE_ID'
   | 'OUTBOX_UNORDERED_EVENT'
   | 'OUTBOX_UNUSED_TRANSACTION'
+  | 'OUTBOX_UNSTORABLE_RESULT'
+  | 'OUTBOX_UPCAST_REPEATED'
 
 /** The messages that this process has warned of. */
 export function givenWarnings(): Set<string> {

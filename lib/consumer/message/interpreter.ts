@@ -4,6 +4,7 @@ import type { ConsumedDefinition } from '../../event/define-event.js'
 import { type ReadData, readPublishedData } from '../../event/published-data.js'
 import { readSecondRun } from '../../event/second-run.js'
 import { SET_TRANSFORMS } from '../../event/transform-error.js'
+import { upcastData } from '../../event/upcast.js'
 import { type Message, type Metadata, readMessage } from './message.js'
 import type { ConsumedEvent, Subscription } from './subscription.js'
 
@@ -163,11 +164,9 @@ function readData(definition: ConsumedDefinition, { metadata, data, secondRun }:
       `Event \`${eventType}\` has version ${schemaVersion}, but the definition of version ${version} has no \`upcast\`: add one`,
       { path: 'metadata.schemaVersion', eventId, eventType, actual: schemaVersion, maximum: version },
     )
-  let current = data
-  for (let from = schemaVersion; from < version; from += 1) current = upcast?.(current, from)
   return readPublishedData(definition, {
     eventId,
-    data: current,
+    data: upcastData(definition, data, schemaVersion),
     secondRun: readSecondRun(metadata, secondRun),
     isUpcast: schemaVersion < version,
   })
