@@ -1,7 +1,7 @@
 import { type Duration, Names } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { Archive, IEventBus } from 'aws-cdk-lib/aws-events'
-import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
+import type { Grant, IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { IEventSourceMapping, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
@@ -29,6 +29,7 @@ import { grantLogsKey, importedKeyWarnings, validateEncryptionKey } from './encr
 import { isolatedSubnetsWarnings, type NetworkProps, validateNetwork } from './function.js'
 import { grantErase } from './grants/erasers.js'
 import { grantRecover } from './grants/leftovers.js'
+import { grantOnCall } from './grants/on-call.js'
 import { grantDrop, grantOperate } from './grants/operators.js'
 import { grantPause } from './grants/pausers.js'
 import { grantReadOn, grantWriteOn, setWriterEnvironment, writerEnvironment } from './grants/writers.js'
@@ -244,6 +245,17 @@ export class TransactionalOutbox extends OutboxMetrics {
   grantWrite(grantee: IGrantable): Grant {
     setWriterEnvironment(grantee, this, this.writerEnvironment)
     return grantWriteOn(this.table, grantee)
+  }
+
+  /**
+   * Lets a role run every command but `outbox erase`, and read the functions' logs. It covers all consumers of this outbox
+   * in the app, also those that you add later or in other stacks. Each of those stacks gets managed policies for the role.
+   * The role can read, send and delete events, and reaches as far as `grantRecover`.
+   *
+   * @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account
+   */
+  grantOnCall(role: IRole): void {
+    grantOnCall(role, this)
   }
 
   /**

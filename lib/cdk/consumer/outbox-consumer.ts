@@ -13,6 +13,7 @@ import { describeImportedTable } from '../describe-imported-table.js'
 import { importedKeyWarnings } from '../encryption-key.js'
 import { grantEraseConsumer } from '../grants/erasers.js'
 import { grantRecoverConsumer } from '../grants/leftovers.js'
+import { noteConsumer } from '../grants/on-call.js'
 import { grantOperateConsumer, grantReplay } from '../grants/operators.js'
 import { grantPauseConsumer } from '../grants/pausers.js'
 import { variablesWarnings } from '../limits/variables.js'
@@ -210,6 +211,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (mapping === undefined) fitReservedConcurrency(this.mapping, handlerFunction)
     if (ownQueue !== undefined)
       this.node.addValidation({ validate: () => validateFinalOwnQueue(ownQueue, this.handler, final()) })
+    noteConsumer(this, settings)
     noteShapes(this, props, settings)
     warnAtSynth(this, () => [
       ...(ownQueue === undefined

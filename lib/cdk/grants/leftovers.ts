@@ -40,7 +40,7 @@ function patternsOf(scope: IConstruct): Patterns {
 }
 
 /** Allows reading the stack's events, which name its leftovers. They also show the properties of its resources. */
-function toReadEvents(scope: IConstruct): Statement {
+export function toReadEvents(scope: IConstruct): Statement {
   const stack = Stack.of(scope)
   return {
     actions: ['cloudformation:DescribeStackEvents'],

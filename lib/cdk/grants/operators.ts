@@ -73,6 +73,13 @@ const REDRIVEN: readonly string[] = [
  * @throws when the grantee has no policy to add to
  */
 export function grantOperate(grantee: IGrantable, outbox: OperatedOutbox): Grant {
+  const grant = grantCommands(grantee, outbox)
+  markOperator(outbox, grantee)
+  return grant
+}
+
+/** The rights of `grantOperate`, without the tag for the guards. */
+export function grantCommands(grantee: IGrantable, outbox: OperatedOutbox): Grant {
   const grant = grantAll(grantee, [
     ...onTable(outbox),
     ...onQueues(outbox),
@@ -83,7 +90,6 @@ export function grantOperate(grantee: IGrantable, outbox: OperatedOutbox): Grant
     onStack(Stack.of(outbox)),
   ])
   grantCountLeftovers(grantee, outbox)
-  markOperator(outbox, grantee)
   return onKeys(grantee, outbox).reduce((all, one) => all.combine(one), grant)
 }
 

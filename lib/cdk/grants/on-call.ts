@@ -1,0 +1,174 @@
+// What the people on call may do: everything that the operators' grants allow, for an outbox and all its consumers.
+
+import { ArnFormat, Lazy, Stack, Stage, Token, TokenComparison } from 'aws-cdk-lib'
+import type { IEventBus } from 'aws-cdk-lib/aws-events'
+import type { IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
+import type { IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { Construct, IConstruct } from 'constructs'
+import { classicBus } from '../bus.js'
+import type { CustomEventBusAttributes } from '../custom-bus.js'
+import { functionOf } from '../function.js'
+import { markOperator } from '../guards/guarded-roles.js'
+import { finalProperty, member } from '../synth/final-values.js'
+import { isSameBus } from '../synth/same-resource.js'
+import { addWarnings, invalidConfiguration } from '../synth/validation.js'
+import { grantTableKey } from '../table/access.js'
+import { grantRecover, toReadEvents } from './leftovers.js'
+import { grantAtSynth, type RolePolicies } from './on-call-policies.js'
+import {
+  grantCommands,
+  grantDrop,
+  type OperatedConsumer,
+  type OperatedOutbox,
+  onStack,
+  TAKE_MESSAGES,
+} from './operators.js'
+import { grantPause } from './pausers.js'
+import { grantAll, type Statement } from './statements.js'
+
+type ConsumerGrants = Record<
+  `grant${'Operate' | 'Replay' | 'Pause' | 'Recover'}`,
+  (to: IGrantable) => unknown
+>
+
+interface GrantingConsumer extends Construct, OperatedConsumer, ConsumerGrants {
+  readonly retries?: { readonly keeperFunction: IFunction }
+}
+
+/** Where a consumer's events come from. */
+interface Origin {
+  readonly source: string
+  readonly eventBus?: IEventBus
+  readonly customEventBus?: CustomEventBusAttributes
+}
+
+const consumers = new WeakMap<IConstruct, { consumer: GrantingConsumer; origin: Origin }>()
+
+/** Lets `grantOnCall` find the consumer. */
+export function noteConsumer(consumer: GrantingConsumer, origin: Origin): void {
+  consumers.set(consumer, { consumer, origin })
+}
+
+/** @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account */
+export function grantOnCall(role: IRole, outbox: OperatedOutbox): void {
+  if (typeof member(role, 'roleName') !== 'string')
+    throw invalidConfiguration(outbox, [
+      'Expected a role for `grantOnCall`. For a function, pass its `role`. Let a user or group assume a role.',
+    ])
+  const { account } = Stack.of(outbox)
+  if (differ(role.env.account, account))
+    throw invalidConfiguration(outbox, [
+      `Expected a role of the account ${account} for \`grantOnCall\`, got one of ${role.env.account}. Create a role here that the other one may assume.`,
+    ])
+  markOperator(outbox, role)
+  grantAtSynth(outbox, role, (policies) => {
+    grantOnOutbox(policies.rightsIn(outbox), outbox)
+    for (const consumer of consumersOf(outbox)) grantOnConsumer(policies, consumer, outbox)
+  })
+}
+
+function grantOnOutbox(grantee: IGrantable, outbox: OperatedOutbox): void {
+  for (const grant of [grantCommands, grantDrop, grantPause, grantRecover]) grant(grantee, outbox)
+  grantAll(grantee, [
+    ...toReadParents(outbox),
+    ...toReadRules(outbox),
+    toReadLogs([outbox.relayFunction, outbox.sweeperFunction, outbox.redriveFunction]),
+  ])
+}
+
+function grantOnConsumer(policies: RolePolicies, consumer: GrantingConsumer, outbox: OperatedOutbox): void {
+  const { handler, retries, inboxTable, undeliveredQueue } = consumer
+  if (
+    Stage.of(consumer) !== Stage.of(outbox) ||
+    differ(Stack.of(consumer).account, Stack.of(outbox).account)
+  ) {
+    const text = `\`grantOnCall\` does not cover '${consumer.node.path}', which is in another account or stage. Use that consumer's own grants.`
+    addWarnings(outbox, [{ id: 'onCallConsumerElsewhere', text }])
+    return
+  }
+  policies.noteOrder({ earlier: outbox, later: consumer })
+  const grantee = policies.rightsIn(consumer)
+  consumer.grantOperate(grantee)
+  consumer.grantReplay(grantee)
+  consumer.grantPause(grantee)
+  consumer.grantRecover(grantee)
+  // This is all that `grantSkip` would add.
+  if (inboxTable !== undefined) grantTableKey(grantee, inboxTable)
+  grantAll(grantee, [
+    ...toReadParents(consumer),
+    // The pattern of `grantRecover` misses a queue that an aspect has named.
+    { actions: TAKE_MESSAGES, resourceArns: [undeliveredQueue.queueArn] },
+    toReadLogs(retries === undefined ? [handler] : [handler, retries.keeperFunction]),
+  ])
+}
+
+/** A consumer may know only the bus and the source, so it is found by those, as the commands do. */
+function consumersOf(outbox: OperatedOutbox): GrantingConsumer[] {
+  const [classic, custom] = [classicBus(outbox), outbox.customEventBus?.eventBusArn]
+  const listens = ({ source, eventBus, customEventBus }: Origin): boolean =>
+    source === outbox.source &&
+    ((custom !== undefined && customEventBus?.eventBusArn === custom) ||
+      (classic !== undefined && eventBus !== undefined && namesBus(eventBus, classic)))
+  return outbox.node.root.node
+    .findAll()
+    .flatMap((construct) => consumers.get(construct) ?? [])
+    .flatMap(({ consumer, origin }) => (listens(origin) ? consumer : []))
+}
+
+/** The app may create a bus in one stack, and import it in another. */
+function namesBus(given: IEventBus, bus: IEventBus): boolean {
+  if (isSameBus(given, bus)) return true
+  return (
+    (given.eventBusArn === bus.eventBusArn ||
+      [bus.eventBusName, finalProperty(bus, 'name')].includes(given.eventBusName)) &&
+    Stage.of(given) === Stage.of(bus) &&
+    !differ(given.env.account, bus.env.account) &&
+    !differ(given.env.region, bus.env.region)
+  )
+}
+
+function differ(one: string, other: string): boolean {
+  return Token.compareStrings(one, other) === TokenComparison.DIFFERENT
+}
+
+/** `--stack` names the outermost stack. */
+function toReadParents(scope: IConstruct): Statement[] {
+  const parent = Stack.of(scope).nestedStackParent
+  return parent === undefined ? [] : [onStack(parent), toReadEvents(parent), ...toReadParents(parent)]
+}
+
+/**
+ * A bus's key also encrypts its rules. An imported bus does not show its key, so the statement names the bus instead.
+ * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-encryption-event-bus-cmkey.html#eb-encryption-key-permissions-bus
+ */
+function toReadRules(outbox: OperatedOutbox): Statement[] {
+  const bus = classicBus(outbox)
+  if (bus === undefined) return []
+  const keys = Stack.of(outbox).formatArn({
+    service: 'kms',
+    account: '*',
+    resource: 'key',
+    resourceName: '*',
+  })
+  const conditions = { StringEquals: { 'kms:EncryptionContext:aws:events:event-bus:arn': bus.eventBusArn } }
+  return [{ actions: ['kms:Decrypt'], resourceArns: [keys], conditions }]
+}
+
+/** For the `aws logs tail` that the alarms suggest. */
+function toReadLogs(handlers: readonly IFunction[]): Statement {
+  const resourceArns = handlers.map((handler) => {
+    const fn = functionOf(handler) ?? handler
+    // Reading `fn.logGroup` could add a custom resource. It is lazy, because an aspect can still choose the group.
+    const produce = (): string =>
+      Token.asString(
+        member(member(fn.node.defaultChild, 'loggingConfig'), 'logGroup') ?? `/aws/lambda/${fn.functionName}`,
+      )
+    return Stack.of(fn).formatArn({
+      service: 'logs',
+      resource: 'log-group',
+      resourceName: `${Lazy.uncachedString({ produce })}:*`,
+      arnFormat: ArnFormat.COLON_RESOURCE_NAME,
+    })
+  })
+  return { actions: ['logs:FilterLogEvents'], resourceArns }
+}
