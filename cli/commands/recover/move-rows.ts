@@ -28,6 +28,7 @@ import {
   waitingUnder,
 } from '../shared/leftovers/former-rows.js'
 import type { Leftover } from '../shared/leftovers/leftover.js'
+import type { AssertPaused } from './paused-delivery.js'
 import type { Tally } from './tally.js'
 
 type Item = Record<string, unknown>
@@ -39,6 +40,8 @@ interface RowMove extends Pick<Feedback, 'isInterrupted'> {
   readonly leftover: Leftover
   readonly now: number
   readonly tally: Tally
+  /** Only while no worker can run. */
+  readonly assertPaused?: AssertPaused
 }
 
 export interface FormerRows {
@@ -65,12 +68,15 @@ export async function findRows(
   return { table, keys: (await rowsLeftIn(clients, table)).keys }
 }
 
-/** One row at a time, so that the relay sees an aggregate's events in order. @throws the SDK's error */
+const ROWS_PER_CHECK = 50
+
+/** One row at a time, so that the relay sees an aggregate's events in order. @throws CliError, the SDK's error */
 export async function moveRows(move: RowMove, { table, keys }: FormerRows): Promise<void> {
-  const { clients, leftover, tally, isInterrupted } = move
+  const { clients, leftover, tally, isInterrupted, assertPaused } = move
   const region = await clients.region()
-  for (const key of keys) {
-    if (isInterrupted()) return
+  for (const [index, key] of keys.entries()) {
+    if (isInterrupted()) break
+    if (index % ROWS_PER_CHECK === 0) await assertPaused?.()
     const [row] = await getItems(clients, table, [keyAttributes(key, table.keys)])
     if (row === undefined || (leftover.kind === 'source' && row[ATTRIBUTE.source] !== leftover.address))
       continue
@@ -87,6 +93,7 @@ export async function moveRows(move: RowMove, { table, keys }: FormerRows): Prom
     if (refusal === undefined) tally.move()
     else tally.leave('its row has just changed. Run the command again')
   }
+  await assertPaused?.()
 }
 
 /** @returns the first write's code, if DynamoDB cancels the transaction */
@@ -132,15 +139,23 @@ function intoNewTable(
   ]
 }
 
-/** A row that went out under the former source starts again. A waiting one gets a new fence, which voids any earlier read. */
-function withNewSource({ outbox, now }: RowMove, key: RowKey, row: Item, region: string): Writes | string {
+/**
+ * A row that went out under the former source starts again. A scheduled or dead one gets a new fence, which voids any earlier
+ * read. One that is due keeps its fence and so its place, because the relay sends only a row that has its stream record's.
+ */
+function withNewSource(
+  { outbox, now, assertPaused }: RowMove,
+  key: RowKey,
+  row: Item,
+  region: string,
+): Writes | string {
   const identity = rowIdentity(key)
   if (identity === undefined) return 'it is not an outbox row'
   const status = row[ATTRIBUTE.status]
   const due = String(row[ATTRIBUTE.due])
-  // A worker may be sending it. It would then mark the changed row as published.
-  if (status === 'PENDING' && ownerOf(String(row[ATTRIBUTE.shard])) !== OWNER.schedule)
-    return 'it is being delivered. Run the command again once it is published'
+  const isDue = status === 'PENDING' && ownerOf(String(row[ATTRIBUTE.shard])) !== OWNER.schedule
+  if (isDue && assertPaused === undefined)
+    return 'it is being delivered. Run the command again after `outbox pause`, or once it is published'
   const { [ATTRIBUTE.publishedAt]: _, ...attributes } = attributesOf(row)
   const state =
     status === 'PUBLISHED'
@@ -154,7 +169,7 @@ function withNewSource({ outbox, now }: RowMove, key: RowKey, row: Item, region:
           [ATTRIBUTE.due]: newFence(now),
           ...Object.fromEntries(TRIES.map((name) => [name, undefined])),
         }
-      : { [ATTRIBUTE.due]: newFence(fenceTime(due)) }
+      : { [ATTRIBUTE.due]: isDue ? due : newFence(fenceTime(due)) }
   const next = { ...attributes, ...state, [ATTRIBUTE.source]: outbox.environment[ENVIRONMENT.source] }
   const Item = Object.fromEntries(Object.entries(next).filter(([, value]) => value !== undefined))
   return [

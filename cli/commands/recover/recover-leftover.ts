@@ -23,6 +23,7 @@ import { copyInbox } from './copy-inbox.js'
 import { moveFromBucket, moveFromQueue } from './move-letters.js'
 import { type FormerRows, findRows, moveRows } from './move-rows.js'
 import type { RecoverOptions } from './options.js'
+import { waitForWorkers } from './paused-delivery.js'
 import { sendUndelivered } from './recover.js'
 import { repeatsFor } from './repeats.js'
 import { Tally } from './tally.js'
@@ -83,6 +84,10 @@ async function planOf(run: LeftoverRun): Promise<LeftoverPlan> {
     consumers,
     options,
     now: clock.now(),
+    renamed:
+      consumer && run.from.startsWith('inbox:')
+        ? { consumer, formerName: run.from.replace(/^.*[:/]/, '') }
+        : undefined,
   })
   if (goesToConsumer(leftover) !== (consumer !== undefined))
     throw new CliError(
@@ -117,10 +122,16 @@ async function chooseLeftover(
   search: LeftoverSearch,
 ): Promise<Leftover> {
   const wanted = /^(inbox|source):/.test(from) ? from : queueName(from)
-  const among = ({ leftovers }: FoundLeftovers): Leftover | undefined =>
-    leftovers.find(
-      (one) => isRecoverable(one) && one.name === wanted && (!one.inboxes || one.consumer === name),
+  const among = ({ leftovers }: FoundLeftovers): Leftover | undefined => {
+    const own = leftovers.filter((one) => isRecoverable(one) && (!one.inboxes || one.consumer === name))
+    // An inbox in a former table has that table in its name. The user need not know it.
+    const inboxes = own.filter((one) => one.inboxes && `inbox:${one.address}` === wanted)
+    const exact = own.find((one) => one.name === wanted)
+    if (exact !== undefined || inboxes.length < 2) return exact ?? inboxes[0]
+    throw new CliError(
+      `${wanted} was in several tables. Choose one of ${inboxes.map((one) => one.name).join(', ')}`,
     )
+  }
   const recent = await findLeftovers(search)
   if (recent.inUse.has(wanted) && among(recent) === undefined) throw stillInUse(wanted)
   // A table's sources may be in older events.
@@ -155,7 +166,13 @@ async function bringBack(
   feedback: Feedback,
 ): Promise<void> {
   const common = { clients, outbox, leftover, tally, now: clock.now(), isInterrupted: feedback.isInterrupted }
-  if (rows !== undefined) return moveRows(common, rows)
+  if (rows !== undefined) {
+    const needsPause = leftover.kind === 'source' && rows.keys.length > 0
+    const assertPaused = needsPause
+      ? await waitForWorkers(deploymentOf(clients, outbox), clock, feedback)
+      : undefined
+    return moveRows({ ...common, assertPaused }, rows)
+  }
   if (consumer === undefined || leftover.kind === 'inbox') return copyInbox(common)
   const includesOld = options.includeOld === true
   const { eventBusArn } = outbox

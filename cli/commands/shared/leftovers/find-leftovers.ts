@@ -7,7 +7,7 @@ import { stackOf } from '../aws/stack-contents.js'
 import type { Consumer } from '../consumers/consumer.js'
 import { queueName } from '../consumers/consumer-queue.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
-import { formerInboxes, formerSources, formerTables } from './former-names.js'
+import { formerInboxes, formerSources, formerTables, type Renamed } from './former-names.js'
 import { KINDS, type Leftover } from './leftover.js'
 import { retainedIn } from './retained.js'
 import { NESTED_STACK, nameOf, type Reach, readHistory, type StackHistory } from './stack-history.js'
@@ -20,6 +20,7 @@ export interface LeftoverSearch extends Reach {
   readonly consumers: readonly Consumer[]
   /** The stacks that the user named. */
   readonly options: { readonly stack?: string; readonly consumerStack?: string }
+  readonly renamed?: Renamed
 }
 
 export interface FoundLeftovers {
@@ -61,7 +62,7 @@ export async function findLeftovers(search: LeftoverSearch): Promise<FoundLeftov
       .flatMap((history) => retainedIn(history, outbox, routes))
       .filter(({ name }) => !inUse.has(name) && !tables.some((table) => table.name === name)),
     ...tables,
-    ...formerInboxes(histories, consumers),
+    ...formerInboxes(histories, consumers, search.renamed),
     ...formerSources(histories, outbox),
   ].sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || a.leftAt - b.leftAt)
   const cuts = histories.flatMap(({ cutAt }) => cutAt ?? [])

@@ -5,6 +5,7 @@ import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import type { Consumer } from '../consumers/consumer.js'
+import { queueName } from '../consumers/consumer-queue.js'
 import type { Leftover } from './leftover.js'
 import { type Change, FUNCTION, type StackHistory } from './stack-history.js'
 
@@ -50,18 +51,38 @@ const sourceOf = ({ variables }: State): string | undefined => variables[ENVIRON
 const consumerOf = ({ variables }: State): string => variables[ENVIRONMENT.consumerName] ?? ''
 const placeOf = (state: State): string => `${inboxOf(state)?.tableName}/${consumerOf(state)}`
 
-/** The inboxes that each consumer's function, or a consumer of the same name, had before. */
+/** A keeper knows the dead-letter queue too, but has no consumer's name. */
+function handledFor(state: State, deadLetterQueueUrl: string): boolean {
+  const url = state.variables[ENVIRONMENT.consumerDeadLetterQueueUrl]
+  return consumerOf(state) !== '' && url !== undefined && queueName(url) === queueName(deadLetterQueueUrl)
+}
+
+/** What the user says about a consumer that has kept nothing by which its former self could be recognised. */
+export interface Renamed {
+  readonly consumer: Consumer
+  readonly formerName: string
+}
+
+/** The inboxes that each consumer had before. It is the same consumer if it had the same function, name or queues. */
 export function formerInboxes(
   histories: readonly StackHistory[],
-  consumers: readonly Pick<Consumer, 'name' | 'functionName' | 'inbox'>[],
+  consumers: readonly Consumer[],
+  renamed?: Renamed,
 ): Leftover[] {
   const all = statesOf(histories)
   const inUse = new Set([
     ...currentStates(histories, all).map(placeOf),
     ...consumers.map(({ name, inbox }) => `${inbox?.tableName}/${name}`),
   ])
-  return consumers.flatMap(({ name: consumer, functionName, inbox: current }) => {
-    const states = all.filter((state) => state.physicalId === functionName || consumerOf(state) === consumer)
+  return consumers.flatMap((today) => {
+    const { name: consumer, functionName, deadLetterQueueUrl, inbox: current } = today
+    const names = renamed?.consumer === today ? [consumer, renamed.formerName] : [consumer]
+    const states = all.filter(
+      (state) =>
+        state.physicalId === functionName ||
+        names.includes(consumerOf(state)) ||
+        handledFor(state, deadLetterQueueUrl),
+    )
     return [...new Set(states.map(placeOf))].flatMap((place): Leftover[] => {
       const isFormer = (one: State): boolean => placeOf(one) === place
       const state = states.find(isFormer)

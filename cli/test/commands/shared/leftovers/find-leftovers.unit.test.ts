@@ -5,6 +5,7 @@ import {
 } from '@aws-sdk/client-cloudformation'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { ENVIRONMENT } from '../../../../../lib/environment.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { Consumer } from '../../../../commands/shared/consumers/consumer.js'
 import { findLeftovers, type LeftoverSearch } from '../../../../commands/shared/leftovers/find-leftovers.js'
@@ -192,6 +193,42 @@ describe('other stacks', () => {
     )
     expect(queues).toEqual(['former → Mail?', 'team → Mail?'])
   })
+})
+
+describe('a consumer with a new name and a new function', () => {
+  const former = part('Shipping', 'former', FUNCTION)
+  const Variables = {
+    OUTBOX_CONSUMER_NAME: 'Shipping',
+    [ENVIRONMENT.consumerDeadLetterQueueUrl]: 'dead',
+    OUTBOX_INBOX_TABLE_NAME: 'inbox',
+    OUTBOX_INBOX_TTL_SECONDS: '60',
+  }
+  const pages = [
+    deployment(1, { ...created(former), ResourceProperties: JSON.stringify({ Environment: { Variables } }) }),
+  ]
+
+  it.each([
+    ['finds its inbox by its queues', { queue: 'dead' }, ['inbox:Shipping']],
+    ["does not take a removed consumer's inbox for its own", {}, []],
+    ['finds its inbox by the name that the user gives', { formerName: 'Shipping' }, ['inbox:Shipping']],
+    ['never gets an inbox that is in use', { formerName: 'Shipping', has: [former] }, []],
+  ])(
+    '%s',
+    async (_, {
+      queue = 'new',
+      formerName,
+      has,
+    }: { queue?: string; formerName?: string; has?: Part[] }, names) => {
+      const consumer = {
+        name: 'Dispatch',
+        deadLetterQueueUrl: queue,
+        inbox: { tableName: 'inbox' },
+      } as Consumer
+      const renamed = formerName === undefined ? undefined : { consumer, formerName }
+      const { leftovers } = await find({ Shop: { has, pages } }, { consumers: [consumer], renamed })
+      expect(leftovers.map(({ name }) => name)).toEqual(names)
+    },
+  )
 })
 
 describe('a stack with years of events', () => {
