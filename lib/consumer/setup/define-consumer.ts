@@ -85,8 +85,8 @@ export const OTHER_TYPES = '*'
  *
  *     export const shipping = defineConsumer('Shipping', { events: [orderPaid], effects: 'transaction' })
  *
- * @param name 1 to 64 characters of `A-Z a-z 0-9 _ . -`. A consumer that you rename gets new queues, and forgets which
- * events it has handled.
+ * @param name the consumer's permanent ID: 1 to 64 characters of `A-Z a-z 0-9 _ . -`. Its queues and its inbox belong to
+ * it, so under a new name, events can take effect twice. See docs/guide/09-change.md#rename-a-consumer.
  * @throws OutboxError INVALID_CONFIGURATION naming the option
  */
 export function defineConsumer<
