@@ -219,7 +219,7 @@ export class OutboxConsumer extends ConsumerMetrics {
         : ownQueueWarnings(ownQueue, this, final())),
       ...(ownRule === undefined
         ? missedShapeWarnings(this.#allConsumers(), settings)
-        : ownRuleWarnings(ownRule, this.queue, settings)),
+        : ownRuleWarnings(ownRule, queues, settings)),
       ...movingLettersWarnings(this.deadLetterQueue, retry !== undefined),
       ...customBusConsumerWarnings(this, settings, given.outbox),
       ...holdWarnings(final(), given.outbox),

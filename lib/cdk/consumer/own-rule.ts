@@ -1,6 +1,6 @@
 // A rule that the app had before the outbox, and that fills the consumer's own queue. The construct does not change it.
 
-import { Token } from 'aws-cdk-lib'
+import { Stack, Token } from 'aws-cdk-lib'
 import { CfnRule, type IEventBus, type IRule } from 'aws-cdk-lib/aws-events'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { isPlainObject } from '../../util/json.js'
@@ -8,6 +8,7 @@ import { finalProperty, member } from '../synth/final-values.js'
 import { resourceOf } from '../synth/resource-type.js'
 import type { Warning } from '../synth/validation.js'
 import { isSameValue } from './own-queue.js'
+import type { ConsumerQueues } from './queues.js'
 import type { OriginOptions, Selection } from './rule.js'
 
 interface OwnRuleProps {
@@ -42,8 +43,11 @@ export function validateOwnRule(
 
 type WantedEvents = OriginOptions & Selection & { readonly hold?: object }
 
+type Queues = Pick<ConsumerQueues, 'queue' | 'deadLetterQueue' | 'undeliveredQueue'>
+
 /** These are all warnings, because events can reach a queue in ways that synth cannot follow, such as through a second bus. */
-export function ownRuleWarnings(rule: IRule, queue: IQueue, settings: WantedEvents): Warning[] {
+export function ownRuleWarnings(rule: IRule, queues: Queues, settings: WantedEvents): Warning[] {
+  const { queue } = queues
   const about = `The rule at '${rule.node.path}'`
   if (resourceOf(rule, CfnRule) === undefined)
     return [
@@ -77,9 +81,23 @@ export function ownRuleWarnings(rule: IRule, queue: IQueue, settings: WantedEven
   if (member(target, 'deadLetterConfig') === undefined)
     warnings.push({
       id: 'ownRuleUndelivered',
-      text: `${about} has no dead-letter queue, so EventBridge drops an event that it cannot put into the queue. Write its target as \`new SqsQueue(queue, { deadLetterQueue: consumer.undeliveredQueue })\`.`,
+      text: `${about} has no dead-letter queue, so EventBridge drops an event that it cannot put into the queue. ${undeliveredAdvice(rule, queues)}`,
     })
   return warnings
+}
+
+/**
+ * A rule and its dead-letter queue's policy refer to each other, so they must be in one stack. EventBridge needs a
+ * standard queue, and would lack a queue's key. The consumer's queues come first, because they have alarms.
+ */
+function undeliveredAdvice(rule: IRule, queues: Queues): string {
+  const stack = Stack.of(rule)
+  const fits = (queue: IQueue): boolean =>
+    Stack.of(queue) === stack && !queue.fifo && finalProperty(queue, 'kmsMasterKeyId') === undefined
+  const name = (['undeliveredQueue', 'deadLetterQueue'] as const).find((one) => fits(queues[one]))
+  return name === undefined
+    ? `Create a standard queue in the stack '${stack.node.path}', pass it to the target as \`deadLetterQueue\`, and add an alarm for its messages.`
+    : `Write its target as \`new SqsQueue(queue, { deadLetterQueue: consumer.${name} })\`.`
 }
 
 /** The rule's target for this queue, as the template will have it. */

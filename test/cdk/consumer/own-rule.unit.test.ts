@@ -1,5 +1,10 @@
-import { Rule, RuleTargetInput } from 'aws-cdk-lib/aws-events'
-import { expect, it } from 'vitest'
+import { App, Duration, Stack } from 'aws-cdk-lib'
+import { EventBus, Rule, RuleTargetInput } from 'aws-cdk-lib/aws-events'
+import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
+import { Queue, QueueEncryption, type QueueProps } from 'aws-cdk-lib/aws-sqs'
+import { OutboxConsumer } from 'serverless-outbox/cdk'
+import { describe, expect, it } from 'vitest'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { setUpExistingApp } from './set-up-existing-app.js'
 
@@ -39,4 +44,42 @@ it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
   ],
 ])('synth warns about %s', (_, changes, text) => {
   expect(warningsOf(setUpExistingApp(changes).stack)).toEqual([expect.stringContaining(text)])
+})
+
+describe("a rule and a queue in the bus's stack, with the function in another", () => {
+  function warningsWith(
+    undelivered: (consumer: OutboxConsumer, shared: Stack) => Queue | undefined,
+    deadProps: QueueProps = {},
+  ): string[] {
+    const app = new App()
+    const [shared, service] = [new Stack(app, 'Events'), new Stack(app, 'Service')]
+    const eventBus = new EventBus(shared, 'Bus')
+    const dead = new Queue(shared, 'Dead', { retentionPeriod: Duration.days(14), ...deadProps })
+    const { fifo } = deadProps
+    const queue = new Queue(shared, 'Queue', { fifo, deadLetterQueue: { queue: dead, maxReceiveCount: 250 } })
+    const rule = new Rule(shared, 'Rule', { eventBus, eventPattern: { source: ['orders'] } })
+    const handler = handlerFunction(service)
+    const props = { eventBus, source: 'orders', events: ['OrderPaid'], handler, queue, rule, retry: true }
+    const consumer = new OutboxConsumer(service, 'Consumer', props)
+    const messageGroupId = fifo ? 'all' : undefined
+    rule.addTarget(new SqsQueue(queue, { messageGroupId, deadLetterQueue: undelivered(consumer, shared) }))
+    return warningsOf(service).filter((text) => text.includes('ownRuleUndelivered'))
+  }
+
+  it("gets advice that synthesises: the consumer's dead-letter queue", () => {
+    expect(warningsWith(() => undefined)).toEqual([
+      expect.stringContaining('deadLetterQueue: consumer.deadLetterQueue'),
+    ])
+    expect(warningsWith((consumer) => consumer.deadLetterQueue)).toEqual([])
+  })
+
+  it.each([{ fifo: true }, { encryption: QueueEncryption.KMS }])(
+    'needs a queue of its own if EventBridge cannot send to that one: %j',
+    (props) => {
+      expect(warningsWith(() => undefined, props)).toEqual([
+        expect.stringContaining("a standard queue in the stack 'Events'"),
+      ])
+      expect(warningsWith((_, shared) => new Queue(shared, 'Undelivered'), props)).toEqual([])
+    },
+  )
 })
