@@ -15,6 +15,7 @@ import { foreignBusWarnings, hasClassicBus, outboxBus, validateBusRegion, valida
 import type { AddConsumerProps } from './consumer/consumer-props.js'
 import { assertNoDefinitionAfterId, placeDefinition } from './consumer/definition.js'
 import type { AddDefinedConsumerProps } from './consumer/definition-props.js'
+import { defaultScope } from './consumer/handler.js'
 import { OutboxConsumer } from './consumer/outbox-consumer.js'
 import {
   type BusMigration,
@@ -361,7 +362,7 @@ export class TransactionalOutbox extends OutboxMetrics {
   ): OutboxConsumer {
     if (typeof consumer !== 'string') return new OutboxConsumer(...placeDefinition(this, consumer, props))
     assertNoDefinitionAfterId(this, consumer, props)
-    const { scope = this, ...rest } = props as AddConsumerProps
+    const { scope = defaultScope(this, props), ...rest } = props as AddConsumerProps
     const added = new OutboxConsumer(scope, consumer, { ...rest, outbox: this })
     this.monitoring?.monitorConsumer(added)
     return added

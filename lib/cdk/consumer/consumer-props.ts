@@ -270,10 +270,10 @@ export type OutboxConsumerProps = ConsumerProps & (OutboxOriginProps | BusOrigin
 
 export interface PlacementProps {
   /**
-   * Creates the consumer in this scope, such as the stack of the consuming service. That stack is then deployed after
-   * the outbox's, and refers to a classic bus by its name, without an export. A custom bus is exported, because only
-   * the deployment knows its ARN.
-   * @default - the outbox
+   * Creates the consumer in this construct, which must be in the handler's stack. If that is not the outbox's stack, it
+   * is deployed after it, and refers to a classic bus by its name, without an export. A custom bus is exported, because
+   * only the deployment knows its ARN.
+   * @default - the outbox, or the handler's stack if that is another one
    */
   readonly scope?: Construct
 }

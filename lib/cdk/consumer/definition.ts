@@ -15,6 +15,7 @@ import type { EventOrigin } from './consumer-props.js'
 import { CONSUMER_PROP_TYPES, type GivenConsumerProps } from './consumer-settings.js'
 import type { AddDefinedConsumerProps, DefinedOutboxConsumerProps } from './definition-props.js'
 import { fittedRetry } from './fitted-retry.js'
+import { defaultScope } from './handler.js'
 
 export interface Translation {
   readonly definition?: ConsumerDefinition
@@ -56,7 +57,11 @@ export function placeDefinition(
   given: object,
 ): [scope: Construct, id: string, definition: ConsumerDefinition, props: DefinedOutboxConsumerProps] {
   assertArguments(outbox, definition, given)
-  const { scope = outbox, id = definition.name, ...props } = given as AddDefinedConsumerProps
+  const {
+    scope = defaultScope(outbox, given),
+    id = definition.name,
+    ...props
+  } = given as AddDefinedConsumerProps
   const of = `of the consumer ${definition.name}`
   const errors = [
     ...(Construct.isConstruct(scope) ? [] : [`Expected \`scope\` ${of} to be a construct, such as a stack`]),

@@ -4,7 +4,7 @@ import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
-import type { IConstruct } from 'constructs'
+import { Construct, type IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
 import { subscribedText } from '../../subscribed-variable.js'
 import { logLevelWarnings } from '../function.js'
@@ -15,6 +15,12 @@ import type { InboxSettings } from './inbox.js'
 import { otherLanguageOf } from './queues.js'
 import type { TriesOptions } from './retry.js'
 import { consumerPattern, type Selection } from './rule.js'
+
+/** A consumer must be in its function's stack. In the outbox's stack, it goes inside the outbox. */
+export function defaultScope(outbox: Construct, props: unknown): Construct {
+  const handler = member(props, 'handler')
+  return Construct.isConstruct(handler) && Stack.of(handler) !== Stack.of(outbox) ? Stack.of(handler) : outbox
+}
 
 export function validateHandler(consumer: IConstruct, handlerFunction: LambdaFunction | undefined): string[] {
   if (handlerFunction === undefined)
@@ -28,7 +34,7 @@ export function validateHandler(consumer: IConstruct, handlerFunction: LambdaFun
     ? []
     : [
         `Expected \`handler\` to be in the consumer's stack '${here?.node.path}', got one in ` +
-          `'${there?.node.path}'. Create the consumer there: \`addConsumer\` takes a \`scope\`.`,
+          `'${there?.node.path}'. Create the consumer there, as \`addConsumer\` does if you leave out \`scope\`.`,
       ]
 }
 

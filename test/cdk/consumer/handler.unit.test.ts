@@ -301,12 +301,17 @@ describe('validating the handler', () => {
     expect(messageOf(run)).toContain(`${HEAD}Expected \`handler\` to be a function of this app`)
   })
 
-  it('rejects a function in another stack, because the stacks would depend on each other', () => {
+  it('rejects a function in another stack than `scope`, because the stacks would depend on each other', () => {
     const elsewhere = (stack: Stack) => new Stack(stack.node.root as App, 'Services')
     expect(
-      messageOf(() => setUpConsumerStack((stack) => ({ handler: handlerFunction(elsewhere(stack)) }))),
+      messageOf(() =>
+        setUpConsumerStack((stack) => ({
+          scope: stack.node.findChild('Outbox'),
+          handler: handlerFunction(elsewhere(stack)),
+        })),
+      ),
     ).toBe(
-      `${HEAD}Expected \`handler\` to be in the consumer's stack 'Shop', got one in 'Services'. Create the consumer there: \`addConsumer\` takes a \`scope\`.`,
+      `${HEAD}Expected \`handler\` to be in the consumer's stack 'Shop', got one in 'Services'. Create the consumer there, as \`addConsumer\` does if you leave out \`scope\`.`,
     )
   })
 

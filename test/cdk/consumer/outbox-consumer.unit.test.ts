@@ -1,10 +1,12 @@
 import { App, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus } from 'aws-cdk-lib/aws-events'
+import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { consumerInOtherStack, handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { override, resource } from '../../support/cdk/outbox-stack.js'
+import { orderPaid } from '../../support/events.js'
 
 interface ShopSetup {
   readonly app: App
@@ -72,6 +74,24 @@ describe('a consumer in another stack', () => {
     override(outbox.eventBus, 'Name', 'team-orders')
     expect(busOf(consumer)).toBe('team-orders')
   })
+
+  it.each(['Consumer', defineConsumer('Consumer', { events: [orderPaid], effects: 'outside' })])(
+    "is put into its function's stack, as if that were its `scope` (%#)",
+    (consumer) => {
+      const templates = (hasScope: boolean): string[] => {
+        const { app, shop, outbox } = setUpShop()
+        const stack = new Stack(app, 'Shipping')
+        const props = {
+          handler: handlerFunction(stack),
+          ...(typeof consumer === 'string' && { events: ['OrderPaid'] }),
+          ...(hasScope && { scope: stack }),
+        }
+        expect(outbox.addConsumer(consumer as never, props as never).node.path).toBe('Shipping/Consumer')
+        return [shop, stack].map(json)
+      }
+      expect(templates(false)).toEqual(templates(true))
+    },
+  )
 
   it('can be created by addConsumer with `scope`', () => {
     const { app, outbox } = setUpShop()
