@@ -4,7 +4,7 @@ import { CONSUMER_METRIC } from '../telemetry/names.js'
 import type { LogFields, TelemetrySink } from '../telemetry/sink.js'
 import type { Handled } from './inbox/transactional-inbox.js'
 import { errorText } from './message/error-text.js'
-import { reasonOf } from './message/handler-errors.js'
+import { isInProgress, reasonOf } from './message/handler-errors.js'
 import type { Metadata } from './message/message.js'
 import type { ConsumedEvent } from './message/subscription.js'
 
@@ -193,7 +193,13 @@ export class ConsumerReport {
   }
 
   /** Like `refused`, for an error of the handler or its transaction. */
-  failed(error: unknown, of: About): Promise<void> {
+  async failed(error: unknown, of: About): Promise<void> {
+    // The other delivery reports its own failure, if it has one.
+    if (isInProgress(error) && !of.isLastTry)
+      return this.#telemetry.info(
+        'A duplicate event is in progress elsewhere, and will come again',
+        logged(of),
+      )
     return this.#failed(this.#logErrorMessages ? errorText(error) : this.#messageLeftOut(), error, of)
   }
 

@@ -1,7 +1,9 @@
+import { IdempotencyAlreadyInProgressError } from '@aws-lambda-powertools/idempotency'
 import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
 import { type ConsumedEvent, on } from '../../lib/consumer/message/subscription.js'
+import { CONSUMER_METRIC } from '../../lib/telemetry/names.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { LAYOUTS, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderPaid, payment } from '../support/events.js'
@@ -90,6 +92,25 @@ it("if two workers get an event at the same time, one runs the effect and the ot
   expect(await second.handler).toEqual(failed)
   expect(await handler(batch, context)).toEqual(nothingFailed)
   expect(sent).toHaveLength(1)
+})
+
+it('a duplicate that is in progress elsewhere comes again, and is not reported as a failure', async () => {
+  const event = eventBridgeEvent(payment('a'))
+  let duplicates: unknown
+  const { handler, onError } = await setUp(async () => {
+    duplicates = await Promise.allSettled([handler(sqsEvent([event]), context), handler(event, context)])
+  })
+  await handler(event, context)
+  expect(duplicates).toMatchObject([{ value: failed }, { status: 'rejected' }])
+  expect(onError).not.toHaveBeenCalled()
+  expect(output()).not.toMatch(/"ERROR"|"failed"/)
+  expect(output()).not.toContain(CONSUMER_METRIC.failed)
+})
+
+it("a handler's own error about something in progress is a failure", async () => {
+  const { handler, onError } = await setUp(() => Promise.reject(new IdempotencyAlreadyInProgressError()))
+  expect(await handler(sqsEvent([eventBridgeEvent(payment('a'))]), context)).toEqual(failed)
+  expect(onError).toHaveBeenCalledOnce()
 })
 
 it("after a worker crashes in the effect, the event is retried only when that worker's time is up", async () => {

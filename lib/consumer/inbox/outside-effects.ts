@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import {
+  IdempotencyAlreadyInProgressError,
   IdempotencyConfig,
   IdempotencyItemAlreadyExistsError,
   IdempotencyItemNotFoundError,
@@ -9,13 +10,14 @@ import {
 import { BasePersistenceLayer, IdempotencyRecord } from '@aws-lambda-powertools/idempotency/persistence'
 import { ignoringPowertoolsVariables } from '../../telemetry/powertools-variables.js'
 import type { InvocationContext } from '../../util/clock.js'
+import { asInProgress } from '../message/handler-errors.js'
 import type { Metadata } from '../message/message.js'
 import type { EffectRecords } from './effect-records.js'
 import type { Effect, Handled } from './transactional-inbox.js'
 
 /**
  * Effects outside DynamoDB, such as emails or payments, cannot commit with the inbox. Powertools records "in progress"
- * before the effect and "done" after it. A duplicate is skipped, and a concurrent delivery fails and is retried. If the
+ * before the effect and "done" after it. A duplicate is skipped, and a concurrent delivery comes again later. If the
  * process dies in between, the effect may or may not have happened. The event is then handled again once that
  * invocation has timed out.
  * https://docs.aws.amazon.com/powertools/typescript/latest/features/idempotency/
@@ -53,6 +55,8 @@ export class OutsideEffects {
     // Powertools only reads the remaining time from the context.
     this.#config.registerLambdaContext(context as Parameters<IdempotencyConfig['registerLambdaContext']>[0])
     await once(eventId).catch((error: unknown) => {
+      if (thrown === undefined && error instanceof IdempotencyAlreadyInProgressError)
+        throw asInProgress(error)
       // Powertools wraps a thrown value that is not an Error.
       throw thrown !== undefined && error instanceof IdempotencyUnknownError ? thrown.error : error
     })

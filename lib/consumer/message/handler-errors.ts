@@ -3,7 +3,7 @@ import { isOutboxError, OutboxError } from '../../errors.js'
 import { isObject } from '../../util/guards.js'
 
 /**
- * Marks the two errors below. A registered symbol is the same in every copy of this package. Unlike a name, it survives
+ * Marks the errors below. A registered symbol is the same in every copy of this package. Unlike a name, it survives
  * subclassing, and another library's `PermanentError` does not have it.
  */
 const KIND: symbol = Symbol.for('serverless-outbox.handlerError')
@@ -71,6 +71,15 @@ export function isPermanent(error: unknown): error is PermanentError {
 
 export function isRetryLater(error: unknown): error is RetryLaterError {
   return kindOf(error) === 'later'
+}
+
+/** Marks the inbox's answer that another delivery of the event is running its effect. */
+export function asInProgress(error: Error): Error {
+  return Object.defineProperty(error, KIND, { value: 'inProgress' })
+}
+
+export function isInProgress(error: unknown): boolean {
+  return kindOf(error) === 'inProgress'
 }
 
 const CODE = /^[A-Za-z][\w.-]{0,63}$/
