@@ -139,7 +139,7 @@ export function deferred(given: Partial<OutboxOptions>): OutboxOptions {
   return given as OutboxOptions
 }
 
-export function isDeferred(options: OutboxOptions): boolean {
+export function isDeferred(options: Partial<OutboxOptions>): boolean {
   return deferredOptions.has(options)
 }
 
@@ -220,8 +220,10 @@ export function withEnvironment(options: Partial<OutboxOptions>): OutboxOptions 
   try {
     return { ...parseWriterEnvironment(environment), ...options }
   } catch (error) {
-    if (!isOutboxError(error) || environment[ENVIRONMENT.tableName] !== undefined) throw error
-    const hint = 'If this function only reads, use Outbox.fromEnvironment({ lazy: true }).'
+    if (!isOutboxError(error) || isDeferred(options) || environment[error.details.path ?? '']) throw error
+    const hint =
+      'If this module is also loaded by a function that only reads, or by a build such as `next build`, use ' +
+      'Outbox.fromEnvironment({ lazy: true }).'
     throw new OutboxError(error.code, `${error.message} ${hint}`, error.details)
   }
 }

@@ -230,6 +230,14 @@ describe('Outbox.fromEnvironment', () => {
     expect(error.message).toContain('lazy: true')
   })
 
+  it('suggests `lazy` for any missing variable, as during a build, unless it is already set', async () => {
+    expect(thrownBy(() => Outbox.fromEnvironment({ tableName: 'orders' })).message).toMatch(
+      /build.*lazy: true/,
+    )
+    const write = Outbox.fromEnvironment({ client: rawClient(), lazy: true }).transact(() => undefined)
+    await expect(write).rejects.toMatchObject({ message: expect.not.stringContaining('lazy') })
+  })
+
   const event = anythingGoes.create({ aggregateId: '1', data: {} })
   const putOf = async (outbox: Outbox) => (await outbox.batch().add(event).items())[0]?.Put
 
