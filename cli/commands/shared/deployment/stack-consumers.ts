@@ -15,7 +15,7 @@ import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from '../consumers/consumer-queue.js'
 import type { Deployment } from './deployment.js'
-import { CONCURRENT_CONSUMERS, type ConsumerRoute } from './routes.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, subscribedRoutes } from './routes.js'
 
 /**
  * The ARN of the queue that a consumer's rule fills. It finds the function by the consumer name in its environment, then
@@ -64,11 +64,19 @@ export async function queueInStack(
       `Consumer ${name} of stack ${stack} reads several queues: choose the one that its rule fills with --to-queue <url>. They are ${queues}`,
     )
   // If the consumer's own mapping is gone, the function's only queue is another one.
-  if (fn.mayLackMapping && wanted === undefined)
+  if (fn.mayLackMapping && wanted === undefined && !(await isRouted(deployment, name, arn)))
     throw new CliError(
       `A mapping of stack ${stack} is gone or cannot be read. If ${queues} is the queue of consumer ${name}, pass its URL with --to-queue`,
     )
   return arn
+}
+
+/** Whether the consumer's rule or subscriber is known to lead to this queue. */
+function isRouted(deployment: Deployment, name: string, queueArn: string): Promise<boolean> {
+  return subscribedRoutes(deployment, null).then(
+    ({ routes }) => routes.some((route) => route.name === name && route.queueArn === queueArn),
+    () => false,
+  )
 }
 
 /** Adds the queues of mappings that were created by hand. */

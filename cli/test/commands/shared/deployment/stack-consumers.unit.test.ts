@@ -1,4 +1,5 @@
 import { CloudFormationClient, ListStackResourcesCommand } from '@aws-sdk/client-cloudformation'
+import { EventBridgeClient, ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge'
 import {
   GetEventSourceMappingCommand,
   GetFunctionConfigurationCommand,
@@ -8,6 +9,7 @@ import {
 import { GetQueueAttributesCommand, GetQueueUrlCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
+import { CONSUMER_TARGET_ID, routeDescription } from '../../../../../lib/deployed-names.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 import type { ConsumerQueue } from '../../../../commands/shared/consumers/consumer-queue.js'
@@ -69,7 +71,17 @@ async function findIn(
     .callsFake(({ QueueName }) => ({ QueueUrl: urlOf(QueueName) }))
     .on(GetQueueAttributesCommand)
     .resolves({})
-  const deployment = deploymentOf({ ...awsClients({}), cloudFormation, lambda, sqs }, {} as OutboxResources)
+  const events = new EventBridgeClient({ region: 'eu-west-1' })
+  mockClient(events)
+    .on(ListRulesCommand)
+    .resolves({ Rules: [{ Name: 'rule', Description: routeDescription('Shipping') }] })
+    .on(ListTargetsByRuleCommand)
+    .resolves({
+      Targets: [{ Id: CONSUMER_TARGET_ID, Arn: 'arn:aws:sqs:eu-west-1:111122223333:ShippingQueue' }],
+    })
+  const outbox = { eventBusArn: 'arn:aws:events:eu-west-1:111122223333:event-bus/shop', environment: {} }
+  const clients = { ...awsClients({}), cloudFormation, events, lambda, sqs }
+  const deployment = deploymentOf(clients, outbox as OutboxResources)
   return (
     await namedQueue(deployment, wanted.name, { consumerStack: wanted.stack, toQueue: wanted.queueUrl })
   ).queue
@@ -120,6 +132,7 @@ describe('a consumer in a named stack', () => {
 
   it.each([
     ['ShippingMapping0123ABCD', 'denied on resource: *'],
+    ['ShippingQueue', 'denied on resource: *'],
     ['ShippingQueue', 'denied on resource: arn'],
   ])('takes the queue of %s although another mapping is %s', async (own, other) => {
     expect(await findIn([own, other])).toMatchObject({ queueUrl: urlOf(own) })
