@@ -15,7 +15,12 @@ import { FakeClock, START } from '../support/fake-clock.js'
 
 const engine = useDynamoDbEngine()
 const booked = defineEvent('Booked', { version: 1, aggregateType: 'Account', schema: z.object({}) })
-const once = { idempotency: { key: 'alice:request-1', input: { book: 'a secret amount' } } }
+const once = {
+  /** A new object for each call, as in a repeated request. */
+  get idempotency() {
+    return { key: 'alice:request-1', input: { book: 'a secret amount' } }
+  },
+}
 const DAY = 86_400_000
 
 async function setUp(layout?: Layout, options: Partial<OutboxOptions> = {}) {

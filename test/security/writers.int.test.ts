@@ -201,7 +201,8 @@ it('a function with only grantWrite can use idempotency keys', async () => {
   try {
     // A failure makes the call read the record again, in a transaction.
     await expect(outbox.transact(() => Promise.reject(new Error('refused')), once)).rejects.toThrow('refused')
-    for (const result of ['first', 'second']) expect(await outbox.transact(() => result, once)).toBe('first')
+    for (const result of ['first', 'second'])
+      expect(await outbox.transact(() => result, structuredClone(once))).toBe('first')
   } finally {
     client.destroy()
   }
