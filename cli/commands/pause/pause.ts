@@ -6,6 +6,8 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { REPLACE_MAPPING } from '../shared/aws/mappings.js'
 import { whyUnseen } from '../shared/consumers/consumer.js'
+import { queueName } from '../shared/consumers/consumer-queue.js'
+import { consumerStatuses } from '../shared/consumers/consumer-status.js'
 import { deploymentOf } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
 import { ageText } from '../text.js'
@@ -31,6 +33,8 @@ export interface Plan {
   readonly otherMappings?: readonly string[]
   /** Only for a pause. */
   readonly limits?: Limits
+  /** Only for a resume: the other consumers that are paused, as far as the role can see them. */
+  readonly stillPaused?: readonly string[]
 }
 
 export interface Outcome {
@@ -55,15 +59,21 @@ export function pauseOrResume(
       `outbox.grantOperate(role)\` and \`${consumer === null ? 'outbox' : 'consumer'}.grantPause`,
     )
   const select = async (): Promise<Plan> => {
+    const deployment = deploymentOf(clients, outbox)
+    const named = consumer === null ? undefined : await namedConsumer(deployment, consumer, options)
     const { switches, limits, ...others } =
-      consumer === null
-        ? await deliveryTarget(clients, outbox, goal)
-        : await consumerTarget(clients, await namedConsumer(deploymentOf(clients, outbox), consumer, options))
+      named === undefined ? await deliveryTarget(clients, outbox, goal) : await consumerTarget(clients, named)
     const parts: Part[] = []
     for (const one of goal === 'paused' ? switches : switches.toReversed())
       parts.push({ ...one, state: await one.read(), isChanged: false })
     const plan = { goal, outbox: outbox.name, consumer, parts, ...others }
-    return goal === 'paused' ? { ...plan, limits: await limits(clock.now()) } : plan
+    if (goal === 'paused') return { ...plan, limits: await limits(clock.now()) }
+    const { consumers } = await consumerStatuses(deployment, options)
+    const resumed = named && queueName(named.queueUrl)
+    const paused = (consumers ?? []).filter(
+      ({ mapping, queue }) => mapping === 'Disabled' && queue !== resumed,
+    )
+    return { ...plan, stillPaused: paused.map(({ name }) => name) }
   }
   return {
     select: () =>

@@ -30,16 +30,17 @@ export const PAUSE_PRINTER: Printer<Plan, Outcome> = {
     return {
       json,
       lines: [...partLines(parts), printable(`${capitalised(subject(plan))} is ${already}${plan.goal}`)],
-      hints: plan.goal === 'paused' ? pauseHints(plan) : [],
+      hints: plan.goal === 'paused' ? pauseHints(plan) : resumeHints(plan, parts),
     }
   },
 }
 
-function jsonOf({ outbox, consumer, limits }: Plan, parts: readonly Part[]): object {
+function jsonOf({ outbox, consumer, limits, stillPaused }: Plan, parts: readonly Part[]): object {
   return {
     outbox,
     consumer,
     parts: parts.map(({ name, id, state, isChanged }) => ({ name, id, state, isChanged })),
+    ...(stillPaused && { stillPaused }),
     ...(limits && {
       ...limits,
       expiresAt: isoTime(limits.expiresAt ?? Number.NaN),
@@ -94,5 +95,19 @@ function pauseHints({ consumer }: Plan): string[] {
   return [
     'An invocation that has already begun still runs to its end.',
     `End the pause with \`outbox resume${flag}\`. A deployment can end it too: see docs/cli.md#pause-and-resume`,
+  ]
+}
+
+/** A pause leaves no record, so only the user knows whether there was one. */
+function resumeHints({ stillPaused = [] }: Plan, parts: readonly Part[]): string[] {
+  const running = parts.filter(({ isChanged }) => !isChanged).map(partText)
+  const ended =
+    `If you paused ${running.join(' and ')}, that pause had already ended. A deployment can do that. ` +
+    'Run `outbox verify` to find events that were missed since, and `outbox doctor`.'
+  return [
+    ...(running.length === 0 ? [] : [ended]),
+    ...stillPaused.map((name) =>
+      printable(`${name} is still paused. Start it with \`outbox resume --consumer ${shellWord(name)}\``),
+    ),
   ]
 }

@@ -94,9 +94,9 @@ it('stops the sweeper first and starts it last, and keeps its schedule and its c
   await cloud.clock.advance('6m')
   expect(await json('status')).toMatchObject({ pending: 1, retrying: 0, sweepSchedule: 'DISABLED' })
 
-  await run('resume --yes')
+  expect(await run('resume --yes')).not.toContain('outbox verify')
   expect(await states()).toEqual(['Enabled', 'ENABLED'])
-  expect(await run('resume --yes')).toContain('is already running')
+  expect(await run('resume --yes')).toMatch(/is already running.*`outbox verify`/s)
   expect(updates().join(' ')).toBe(
     'UpdateSchedule UpdateEventSourceMapping UpdateEventSourceMapping UpdateSchedule',
   )
@@ -142,6 +142,8 @@ it("pauses a consumer in another stack, but not its function's other queue or an
   expect(handled()).toHaveLength(1)
   expect(await run('status')).toMatch(/\nconsumer Mail +0 waiting.*\nconsumer Shipping +1 waiting, 0 dead/)
   expect(await run('doctor', 1)).toContain('`outbox resume --consumer Shipping`')
+  expect(await run('resume --yes')).toContain('`outbox resume --consumer Shipping`')
+  expect(await json('resume --consumer Shipping --dry-run')).toMatchObject({ stillPaused: [] })
 
   const allow = deny('cloudwatch', 'GetMetricData')
   expect(await run('pause --consumer Shipping --yes')).toMatch(/Its queue has 1 message\. .+ or sooner /)
