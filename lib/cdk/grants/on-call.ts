@@ -5,6 +5,7 @@ import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import type { IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Construct, IConstruct } from 'constructs'
+import { DROP_PREFIX } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
 import type { CustomEventBusAttributes } from '../custom-bus.js'
 import { functionOf } from '../function.js'
@@ -12,7 +13,7 @@ import { markOperator } from '../guards/guarded-roles.js'
 import { finalProperty, member } from '../synth/final-values.js'
 import { isSameBus } from '../synth/same-resource.js'
 import { addWarnings, invalidConfiguration } from '../synth/validation.js'
-import { grantTableKey } from '../table/access.js'
+import { grantTableKey, onlyKeys } from '../table/access.js'
 import { grantRecover, toReadEvents } from './leftovers.js'
 import { grantAtSynth, type RolePolicies } from './on-call-policies.js'
 import {
@@ -72,6 +73,12 @@ function grantOnOutbox(grantee: IGrantable, outbox: OperatedOutbox): void {
   grantAll(grantee, [
     ...toReadParents(outbox),
     ...toReadRules(outbox),
+    // Without a sort key, `verify` cannot query the records of dropped events.
+    {
+      actions: ['dynamodb:BatchGetItem'],
+      resourceArns: [outbox.table.tableArn],
+      conditions: onlyKeys([`${DROP_PREFIX}*`]),
+    },
     toReadLogs([outbox.relayFunction, outbox.sweeperFunction, outbox.redriveFunction]),
   ])
 }

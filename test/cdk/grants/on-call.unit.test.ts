@@ -87,7 +87,8 @@ it.each<[string, TransactionalOutboxProps]>([
   const covered = /^events:ListTargetsByRule \[\{|^dynamodb:(Put|BatchGet)Item .*:\["INBOX-ORDER#\w+#\*"]/
   expect(singly.filter((right) => !onCall.includes(right) && !covered.test(right))).toEqual([])
   expect(onCall).toContainEqual(expect.stringMatching(/^dynamodb:PutItem .*"INBOX-ORDER#After#\*"/))
-  const added = /^logs:FilterLogEvents .*log-group:|^kms:Decrypt .*event-bus:arn|^sqs:.*UndeliveredQueue/
+  const added =
+    /^logs:FilterLogEvents .*log-group:|^kms:Decrypt .*event-bus:arn|^sqs:.*UndeliveredQueue|^dynamodb:BatchGetItem .*DROP/
   expect(onCall.filter((right) => !singly.includes(right) && !added.test(right))).toEqual([])
   expect(policiesIn(shop).map(findingsIn)).toEqual(policiesIn(shop).map(() => ({ 2: [], 3: [] })))
 })
