@@ -17,14 +17,16 @@ export interface RowSourceOptions {
   readonly aggregate: { readonly aggregateType: string; readonly aggregateId: string }
 }
 
-const READ = [
+/** What `rowItem` needs of a row. */
+export const EVENT_ATTRIBUTES: readonly string[] = [
   ATTRIBUTE.source,
   ATTRIBUTE.type,
   ATTRIBUTE.detail,
   ATTRIBUTE.time,
   ATTRIBUTE.trace,
   ATTRIBUTE.status,
-] as const
+  ATTRIBUTE.publishedAt,
+]
 
 /**
  * Reads the rows of one aggregate that are still in the table, in order of event ID. The position is an event ID.
@@ -48,7 +50,7 @@ export class RowSource implements ReplaySource {
   async *read(after?: string): AsyncGenerator<SourceItem, void, undefined> {
     const { client, tableName, keys, aggregate } = this.#options
     const { partition } = rowKey({ ...aggregate, eventId: '' }, keys)
-    const names = [keys.partitionKey, this.#sortKey, ...READ]
+    const names = [keys.partitionKey, this.#sortKey, ...EVENT_ATTRIBUTES]
     const start = after === undefined ? undefined : keyAttributes({ partition, sort: after }, keys)
     const pages = paginate('LastEvaluatedKey', (from?: IndexCursor) =>
       client.send(

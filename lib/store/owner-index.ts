@@ -33,6 +33,8 @@ export interface PageRequest {
   readonly shard: string
   /** Returns only rows whose `obDue` sorts before this text. @default - all of the shard */
   readonly before?: string
+  /** Returns only rows that are due at or after this time. ISO 8601, UTC. @default - from the shard's start */
+  readonly from?: string
   readonly after?: IndexCursor
   /** The most rows to return. At least 1. */
   readonly limit: number
@@ -60,9 +62,9 @@ export class OwnerIndex {
   }
 
   /** @throws the SDK's error */
-  async page({ shard, before, after, limit }: PageRequest): Promise<IndexPage> {
+  async page({ shard, from, before, after, limit }: PageRequest): Promise<IndexPage> {
     const { Items = [], LastEvaluatedKey } = await this.#client.send(
-      new QueryCommand({ ...this.#query(shard, before), Limit: limit, ExclusiveStartKey: after }),
+      new QueryCommand({ ...this.#query(shard, from, before), Limit: limit, ExclusiveStartKey: after }),
     )
     return { entries: Items.map((item) => this.#entry(item)), next: LastEvaluatedKey }
   }
@@ -146,18 +148,21 @@ export class OwnerIndex {
     }
   }
 
-  #query(shard: string, before?: string): QueryCommandInput {
+  #query(shard: string, from?: string, before?: string): QueryCommandInput {
     const inShard = '#shard = :shard'
+    // BETWEEN includes its end, but a fence never equals a time, because of its suffix.
+    const due = from && before ? 'BETWEEN :from AND :before' : from ? '>= :from' : before && '< :before'
     return {
       TableName: this.#table.tableName,
       IndexName: OWNER_INDEX,
-      KeyConditionExpression: before === undefined ? inShard : `${inShard} AND #due < :before`,
+      KeyConditionExpression: due === undefined ? inShard : `${inShard} AND #due ${due}`,
       ExpressionAttributeNames: {
         '#shard': ATTRIBUTE.shard,
-        ...(before === undefined ? {} : { '#due': ATTRIBUTE.due }),
+        ...(due === undefined ? {} : { '#due': ATTRIBUTE.due }),
       },
       ExpressionAttributeValues: {
         ':shard': shard,
+        ...(from === undefined ? {} : { ':from': from }),
         ...(before === undefined ? {} : { ':before': before }),
       },
     }

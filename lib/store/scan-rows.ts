@@ -19,6 +19,8 @@ interface RowScan {
   readonly isWanted?: (key: RowKey) => boolean
   /** Of 1 MB. */
   readonly maxPages?: number
+  /** One part of a parallel scan. @default - the whole table */
+  readonly segment?: { readonly index: number; readonly of: number }
 }
 
 interface RowFilter {
@@ -27,16 +29,35 @@ interface RowFilter {
   readonly values: Readonly<Record<string, string>>
 }
 
+interface ScannedTable {
+  readonly tableName: string
+  readonly keys: KeyNames
+}
+
+/** @throws the SDK's error */
+export async function scanRows(
+  documents: DynamoDBDocumentClient,
+  table: ScannedTable,
+  scan: RowScan,
+): Promise<FoundRows> {
+  const keys: RowKey[] = []
+  for await (const page of scanPages(documents, table, scan)) {
+    keys.push(...page.keys)
+    if (page.isComplete) return { keys, isComplete: true }
+  }
+  return { keys, isComplete: false }
+}
+
 /**
- * It asks only for keys, which is all that `grantRecover` allows.
+ * It asks only for keys, which is all that `grantRecover` allows. `scanned` also counts the items that it left out.
  *
  * @throws the SDK's error
  */
-export async function scanRows(
+export async function* scanPages(
   documents: DynamoDBDocumentClient,
-  { tableName, keys: names }: { readonly tableName: string; readonly keys: KeyNames },
-  { filter, isWanted = () => true, maxPages }: RowScan,
-): Promise<FoundRows> {
+  { tableName, keys: names }: ScannedTable,
+  { filter, isWanted = () => true, maxPages, segment }: RowScan,
+): AsyncGenerator<FoundRows & { readonly scanned: number }> {
   const projected = { '#partition': names.partitionKey, ...(names.sortKey && { '#sort': names.sortKey }) }
   const pages = paginate(
     'LastEvaluatedKey',
@@ -51,16 +72,17 @@ export async function scanRows(
           ExpressionAttributeValues: { ...filter?.values, ':prefix': PARTITION_PREFIX },
           ConsistentRead: true,
           ExclusiveStartKey: after,
+          ...(segment && { Segment: segment.index, TotalSegments: segment.of }),
         }),
       ),
     { maxPages },
   )
-  const keys: RowKey[] = []
-  for await (const { Items = [], LastEvaluatedKey } of pages) {
-    keys.push(...Items.map((item) => keyOf(item, names)).filter(isWanted))
-    if (LastEvaluatedKey === undefined) return { keys, isComplete: true }
-  }
-  return { keys, isComplete: false }
+  for await (const { Items = [], ScannedCount = 0, LastEvaluatedKey } of pages)
+    yield {
+      keys: Items.map((item) => keyOf(item, names)).filter(isWanted),
+      scanned: ScannedCount,
+      isComplete: LastEvaluatedKey === undefined,
+    }
 }
 
 /** An event's ID begins with its time. */

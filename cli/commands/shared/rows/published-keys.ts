@@ -1,0 +1,90 @@
+// The two ways to find the rows that were published in a time range. Both read in parallel, and keep no order.
+
+import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
+import { indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
+import { dueBy, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
+import { scanPages } from '../../../../lib/store/scan-rows.js'
+import { CliError, isDenied } from '../../errors.js'
+import type { Deployment } from '../deployment/deployment.js'
+import type { Span } from './retention-periods.js'
+
+const CONCURRENT_READS = 8
+const KEYS_PER_PAGE = 1_000
+
+export type KeyPages = AsyncGenerator<readonly RowKey[]>
+/** Gets an estimate from 0 to 1. */
+export type OnProgress = (fraction: number) => void
+
+/** This Region's rows that are due for the archive in these spans. @throws the SDK's error */
+export async function* keysInIndex(
+  { clients, outbox }: Deployment,
+  spans: readonly Span[],
+  onProgress: OnProgress,
+): KeyPages {
+  const index = new OwnerIndex(clients.documents, outbox)
+  const region = await clients.region()
+  let finished = 0
+  async function* inShard(name: string): KeyPages {
+    for (const { from, to } of spans) {
+      const pages = indexPages(index, {
+        shard: shardKey(OWNER.archive, region, name),
+        from: Number.isFinite(from) ? new Date(from).toISOString() : undefined,
+        before: Number.isFinite(to) ? dueBy(to) : undefined,
+        limit: KEYS_PER_PAGE,
+      })
+      for await (const { entries } of pages) yield entries.map(({ key }) => key)
+    }
+    finished += 1
+    onProgress(finished / SHARD_NAMES.length)
+  }
+  yield* interleaved(SHARD_NAMES.map(inShard))
+}
+
+/** The rows of all Regions that were published in the range. @throws CliError, the SDK's error */
+export async function* keysInTable(
+  { clients, outbox, table }: Deployment,
+  { from, to }: Span,
+  onProgress: OnProgress,
+): KeyPages {
+  const filter = {
+    expression: '#publishedAt BETWEEN :from AND :to',
+    names: { '#publishedAt': ATTRIBUTE.publishedAt },
+    values: { ':from': new Date(from).toISOString(), ':to': new Date(to).toISOString() },
+  }
+  const segments = Array.from({ length: CONCURRENT_READS }, (_, index) =>
+    scanPages(clients.documents, outbox, { filter, segment: { index, of: CONCURRENT_READS } }),
+  )
+  const { ItemCount = 0 } = await table()
+  let scanned = 0
+  try {
+    for await (const page of interleaved(segments)) {
+      scanned += page.scanned
+      onProgress(scanned / Math.max(1, scanned, ItemCount))
+      yield page.keys
+    }
+  } catch (error) {
+    if (!isDenied(error)) throw error
+    throw new CliError(
+      `You are not allowed to scan the keys of table ${outbox.tableName}. Give your role \`outbox.grantOnCall\``,
+    )
+  }
+}
+
+/** Takes turns between a few sources at a time. Each reads one page ahead. */
+async function* interleaved<Page>(sources: readonly AsyncGenerator<Page>[]): AsyncGenerator<Page> {
+  const waiting = [...sources]
+  const turns: { source: AsyncGenerator<Page>; next: Promise<IteratorResult<Page>> }[] = []
+  const readAhead = (source: AsyncGenerator<Page> | undefined): void => {
+    if (source === undefined) return
+    const next = source.next()
+    // A failure is thrown when its turn comes.
+    next.catch(() => undefined)
+    turns.push({ source, next })
+  }
+  for (const source of waiting.splice(0, CONCURRENT_READS)) readAhead(source)
+  for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) {
+    const { done, value } = await turn.next
+    readAhead(done ? waiting.shift() : turn.source)
+    if (!done) yield value
+  }
+}

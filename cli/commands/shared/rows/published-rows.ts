@@ -1,0 +1,194 @@
+// Reads the events that were published in a time range, and says which part of the range it could not read.
+
+import type { TableDescription } from '@aws-sdk/client-dynamodb'
+import { pMapIterable } from 'p-map'
+import { BATCH_GET_MAX_KEYS } from '../../../../lib/limits.js'
+import { ATTRIBUTE } from '../../../../lib/store/layout.js'
+import type { StoredRow } from '../../../../lib/store/outbox-store.js'
+import { keyAttributes, type RowKey, regionIn } from '../../../../lib/store/row.js'
+import { eventIdOf } from '../../../../lib/store/scan-rows.js'
+import type { Clock } from '../../../../lib/util/clock.js'
+import type { ReplayedEvent } from '../../../replay/replayed-event.js'
+import { EVENT_ATTRIBUTES, rowItem } from '../../../replay/row-source.js'
+import { CliError } from '../../errors.js'
+import { bytesText, isoTime, plural } from '../../text.js'
+import { hasArchive } from '../aws/archive.js'
+import { getItems } from '../aws/get-items.js'
+import type { Deployment } from '../deployment/deployment.js'
+import { readHistory } from '../leftovers/stack-history.js'
+import { type KeyPages, keysInIndex, keysInTable, type OnProgress } from './published-keys.js'
+import {
+  dueSpans,
+  expiredSpans,
+  isAllIndexed,
+  joined,
+  periodsIn,
+  type RetentionPeriod,
+  retentionPeriods,
+  type Span,
+} from './retention-periods.js'
+
+export interface PublishedEvent extends Omit<ReplayedEvent, 'publishedAt'> {
+  readonly key: RowKey
+  /** Milliseconds since the epoch. */
+  readonly publishedAt: number
+  /** Another Region may have published it. Without an archive a row names no Region, and a takeover changes it. */
+  readonly mayBeForeign: boolean
+}
+
+interface PublishedRange {
+  /** Both ends are included. Milliseconds since the epoch. */
+  readonly since: number
+  readonly until: number
+  readonly clock: Clock
+}
+
+interface Plan {
+  readonly range: Span
+  readonly clock: Clock
+  readonly periods: readonly RetentionPeriod[]
+  readonly region: string
+  readonly otherRegions: readonly string[]
+  readonly scanNote?: string
+}
+
+const CONCURRENT_BATCHES = 8
+/** The index normally follows the table within a fraction of this time. Milliseconds. */
+const INDEX_LAG = 2_000
+const READ_UNIT_BYTES = 4_096
+/** On demand, in us-east-1. */
+const USD_PER_READ_UNIT = 0.125 / 1e6
+
+/** Decides how to find the rows. It reads none yet. @throws CliError without a stack, the SDK's error */
+export async function publishedRows(
+  deployment: Deployment,
+  { since, until, clock }: PublishedRange,
+): Promise<PublishedRows> {
+  const [periods, otherRegions, region] = await Promise.all([
+    readRetentionPeriods(deployment, clock.now()),
+    readOtherRegions(deployment),
+    deployment.clients.region(),
+  ])
+  const scanNote = isAllIndexed(periods, since, clock.now())
+    ? undefined
+    : describeScan(deployment, await deployment.table())
+  const range = { from: since, to: until }
+  return new PublishedRows(deployment, { range, clock, periods, region, otherRegions, scanNote })
+}
+
+/** @throws CliError without a stack, the SDK's error */
+export async function readRetentionPeriods(
+  { clients, outbox }: Deployment,
+  now: number,
+): Promise<RetentionPeriod[]> {
+  if (outbox.stack === undefined) throw new CliError("Cannot read the outbox's history. Use --stack <name>")
+  return retentionPeriods(await readHistory(clients, outbox.stack, { now }), outbox)
+}
+
+/** Where the table has replicas. @throws the SDK's error */
+export async function readOtherRegions({ clients, table }: Deployment): Promise<string[]> {
+  const [{ Replicas = [] }, region] = await Promise.all([table(), clients.region()])
+  return Replicas.flatMap(({ RegionName = region }) => (RegionName === region ? [] : RegionName))
+}
+
+/** DynamoDB updates a table's size about every six hours, so a new table has none. */
+function describeScan({ outbox }: Deployment, { TableSizeBytes: bytes = 0 }: TableDescription): string {
+  const reason = hasArchive(outbox)
+    ? 'The archive may have been off for some of these events'
+    : 'There is no archive'
+  const price = (size: number): string => {
+    const usd = (size / READ_UNIT_BYTES) * USD_PER_READ_UNIT
+    return usd < 0.01 ? 'less than 0.01 USD' : `about ${usd.toFixed(2)} USD`
+  }
+  const cost =
+    bytes === 0
+      ? `${price(1e9)} for each GB`
+      : `${bytesText(bytes)}, ${plural(Math.ceil(bytes / READ_UNIT_BYTES), 'read unit')}, ${price(bytes)}`
+  return `${reason}, so this scans the table: ${cost}.`
+}
+
+class PublishedRows {
+  /** Why it will scan the table, and what that costs. Undefined if it uses the index. */
+  readonly scanNote?: string
+  /** What it could not read, as sentences. They are known after the last page. */
+  gaps: readonly string[] = ['Not all rows were read.']
+  readonly #deployment: Deployment
+  readonly #plan: Plan
+  readonly #edited: { count: number; eventId?: string } = { count: 0 }
+
+  constructor(deployment: Deployment, plan: Plan) {
+    this.#deployment = deployment
+    this.#plan = plan
+    this.scanNote = plan.scanNote
+  }
+
+  /** Up to 100 events at a time, in no order. @throws CliError, the SDK's error */
+  async *pages(onProgress: OnProgress = () => undefined): AsyncGenerator<readonly PublishedEvent[]> {
+    const batches = inBatches(await this.#keys(onProgress))
+    for await (const page of pMapIterable(batches, (keys) => this.#read(keys), {
+      concurrency: CONCURRENT_BATCHES,
+    }))
+      if (page.length > 0) yield page
+    this.gaps = this.#findGaps()
+  }
+
+  async #keys(onProgress: OnProgress): Promise<KeyPages> {
+    const { range, periods, clock } = this.#plan
+    if (this.scanNote !== undefined) return keysInTable(this.#deployment, range, onProgress)
+    const lag = Math.min(INDEX_LAG, range.to + INDEX_LAG - clock.now())
+    if (lag > 0) await clock.sleep(lag)
+    return keysInIndex(this.#deployment, dueSpans(periods, range), onProgress)
+  }
+
+  /** A row that is gone by now was erased, or is in a span that has expired. */
+  async #read(keys: readonly RowKey[]): Promise<PublishedEvent[]> {
+    const { clients, outbox } = this.#deployment
+    const wanted = keys.map((key) => keyAttributes(key, outbox.keys))
+    const rows = await getItems(clients, outbox, wanted, [...EVENT_ATTRIBUTES, ATTRIBUTE.shard])
+    return keys.flatMap((key, at) => (rows[at] && this.#eventOf(key, rows[at])) ?? [])
+  }
+
+  #eventOf(key: RowKey, row: StoredRow): PublishedEvent | undefined {
+    const { range, region, otherRegions } = this.#plan
+    const publishedAt = Date.parse(String(row[ATTRIBUTE.publishedAt]))
+    if (publishedAt < range.from || publishedAt > range.to) return undefined
+    if ((regionIn(String(row[ATTRIBUTE.shard])) ?? region) !== region) return undefined
+    const item = rowItem(key, row, '')
+    if (item.kind === 'unpublished') return undefined
+    if (item.kind === 'event' && !Number.isNaN(publishedAt))
+      return { ...item.event, key, publishedAt, mayBeForeign: otherRegions.length > 0 }
+    this.#edited.count += 1
+    this.#edited.eventId ??= eventIdOf(key)
+    return undefined
+  }
+
+  #findGaps(): string[] {
+    const { outbox } = this.#deployment
+    const { periods, range, clock, otherRegions } = this.#plan
+    const events = ({ from, to }: Span): string => `Events published from ${isoTime(from)} to ${isoTime(to)}`
+    const fate = hasArchive(outbox) ? 'moved to the archive' : 'expired'
+    const elsewhere = periodsIn(periods, range).filter(
+      ({ tableName }) => tableName && tableName !== outbox.tableName,
+    )
+    const gaps = [
+      ...expiredSpans(periods, range, clock.now()).map(
+        (span) => `${events(span)}: their rows may have ${fate}.`,
+      ),
+      ...joined(elsewhere).map((span) => `${events(span)}: their rows may be in the outbox's former table.`),
+    ]
+    if (otherRegions.length > 0 && periodsIn(periods, range).some(({ isIndexed }) => isIndexed))
+      gaps.push(`Events whose rows belong to ${otherRegions.join(' or ')}: run the command there too.`)
+    const { count, eventId } = this.#edited
+    if (count > 0)
+      gaps.push(`${plural(count, 'event')} whose row was edited and cannot be read, such as ${eventId}.`)
+    return gaps
+  }
+}
+
+/** Fills each batch, however few keys a page has. */
+async function* inBatches(pages: KeyPages): KeyPages {
+  const keys: RowKey[] = []
+  for await (const page of pages)
+    for (const key of page) if (keys.push(key) === BATCH_GET_MAX_KEYS) yield keys.splice(0)
+  if (keys.length > 0) yield keys
+}

@@ -1,0 +1,114 @@
+// A published row keeps the settings of its publication. So the stack's history says where it is, and until when.
+
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import type { Change, StackHistory } from '../leftovers/stack-history.js'
+
+/** Includes both ends. Milliseconds since the epoch. */
+export interface Span {
+  readonly from: number
+  readonly to: number
+}
+
+/** A time in which rows may have been published with these settings. Periods overlap during a deployment. */
+export interface RetentionPeriod extends Span {
+  /** Milliseconds. Undefined if the settings are unknown. */
+  readonly retention?: number
+  /** Whether its rows are known to stay in the index, as they do with an archive. */
+  readonly isIndexed: boolean
+  readonly tableName?: string
+}
+
+const FOREVER = Number.POSITIVE_INFINITY
+/** An invocation that began before a deployment keeps its settings. Lambda ends it after this time. */
+const LONGEST_INVOCATION = 15 * 60_000
+/** The construct allows no shorter `retention`. */
+const MIN_RETENTION = 86_400_000
+
+/** The time before the outbox was created has no period. */
+export function retentionPeriods(
+  { changes, cutAt }: Pick<StackHistory, 'changes' | 'cutAt'>,
+  outbox: OutboxResources,
+): RetentionPeriod[] {
+  const isOfSweeper = ({ physicalId, variables = {} }: Change): boolean =>
+    ENVIRONMENT.retentionSeconds in variables &&
+    (physicalId === outbox.sweeperFunctionName ||
+      variables[ENVIRONMENT.name] === outbox.name ||
+      variables[ENVIRONMENT.tableName] === outbox.tableName)
+  const deployed = changes.filter((change) => isOfSweeper(change) && !change.status.startsWith('DELETE'))
+  const periods = deployed.map(({ deployment, variables = {} }, at) =>
+    periodOf(deployment.startedAt, endOf(deployed[at - 1]), variables),
+  )
+  // `cdk watch` and the console change a function without a deployment.
+  periods.push(periodOf(periods[0]?.from ?? cutAt ?? -FOREVER, FOREVER, outbox.environment))
+
+  const oldest = deployed.at(-1)
+  if (oldest === undefined) periods.push(periodOf(-FOREVER, cutAt ?? FOREVER))
+  else if (oldest.status !== 'CREATE_COMPLETE') periods.push(periodOf(-FOREVER, endOf(oldest)))
+
+  // The relay is updated first. If the deployment never reached the sweeper, we don't know what the relay got.
+  for (const change of changes) {
+    const { physicalId, deployment } = change
+    if (physicalId !== outbox.relayFunctionName || deployment.status?.startsWith('UPDATE_COMPLETE')) continue
+    if (!deployed.some((one) => one.deployment === deployment))
+      periods.push(periodOf(deployment.startedAt, endOf(change)))
+  }
+  return periods
+}
+
+function endOf(change: Change | undefined): number {
+  return (change?.deployment.endedAt ?? FOREVER) + LONGEST_INVOCATION
+}
+
+function periodOf(from: number, to: number, variables: OutboxResources['environment'] = {}): RetentionPeriod {
+  const retention = Number(variables[ENVIRONMENT.retentionSeconds]) * 1_000 || undefined
+  const isIndexed = retention !== undefined && Boolean(variables[ENVIRONMENT.archiveBucket])
+  return { from, to, retention, isIndexed, tableName: variables[ENVIRONMENT.tableName] }
+}
+
+/** The periods that touch the range, cut to it. */
+export function periodsIn(periods: readonly RetentionPeriod[], range: Span): RetentionPeriod[] {
+  return periods
+    .map((one) => ({ ...one, from: Math.max(one.from, range.from), to: Math.min(one.to, range.to) }))
+    .filter(({ from, to }) => from <= to)
+}
+
+/** Later periods count too, because switching the archive off takes earlier rows out of the index. */
+export function isAllIndexed(periods: readonly RetentionPeriod[], since: number, now: number): boolean {
+  const longest = Math.max(MIN_RETENTION, ...periods.map(({ retention = 0 }) => retention))
+  const kept = { from: Math.max(since, now - longest), to: FOREVER }
+  return periodsIn(periods, kept).every(({ isIndexed }) => isIndexed)
+}
+
+/** When the rows that were published in the range are due for the archive. An end is infinite if it is unknown. */
+export function dueSpans(periods: readonly RetentionPeriod[], range: Span): Span[] {
+  // The table may be older than the outbox, with rows that another stack published.
+  const before = periodOf(-FOREVER, Math.min(...periods.map(({ from }) => from)))
+  return joined(
+    periodsIn([before, ...periods], range).map(({ from, to, retention }) =>
+      retention === undefined
+        ? { from: -FOREVER, to: FOREVER }
+        : { from: from + retention, to: to + retention },
+    ),
+  )
+}
+
+/** The parts of the range whose rows may have expired, or moved to the archive. */
+export function expiredSpans(periods: readonly RetentionPeriod[], range: Span, now: number): Span[] {
+  return joined(
+    periodsIn(periods, range)
+      .map(({ from, to, retention = MIN_RETENTION }) => ({ from, to: Math.min(to, now - retention) }))
+      .filter(({ from, to }) => from <= to),
+  )
+}
+
+/** Sorts the spans, and joins those that overlap. */
+export function joined(spans: readonly Span[]): Span[] {
+  const result: { from: number; to: number }[] = []
+  for (const { from, to } of [...spans].sort((a, b) => a.from - b.from || 0)) {
+    const last = result.at(-1)
+    if (last !== undefined && from <= last.to) last.to = Math.max(last.to, to)
+    else result.push({ from, to })
+  }
+  return result
+}

@@ -1,0 +1,224 @@
+import type { StackEvent } from '@aws-sdk/client-cloudformation'
+import type { TableDescription } from '@aws-sdk/client-dynamodb'
+import { BatchWriteCommand } from '@aws-sdk/lib-dynamodb'
+import { describe, expect, it, vi } from 'vitest'
+import { ENVIRONMENT } from '../../../../../lib/environment.js'
+import { keyAttributes, newFence, rowKey, shardKey, shardOf } from '../../../../../lib/store/row.js'
+import { chunk } from '../../../../../lib/util/collections.js'
+import { HOUR } from '../../../../../test/support/archive/waiting-rows.js'
+import { LAYOUTS, type Layout, useDynamoDbEngine } from '../../../../../test/support/dynamodb-engine.js'
+import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
+import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { type PublishedEvent, publishedRows } from '../../../../commands/shared/rows/published-rows.js'
+
+const engine = useDynamoDbEngine()
+const NOW = Date.parse('2026-11-20T00:00:00Z')
+const REGION = 'eu-west-1'
+const ago = (hours: number) => NOW - hours * HOUR
+const iso = (hours: number) => new Date(ago(hours)).toISOString()
+
+/** A deployment, `at` hours ago. `retention` is in hours too. */
+interface Settings {
+  readonly at: number
+  readonly retention: number
+  readonly archive?: false
+  readonly tableName?: string
+  readonly failsAfterRelay?: true
+}
+
+const WEEK: Settings = { at: 500, retention: 168 }
+
+/** A real table, and a stack that has had these deployments, oldest first. */
+async function setUp(history: readonly Settings[], Table: TableDescription = {}, layout?: Layout) {
+  const table = await engine.table(layout)
+  const variables = ({ retention, archive, tableName = table.tableName }: Settings) => ({
+    [ENVIRONMENT.relayMappingId]: 'mapping',
+    [ENVIRONMENT.tableName]: tableName,
+    [ENVIRONMENT.retentionSeconds]: String(retention * 3_600),
+    ...(archive !== false && { [ENVIRONMENT.archiveBucket]: 'archive' }),
+  })
+  const StackEvents = history
+    .flatMap((one, index) => {
+      const verb = index === 0 ? 'CREATE' : 'UPDATE'
+      const stack = { StackId: 'Shop', PhysicalResourceId: 'Shop', Timestamp: new Date(ago(one.at)) }
+      const change = { ...stack, ResourceType: 'AWS::Lambda::Function', ResourceStatus: `${verb}_COMPLETE` }
+      const ResourceProperties = JSON.stringify({ Environment: { Variables: variables(one) } })
+      return [
+        { ...stack, ResourceStatus: `${verb}_IN_PROGRESS` },
+        { ...change, PhysicalResourceId: 'relay' },
+        ...(one.failsAfterRelay ? [] : [{ ...change, PhysicalResourceId: 'sweeper', ResourceProperties }]),
+        { ...stack, ResourceStatus: `${verb}${one.failsAfterRelay ? '_ROLLBACK' : ''}_COMPLETE` },
+      ] as StackEvent[]
+    })
+    .reverse()
+  const clients = {
+    documents: table.client,
+    dynamodb: { send: async () => ({ Table }) },
+    cloudFormation: { send: async () => ({ StackEvents }) },
+    region: async () => REGION,
+  } as unknown as AwsClients
+  const environment = variables(history.findLast((one) => !one.failsAfterRelay) ?? WEEK)
+  const names = {
+    name: 'Shop/Outbox',
+    stack: 'Shop',
+    sweeperFunctionName: 'sweeper',
+    relayFunctionName: 'relay',
+  }
+  const deployment = deploymentOf(clients, { ...table, ...names, environment })
+  const clock = { now: () => NOW, sleep: vi.fn(async (): Promise<void> => undefined) }
+  let serial = 0
+
+  const rowAt = (hours: number) => {
+    const { retention, archive } = history.findLast(({ at }) => at >= hours) ?? WEEK
+    const aggregateId = `o-${serial++}`
+    return {
+      ...keyAttributes(
+        rowKey({ aggregateType: 'Order', aggregateId, eventId: `e${hours}` }, table.keys),
+        table.keys,
+      ),
+      obSource: 'shop',
+      obType: 'OrderPaid',
+      obDetail: '{}',
+      obTime: iso(900),
+      obStatus: 'PUBLISHED',
+      obPublishedAt: iso(hours),
+      obDue: newFence(ago(hours - retention)),
+      ...(archive !== false && { obShard: shardKey('A', REGION, shardOf('Order', aggregateId)) }),
+    }
+  }
+  return {
+    table,
+    deployment,
+    clock,
+    /** Writes a row for each age in hours, as the outbox of that time did. */
+    publish: async (ages: readonly number[], edit: object = {}) => {
+      for (const part of chunk(ages, 25)) {
+        const puts = part.map((hours) => ({ PutRequest: { Item: { ...rowAt(hours), ...edit } } }))
+        await table.client.send(new BatchWriteCommand({ RequestItems: { [table.tableName]: puts } }))
+      }
+    },
+    read: async (since: number, until = 0) => {
+      table.sent.length = 0
+      const rows = await publishedRows(deployment, { since: ago(since), until: ago(until), clock })
+      const events: PublishedEvent[] = []
+      for await (const page of rows.pages()) events.push(...page)
+      const ages = events.map(({ publishedAt }) => (NOW - publishedAt) / HOUR).sort((a, b) => a - b)
+      const calls: Record<string, number> = {}
+      for (const action of table.sent) calls[action] = (calls[action] ?? 0) + 1
+      return { events, ages, calls, gaps: rows.gaps, scanNote: rows.scanNote }
+    },
+  }
+}
+
+const many = (count: number, hours: number): number[] => Array(count).fill(hours)
+
+describe('with an archive', () => {
+  it.each(['other key names', 'no sort key'] as const)(
+    'reads only the range, in a table with %s',
+    async (name) => {
+      const { publish, read } = await setUp([WEEK], {}, LAYOUTS[name])
+      await publish([...many(100, 1), 2, ...many(150, 3), 4, ...many(100, 5)])
+      const { ages, calls, gaps, scanNote } = await read(4, 2)
+      expect(ages).toEqual([2, ...many(150, 3), 4])
+      expect({ calls, gaps, scanNote }).toEqual({ calls: { Query: 32, BatchGetItem: 2 }, gaps: [] })
+    },
+  )
+
+  it('finds each row once, after `retention` went down and up', async () => {
+    const { publish, read } = await setUp([WEEK, { at: 20, retention: 48 }, { at: 10, retention: 150 }])
+    await publish([1, 5, 15, 23, 30])
+    expect(await read(24)).toMatchObject({ ages: [1, 5, 15, 23], gaps: [], scanNote: undefined })
+  })
+
+  it('names the time whose rows may be archived, and reads those that still wait', async () => {
+    const { publish, read } = await setUp([WEEK, { at: 60, retention: 48 }])
+    await publish([1, 50, 70])
+    const gaps = [expect.stringContaining(`from ${iso(60)} to ${iso(48)}`)]
+    expect(await read(100)).toMatchObject({ ages: [1, 50, 70], gaps })
+  })
+
+  it('has no gap before the outbox existed', async () => {
+    const { read } = await setUp([{ ...WEEK, at: 5 }])
+    expect(await read(900)).toMatchObject({ gaps: [], scanNote: undefined })
+  })
+
+  it('waits for the index, if the range has only just ended', async () => {
+    const { publish, read, clock } = await setUp([WEEK])
+    clock.sleep.mockImplementation(() => publish([0]))
+    await read(2, 1)
+    expect((await read(2)).ages).toEqual([0])
+  })
+
+  it.each<[string, Settings[]]>([
+    [
+      'was switched on',
+      [
+        { ...WEEK, archive: false },
+        { ...WEEK, at: 10 },
+      ],
+    ],
+    [
+      'was off in a failed deployment',
+      [WEEK, { ...WEEK, at: 20, archive: false, failsAfterRelay: true }, { ...WEEK, at: 10 }],
+    ],
+  ])('scans if it %s within the range', async (_, history) => {
+    const { publish, read } = await setUp(history)
+    await publish([1, 20])
+    expect(await read(21)).toMatchObject({ ages: [1, 20], gaps: [], calls: { Scan: 8 } })
+    expect(await read(9)).toMatchObject({ ages: [1], scanNote: undefined })
+  })
+
+  it('scans if it was off after the range, which took rows out of the index', async () => {
+    const { read } = await setUp([WEEK, { ...WEEK, at: 9, archive: false }, { ...WEEK, at: 5 }])
+    expect((await read(30, 20)).calls).toEqual({ Scan: 8 })
+  })
+})
+
+describe('without an archive', () => {
+  it('says what the scan costs, and reads each row of the range once', async () => {
+    const { publish, read } = await setUp([{ ...WEEK, archive: false }], { TableSizeBytes: 65_536e6 })
+    await publish([1, 2, ...many(120, 3), 4, 5])
+    expect(await read(4, 2)).toMatchObject({
+      ages: [2, ...many(120, 3), 4],
+      calls: { Scan: 8, BatchGetItem: 2 },
+      scanNote: expect.stringContaining('2.00 USD'),
+    })
+  })
+
+  it('names the grant if it may not scan', async () => {
+    const { table, read } = await setUp([{ ...WEEK, archive: false }])
+    vi.spyOn(table.client, 'send').mockRejectedValue(
+      Object.assign(new Error('no'), { name: 'AccessDeniedException' }),
+    )
+    await expect(read(1)).rejects.toThrow('grantOnCall')
+  })
+})
+
+describe('says what it could not read', () => {
+  it('a former table', async () => {
+    const { read } = await setUp([
+      { ...WEEK, tableName: 'former' },
+      { ...WEEK, at: 10 },
+    ])
+    expect((await read(20)).gaps).toEqual([expect.stringContaining('former table')])
+    expect((await read(9)).gaps).toEqual([])
+  })
+
+  it('an edited row', async () => {
+    const { publish, read } = await setUp([WEEK])
+    await publish([1], { obDetail: 'secret' })
+    expect(await read(2)).toMatchObject({ ages: [], gaps: [expect.stringContaining('e1')] })
+  })
+
+  it("another Region's rows", async () => {
+    const { publish, read } = await setUp([WEEK], {
+      Replicas: [{ RegionName: REGION }, { RegionName: 'us-east-1' }],
+    })
+    await publish([1])
+    await publish([2], { obShard: 'A#us-east-1#00' })
+    expect(await read(3)).toMatchObject({
+      events: [{ mayBeForeign: true }],
+      gaps: [expect.stringContaining('us-east-1')],
+    })
+  })
+})
