@@ -65,7 +65,10 @@ function deepCopy<Value>(value: Value, copies: Copies): Value {
     copies.set(value, copy)
     return copy
   }
-  if (types.isUint8Array(value)) remembered(Uint8Array.prototype.slice.call(value))
+  // Nearly every object is a literal, and the checks for the other kinds are slow.
+  if (Object.getPrototypeOf(value) === Object.prototype && isMarshalledAsMap(value))
+    copyMembers(value, remembered({}), copies)
+  else if (types.isUint8Array(value)) remembered(Uint8Array.prototype.slice.call(value))
   else if (types.isSet(value)) {
     const set = remembered(new Set())
     for (const member of value) set.add(deepCopy(member, copies))
@@ -75,16 +78,22 @@ function deepCopy<Value>(value: Value, copies: Copies): Value {
   } else if (Array.isArray(value)) {
     const list = remembered(value.slice())
     for (const [index, member] of value.entries()) if (index in value) list[index] = deepCopy(member, copies)
-  } else if (isMarshalledAsMap(value)) {
-    const members = remembered(Object.create(Object.getPrototypeOf(value)))
-    // As in the SDK, this includes inherited getters. Their values are copied, because they may read private state.
-    for (const name in value)
-      Object.defineProperty(members, name, { ...DATA_PROPERTY, value: deepCopy(value[name], copies) })
-  } else remembered(value)
+  } else if (isMarshalledAsMap(value))
+    copyMembers(value, remembered(Object.create(Object.getPrototypeOf(value))), copies)
+  else remembered(value)
   return copies.get(value) as Value
 }
 
-const DATA_PROPERTY = { enumerable: true, writable: true, configurable: true }
+/** As in the SDK, this includes inherited getters. Their values are copied, because they may read private state. */
+function copyMembers<Value extends object>(from: Value, to: Record<string, unknown>, copies: Copies): void {
+  for (const name in from) {
+    const value = deepCopy(from[name], copies)
+    // Assigning is much faster, but it would run into an inherited accessor, such as `__proto__`.
+    if (Reflect.has(to, name))
+      Object.defineProperty(to, name, { value, enumerable: true, writable: true, configurable: true })
+    else to[name] = value
+  }
+}
 
 /** A `NumberValue` marshals itself, and a built-in such as a `Date` has no properties to copy. */
 function isMarshalledAsMap(value: object): boolean {
