@@ -2,7 +2,7 @@ import { defineConsumer } from 'serverless-outbox'
 import { orderCancelled, orderPaid } from './events.js'
 
 // The stack and the functions both import these. Each consumer retries a failing event for a day, and keeps its dead
-// letters. None needs an `order`, because each gets the same result in whatever order its events arrive.
+// letters. None needs an `order`, because each does the right thing in whatever order its events arrive.
 
 /** It only writes to DynamoDB, so its writes commit together with the inbox record. */
 export const shipping = defineConsumer('shipping', {

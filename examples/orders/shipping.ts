@@ -13,30 +13,42 @@ const TableName = process.env['OUTBOX_INBOX_TABLE_NAME'] ?? ''
 
 const shipmentKey = (orderId: string) => ({ pk: `SHIPMENT#${orderId}` })
 const cancellationKey = (orderId: string) => ({ pk: `CANCELLATION#${orderId}` })
+const counterKey = (station: string) => ({ pk: `STATION#${station}` })
 const isNew = 'attribute_not_exists(pk)'
 
 export const handler = createConsumer(
   shipping,
   {
     OrderPaid: async ({ aggregateId: orderId, eventId, data }, tx) => {
+      // The ID's last digit picks one of 16 packing stations. Each numbers its parcels, so its orders share a counter.
+      const station = orderId.slice(-1)
+      const keys = [shipmentKey(orderId), cancellationKey(orderId), counterKey(station)]
+      const [shipment, cancellation, counter] = await Promise.all(keys.map(read))
       // The inbox deduplicates events, not orders. A second payment is a new event, and must not ship the order again.
-      if ((await exists(shipmentKey(orderId))) || (await exists(cancellationKey(orderId)))) return
-      // If either item is written concurrently, nothing commits. The message is retried, and the check above finds it.
+      if (shipment || cancellation) return
+      const seen = Number(counter?.['issued'] ?? 0)
+      const parcel = seen + 1
+      // If any of the three items has changed since, nothing commits. The handler then runs again, and decides anew.
       tx.put({
-        Item: { ...shipmentKey(orderId), becauseOf: eventId, paymentId: data.paymentId },
+        Item: { ...shipmentKey(orderId), station, parcel, becauseOf: eventId, paymentId: data.paymentId },
         ConditionExpression: isNew,
       })
       tx.check({ Key: cancellationKey(orderId), ConditionExpression: isNew })
+      tx.put({
+        Item: { ...counterKey(station), issued: parcel },
+        ConditionExpression: `${isNew} OR issued = :seen`,
+        ExpressionAttributeValues: { ':seen': seen },
+      })
     },
     // A cancellation can arrive before the payment.
     OrderCancelled: ({ aggregateId: orderId, eventId }, tx) => {
       tx.put({ Item: { ...cancellationKey(orderId), becauseOf: eventId } })
     },
   },
-  { client },
+  { client, attempts: 10 },
 )
 
-async function exists(Key: Readonly<Record<string, string>>): Promise<boolean> {
+async function read(Key: Readonly<Record<string, string>>): Promise<Record<string, unknown> | undefined> {
   const { Item } = await client.send(new GetCommand({ TableName, Key, ConsistentRead: true }))
-  return Item !== undefined
+  return Item
 }

@@ -9,6 +9,7 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { eventBridgeEvent, sqsEvent } from 'serverless-outbox/testing'
 import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { orderCancelled, orderPaid } from '../../../examples/orders/events.js'
+import { canceled } from '../../support/mocked-outbox.js'
 import { capturedOutput } from '../../support/output.js'
 
 capturedOutput()
@@ -58,7 +59,27 @@ const transactions = (): unknown[][] =>
 describe('shipping', () => {
   it("saves a paid order's shipment and its inbox record in one transaction", async () => {
     expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
-    expect(transactions()).toEqual([[`INBOX#shipping#${paid.eventId}`, 'SHIPMENT#o-1', 'CANCELLATION#o-1']])
+    expect(transactions()).toEqual([
+      [`INBOX#shipping#${paid.eventId}`, 'SHIPMENT#o-1', 'CANCELLATION#o-1', 'STATION#1'],
+    ])
+  })
+
+  it("takes the next parcel's number at once if another order was faster", async () => {
+    dynamodb
+      .on(GetCommand, { TableName: 'shipping', Key: { pk: 'STATION#1' } }, false)
+      .resolvesOnce({ Item: { issued: 7 } })
+      .resolves({ Item: { issued: 8 } })
+    dynamodb
+      .on(TransactWriteCommand)
+      .rejectsOnce(canceled('None', 'None', 'None', 'ConditionalCheckFailed'))
+      .resolves({})
+    expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
+    expect(dynamodb.commandCalls(TransactWriteCommand)[1]?.args[0].input.TransactItems).toMatchObject([
+      {},
+      { Put: { Item: { parcel: 9 } } },
+      {},
+      { Put: { Item: { issued: 9 }, ExpressionAttributeValues: { ':seen': 8 } } },
+    ])
   })
 
   it.each(['SHIPMENT#o-1', 'CANCELLATION#o-1'])('ships nothing if the item %s already exists', async (pk) => {
