@@ -3,7 +3,7 @@ import { App, CfnResource, CliCredentialsStackSynthesizer, RemovalPolicy, Stack 
 import { CfnGlobalTable } from 'aws-cdk-lib/aws-dynamodb'
 import { CfnBucket } from 'aws-cdk-lib/aws-s3'
 import type { Check } from './check.js'
-import type { CleanUpAccount } from './checks/custom-bus/extra-stack.js'
+import type { CleanUpAccount } from './checks/extra-stack.js'
 
 /** A stack and its checks. Suites are independent, so the others still run if one fails to deploy. */
 export interface Suite {

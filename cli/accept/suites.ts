@@ -1,6 +1,6 @@
 import type { Suite } from './app.js'
-import { deleteExtraSubscribers, EXTRA_STACK } from './checks/custom-bus/extra-stack.js'
 import { CUSTOM_BUS_CHECKS } from './checks/custom-bus/index.js'
+import { deleteExtraSubscribers, EXTRA_STACK } from './checks/extra-stack.js'
 import { CHECKS } from './checks/index.js'
 import { addAcceptanceResources } from './stack.js'
 import { addCustomBusResources } from './stack-custom-bus.js'

@@ -8,6 +8,7 @@ import { keyOf, SHARD_NAMES, shardKey } from '../../../lib/store/row.js'
 import { type Clock, systemClock } from '../../../lib/util/clock.js'
 import { isDenied } from '../errors.js'
 import type { ConsumerOptions } from '../options.js'
+import { Alarms } from '../shared/aws/alarms.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -15,7 +16,6 @@ import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { type ReadConsumer, readConsumers } from '../shared/consumers/consumer-status.js'
 import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
 import { type ConsumerRoute, subscribedRoutes } from '../shared/deployment/routes.js'
-import { Alarms } from './alarms.js'
 
 /** The checks' input. Data that several checks need is read only once. */
 export interface DoctorContext extends Deployment {

@@ -1,5 +1,6 @@
 import { CannotRun, type Check, type CheckContext, type Finding } from '../../check.js'
 import { poll, type Shared, shared } from '../context.js'
+import { type Deployed, ExtraStack } from '../extra-stack.js'
 import {
   mustPublish,
   PAGE,
@@ -11,7 +12,6 @@ import {
   type TestEvent,
   testEvent,
 } from './experiment.js'
-import { type Deployed, ExtraStack } from './extra-stack.js'
 import { quietMinute } from './metrics.js'
 
 const extraStack = shared((context) => new ExtraStack(context))

@@ -3,11 +3,11 @@
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { hasStalledAlarm, type Notice } from '../../shared/aws/alarms.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
 import type { Consumer } from '../../shared/consumers/consumer.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { plural } from '../../text.js'
-import { hasStalledAlarm, type Notice } from '../alarms.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 

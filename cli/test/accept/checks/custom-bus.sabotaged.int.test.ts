@@ -6,8 +6,8 @@ import { simulatedAuthoriser } from '../../../../local/cloud/iam/simulator/simul
 import { AwsError, type Interceptor, jsonResponse, LocalCloud } from '../../../../local/cloud/index.js'
 import { type CheckResult, runCheck, type Verdict } from '../../../accept/check.js'
 import { CheckRun } from '../../../accept/checks/context.js'
-import { deleteExtraSubscribers } from '../../../accept/checks/custom-bus/extra-stack.js'
 import { CUSTOM_BUS_CHECKS } from '../../../accept/checks/custom-bus/index.js'
+import { deleteExtraSubscribers } from '../../../accept/checks/extra-stack.js'
 import { addCustomBusResources } from '../../../accept/stack-custom-bus.js'
 
 // This cloud does the opposite of what we assume about AWS, and the checks have to notice.

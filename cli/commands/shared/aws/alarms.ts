@@ -1,9 +1,9 @@
 // Finds the alarms of an outbox or a consumer, and whom they notify.
 
 import { type CompositeAlarm, DescribeAlarmsCommand, type MetricAlarm } from '@aws-sdk/client-cloudwatch'
-import { paginate } from '../../../lib/aws/paginate.js'
-import { CliError } from '../errors.js'
-import type { AwsClients } from '../shared/aws/clients.js'
+import { paginate } from '../../../../lib/aws/paginate.js'
+import { CliError } from '../../errors.js'
+import type { AwsClients } from './clients.js'
 
 type Alarm = MetricAlarm | CompositeAlarm
 

@@ -13,9 +13,9 @@ import {
   EventBridgeV2Client,
   paginateListSubscribers,
 } from '@aws-sdk/client-eventbridgev2'
-import { errorName, isNotFound } from '../../../../lib/errors.js'
-import { CannotRun, type CheckContext, type ClientSettings } from '../../check.js'
-import { poll } from '../context.js'
+import { errorName, isNotFound } from '../../../lib/errors.js'
+import { CannotRun, type CheckContext, type ClientSettings } from '../check.js'
+import { poll } from './context.js'
 
 /** The end of the extra stack's name. The run's clean-up deletes that stack. */
 export const EXTRA_STACK = 'race'
