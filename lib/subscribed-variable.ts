@@ -24,6 +24,30 @@ export function subscribedText({ eventTypes, aggregateTypes, handledTypes }: Sub
   return conditions.toString() || undefined
 }
 
+/** Leaves out a list that has an operator, or a value that only the deployment knows. */
+export function subscribedBy(pattern: unknown): Subscribed {
+  const isPlain = (name: unknown): boolean => typeof name === 'string' && !name.includes('{{resolve:')
+  const namesAt = (...path: string[]): string[] | undefined => {
+    const list = path.reduce((outer, name) => Object(outer)[name], pattern)
+    return Array.isArray(list) && list.every(isPlain) ? list : undefined
+  }
+  return {
+    eventTypes: namesAt('detail-type') ?? namesAt('detailType'),
+    aggregateTypes: namesAt('detail', 'metadata', 'aggregateType'),
+  }
+}
+
+/** Whether one of these lists lacks a name that the variable's value has. */
+export function isNarrower(subscribed: Subscribed, text: string | undefined): boolean {
+  const expected = new URLSearchParams(text)
+  return [...new URLSearchParams(subscribedText(subscribed))].some(([key, list]) =>
+    expected
+      .get(key)
+      ?.split('.')
+      .some((one) => !list.split('.').includes(one)),
+  )
+}
+
 /** A test is absent if the variable has no such list. */
 export interface SubscribedTests {
   readonly hasEventType?: (name: string) => boolean

@@ -6,7 +6,7 @@ import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { Construct, type IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
-import { subscribedText } from '../../subscribed-variable.js'
+import { parseSubscribed, type Subscribed, subscribedBy, subscribedText } from '../../subscribed-variable.js'
 import { logLevelWarnings } from '../function.js'
 import { variableIfItFits } from '../limits/variables.js'
 import { finalNumber, finalProperty, lazySecondsText, member } from '../synth/final-values.js'
@@ -197,22 +197,38 @@ function subscribedVariable(settings: HandlerOptions, consumer: ConsumerResource
   const { handlerFunction, eventBus } = settings
   // Anything may fill a queue that the app had before, and the user's own rule always comes with one.
   if (handlerFunction === undefined || !consumer.queue.node.scopes.includes(consumer)) return {}
-  const text = (): string | undefined => {
+  const text = (handledTypes?: Subscribed['handledTypes']): string | undefined => {
     // The app can add types to the rule.
     const pattern: unknown =
       eventBus === undefined
         ? Stack.of(consumer).resolve(consumerPattern(settings))
         : finalProperty(consumer.rule, 'eventPattern')
-    return subscribedText({
-      eventTypes: plainNames(member(pattern, 'detail-type') ?? member(pattern, 'detailType')),
-      aggregateTypes: plainNames(['detail', 'metadata', 'aggregateType'].reduce(member, pattern)),
-    })
+    return subscribedText({ ...subscribedBy(pattern), handledTypes })
   }
-  return { [ENVIRONMENT.subscribed]: variableIfItFits(handlerFunction, ENVIRONMENT.subscribed, text) }
+  return {
+    [ENVIRONMENT.subscribed]: variableIfItFits(
+      handlerFunction,
+      ENVIRONMENT.subscribed,
+      () => text(handledTypesOf(settings)),
+      text,
+    ),
+  }
 }
 
-/** `undefined` if a pattern's list has an operator, or a value that only the deployment knows. */
-function plainNames(list: unknown): string[] | undefined {
-  const isPlain = (name: unknown): boolean => typeof name === 'string' && !name.includes('{{resolve:')
-  return Array.isArray(list) && list.every(isPlain) ? list : undefined
+function handledTypesOf({ definition }: Selection): Subscribed['handledTypes'] {
+  return definition?.takesOtherTypes ? '*' : definition?.events.map(({ type }) => type)
+}
+
+/** `outbox verify` needs the handled types. If the handler's variables cannot take them, the keeper's do. */
+export function keepHandledTypes(
+  keeper: LambdaFunction,
+  settings: Selection,
+  handlerVariables: Readonly<Record<string, string>>,
+): void {
+  const name = ENVIRONMENT.subscribed
+  const text = (): string | undefined => {
+    const { hasHandler } = parseSubscribed({ [name]: Stack.of(keeper).resolve(handlerVariables[name]) })
+    return hasHandler === undefined ? subscribedText({ handledTypes: handledTypesOf(settings) }) : undefined
+  }
+  keeper.addEnvironment(name, variableIfItFits(keeper, name, text))
 }

@@ -46,7 +46,7 @@ import {
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
 import { type Translation, translateDefinition } from './definition.js'
 import type { DefinedOutboxConsumerProps } from './definition-props.js'
-import { claimHandler, consumerEnvironment, handlerWarnings } from './handler.js'
+import { claimHandler, consumerEnvironment, handlerWarnings, keepHandledTypes } from './handler.js'
 import { holdWarnings } from './hold.js'
 import { grantInbox, grantSkip, inboxTable, validateUniqueInboxName } from './inbox.js'
 import { createKeeper } from './keeper.js'
@@ -203,10 +203,9 @@ export class OutboxConsumer extends ConsumerMetrics {
     }
     grantConsume(handlerFunction, this.queue)
     if ((settings.hold ?? retry) !== undefined) grantSendOnly(handlerFunction, this.deadLetterQueue)
-    for (const [variable, value] of Object.entries(
-      consumerEnvironment(settings, this, final, mapping !== undefined),
-    ))
-      handlerFunction.addEnvironment(variable, value)
+    const variables = consumerEnvironment(settings, this, final, mapping !== undefined)
+    for (const [variable, value] of Object.entries(variables)) handlerFunction.addEnvironment(variable, value)
+    if (keeper !== undefined) keepHandledTypes(keeper, settings, variables)
     this.mapping = mapping ?? consumerMapping(this, settings, this)
     if (mapping === undefined) fitReservedConcurrency(this.mapping, handlerFunction)
     if (ownQueue !== undefined)

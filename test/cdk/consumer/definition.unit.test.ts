@@ -11,6 +11,7 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { type ConsumerDefinition, defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
 import { defineEvent } from '../../../lib/event/define-event.js'
+import { parseSubscribed } from '../../../lib/subscribed-variable.js'
 import { handlerFunction, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { audit, ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
@@ -100,11 +101,29 @@ function withoutDefinitionName(stack: Stack): unknown {
   return JSON.parse(JSON.stringify(Template.fromStack(stack).toJSON()), (key, value) =>
     ['OUTBOX_CONSUMER_DEFINITION', 'OUTBOX_INBOX_IS_SHARED', 'VisibilityTimeout'].includes(key)
       ? undefined
-      : value,
+      : key === 'OUTBOX_SUBSCRIBED'
+        ? value.replace(/&?handles=.*/, '') || undefined
+        : value,
   )
 }
 
-describe('apart from its name and its visibility timeout, a definition gives the template of the older form', () => {
+it.each<[string, ConsumerDefinition, Props, string, boolean[]]>([
+  ['listed types', shipping, none, 'Handler', [true, true, false]],
+  ['an order', ledger, none, 'Handler', [true, false, false]],
+  ['all events', audit, none, 'Handler', [true, true, true]],
+  ["the user's own queue", shipping, ownQueueAndRule, 'Keeper', [true, true, false]],
+])('tells the commands which types have a handler, with %s', (_, definition, props, owner, expected) => {
+  const template = Template.fromStack(setUpDefinedConsumer(definition, props).stack)
+  const found = Object.entries(template.findResources('AWS::Lambda::Function')).flatMap(
+    ([id, { Properties }]) => {
+      const { hasHandler } = parseSubscribed(Properties.Environment.Variables)
+      return hasHandler === undefined ? [] : [id, ['OrderPaid', 'OrderCancelled', 'Other'].map(hasHandler)]
+    },
+  )
+  expect(found).toEqual([expect.stringContaining(owner), expected])
+})
+
+describe('apart from its name, its handled types and its visibility timeout, a definition gives the template of the older form', () => {
   it.each(PAIRS)('in another app, for %s', (_, definition, older, shared) => {
     const { stack } = setUpDefinedConsumer(definition, (stack) => ({
       ...shared(stack),
