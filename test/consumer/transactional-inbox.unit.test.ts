@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
+import { effectTransactions } from '../../lib/consumer/inbox/effect-transactions.js'
 import { InboxStore } from '../../lib/consumer/inbox/inbox-store.js'
-import { effectTransactions, TransactionalInbox } from '../../lib/consumer/inbox/transactional-inbox.js'
+import { TransactionalInbox } from '../../lib/consumer/inbox/transactional-inbox.js'
 import { readMessage } from '../../lib/consumer/message/message.js'
 import { RecordedTable } from '../../lib/testing/recorded-table.js'
 import { FakeClock } from '../support/fake-clock.js'

@@ -1,10 +1,8 @@
-import { isOutboxError, OutboxError } from '../../errors.js'
-import type { OutboxEvent } from '../../event/define-event.js'
-import { type CommitOptions, commit, handlerCommits } from '../../outbox/commit.js'
+import { isOutboxError } from '../../errors.js'
+import { handlerCommits } from '../../outbox/commit.js'
 import { keyNamesOfTables } from '../../outbox/preflight.js'
 import { wasOvertaken } from '../../outbox/run-work.js'
-import { fillTransaction } from '../../outbox/running-transactions.js'
-import { type PutAction, Transaction } from '../../outbox/transaction.js'
+import type { PutAction, Transaction } from '../../outbox/transaction.js'
 import { backoff } from '../../util/backoff.js'
 import type { Clock } from '../../util/clock.js'
 import type { Invocation } from '../message/invocation.js'
@@ -18,6 +16,7 @@ import {
   positionOf,
   type Start,
 } from '../message/order.js'
+import type { Transact } from './effect-transactions.js'
 import type { InboxStore, Remembered } from './inbox-store.js'
 import { Lines, Turn } from './turns.js'
 
@@ -244,28 +243,5 @@ export class TransactionalInbox {
     if (highest !== undefined) return store.moveTo(position, metadata, highest, clock.now())
     // An aggregate's first event only starts it. That is no sign that the events after it are arriving.
     return store.moveTo(position, metadata, highest, undefined, { startedAt: clock.now() })
-  }
-}
-
-type Transact = (work: (tx: Transaction) => Promise<void>) => Promise<void>
-
-/** Runs transactions for a consumer that has no outbox. `tx.publish` throws, because nothing would deliver the event. */
-export function effectTransactions(options: CommitOptions): Transact {
-  return async (work) => {
-    const tx = new EffectTransaction(options.tableName)
-    await fillTransaction(options, tx, work)
-    await commit(tx, [], options)
-  }
-}
-
-class EffectTransaction extends Transaction {
-  override publish(..._events: readonly OutboxEvent[]): void {
-    throw new OutboxError(
-      'NO_TRANSACTION',
-      'The consumer has no outbox to deliver the event: pass `{ outbox: Outbox.fromEnvironment() }` to `createConsumer` after ' +
-        'the handlers (in the older form, inside `inbox`), and give the function `outbox.grantWrite`. ' +
-        'In `recordConsumer`, also pass a function that returns the handlers',
-      { path: 'inbox.outbox' },
-    )
   }
 }
