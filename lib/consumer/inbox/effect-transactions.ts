@@ -1,18 +1,48 @@
 import { OutboxError } from '../../errors.js'
 import type { OutboxEvent } from '../../event/define-event.js'
-import { type CommitOptions, commit } from '../../outbox/commit.js'
+import { type CommitOptions, commit, handlerCommits } from '../../outbox/commit.js'
 import { fillTransaction } from '../../outbox/running-transactions.js'
 import { Transaction } from '../../outbox/transaction.js'
 
 export type Transact = (work: (tx: Transaction) => Promise<void>) => Promise<void>
 
 /** Runs transactions for a consumer that has no outbox. `tx.publish` throws, because nothing would deliver the event. */
-export function effectTransactions(options: CommitOptions): Transact {
+export function effectTransactions(
+  options: CommitOptions,
+  { hasSharedInbox = false }: { readonly hasSharedInbox?: boolean } = {},
+): Transact {
   return async (work) => {
     const tx = new EffectTransaction(options.tableName)
     await fillTransaction(options, tx, work)
-    await commit(tx, [], options)
+    try {
+      await commit(tx, [], options)
+    } catch (error) {
+      if (!hasSharedInbox && error instanceof Error) explainDefaultTable(error, tx, options.tableName)
+      throw error
+    }
   }
+}
+
+/**
+ * A write without `TableName` goes to the inbox's table, which usually denies it or has other keys. A denial alone invites
+ * a grant, and then the write succeeds in a table that the app never reads.
+ */
+function explainDefaultTable(error: Error, tx: Transaction, tableName: string): void {
+  const handler = handlerCommits().get(tx)
+  if (handler === undefined || !mayMeanWrongTable(error, tableName)) return
+  const index = tx.actions
+    .slice(handler.inboxActions)
+    .findIndex((action) => Object.values(action)[0]?.TableName === tableName)
+  if (index < 0) return
+  error.message +=
+    `. The handler's action ${index} goes to the inbox's table \`${tableName}\`, as every write without \`TableName\` does. ` +
+    'If you meant another table, grant nothing on this one: set `TableName`. Before its first event, a consumer can also get your table as `inbox.table`'
+}
+
+function mayMeanWrongTable({ name, message }: Error, tableName: string): boolean {
+  if (name === 'AccessDeniedException')
+    return (/:table\/([\w.-]+)/.exec(message)?.[1] ?? tableName) === tableName
+  return /Missing the key|key element does not match/.test(message)
 }
 
 class EffectTransaction extends Transaction {
