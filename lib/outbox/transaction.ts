@@ -4,6 +4,7 @@ import type { OutboxEvent } from '../event/define-event.js'
 import { sharedState } from '../util/shared-state.js'
 import { warnOnce } from '../util/warn-once.js'
 import { AddedAction } from './added-action.js'
+import { reportLateWrite } from './late-write.js'
 
 /**
  * Collects the writes and events that commit together. They are sent in one request, after the function you passed to
@@ -15,6 +16,7 @@ export class Transaction {
   readonly #added: { readonly kind: keyof TransactItem; readonly action: AddedAction<Action> }[] = []
   readonly #events: OutboxEvent[] = []
   #open = true
+  #sealed = false
 
   constructor(tableName: string) {
     this.#tableName = tableName
@@ -45,7 +47,7 @@ export class Transaction {
 
   /** Adds events, in the order in which they happened. @throws OutboxError NO_TRANSACTION when the transaction has ended */
   publish(...events: readonly OutboxEvent[]): void {
-    this.#assertOpen()
+    this.#assertOpen('publish', events[0])
     this.#events.push(...events)
   }
 
@@ -88,6 +90,7 @@ export class Transaction {
   seal(): void {
     for (const [index, { kind, action }] of this.#added.entries())
       this.#actions[index] = { [kind]: action.seal(index) }
+    this.#sealed = true
   }
 
   /**
@@ -114,7 +117,7 @@ export class Transaction {
         { path: `actions[${index}].${missing}`, action: index },
       )
     }
-    this.#assertOpen()
+    this.#assertOpen(method)
     const other = otherDefaults().get(this) ?? this.#tableName
     if (!given.TableName && other !== this.#tableName)
       throw new OutboxError(
@@ -139,12 +142,8 @@ export class Transaction {
     this.#added.push({ kind, action: new AddedAction<Action>(action, method) })
   }
 
-  #assertOpen(): void {
-    if (this.#open) return
-    throw new OutboxError(
-      'NO_TRANSACTION',
-      'The transaction has ended: await everything that writes or publishes before the function given to `transact` returns',
-    )
+  #assertOpen(method: string, published?: OutboxEvent): void {
+    if (!this.#open) throw reportLateWrite(this, { method, published, hasReturned: this.#sealed })
   }
 }
 
