@@ -6,7 +6,13 @@ import { npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
 export const TUTORIAL_PAGE = 'docs/guide/01-start.md'
 export const TESTING_PAGE = 'docs/guide/06-test.md'
 /** The tests of that page, which work in both vitest and Jest. */
-export const TESTS = ['write-note.test.ts', 'previews.test.ts', 'order.test.ts', 'app.test.ts']
+export const TESTS = [
+  'write-note.test.ts',
+  'previews.test.ts',
+  'reads.test.ts',
+  'order.test.ts',
+  'app.test.ts',
+]
 /** Has the tests that need a certain runner. */
 const RUNNERS_PAGE = 'docs/testing.md'
 
@@ -23,7 +29,7 @@ export async function runVitest(trial: Trial): Promise<string> {
   const page = await readFile(join(trial.repository, TESTING_PAGE), 'utf8')
   const [, vitest] = /npm install --save-dev (vitest[^`]*)/.exec(page) ?? []
   if (vitest === undefined) throw new Error(`${TESTING_PAGE} does not say how to install vitest`)
-  await npmInstall(trial.folder, [vitest])
+  await npmInstall(trial.folder, vitest.split(' '))
   for (const path of [TESTING_PAGE, RUNNERS_PAGE]) await pasteCodeBlocks(trial, path)
   // The Jest projects in the subfolders have tests of the same names.
   const tests = [...TESTS, 'fixture.test.ts', '--exclude', '*/**']
