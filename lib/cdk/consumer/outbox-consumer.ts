@@ -44,6 +44,7 @@ import {
   validateConsumer,
 } from './consumer-settings.js'
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
+import { reportDataFilter } from './data-filter.js'
 import { type Translation, translateDefinition } from './definition.js'
 import type { DefinedOutboxConsumerProps } from './definition-props.js'
 import { claimHandler, consumerEnvironment, handlerWarnings, keepHandledTypes } from './handler.js'
@@ -212,6 +213,7 @@ export class OutboxConsumer extends ConsumerMetrics {
       this.node.addValidation({ validate: () => validateFinalOwnQueue(ownQueue, this.handler, final()) })
     noteConsumer(this, settings)
     noteShapes(this, props, settings)
+    reportDataFilter(this, props, settings)
     warnAtSynth(this, () => [
       ...(ownQueue === undefined
         ? overrideWarnings(validateFinalQueue(this.queue, given, final()))

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest'
+import * as z from 'zod'
+import { defineConsumer, defineEvent } from '../../../lib/index.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+
+const schema = z.object({
+  total: z.object({ currency: z.string() }).nullable(),
+  lines: z.array(z.object({ sku: z.string() })),
+  by: z.union([z.object({ card: z.string() }), z.object({ iban: z.string() })]),
+  labels: z.record(z.string(), z.string()),
+  extra: z.looseObject({}),
+  converted: z.string().transform((text) => ({ text })),
+  'a.b': z.string(),
+})
+const paid = defineEvent('Paid', { version: 2, aggregateType: 'Order', schema })
+const { stack, outbox } = setUpConsumerStack({ events: [paid] })
+
+/** Adds a consumer, and returns its warnings and notes. */
+function findings(data: object, events: readonly object[] = [paid], isOlderForm = false): string[] {
+  const id = `Consumer${stack.node.children.length}`
+  const props = { handler: handlerFunction(stack, id), filter: { data } }
+  const consumer = isOlderForm
+    ? outbox.addConsumer(id, { ...props, events } as never)
+    : outbox.addConsumer(
+        defineConsumer(id, { events: events as [typeof paid], effects: 'repeatable' }),
+        props as never,
+      )
+  return consumer.node.metadata
+    .filter(({ type }) => /warning|info/.test(type))
+    .map(({ type, data }) => `${type} ${data}`)
+}
+
+const lacks = (path: string, type = 'Paid') =>
+  expect.stringMatching(`^aws:cdk:warning .*\`filter.data.${path}\`.*\`${type}\`.*unknownFilterField`)
+
+describe("a consumer's `filter.data`", () => {
+  it.each([
+    ['currency', { currency: ['EUR'] }],
+    ['total.curency', { total: { curency: ['EUR'] } }],
+    ['total.curency', { 'total.curency': ['EUR'] }],
+    ['total.currency.code', { total: { currency: { code: ['EUR'] } } }],
+    ['lines.id', { lines: { id: [{ exists: true }] } }],
+    ['by.cash', { by: { $or: [{ cash: [1] }, { cheque: [1] }] } }],
+  ])('gets a warning for %s, which the schema lacks', (path, data) => {
+    expect(findings(data)).toEqual([lacks(path)])
+  })
+
+  it('gets a warning for the one event type that cannot match, in the older form too', () => {
+    const lost = { ...paid, type: 'Lost', schema: z.object({}) }
+    expect(findings({ lines: { sku: ['a'] } }, [paid, lost], true)).toEqual([lacks('lines.sku', 'Lost')])
+  })
+
+  it('gets no warning if it can match', () => {
+    const data = {
+      'total.currency': ['EUR'],
+      lines: { sku: ['tea'] },
+      by: { iban: [{ prefix: 'DE' }] },
+      labels: { any: ['a'] },
+      extra: { any: ['a'] },
+      converted: { text: ['a'] },
+      a: { b: ['a'] },
+      absent: ['a', { exists: false }],
+      $or: [{ ofAnotherEvent: [1] }, { total: [null] }],
+    }
+    expect(findings(data)).toEqual([])
+  })
+
+  it('gets no warning if the published fields are unknown', () => {
+    const events = [{ type: 'Untyped' }, { ...paid, transforms: 'consumer' }]
+    expect(findings({ any: [1] }, events, true)).toEqual([])
+  })
+
+  it('gets only a note if the event has an `upcast`, because it may name an older field', () => {
+    expect(findings({ older: [1] }, [{ ...paid, upcast: () => ({}) }])).toEqual([
+      expect.stringMatching(/^aws:cdk:info .*`Paid`.*filterBeforeUpcast/),
+    ])
+  })
+})
