@@ -145,6 +145,23 @@ export class ConsumerReport {
     this.#queueTelemetry?.seconds(CONSUMER_METRIC.retryAge, Math.round(secondsSinceFirstTry))
   }
 
+  /**
+   * No retry will bring this write back. So it is reported like an event at the end of its retries, which raises the
+   * alarm on failing events. It flushes at once, because the error usually ends the process.
+   */
+  lateWrite(error: OutboxError, metadata: Metadata, giveUpSeconds: number | undefined): void {
+    this.#telemetry.error(
+      `An event has lost a write, and no retry or replay repairs that. ${error.message}`,
+      {
+        ...logged({ metadata }),
+        outcome: 'failed',
+        ...errorFields(error, {}),
+      },
+    )
+    if (giveUpSeconds !== undefined) this.retrying(giveUpSeconds)
+    this.flush()
+  }
+
   queueFailed(error: unknown, of: About): void {
     this.#telemetry.error(
       "A call to SQS failed. The message stays in the queue, and comes again after the queue's visibility timeout",

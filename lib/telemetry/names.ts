@@ -106,7 +106,8 @@ export const CONSUMER_METRIC = {
   failed: 'MessagesFailed',
   /**
    * With `retry`: seconds since the first try of a message that has just failed and will be retried. An alarm
-   * watches it, so its dimension is the queue's name. Consumers in two stacks can have the same name.
+   * watches it, so its dimension is the queue's name. Consumers in two stacks can have the same name. A handler that uses
+   * `tx` too late reports all of `giveUpAfter`.
    */
   retryAge: 'ConsumerRetryAge',
   /**

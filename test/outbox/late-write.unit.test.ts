@@ -49,7 +49,7 @@ describe('a handler that forgets to await', () => {
     const OrderPaid = async (_: unknown, tx: Transaction): Promise<void> => {
       late.push(
         forget(() => tx.put({ Item })),
-        forget(() => tx.delete({ Key: Item })),
+        forget(() => tx.put({ Item })),
       )
       await end()
     }
