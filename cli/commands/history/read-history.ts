@@ -9,6 +9,7 @@ import { whyUnseen } from '../shared/consumers/consumer.js'
 import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
+import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,
@@ -17,6 +18,7 @@ import {
   type FoundEvent,
   isInRange,
 } from '../shared/events/find-events.js'
+import { matchPatterns } from '../shared/events/pattern-match.js'
 import {
   comparePlaces,
   inHistoryOrder,
@@ -49,7 +51,8 @@ export async function readHistory(
   const table = await eventsInTable(clients, outbox, options)
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
-  const consumers = await readConsumers(deploymentOf(clients, outbox), options, gaps)
+  const deployment = deploymentOf(clients, outbox)
+  const consumers = await readConsumers(deployment, options, gaps)
   const records = await recordsOf(clients, outbox, options.aggregate).catch((error: unknown): undefined => {
     gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
   })
@@ -64,7 +67,7 @@ export async function readHistory(
   const restarts = new Set<FoundEvent | undefined>(restartsIn(found).firsts)
   const facts = { aggregate: options.aggregate, events, records, hasRestarted: restarts.size > 0, now }
   const answers = await mapConcurrently(
-    consumers,
+    await withDeployedPatterns(deployment, consumers, events, now),
     async (consumer) => {
       const { name } = consumer
       const { outcomes, position, trail, unread } = await readOutcomes(clients, consumer, facts, options)
@@ -120,6 +123,26 @@ async function readConsumers(
     for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
   }
   return consumers
+}
+
+/**
+ * Someone may have edited a live pattern, so an event is meant for a consumer if the deployed one takes it too. A role
+ * that cannot read the stack's events has only the live patterns to go by.
+ */
+async function withDeployedPatterns(
+  deployment: Deployment,
+  consumers: readonly ConsumerEvidence[],
+  events: readonly FoundEvent[],
+  now: number,
+): Promise<readonly ConsumerEvidence[]> {
+  const excludesOne = ({ patterns }: ConsumerEvidence): boolean =>
+    events.some((event) => matchPatterns(patterns, event) === 'no')
+  if (!consumers.some(excludesOne)) return consumers
+  const found = await readSubscriptions(deployment, { now, since: now }).catch(() => undefined)
+  return consumers.map((consumer) => {
+    const deployed = found?.subscriptions.find(({ queueArn }) => queueArn === consumer.queueArn)
+    return { ...consumer, patterns: [...consumer.patterns, ...(deployed?.patterns ?? [])] }
+  })
 }
 
 /** Dead letters and the records of drops outlive an event's row, so they may be all that tells of it. */

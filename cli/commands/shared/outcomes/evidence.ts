@@ -22,6 +22,8 @@ import type { AggregateSearch } from '../events/find-events.js'
 
 export interface ConsumerEvidence {
   readonly name: string
+  /** Tells two consumers of one name apart. */
+  readonly queueArn?: string
   /** Those of the rules and the subscriber that fill its queue. One that could not be read is undefined. */
   readonly patterns: readonly unknown[]
   /** Why nothing else is known about it. */
@@ -75,6 +77,7 @@ export async function readEvidence(
     const { letters, gaps } = await source.survey({ filters: { aggregate: options.aggregate } })
     return {
       name,
+      queueArn,
       patterns,
       isShared: route.link === 'shared',
       inbox: source.consumer.inbox,
@@ -88,7 +91,7 @@ export async function readEvidence(
       undelivered: undelivered.reduce((sum, count) => sum + count, 0),
     }
   } catch (error) {
-    return unreadConsumer(name, whyUnseen(error, options), patterns)
+    return { ...unreadConsumer(name, whyUnseen(error, options), patterns), queueArn }
   } finally {
     source?.close()
   }
