@@ -20,6 +20,7 @@ import { skipCommand } from './skip/command.js'
 import { statusCommand } from './status/command.js'
 import { takeoverCommand } from './takeover/command.js'
 import { EXIT_CODE, type ExitCode, escapingTerminal, type Terminal } from './terminal.js'
+import { verifyCommand } from './verify/command.js'
 
 /**
  * Runs the command that the arguments name.
@@ -74,6 +75,7 @@ export async function outboxProgram(
     orphansCommand(terminal, ended),
     takeoverCommand(terminal, ended),
     doctorCommand(terminal, ended),
+    verifyCommand(terminal, ended),
     replayCommand(terminal, ended),
     recoverCommand(terminal, ended),
     archiveCommand(terminal, ended),

@@ -169,11 +169,18 @@ function plain(record: ReplayRecord): unknown {
 /** A run saves its position every few seconds. If it has not saved for this long, we assume it died. Milliseconds. */
 const SILENT_FOR = 60_000
 
-/** @throws ReplayError when the replay is done, or running elsewhere */
+/** Marks the record of `verify --resend`. No event has this context, so a release that resumes it sends nothing. */
+export const RESEND_FILTER = { context: { command: 'verify --resend' } } as const
+
+/** @throws ReplayError when the replay is done, is running elsewhere, or is a resend */
 export function assertResumable(
-  { id, state, updatedAt, by, resumedBy = by }: ReplayRecord,
+  { id, state, updatedAt, by, resumedBy = by, plan }: ReplayRecord,
   now: number,
 ): void {
+  if (plan.filters.context?.['command'] === RESEND_FILTER.context.command)
+    throw new ReplayError(
+      `${id} is not a replay. To send what is still missing, run \`outbox verify --resend\` again`,
+    )
   if (state === 'done')
     throw new ReplayError(
       `Replay ${id} finished at ${updatedAt}. To send its events again, start a new replay`,

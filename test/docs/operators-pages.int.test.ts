@@ -122,6 +122,7 @@ describe('the JSON fields in docs/cli-json.md', () => {
   const RUNS: Readonly<Record<string, () => string>> = {
     status: () => 'status',
     doctor: () => 'doctor',
+    verify: () => 'verify',
     list: () => 'list --status dead',
     show: () => `show ${ids.dead} --no-notice`,
     history: () => 'history Order/j-2',

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { type PutCommandInput, QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { type PutCommandInput, QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../../../lib/aws/paginate.js'
 import type { Place, Position } from '../../../../lib/consumer/message/order.js'
 import { DROP_PREFIX } from '../../../../lib/store/layout.js'
@@ -8,6 +8,7 @@ import { isPlainObject } from '../../../../lib/util/json.js'
 import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
+import { getItems } from '../aws/get-items.js'
 
 /** The `reason` of an event that was taken back with `--scheduled`. */
 export const WHILE_SCHEDULED = 'Scheduled'
@@ -50,6 +51,7 @@ export interface Records {
 const ATTRIBUTE = { drop: 'outboxDrop', skip: 'outboxSkip' } as const
 
 type Table = Pick<OutboxResources, 'name' | 'tableName' | 'keys'>
+type Item = Record<string, unknown>
 type Put = Pick<PutCommandInput, 'TableName' | 'Item'>
 
 export function putDropRecord(outbox: Table, record: DropRecord): Put {
@@ -91,12 +93,41 @@ export async function readRecords(
       }),
     ),
   )
-  const drops: DropRecord[] = []
-  const skips: SkipRecord[] = []
-  const isRecord = (value: unknown): boolean => isPlainObject(value)
-  for await (const { Items = [] } of pages) {
-    drops.push(...Items.map((item) => item[ATTRIBUTE.drop]).filter(isRecord))
-    skips.push(...Items.map((item) => item[ATTRIBUTE.skip]).filter(isRecord))
-  }
-  return { drops, skips }
+  const items: Item[] = []
+  for await (const { Items = [] } of pages) items.push(...Items)
+  return recordsIn(items)
+}
+
+/**
+ * Also works without a sort key, by scanning the table's keys. The records are then in no order.
+ *
+ * @throws the SDK's error
+ */
+export async function readOrScanRecords(
+  clients: Pick<AwsClients, 'documents'>,
+  table: Table,
+): Promise<Records> {
+  if (table.keys.sortKey !== undefined) return readRecords(clients, table)
+  const pages = paginate('LastEvaluatedKey', (after?: Item) =>
+    clients.documents.send(
+      new ScanCommand({
+        TableName: table.tableName,
+        Select: 'SPECIFIC_ATTRIBUTES',
+        ProjectionExpression: '#key',
+        FilterExpression: 'begins_with(#key, :prefix)',
+        ExpressionAttributeNames: { '#key': table.keys.partitionKey },
+        ExpressionAttributeValues: { ':prefix': `${DROP_PREFIX}${table.name}#` },
+        ConsistentRead: true,
+        ExclusiveStartKey: after,
+      }),
+    ),
+  )
+  const keys: Item[] = []
+  for await (const { Items = [] } of pages) keys.push(...Items)
+  return recordsIn(await getItems(clients, table, keys))
+}
+
+function recordsIn(items: readonly (Item | undefined)[]): Records {
+  const all = (name: string): unknown[] => items.map((item) => item?.[name]).filter(isPlainObject)
+  return { drops: all(ATTRIBUTE.drop) as DropRecord[], skips: all(ATTRIBUTE.skip) as SkipRecord[] }
 }

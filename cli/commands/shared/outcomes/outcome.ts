@@ -175,7 +175,26 @@ function ofPosition(facts: Facts): Outcome | undefined {
   return { kind: 'ignored', state: 'notHandled', note }
 }
 
-export function passesOver({ from, to }: SkipRecord, place: Place): boolean {
+interface Moves {
+  readonly event: Pick<JudgedEvent, 'position' | 'occurredAt'>
+  /** One consumer's skips of the event's aggregate. */
+  readonly skips: readonly SkipRecord[]
+}
+
+/** After `skip --back`, an aggregate uses its versions again. So a skip counts only for the events on its side of that. */
+export function movesAround({ event, skips }: Moves): { isSkipped: boolean; isOfEarlierLife: boolean } {
+  const { position, occurredAt } = event
+  if (position === undefined) return { isSkipped: false, isOfEarlierLife: false }
+  const restartsAfter = (time: string): number =>
+    skips.filter(({ isBack, skippedAt }) => isBack && skippedAt > time).length
+  const restarts = restartsAfter(occurredAt ?? '')
+  return {
+    isSkipped: skips.some((skip) => passesOver(skip, position) && restartsAfter(skip.skippedAt) === restarts),
+    isOfEarlierLife: restarts > 0,
+  }
+}
+
+function passesOver({ from, to }: SkipRecord, place: Place): boolean {
   return (from === null || comparePlaces(from, place) < 0) && comparePlaces(place, to) < 0
 }
 

@@ -1,0 +1,136 @@
+// One consumer's account: a count for each event that is decided, and a list of those that are still open.
+
+import type { Clock } from '../../../lib/util/clock.js'
+import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
+import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
+import { compareTimes } from '../shared/events/places.js'
+import { inSendingOrder } from './checked-event.js'
+import type { Judged, Look, Wanted } from './look.js'
+import { type Backlog, type Loss, lossOf, wasDue } from './verdict.js'
+import { type ConsumerResult, type Counts, NO_EVENTS } from './verification.js'
+
+/** By this age, an event has crossed the bus and shows in SQS's counts. It is also the longest wait. Milliseconds. */
+export const SETTLE: number = COUNT_LAG + 20_000
+const FIRST_PAUSE = 1_000
+const LONGEST_PAUSE = 15_000
+
+/** The most open events to remember. They take about 25 MB. */
+export const MAX_OPEN = 50_000
+const TOO_MANY = `one run follows up only the oldest ${MAX_OPEN} that are not handled`
+
+/** Events per call, and calls at a time. */
+export const BATCH = 100
+export const CONCURRENT_BATCHES = 8
+const MAX_NAMED = 20
+
+/** How an account reads its consumer. */
+export interface Reader {
+  readonly look: () => Pick<Look, 'judge'>
+  readonly backlog: () => Promise<Backlog>
+}
+
+export interface Balance extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
+  readonly missing: readonly Judged[]
+}
+
+/** Its methods throw what the reader throws. */
+export class Account {
+  readonly #reader: Reader
+  readonly #firstLook: Pick<Look, 'judge'>
+  readonly #counts: Counts = { ...NO_EVENTS }
+  readonly #unknown: Map<string, { reason: string; events: number; eventIds: string[] }> = new Map()
+  readonly #open: Judged[] = []
+  #withFormerEffects = 0
+
+  constructor(reader: Reader) {
+    this.#reader = reader
+    this.#firstLook = reader.look()
+  }
+
+  async enter(events: readonly Wanted[]): Promise<void> {
+    await this.#judge(events, this.#firstLook)
+    // The margin saves a sort for each page.
+    if (this.#open.length > MAX_OPEN * 1.2) this.#keepOldest()
+  }
+
+  /** Looks at the open events again until each is handled or lost, or the time is up. */
+  async close(clock: Clock, onWait: (events: number) => void): Promise<Balance> {
+    const deadline = clock.now() + SETTLE
+    this.#keepOldest()
+    for (let pause = FIRST_PAUSE; this.#awaited() > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
+      const [before, startedAt] = [this.#awaited(), clock.now()]
+      const backlog = await this.#lookAgain()
+      const settled = this.#open.filter(({ event }) => event.publishedAt <= startedAt - SETTLE)
+      const outstanding = settled.filter(({ verdict }) => verdict.kind === 'outstanding')
+      const held = settled.filter(({ verdict }) => verdict.kind === 'held')
+      const loss = lossOf(outstanding.length, held.length, backlog)
+      const awaited = this.#awaited()
+      // While the consumer still works some of them off, waiting makes the list more exact.
+      const isDecided = 'atLeast' in loss && outstanding.length === awaited && awaited === before
+      if (isDecided || awaited === 0 || startedAt >= deadline)
+        return this.#balance(new Set(outstanding), loss)
+      onWait(awaited)
+      await clock.sleep(Math.max(0, Math.min(pause, deadline - clock.now())))
+    }
+    return this.#balance(new Set(), { atLeast: 0 })
+  }
+
+  /** A handled event leaves the queue, and a redriven one enters it. So this counts before and after, and takes the higher. */
+  async #lookAgain(): Promise<Backlog> {
+    const before = await this.#reader.backlog()
+    await this.#judge(this.#open.splice(0), this.#reader.look())
+    const after = await this.#reader.backlog()
+    return { ...before, queued: Math.max(before.queued, after.queued) }
+  }
+
+  async #judge(events: readonly Wanted[], look: Pick<Look, 'judge'>): Promise<void> {
+    const judgeBatch = async (batch: Wanted[]): Promise<void> => {
+      for (const one of await look.judge(batch))
+        if (isOpen(one)) this.#open.push(one)
+        else this.#count(one)
+    }
+    await mapConcurrently(chunk(events, BATCH), judgeBatch, { concurrency: CONCURRENT_BATCHES })
+  }
+
+  #awaited(): number {
+    return this.#open.filter(({ verdict }) => verdict.kind !== 'held').length
+  }
+
+  #keepOldest(): void {
+    this.#open.sort((a, b) => compareTimes(a.event, b.event))
+    for (const one of this.#open.splice(MAX_OPEN)) this.#count(one, TOO_MANY)
+  }
+
+  #balance(outstanding: ReadonlySet<Judged>, loss: Loss): Balance {
+    for (const one of this.#open)
+      if ('doubt' in loss) this.#count(one, loss.doubt)
+      else if (!outstanding.has(one)) this.#count(one)
+    const missing = 'doubt' in loss ? [] : inSendingOrder([...outstanding])
+    return {
+      counts: { ...this.#counts, missing: missing.length },
+      missing,
+      lostAtLeast: 'doubt' in loss ? 0 : loss.atLeast,
+      unknown: [...this.#unknown.values()],
+      withFormerEffects: this.#withFormerEffects,
+    }
+  }
+
+  /** @param doubt why an outstanding event does not count as missing */
+  #count({ event, record, verdict }: Judged, doubt: string = ''): void {
+    if (record.kind === 'handled' && record.isOfFormerEffects) this.#withFormerEffects += 1
+    const kind = verdict.kind === 'outstanding' ? 'unknown' : verdict.kind
+    this.#counts[kind] += 1
+    if (kind !== 'unknown') return
+    const reason = verdict.kind === 'unknown' ? verdict.reason : doubt
+    const group = this.#unknown.get(reason) ?? { reason, events: 0, eventIds: [] }
+    this.#unknown.set(reason, group)
+    group.events += 1
+    if (group.eventIds.length < MAX_NAMED) group.eventIds.push(event.eventId)
+  }
+}
+
+/** A held event is accounted for, but stays open because it explains a message in the queue. */
+function isOpen({ debt, verdict }: Judged): boolean {
+  if (verdict.kind === 'unknown') return verdict.mayChange === true
+  return verdict.kind === 'outstanding' || (verdict.kind === 'held' && wasDue(debt))
+}

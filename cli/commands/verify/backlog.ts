@@ -1,0 +1,50 @@
+import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import type { Subscriber } from '../shared/aws/custom-bus.js'
+import { queueAttributes, queueUrl } from '../shared/aws/queues.js'
+import type { VerifyContext } from './options.js'
+import type { Subject } from './subjects.js'
+import type { Backlog } from './verdict.js'
+
+const MINUTE = 60_000
+/** How far CloudWatch's newest value can be behind. */
+const METRIC_LAG: number = 3 * MINUTE
+
+/**
+ * Counts in the order in which an event travels, so one that moves on meanwhile is still counted.
+ *
+ * @throws the SDK's error
+ */
+export async function readBacklog(context: VerifyContext, subject: Subject): Promise<Backlog> {
+  const { clients } = context
+  const depth = async (url: Promise<string>): Promise<number> => {
+    const attributes = await queueAttributes(clients, url)
+    const count = (kind: string): number => Number(attributes?.[`ApproximateNumberOfMessages${kind}`] ?? 0)
+    return count('') + count('NotVisible') + count('Delayed')
+  }
+  const behind = await Promise.all(subject.subscribers.map((one) => isBehind(context, one)))
+  let undelivered = 0
+  for (const arn of subject.subscription.undeliveredArns) undelivered += await depth(queueUrl(clients, arn))
+  const queued = await depth(Promise.resolve(subject.consumer.queueUrl))
+  return { queued, undelivered, isOnBus: behind.includes(true) }
+}
+
+async function isBehind(
+  { clients, clock }: VerifyContext,
+  { arn, eventBusArn, state }: Subscriber,
+): Promise<boolean> {
+  if (state !== 'RUNNING') return state !== 'REVOKED'
+  const Dimensions = [
+    { Name: 'EventBus', Value: eventBusArn.split(':event-busv2/')[1] },
+    { Name: 'Subscriber', Value: arn.split(':subscriber/')[1] },
+  ]
+  const Metric = { Namespace: 'AWS/EventsV2', MetricName: 'ApproximateBacklogAge', Dimensions }
+  const { MetricDataResults: [ages] = [] } = await clients.cloudWatch.send(
+    new GetMetricDataCommand({
+      StartTime: new Date(clock.now() - METRIC_LAG),
+      EndTime: new Date(clock.now() + MINUTE),
+      MetricDataQueries: [{ Id: 'age', MetricStat: { Metric, Period: 60, Stat: 'Maximum' } }],
+    }),
+  )
+  // A busy subscriber always has a backlog of a moment.
+  return (ages?.Values ?? []).some((age) => age >= MINUTE / 2)
+}

@@ -1,0 +1,49 @@
+import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
+import { metadataIn } from '../../../lib/event/detail.js'
+import { groupBy, sortWithinGroups } from '../../../lib/util/collections.js'
+import { compareTimes, inHistoryOrder, positionIn } from '../shared/events/places.js'
+import type { JudgedEvent } from '../shared/outcomes/outcome.js'
+import type { PublishedEvent } from '../shared/rows/published-rows.js'
+
+/** What `verify` remembers of a published event. The payload is left out, because there can be many. */
+export interface CheckedEvent extends JudgedEvent, Aggregate {
+  readonly type: string
+  readonly publishedAt: number
+  readonly mayBeForeign?: boolean
+}
+
+/** @param detail the row's, parsed */
+export function checkedEvent(row: PublishedEvent, detail: unknown): CheckedEvent {
+  const metadata = metadataIn(detail)
+  return {
+    eventId: row.eventId,
+    type: row.eventType,
+    aggregateType: row.aggregateType,
+    aggregateId: row.aggregateId,
+    occurredAt: row.occurredAt,
+    publishedAt: row.publishedAt,
+    mayBeForeign: row.mayBeForeign,
+    status: 'published',
+    position: positionIn(metadata),
+    // The judgement only asks whether the detail lacks its metadata.
+    detail: metadata['eventId'] === undefined ? {} : undefined,
+  }
+}
+
+export function aggregateOf({ aggregateType, aggregateId }: Aggregate): string {
+  return `${aggregateType}#${aggregateId}`
+}
+
+/** Oldest first. Writers' clocks differ, so the versions decide within an aggregate. */
+export function inSendingOrder<One extends { readonly event: CheckedEvent }>(some: readonly One[]): One[] {
+  const histories = groupBy(
+    some.map(({ event }) => event),
+    aggregateOf,
+  ).values()
+  const ranks = new Map([...histories].flatMap(inHistoryOrder).map((event, rank) => [event, rank]))
+  return sortWithinGroups(
+    [...some].sort((a, b) => compareTimes(a.event, b.event)),
+    ({ event }) => aggregateOf(event),
+    (a, b) => (ranks.get(a.event) ?? 0) - (ranks.get(b.event) ?? 0),
+  )
+}

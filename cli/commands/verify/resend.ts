@@ -1,0 +1,202 @@
+// Sends the missing events to the consumers that missed them. It keeps no position: the next run finds what is left.
+
+import { SQSClient } from '@aws-sdk/client-sqs'
+import { uuidv7 } from 'uuidv7'
+import { PublishPace } from '../../../lib/delivery/publish-pace.js'
+import { keyAttributes, rowKey } from '../../../lib/store/row.js'
+import { chunk } from '../../../lib/util/collections.js'
+import {
+  type FailedEvent,
+  MAX_FAILED_NAMED,
+  NO_PROGRESS,
+  type ReplayRecord,
+  type ReplayState,
+} from '../../replay/replay-plan.js'
+import { RESEND_FILTER, ReplayRecords } from '../../replay/replay-records.js'
+import { ReplayRun } from '../../replay/replay-run.js'
+import { rowItem } from '../../replay/row-source.js'
+import type { SourceItem } from '../../replay/source.js'
+import { queueTarget } from '../../replay/targets.js'
+import { CliError } from '../errors.js'
+import type { Feedback, Operation } from '../operation.js'
+import { requireResource } from '../shared/aws/find-outbox.js'
+import { getItems } from '../shared/aws/get-items.js'
+import { describeQueue } from '../shared/consumers/consumer-queue.js'
+import { readOrScanRecords } from '../shared/events/drop-records.js'
+import { BATCH } from './account.js'
+import { Look } from './look.js'
+import type { VerifyContext } from './options.js'
+import { whyFailed } from './subjects.js'
+import type { Verification } from './verification.js'
+import { type Findings, type Missed, verify } from './verify.js'
+
+/** Events per second, as for a replay. */
+const RATE = 100
+
+/** What happened to one consumer's missing events. */
+export interface Resent {
+  readonly consumer: string
+  /** The ID of its record, which `outbox replay --history` lists. Null if it did not begin. */
+  readonly id: string | null
+  readonly state: ReplayState
+  readonly sent: number
+  readonly failed: number
+  /** Events that were handled, dropped or erased after the check, or that have arrived since. */
+  readonly leftOut: number
+  /** Why it stopped. */
+  readonly reason: string | null
+}
+
+export function resend(context: VerifyContext): Operation<Findings, Resent[]> {
+  return {
+    ...verify(context),
+    apply: async ({ verification, missed }, feedback) => {
+      const results: Resent[] = []
+      for (const one of missed) results.push(await new Resend(context, one, feedback).run(verification))
+      return results
+    },
+  }
+}
+
+class Resend {
+  readonly #context: VerifyContext
+  readonly #missed: Missed
+  readonly #feedback: Feedback
+  readonly #records: ReplayRecords
+  readonly #failed: FailedEvent[] = []
+  #record?: ReplayRecord
+  #leftOut = 0
+
+  constructor(context: VerifyContext, missed: Missed, feedback: Feedback) {
+    const { tableName, keys, name: outboxName } = context.outbox
+    this.#context = context
+    this.#missed = missed
+    this.#feedback = feedback
+    this.#records = new ReplayRecords({ client: context.clients.documents, tableName, keys, outboxName })
+  }
+
+  /** It never throws, so one consumer's failure does not hold up the others. */
+  async run(range: Pick<Verification, 'since' | 'until'>): Promise<Resent> {
+    if (this.#feedback.isInterrupted()) return this.#result('interrupted')
+    try {
+      const end = await this.#send(await this.#begin(range))
+      const [state, reason] = end.kind === 'stopped' ? (['failed', end.reason] as const) : [end.kind]
+      await this.#save({ state, reason })
+      return this.#result(state, reason)
+    } catch (error) {
+      // The first error is the one to report.
+      await this.#save({ state: 'failed' }).catch(() => undefined)
+      return this.#result('failed', whyFailed(error, this.#context.options))
+    }
+  }
+
+  /** The record comes first, so nothing is sent without one. */
+  async #begin({ since, until }: Pick<Verification, 'since' | 'until'>): Promise<ReplayRecord> {
+    const { clients, outbox, clock } = this.#context
+    const { consumer, subscription } = this.#missed.subject
+    const now = new Date(clock.now()).toISOString()
+    const record: ReplayRecord = {
+      id: uuidv7(),
+      outbox: outbox.name,
+      by: await clients.caller(),
+      startedAt: now,
+      updatedAt: now,
+      state: 'running',
+      run: uuidv7(),
+      plan: {
+        from: 'rows',
+        filters: { since, until, ...RESEND_FILTER },
+        eventBusArn: requireResource(outbox, 'eventBusArn'),
+        consumer: { name: consumer.name, stack: subscription.stack, queueUrl: consumer.queueUrl },
+        rate: RATE,
+        skipMalformed: false,
+      },
+      progress: NO_PROGRESS,
+      failedEvents: [],
+    }
+    await this.#records.create(record)
+    this.#record = record
+    return record
+  }
+
+  /** The events are not marked as a replay, because this is their first delivery. A consumer may ignore replays. */
+  async #send({ id, plan: { eventBusArn } }: ReplayRecord): ReturnType<ReplayRun['run']> {
+    const { clients, clock } = this.#context
+    const {
+      subject: { consumer },
+      events,
+    } = this.#missed
+    const { note, progress, isInterrupted } = this.#feedback
+    const queue = await describeQueue(clients, consumer.queueUrl)
+    // The run retries only the failed entries. The SDK would send accepted ones again too.
+    const client = new SQSClient({ ...clients.settings, maxAttempts: 1 })
+    const onFailed = (failed: FailedEvent): void => {
+      note(`failed  ${failed.eventId}  ${failed.eventType}  ${failed.errorCode}: ${failed.errorMessage}`)
+      if (this.#failed.length < MAX_FAILED_NAMED) this.#failed.push(failed)
+    }
+    const run = new ReplayRun({
+      source: { read: () => this.#stillMissing() },
+      filters: {},
+      target: queueTarget({ client, ...queue, eventBusArn, resendId: id }),
+      pace: new PublishPace(clock, RATE),
+      clock,
+      random: Math.random,
+      skipMalformed: true,
+      skipDenied: false,
+      skipFailing: true,
+      isInterrupted,
+      checkpoint: (done) => {
+        progress(() => `Sent ${done.sent} of ${events.length} to ${consumer.name}`)
+        return this.#save({ progress: done })
+      },
+      onFailed,
+      onDenied: onFailed,
+      onWait: ({ code, message }) => note(`waiting  ${code}: ${message}. Retrying for a few minutes`),
+      onMalformed: ({ place, reason }) => note(`failed  ${place}: ${reason}`),
+    })
+    return run.run().finally(() => client.destroy())
+  }
+
+  /** The user may have thought about the plan for a while. So each event is judged again, and its row is read last. */
+  async *#stillMissing(): AsyncGenerator<SourceItem, void, undefined> {
+    const { clients, outbox } = this.#context
+    const look = new Look(this.#context, this.#missed.subject, () => readOrScanRecords(clients, outbox))
+    for (const batch of chunk(this.#missed.events, BATCH)) {
+      const judged = await look.judge(batch)
+      const keys = judged.map(({ event }) => rowKey(event, outbox.keys))
+      const rows = await getItems(
+        clients,
+        outbox,
+        keys.map((key) => keyAttributes(key, outbox.keys)),
+      )
+      for (const [at, { event, record, verdict }] of judged.entries()) {
+        // Leaving out an event that may still be missing would be a false success, and could break the order.
+        if (verdict.kind === 'unknown' && record.kind === 'absent')
+          throw new CliError(`cannot tell any more whether ${event.eventId} is missing: ${verdict.reason}`)
+        if (verdict.kind === 'outstanding' && keys[at] && rows[at])
+          yield rowItem(keys[at], rows[at], event.eventId)
+        else this.#leftOut += 1
+      }
+    }
+  }
+
+  async #save(change: Partial<ReplayRecord>): Promise<void> {
+    if (this.#record === undefined) return
+    const updatedAt = new Date(this.#context.clock.now()).toISOString()
+    this.#record = { ...this.#record, ...change, failedEvents: this.#failed, updatedAt }
+    await this.#records.update(this.#record)
+  }
+
+  #result(state: ReplayState, reason?: string): Resent {
+    const { sent, failed, malformed, unpublished } = this.#record?.progress ?? NO_PROGRESS
+    return {
+      consumer: this.#missed.subject.consumer.name,
+      id: this.#record?.id ?? null,
+      state,
+      sent,
+      failed: failed + malformed,
+      leftOut: this.#leftOut + unpublished,
+      reason: reason ?? null,
+    }
+  }
+}

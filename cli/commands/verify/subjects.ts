@@ -1,0 +1,78 @@
+import { mapConcurrently } from '../../../lib/util/collections.js'
+import type { Subscriber } from '../shared/aws/custom-bus.js'
+import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
+import type { Subscription } from '../shared/deployment/owed.js'
+import { CONCURRENT_CONSUMERS, subscribersOnBus } from '../shared/deployment/routes.js'
+import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import type { VerifyContext, VerifyOptions } from './options.js'
+
+/** A consumer to check. */
+export interface Subject {
+  readonly subscription: Subscription
+  readonly consumer: Consumer
+  /** Those that fill its queue from a custom bus. */
+  readonly subscribers: readonly Subscriber[]
+}
+
+/** A consumer that could not be checked, or a stack that may have some. */
+export interface Unchecked {
+  readonly name: string
+  readonly error: string
+}
+
+export function whyFailed(error: unknown, options: VerifyOptions): string {
+  return whyUnseen(error, options, 'outbox.grantOnCall')
+}
+
+/**
+ * @param since the start of the range, in milliseconds since the epoch
+ * @throws CliError when the outbox's own stack cannot be read, or `--consumer` names nobody; the SDK's error
+ */
+export async function findSubjects(
+  { options, clock }: VerifyContext,
+  deployment: Deployment,
+  since: number,
+): Promise<{
+  readonly subjects: Subject[]
+  readonly unchecked: Unchecked[]
+  readonly stacks: readonly string[]
+}> {
+  const { consumer, consumerStack } = options
+  const { subscriptions, unread, stacks } = await readSubscriptions(deployment, {
+    now: clock.now(),
+    since,
+    consumer,
+    consumerStack,
+  })
+  const found = await mapConcurrently(
+    subscriptions,
+    (one) =>
+      readSubject(deployment, one).catch((error: unknown) => ({
+        name: one.name,
+        error: whyFailed(error, options),
+      })),
+    { concurrency: CONCURRENT_CONSUMERS },
+  )
+  return {
+    subjects: found.filter((one) => 'consumer' in one),
+    unchecked: [
+      ...found.filter((one) => 'error' in one),
+      ...unread.map(({ name, error }) => ({ name, error: error.message })),
+    ],
+    stacks,
+  }
+}
+
+async function readSubject(deployment: Deployment, subscription: Subscription): Promise<Subject> {
+  const { queueArn, shortestMemory = Number.POSITIVE_INFINITY } = subscription
+  const { inbox, ...consumer } = await deployment.consumer(subscription)
+  return {
+    subscription,
+    consumer: {
+      ...consumer,
+      inbox: inbox && { ...inbox, ttlSeconds: Math.min(inbox.ttlSeconds, shortestMemory) },
+    },
+    subscribers: (await subscribersOnBus(deployment)).filter(({ targetArn }) => targetArn === queueArn),
+  }
+}

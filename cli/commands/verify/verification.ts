@@ -1,0 +1,72 @@
+// The answer of `outbox verify`, as `--json` prints it. It has no payloads, and its times are ISO 8601 in UTC.
+
+export interface Verification {
+  readonly outbox: string
+  readonly since: string
+  readonly until: string
+  /** How many events were published in that time. */
+  readonly events: number
+  /** An event counts once for each consumer that misses it. */
+  readonly missing: number
+  /** Whether everything was checked, and every event is accounted for. */
+  readonly complete: boolean
+  /** Where it looked for consumers. */
+  readonly stacks: readonly string[]
+  readonly consumers: readonly ConsumerResult[]
+  /** The events that no consumer wanted. It is empty unless all consumers were checked. */
+  readonly unwanted: readonly UnwantedType[]
+  /** What there is no way to check. */
+  readonly gaps: readonly string[]
+  /** What could not be read, and how to fix that. It includes each consumer's `error`. */
+  readonly errors: readonly string[]
+}
+
+export const NO_EVENTS = {
+  handled: 0,
+  held: 0,
+  dead: 0,
+  dropped: 0,
+  skipped: 0,
+  noHandler: 0,
+  missing: 0,
+  earlier: 0,
+  unknown: 0,
+} as const
+
+export type Counts = Record<keyof typeof NO_EVENTS, number>
+
+export interface ConsumerResult {
+  readonly name: string
+  /** Why it was not checked. All counts are 0 then. */
+  readonly error: string | null
+  readonly counts: Counts
+  /** Oldest first, and an aggregate's events in the order of their versions. */
+  readonly missing: readonly MissingEvent[]
+  /** The rest of `missing` may still be in its queues. */
+  readonly lostAtLeast: number
+  readonly unknown: readonly UnknownEvents[]
+  /** How many it handled before its `effects` changed. It would run them again. */
+  readonly withFormerEffects: number
+}
+
+export interface MissingEvent {
+  readonly eventId: string
+  readonly type: string
+  readonly aggregateType: string
+  readonly aggregateId: string
+  readonly aggregateVersion: number | null
+  readonly publishedAt: string
+}
+
+export interface UnknownEvents {
+  readonly reason: string
+  readonly events: number
+  /** The first few. */
+  readonly eventIds: readonly string[]
+}
+
+export interface UnwantedType {
+  readonly type: string
+  readonly schemaVersion: number | null
+  readonly events: number
+}

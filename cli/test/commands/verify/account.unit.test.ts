@@ -1,0 +1,96 @@
+import { expect, it } from 'vitest'
+import { FakeClock, START } from '../../../../test/support/fake-clock.js'
+import { Account, MAX_OPEN, SETTLE } from '../../../commands/verify/account.js'
+import type { CheckedEvent } from '../../../commands/verify/checked-event.js'
+import type { Judged, Wanted } from '../../../commands/verify/look.js'
+
+const HOUR = 3_600_000
+
+function eventOf(eventId: string, age: number = HOUR, more: Partial<CheckedEvent> = {}): Wanted {
+  const publishedAt = START - age
+  const names = { eventId, type: 'Placed', aggregateType: 'Order', aggregateId: eventId }
+  const occurredAt = new Date(publishedAt).toISOString()
+  return {
+    event: { ...names, status: 'published', publishedAt, occurredAt, ...more },
+    debt: { kind: 'owed' },
+  }
+}
+
+interface World {
+  /** After how many milliseconds each event is handled. @default - never */
+  readonly handledAfter?: Readonly<Record<string, number>>
+  readonly queued?: (elapsed: number) => number
+}
+
+async function settle(events: readonly Wanted[], { handledAfter = {}, queued = () => 0 }: World = {}) {
+  const clock = new FakeClock()
+  const elapsed = (): number => clock.now() - START
+  const judged = (one: Wanted): Judged =>
+    elapsed() >= (handledAfter[one.event.eventId] ?? Number.POSITIVE_INFINITY)
+      ? { ...one, record: { kind: 'handled' }, verdict: { kind: 'handled' } }
+      : { ...one, record: { kind: 'absent' }, verdict: { kind: 'outstanding', isOvertaken: false } }
+  const account = new Account({
+    look: () => ({ judge: async (batch) => batch.map(judged) }),
+    backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false }),
+  })
+  await account.enter(events)
+  const balance = await account.close(clock, () => undefined)
+  return { ...balance, missing: balance.missing.map(({ event }) => event.eventId), waited: elapsed() }
+}
+
+it('does not wait for an old loss, or for a new event that is handled', async () => {
+  expect(await settle([eventOf('old'), eventOf('new', 1)], { handledAfter: { new: 0 } })).toMatchObject({
+    missing: ['old'],
+    waited: 0,
+  })
+})
+
+it('waits for a new event before it calls it missing', async () => {
+  expect(await settle([eventOf('a', 1)])).toMatchObject({ missing: ['a'], waited: SETTLE })
+})
+
+it('stops waiting when the event arrives', async () => {
+  expect(await settle([eventOf('a', 1)], { handledAfter: { a: 3_000 } })).toMatchObject({
+    counts: { handled: 1, missing: 0 },
+    waited: 3_000,
+  })
+})
+
+it("is not fooled by SQS's counts while they are a minute behind", async () => {
+  expect(await settle([eventOf('a', 1)], { queued: (elapsed) => Number(elapsed > 60_000) })).toMatchObject({
+    missing: [],
+    unknown: [{ events: 1, eventIds: ['a'] }],
+    waited: SETTLE,
+  })
+})
+
+it('counts a message that enters the queue during a look', async () => {
+  const counts = [0]
+  expect(await settle([eventOf('a')], { queued: () => counts.pop() ?? 1 })).toMatchObject({ missing: [] })
+})
+
+it('finds a loss in a quiet moment of a busy queue', async () => {
+  expect(await settle([eventOf('a')], { queued: (elapsed) => (elapsed === 7_000 ? 0 : 20) })).toMatchObject({
+    missing: ['a'],
+  })
+})
+
+it("sorts by time, but by version if the writers' clocks disagree", async () => {
+  const version = (number: number, age: number) =>
+    eventOf(`v${number}`, HOUR + age, {
+      aggregateId: 'one',
+      position: { version: number, index: 0, count: 1 },
+    })
+  expect((await settle([version(1, 1), eventOf('other', HOUR + 2), version(2, 3)])).missing).toEqual([
+    'v1',
+    'other',
+    'v2',
+  ])
+})
+
+it('remembers only the oldest of a huge loss, and counts the rest', async () => {
+  const events = Array.from({ length: MAX_OPEN + 2 }, (_, number) => eventOf(`e${number}`, HOUR + number))
+  const { counts, unknown } = await settle(events)
+  expect(counts).toMatchObject({ missing: MAX_OPEN, unknown: 2 })
+  expect(unknown).toMatchObject([{ eventIds: ['e1', 'e0'] }])
+})

@@ -1,0 +1,30 @@
+import { defineConsumer, defineEvent } from 'serverless-outbox'
+import { z } from 'zod'
+
+const schema = z.object({
+  total: z.number().optional(),
+  /** How Shipping and View fail: for good, or until a time in milliseconds. */
+  isBad: z.boolean().optional(),
+  failsUntil: z.number().optional(),
+})
+
+export type Data = z.infer<typeof schema>
+
+export const orderEvent = (type: string) => defineEvent(type, { version: 1, aggregateType: 'Order', schema })
+
+/** The stack passes this to the function as JSON, so one bundle serves every consumer and every version. */
+export interface Declared {
+  readonly name: string
+  readonly types: readonly string[]
+  readonly effects?: 'outside' | 'transaction' | 'repeatable'
+  readonly order?: 'fromFirst'
+  readonly dropsResult?: boolean
+}
+
+export function definitionOf({ name, types, effects = 'transaction', order }: Declared) {
+  return defineConsumer(name, {
+    events: types.map(orderEvent),
+    effects: effects as 'transaction',
+    order: order as undefined,
+  })
+}

@@ -1,0 +1,39 @@
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb'
+import { type ConsumedEvent, createConsumer, PermanentError, type Transaction } from 'serverless-outbox'
+import { type Data, type Declared, definitionOf } from './definitions.js'
+
+const declared: Declared = JSON.parse(process.env['DECLARED'] ?? '')
+const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}))
+
+type Event = ConsumedEvent<string, Data>
+
+/** Appends the event's version to its aggregate's item, so a repeat or a wrong order shows. */
+function effectOf({ aggregateId, aggregateVersion = 0 }: Event) {
+  return {
+    TableName: process.env['EFFECTS'],
+    Key: { pk: declared.name, sk: aggregateId },
+    UpdateExpression: 'SET seen = list_append(if_not_exists(seen, :none), :version)',
+    ExpressionAttributeValues: { ':none': [], ':version': [aggregateVersion] },
+  }
+}
+
+function inTransaction(event: Event, tx: Transaction): void {
+  if (event.data.isBad) throw new PermanentError('Rejected')
+  if (Date.now() < (event.data.failsUntil ?? 0)) throw new Error('down')
+  tx.update(effectOf(event))
+}
+
+const outside = (event: Event) => documents.send(new UpdateCommand(effectOf(event)))
+const handle = (declared.effects ?? 'transaction') === 'transaction' ? inTransaction : outside
+
+const consumer = createConsumer(
+  definitionOf(declared),
+  Object.fromEntries(declared.types.map((type) => [type, handle])),
+  declared.name === 'Shipping' ? { onReplay: 'ignore' } : {},
+)
+
+export const handler = async (...args: Parameters<typeof consumer>) => {
+  const result = await consumer(...args)
+  return declared.dropsResult ? undefined : result
+}

@@ -1,0 +1,112 @@
+import { expect, it } from 'vitest'
+import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
+import type { SkipRecord } from '../../../commands/shared/events/drop-records.js'
+import { type Case, lossOf, verdictOf } from '../../../commands/verify/verdict.js'
+
+const DAY = 86_400_000
+const NOW = 100 * DAY
+const daysAgo = (days: number): string => new Date(NOW - days * DAY).toISOString()
+const at = (version: number) => ({ version, index: 0, count: 1 })
+
+const event = {
+  eventId: 'e',
+  occurredAt: daysAgo(2),
+  publishedAt: NOW - 2 * DAY,
+  status: 'published',
+  position: at(5),
+} as const
+const inbox = {
+  tableName: 'table',
+  keys: { partitionKey: 'pk' },
+  ttlAttribute: 'ttl',
+  ttlSeconds: 30 * 86_400,
+}
+const consumer = {
+  name: 'View',
+  inbox,
+  patterns: [{}],
+  letters: [],
+  letterGaps: [],
+  queued: 0,
+  undelivered: 0,
+}
+const LOST: Case = {
+  event,
+  consumer,
+  debt: { kind: 'owed' },
+  record: { kind: 'absent' },
+  progress: { heldIds: [] },
+  drops: [],
+  skips: [],
+  letterSeconds: 14 * 86_400,
+  now: NOW,
+}
+
+const ordered = (version: number) => ({
+  consumer: { ...consumer, hasHold: true },
+  progress: { position: at(version), heldIds: [] },
+})
+const noHandler = { debt: { kind: 'no-handler', wasDue: true } } as const
+const skip = (from: number, to: number, days: number) =>
+  ({ from: at(from), to: at(to), isBack: to <= from, skippedAt: daysAgo(days) }) as unknown as SkipRecord
+
+it.each<[string, Partial<Case>, string]>([
+  ['nothing mentions it', {}, 'outstanding'],
+  [
+    'it was scheduled for longer than the inbox remembers',
+    { event: { ...event, occurredAt: daysAgo(90) } },
+    'outstanding',
+  ],
+  ['the position has passed it, but it has a handler now', ordered(9), 'outstanding'],
+  ['it has no handler, but later events wait for it', { ...ordered(4), ...noHandler }, 'outstanding'],
+  ['a skip ended just before it', { skips: [skip(1, 5, 1)] }, 'outstanding'],
+  ['its version was skipped in an earlier life', { skips: [skip(9, 1, 3), skip(1, 7, 4)] }, 'outstanding'],
+  ['it has no handler, and the position has passed it', { ...ordered(5), ...noHandler }, 'noHandler'],
+  [
+    'it has no handler, and was never due',
+    { ...ordered(4), debt: { kind: 'no-handler', wasDue: false } },
+    'noHandler',
+  ],
+  ['it has no handler, and nothing waits', noHandler, 'noHandler'],
+  [
+    'it has no handler, and is of an earlier life',
+    { ...ordered(1), ...noHandler, skips: [skip(9, 1, 1)] },
+    'noHandler',
+  ],
+  ['it was skipped, and the consumer is no longer ordered', { skips: [skip(4, 6, 1)] }, 'skipped'],
+  ['it is older than the subscription', { debt: { kind: 'earlier' } }, 'earlier'],
+  [
+    'it is older, but a replay made it a dead letter',
+    { debt: { kind: 'earlier' }, consumer: { ...consumer, letters: [{ eventId: 'e' } as ShownLetter] } },
+    'dead',
+  ],
+  ['the versions have started again since', { ...ordered(1), skips: [skip(9, 1, 1)] }, 'unknown'],
+  ['the consumer had another inbox', { debt: { kind: 'maybe', reason: 'inbox' } }, 'unknown'],
+  ['there is no inbox', { consumer: { ...consumer, inbox: undefined } }, 'unknown'],
+  [
+    'the inbox has forgotten it',
+    { consumer: { ...consumer, inbox: { ...inbox, ttlSeconds: 86_400 } } },
+    'unknown',
+  ],
+  ['another Region may have published it', { event: { ...event, mayBeForeign: true } }, 'unknown'],
+  ['it is bare', { event: { ...event, detail: {} } }, 'unknown'],
+  ['its outside effect never finished', { record: { kind: 'started', until: 0 } }, 'unknown'],
+  ['its dead letter may have expired', { letterSeconds: 86_400 }, 'unknown'],
+  ['a dead letter is out of sight', { consumer: { ...consumer, letterGaps: ['hidden'] } }, 'unknown'],
+])('judges an event if %s', (_, facts, kind) => {
+  expect(verdictOf({ ...LOST, ...facts }).kind).toBe(kind)
+})
+
+it.each([
+  [0, {}, 8],
+  [0, { queued: 1 }, 7],
+  [3, { queued: 4, undelivered: 2 }, 5],
+  [3, { queued: 0 }, 8],
+  [0, { queued: 8 }, undefined],
+  [3, { undelivered: 8 }, undefined],
+  [0, { isOnBus: true }, undefined],
+])('with 8 outstanding, %i held and the backlog %j, proves a loss of %s', (held, backlog, atLeast) => {
+  expect(lossOf(8, held, { queued: 0, undelivered: 0, isOnBus: false, ...backlog })).toEqual(
+    atLeast === undefined ? { doubt: expect.any(String) } : { atLeast },
+  )
+})
