@@ -65,6 +65,8 @@ function mainOutbox(stack: Stack): TransactionalOutbox {
   recordEffects(standard)
   addOutputs(stack, {
     MainSweeper: outbox.sweeperFunction.functionName,
+    StandardRule: standard.rule.ruleArn,
+    StandardQueueArn: standard.queue.queueArn,
     StandardKeeper: standard.retries?.keeperFunction.functionName,
     StandardStalled: outbox.monitoring?.monitorConsumer(standard).consumerStalled.alarmName,
   })
@@ -167,6 +169,10 @@ function addNeighbour(stack: Stack, main: TransactionalOutbox, blocked: Transact
     [deadLetterQueue.queueArn, relayFailureQueue.queueArn],
   )
   archiveBucket?.grantReadWrite(neighbour)
+  // A check deploys a mapping between the two.
+  const idle = new Queue(stack, 'Idle', encryptedQueue(undefined))
+  idle.grantConsumeMessages(neighbour)
+  addOutputs(stack, { IdleArn: idle.queueArn })
 }
 
 /** Copies the outbox's events to a queue, where the checks can see exactly what came out of the bus. */

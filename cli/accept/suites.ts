@@ -7,7 +7,7 @@ import { addCustomBusResources } from './stack-custom-bus.js'
 
 /** What `outbox accept` deploys and checks. */
 export const SUITES: readonly Suite[] = [
-  { id: 'classic', addResources: addAcceptanceResources, checks: CHECKS },
+  { id: 'classic', addResources: addAcceptanceResources, checks: CHECKS, stackOfChecks: EXTRA_STACK },
   {
     id: 'custom',
     addResources: addCustomBusResources,

@@ -1,6 +1,7 @@
 import type { Check } from '../check.js'
 import { ALARM_CHECKS } from './alarms.js'
 import { BUS_CHECKS } from './bus.js'
+import { TRANSACTION_CONFLICTS } from './conflicts.js'
 import { CONSUMER_ALARM_CHECKS } from './consumer-alarms.js'
 import { CONSUMER_CHECKS } from './consumers.js'
 import { DELIVERY_CHECKS } from './delivery.js'
@@ -9,8 +10,9 @@ import { OUTAGE_CHECKS } from './outages.js'
 import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
 import { RECOVERY_CHECKS } from './recovery.js'
+import { REDEPLOYMENT_CHECKS } from './redeployment.js'
 import { RETRY_CHECKS } from './retries.js'
-import { STACK_EVENT_VARIABLES } from './stack-events.js'
+import { STACK_EVENT_RULE, STACK_EVENT_VARIABLES } from './stack-events.js'
 import { STREAM_CHECKS } from './stream.js'
 import { TABLE_CHECKS } from './table.js'
 
@@ -30,4 +32,7 @@ export const CHECKS: readonly Check[] = [
   ...KEEPER_CHECKS,
   ...PAUSE_CHECKS,
   STACK_EVENT_VARIABLES,
+  STACK_EVENT_RULE,
+  ...REDEPLOYMENT_CHECKS,
+  TRANSACTION_CONFLICTS,
 ]

@@ -1,32 +1,54 @@
-// The commands learn a former consumer name, source or table only from the variables in a stack's events.
+// The commands learn a former consumer name, source or table, and what a consumer was subscribed to, only from a stack's events.
 
+import { isDeepStrictEqual } from 'node:util'
 import {
   CloudFormationClient,
   paginateDescribeStackEvents,
   type StackEvent,
 } from '@aws-sdk/client-cloudformation'
+import { DescribeRuleCommand, EventBridgeClient } from '@aws-sdk/client-eventbridge'
+import { DescribeSubscriberCommand, EventBridgeV2Client } from '@aws-sdk/client-eventbridgev2'
 import { GetFunctionConfigurationCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { isPlainObject, parseJson } from '../../../lib/util/json.js'
-import { CannotRun, type Check, type CheckContext } from '../check.js'
+import { CannotRun, type Check, type CheckContext, type Finding } from '../check.js'
 
 /** The outputs with the names of the two kinds of function that the commands look at. */
 const FUNCTIONS = ['StandardConsumer', 'MainSweeper']
 
-async function creations({ client, output }: CheckContext): Promise<StackEvent[]> {
-  const input = { StackName: output('StackName') }
+/** The events in which a resource of this type was created or updated, oldest first. */
+export async function completions(
+  { client }: CheckContext,
+  StackName: string,
+  type: string,
+): Promise<StackEvent[]> {
   const events: StackEvent[] = []
-  for await (const page of paginateDescribeStackEvents({ client: client(CloudFormationClient) }, input))
+  for await (const page of paginateDescribeStackEvents(
+    { client: client(CloudFormationClient) },
+    { StackName },
+  ))
     events.push(...(page.StackEvents ?? []))
-  return events.filter(
-    ({ ResourceType, ResourceStatus }) =>
-      ResourceType === 'AWS::Lambda::Function' && ResourceStatus === 'CREATE_COMPLETE',
-  )
+  return events
+    .filter(
+      ({ ResourceType, ResourceStatus = '' }) =>
+        ResourceType === type && /^(CREATE|UPDATE)_COMPLETE$/.test(ResourceStatus),
+    )
+    .reverse()
 }
 
-function variablesIn({ ResourceProperties }: StackEvent): unknown {
-  const properties = parseJson(ResourceProperties)
-  const environment = isPlainObject(properties) ? properties['Environment'] : undefined
-  return isPlainObject(environment) ? environment['Variables'] : undefined
+/** @param path such as `Targets.0.Arn`. A value that is JSON in a string is parsed. */
+export function propertyOf({ ResourceProperties }: StackEvent, path: string): unknown {
+  const value = path
+    .split('.')
+    .reduce<unknown>((outer, name) => Object(outer)[name], parseJson(ResourceProperties))
+  return typeof value === 'string' ? (parseJson(value) ?? value) : value
+}
+
+/** The commands allow for numbers and booleans that became text. */
+export function sameAsText(one: object, other: object): boolean {
+  const [a, b] = [one, other].map((value) =>
+    JSON.parse(JSON.stringify(value), (_, inner) => (typeof inner === 'object' ? inner : String(inner))),
+  )
+  return isDeepStrictEqual(a, b)
 }
 
 export const STACK_EVENT_VARIABLES: Check = {
@@ -37,12 +59,12 @@ export const STACK_EVENT_VARIABLES: Check = {
   dependents: ['cli/commands/shared/leftovers/stack-history.ts', 'docs/guarantees.md'],
   expected: 'as deployed',
   run: async (context) => {
-    const events = await creations(context)
+    const events = await completions(context, context.output('StackName'), 'AWS::Lambda::Function')
     for (const id of FUNCTIONS) {
       const FunctionName = context.output(id)
       const event = events.find(({ PhysicalResourceId }) => PhysicalResourceId === FunctionName)
       if (event === undefined) return `${id}: no event`
-      const recorded = variablesIn(event)
+      const recorded = propertyOf(event, 'Environment.Variables')
       if (!isPlainObject(recorded)) return { actual: `${id}: no variables`, detail: event.ResourceProperties }
       const { Environment } = await context
         .client(LambdaClient)
@@ -55,5 +77,70 @@ export const STACK_EVENT_VARIABLES: Check = {
       return { actual: `${id}: other values`, detail }
     }
     return 'as deployed'
+  },
+}
+
+const ROUTE_DEPENDENTS = ['cli/commands/shared/deployment/deployed-route.ts', 'docs/guarantees.md']
+
+function compared(recorded: readonly unknown[], live: readonly unknown[]): Finding | string {
+  if (sameAsText(recorded, live)) return 'as deployed'
+  return { actual: 'other values', detail: `${JSON.stringify(recorded)} instead of ${JSON.stringify(live)}` }
+}
+
+export const STACK_EVENT_RULE: Check = {
+  id: 'stack-event-rule',
+  kind: 'requirement',
+  assumption:
+    "The stack's event for a consumer's rule has the ID `<bus>|<rule>`, and its bus, pattern and queue.",
+  dependents: ROUTE_DEPENDENTS,
+  expected: 'as deployed',
+  run: async (context) => {
+    const { client, output } = context
+    const [, EventBusName, Name] = output('StandardRule').split('/')
+    const events = await completions(context, output('StackName'), 'AWS::Events::Rule')
+    const event = events.find(({ PhysicalResourceId }) => PhysicalResourceId === `${EventBusName}|${Name}`)
+    if (event === undefined) return 'no event'
+    const live = await client(EventBridgeClient).send(new DescribeRuleCommand({ EventBusName, Name }))
+    return compared(
+      ['EventBusName', 'Description', 'EventPattern', 'Targets.0.Arn'].map((path) => propertyOf(event, path)),
+      [EventBusName, live.Description, parseJson(live.EventPattern), output('StandardQueueArn')],
+    )
+  },
+}
+
+export const STACK_EVENT_SUBSCRIBER: Check = {
+  id: 'custom-stack-event',
+  kind: 'requirement',
+  assumption: "The stack's event for a consumer's subscriber has its bus, filters and queue.",
+  dependents: ROUTE_DEPENDENTS,
+  expected: 'as deployed',
+  run: async (context) => {
+    const { client, output } = context
+    const SubscriberArn = output('FifoSubscriber')
+    const events = await completions(context, output('StackName'), 'AWS::EventsV2::Subscriber')
+    const event = events.find(({ PhysicalResourceId }) => PhysicalResourceId === SubscriberArn)
+    if (event === undefined) return 'no event'
+    const live = await client(EventBridgeV2Client).send(new DescribeSubscriberCommand({ SubscriberArn }))
+    const byScope = (filters: unknown): object =>
+      Object.fromEntries(
+        [filters]
+          .flat()
+          .map(Object)
+          .map(({ Scope, Pattern }) => [Scope, parseJson(Pattern)]),
+      )
+    return compared(
+      [
+        ...['EventBusArn', 'Description', 'InvokeConfiguration.TargetArn'].map((path) =>
+          propertyOf(event, path),
+        ),
+        byScope(propertyOf(event, 'FilterConfiguration.Filters')),
+      ],
+      [
+        output('Bus'),
+        live.Description,
+        live.InvokeConfiguration?.TargetArn,
+        byScope(live.FilterConfiguration?.Filters),
+      ],
+    )
   },
 }

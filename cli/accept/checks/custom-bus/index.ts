@@ -10,6 +10,7 @@ import { AS_INTENDED, attempt } from '../attempts.js'
 import { poll, shared } from '../context.js'
 import { arrivalsOf, effectsOf, LATER, positions, readRow, stuck } from '../evidence.js'
 import { commit, prepareAs } from '../probe.js'
+import { STACK_EVENT_SUBSCRIBER } from '../stack-events.js'
 import { busPolicy, DEPLOYMENT_CHECKS } from './deployments.js'
 import { PAGE, testEvent } from './experiment.js'
 import { BILLED_SIZE, quietMinute, sumsOf } from './metrics.js'
@@ -157,4 +158,5 @@ export const CUSTOM_BUS_CHECKS: readonly Check[] = [
   ...SUBSCRIBER_CHECKS,
   ...DEPLOYMENT_CHECKS,
   BILLED_SIZE,
+  STACK_EVENT_SUBSCRIBER,
 ]

@@ -26,6 +26,7 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['custom-error-codes', 'differs', 'throttled: TOO_MUCH'],
   ['custom-fifo-rate', 'differs', 'missing'],
   ['custom-internal-error', 'differs', 'DEDUPLICATED and did not arrive'],
+  ['custom-stack-event', 'fail', 'other values'],
 ]
 
 const oddTemplates: Interceptor = ({ input }, next) => {
@@ -42,6 +43,12 @@ const oddTemplates: Interceptor = ({ input }, next) => {
   if (F) F.Properties.EventBusArn = 'ConcurrentModificationException'
   if (A) A.DeletionPolicy = 'Retain'
   return next({ ...input, TemplateBody: JSON.stringify({ Resources }) })
+}
+
+const maskedEvents: Interceptor = async ({ operation }, next) => {
+  const response = await next()
+  if (operation !== 'DescribeStackEvents') return response
+  return { ...response, body: Buffer.from(String(response.body).replaceAll('aws:Source', '****')) }
 }
 
 const failedOnce = new Set<string>()
@@ -84,6 +91,7 @@ beforeAll(async () => {
   failures.addPropertyDeletionOverride('ContentBasedDeduplication')
   cloud = await LocalCloud.start({ authoriser: simulatedAuthoriser(), assembly: app.synth().directory })
   cloud.intercept(oddTemplates)
+  cloud.intercept(maskedEvents)
   cloud.intercept(forgetfulBus)
   const { signal } = new AbortController()
   const run = new CheckRun({ settings: cloud.clientConfig, signal, localClock: cloud.clock })

@@ -45,6 +45,11 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['schedule-pause', 'fail', 'did not wait'],
   ['schedule-settings', 'fail', 'changed Description'],
   ['stack-event-variables', 'fail', 'MainSweeper: other values'],
+  ['stack-event-rule', 'fail', 'other values'],
+  ['stack-event-updates', 'fail', 'other patterns'],
+  ['stack-event-types', 'differs', 'string, boolean'],
+  ['mapping-pause-tagged', 'differs', 'Disabled'],
+  ['transaction-conflicts', 'differs', 'some'],
 ]
 
 function sabotage(stack: Stack): void {
@@ -104,7 +109,26 @@ const misreport: Interceptor = async ({ operation, caller, input }, next) => {
   if (operation === 'DescribeStackEvents') {
     const response = await next()
     const mappingId = new RegExp(`(${ENVIRONMENT.relayMappingId}[^,]*?)[0-9a-f-]{36}`, 'g')
-    return { ...response, body: Buffer.from(String(response.body).replace(mappingId, '$1****')) }
+    const body = String(response.body)
+      .replace(mappingId, '$1****')
+      .replaceAll('aggregateType', '****')
+      .replaceAll('[5]', '["5"]')
+    return { ...response, body: Buffer.from(body) }
+  }
+  // Like a deployment that leaves the mapping alone, and records nothing new for the rule.
+  if (operation === 'UpdateStack') {
+    const { Resources } = JSON.parse(String(input['TemplateBody']).replaceAll('second', 'first'))
+    return next({
+      ...input,
+      TemplateBody: JSON.stringify({ Resources: { ...Resources, More: { Type: 'AWS::SQS::Queue' } } }),
+    })
+  }
+  if (operation === 'TransactWriteItems' && JSON.stringify(input).includes('CONFLICT#2-0-1')) {
+    const CancellationReasons = [{ Code: 'None' }, { Code: 'TransactionConflict' }]
+    return {
+      ...jsonResponse({ __type: 'TransactionCanceledException', CancellationReasons }),
+      statusCode: 400,
+    }
   }
   return next()
 }
