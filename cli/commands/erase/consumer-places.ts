@@ -8,10 +8,12 @@ import type { Letter } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
-import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
+import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
+import type { Subscription } from '../shared/deployment/owed.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
+import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { plural } from '../text.js'
 import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
@@ -29,6 +31,9 @@ interface ConsumerPlaces {
 /** Each consumer's dead letters and queue. It never throws: what cannot be read is a place with a gap. */
 export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Promise<ConsumerPlaces> {
   const deployment = deploymentOf(erasure.clients, erasure.outbox)
+  const now = erasure.clock.now()
+  // Without them, an event that a position has passed is reported as not checked.
+  const deployed = once(() => readSubscriptions(deployment, { now, since: now }).catch(() => undefined))
   const letters: Place[] = []
   const queues: Place[] = []
   const consumers: Consumer[] = []
@@ -43,7 +48,9 @@ export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Prom
       const consumer = await deployment.consumer(route)
       consumers.push(consumer)
       letters.push(lettersPlace(erasure, route, consumer))
-      queues.push(queuePlace(erasure, route.patterns, consumer, feedback))
+      const subscription = async (): Promise<Subscription | undefined> =>
+        (await deployed())?.subscriptions.find(({ queueArn }) => queueArn === route.queueArn)
+      queues.push(queuePlace(erasure, route.patterns, consumer, feedback, subscription))
     } catch (error) {
       addUnread(route.name, error)
     }

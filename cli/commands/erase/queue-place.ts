@@ -6,6 +6,7 @@ import type { Feedback } from '../operation.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
+import { owed, type Subscription } from '../shared/deployment/owed.js'
 import { matchPatterns } from '../shared/events/pattern-match.js'
 import { restartsIn } from '../shared/events/places.js'
 import type { ConsumerEvidence } from '../shared/outcomes/evidence.js'
@@ -20,12 +21,16 @@ const DAY = 86_400_000
 const POLL_INTERVAL = 5_000
 const MAX_RETENTION_SECONDS = 14 * 86_400
 
+/** The consumer's deployed subscription, if the role may read it. */
+type ReadSubscription = () => Promise<Subscription | undefined>
+
 /** It erases nothing. Search it last, because it needs the other places' notes. */
 export function queuePlace(
   erasure: Erasure,
   patterns: readonly unknown[],
   consumer: Consumer,
   feedback: Feedback,
+  subscription: ReadSubscription,
 ): Place {
   const { notes } = erasure
   const name = `queue of ${consumer.name}`
@@ -47,7 +52,12 @@ export function queuePlace(
     if (events.length < meant.length) notChecked('its inbox knows an event without metadata by another ID')
     if (events.length === 0) return NOTHING
     try {
-      const queue = await readQueue(erasure, { ...consumer, inbox, patterns }, { events, wasDead }, feedback)
+      const queue = await readQueue(
+        erasure,
+        { ...consumer, inbox, patterns },
+        { events, wasDead, subscription },
+        feedback,
+      )
       const { held, unfinished: queued, unrecorded: unsure, setAside, passed } = queue
       for (const { eventId } of notes.dead.get(consumer.queueUrl) ?? []) wasDead.add(eventId)
       for (const { eventId } of [...held, ...queued]) notes.awaited.add(eventId)
@@ -112,6 +122,7 @@ interface Sought {
   readonly events: readonly PublishedEvent[]
   /** The IDs of those that were dead letters at an earlier check. */
   readonly wasDead: ReadonlySet<string | null>
+  readonly subscription: ReadSubscription
 }
 
 /** The events that can be in the queue. */
@@ -127,7 +138,7 @@ interface InQueue extends Readonly<Record<Group, readonly PublishedEvent[]>> {
 async function readQueue(
   { clients, outbox, aggregate, options, clock, notes }: Erasure,
   consumer: Consumer & Required<Pick<ConsumerEvidence, 'inbox' | 'patterns'>>,
-  { events, wasDead }: Sought,
+  { events, wasDead, subscription }: Sought,
   { progress }: Feedback,
 ): Promise<InQueue> {
   const url = Promise.resolve(consumer.queueUrl)
@@ -150,8 +161,13 @@ async function readQueue(
     const { outcomes, unread } = await readOutcomes(clients, evidence, facts, options)
     // The inbox is still worth checking for a role that may not read positions.
     for (const { part, error } of unread) if (part !== 'position' || !isDenied(error)) throw error
+    const deployed = outcomes.some(({ kind }) => kind === 'passed') ? await subscription() : undefined
+    // An event that had a handler was not ignored. It is late, and still runs when it arrives.
+    const isLate = events.map((event) => deployed && owed(deployed, event, event.publishedAt).kind === 'owed')
     const groups = outcomes
-      .map(({ kind }) => (kind === 'passed' && records === undefined ? 'unrecorded' : kind))
+      .map(({ kind }, at) =>
+        kind === 'passed' && (records === undefined || isLate[at]) ? 'unrecorded' : kind,
+      )
       .map((kind, at) => groupOf(kind, wasDead.has(events[at]?.eventId ?? '')))
     const of = (group: Group): PublishedEvent[] =>
       events.filter(

@@ -35,6 +35,7 @@ async function check({
   reached = 0,
   readsRecords = true,
   hasRestarted = false,
+  handlerAge = 0,
   options = {},
 }) {
   const { source, outbox, clock, sqs, table } = setUpDeadLetters([], [], { inbox, hasHold })
@@ -71,7 +72,11 @@ async function check({
   if (isDead) notes.dead.set(source.consumer.queueUrl, [letter])
   const erasure = { clients: source.clients, outbox, aggregate, options, clock, notes }
   const patterns = [{ 'detail-type': ['Paid'], detail: { data: filter } }]
-  const { find } = queuePlace(erasure, patterns, source.consumer, UNATTENDED)
+  const periods = [{ from: START - handlerAge, patterns, unprovenPatterns: [], handles: () => true }]
+  const route = { name: 'Mail', queueArn: '', undeliveredArns: [], patterns }
+  const { find } = queuePlace(erasure, patterns, source.consumer, UNATTENDED, async () =>
+    handlerAge === 0 ? undefined : { ...route, stack: 'Shop', periods, sources: [], sameInboxSince: 0 },
+  )
   return { ...(await find()), find, notes, waited: clock.now() - START }
 }
 
@@ -111,12 +116,21 @@ it.each([
   expect(await isAwaited(facts)).toBe(false)
 })
 
+it.each([
+  ['stops for', 'had a handler', {}, 1],
+  ['erases', 'is older than its handler', { handlerAge: HOUR / 2 }, 0],
+  ['erases', 'is beside an empty queue', { count: 0 }, 0],
+  ['erases', 'had a handler, with --undelivered', GO_AHEAD, 0],
+])('%s an event below the position that %s', async (_, __, facts, gaps) => {
+  expect((await check({ reached: 3, handlerAge: DAY, ...facts })).gaps).toHaveLength(gaps)
+})
+
 it('believes a count of 0 at once if every event is accounted for', async () => {
   expect((await check({ count: 0, effect: 'COMPLETED' })).waited).toBe(0)
 })
 
 it('says until when it waits for an event that the filter may have excluded', async () => {
-  const { gaps } = await check({ filter: { city: [{ wildcard: 'B*n' }] } })
+  const { gaps } = await check({ filter: { cents: [{ numeric: ['>', 5.0000001] }] } })
   expect(gaps[0]).toContain(`queue is empty, or after ${new Date(START - HOUR + 15 * DAY).toISOString()}`)
 })
 
@@ -142,7 +156,7 @@ it.each([
   ['a consumer without order may have ignored', { hasHold: false }],
   ['may have been skipped, because the skips cannot be read', { reached: 3, readsRecords: false }],
   ['a later one may have overtaken', { hasHold: false, reached: 3 }],
-  ['a filter may have excluded', { filter: { city: [{ wildcard: 'B*n' }] } }],
+  ['a filter may have excluded', { filter: { cents: [{ numeric: ['>', 5.0000001] }] } }],
   ['is below a position from before the versions started again', { reached: 3, hasRestarted: true }],
 ])('needs --undelivered, and no more, for an event that %s', async (_, facts) => {
   expect(await check(facts)).toMatchObject({ undelivered: { length: 1 }, gaps: { length: 1 } })
