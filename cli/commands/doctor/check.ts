@@ -19,7 +19,7 @@ export interface Finding {
    */
   readonly mend?: string
   /**
-   * Set if everything works as it was deployed, but a safeguard is missing. The result is then `ok`, because programs
+   * Set if a safeguard is missing, an alarm fires or a pattern was changed. The result is then `ok`, because programs
    * rely on its three values.
    */
   readonly isWarning?: true
@@ -46,6 +46,8 @@ export const warning = (what: string, mend: string): Answer => ({ result: 'ok', 
 export const problem = (what: string, mend: string): Answer => ({ result: 'problem', what, mend })
 
 export const unknown = (what: string, mend?: string): Answer => ({ result: 'unknown', what, mend })
+
+export const SEND_MISSED = 'then find and send what it missed with `outbox verify --resend`'
 
 /** The fix for a resource that was changed or deleted by hand. */
 export function undoManualChange({ stack }: OutboxResources): string {

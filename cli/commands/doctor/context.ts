@@ -8,7 +8,6 @@ import { keyOf, SHARD_NAMES, shardKey } from '../../../lib/store/row.js'
 import { type Clock, systemClock } from '../../../lib/util/clock.js'
 import { isDenied } from '../errors.js'
 import type { ConsumerOptions } from '../options.js'
-import { Alarms } from '../shared/aws/alarms.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -28,7 +27,6 @@ export interface DoctorContext extends Deployment {
   readonly subscribers: () => Promise<Subscribers>
   /** Those that subscribe to the outbox's source. @throws CliError or the SDK's error when they cannot be listed */
   readonly consumers: () => Promise<Consumers>
-  readonly alarms: () => Promise<Alarms>
 }
 
 interface Consumers {
@@ -65,7 +63,6 @@ export async function doctorContextOf(
       const found = await subscribedRoutes(deployment)
       return { routes: found.routes, read: await readConsumers(deployment, found, { stack: outbox.stack }) }
     }),
-    alarms: once(() => Alarms.read(clients)),
     sample: once(() => indexSample(clients, outbox, region)),
   }
 }

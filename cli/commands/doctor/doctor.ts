@@ -7,12 +7,14 @@ import { archiveBucket, archiveDelay } from './checks/archive.js'
 import { busPolicy, customBus, customBusPolicy, eventBus } from './checks/bus.js'
 import { connections } from './checks/connections.js'
 import { consumerMessages } from './checks/consumers.js'
+import { firingAlarms } from './checks/firing-alarms.js'
 import { functionEnvironments, sweepSchedule } from './checks/functions.js'
 import { guarantees, outboxAlarms } from './checks/guarantees.js'
 import { inboxesFirst, leftBehind } from './checks/left-behind.js'
 import { classicRules } from './checks/migration.js'
 import { movingLetters } from './checks/moving-letters.js'
 import { otherRules, otherSubscribers } from './checks/other-targets.js'
+import { patterns } from './checks/patterns.js'
 import { pausedDelivery } from './checks/pause.js'
 import { permissions } from './checks/permissions.js'
 import { deadLetterQueue, redriveQueue, relayFailureQueue } from './checks/queues.js'
@@ -51,8 +53,9 @@ export async function diagnose(
   }
 }
 
-/** Ordered along an event's path through the outbox. */
+/** After the alarms, they are ordered along an event's path through the outbox. */
 export const CHECKS: readonly Check[] = [
+  firingAlarms,
   tableExists,
   tableKeys,
   tableTtl,
@@ -73,6 +76,7 @@ export const CHECKS: readonly Check[] = [
   customBusPolicy,
   subscriberStates,
   connections,
+  patterns,
   undeliveredEvents,
   classicRules,
   deadLetterQueue,

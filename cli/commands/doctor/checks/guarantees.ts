@@ -147,7 +147,8 @@ function notifying(notices: readonly Notice[] | undefined, addTopic: string): Pa
   const names = new Set(
     notices.flatMap(({ actions }) => actions.map((arn) => arn.split(':').slice(5).join(':'))),
   )
-  return { text: `alarms notify ${[...names].sort().join(', ')}` }
+  // The operators' grants do not allow reading a topic.
+  return { text: `alarms go to ${[...names].sort().join(', ')} (subscribers not checked)` }
 }
 
 const UNITS = [

@@ -83,7 +83,7 @@ async function stillListening(
       answers.push(
         problem(
           `${name} still listens to the former source ${address}, so it gets no new events`,
-          `deploy it with today's source, then run \`outbox replay --to ${shellWord(name)} --consumer-stack <name> --since ${new Date(leftAt).toISOString()}\`. ` +
+          `deploy it with today's source, then run \`outbox verify --consumer ${shellWord(name)} --since ${new Date(leftAt).toISOString()}\` to see what it missed. ` +
             `If it is meant to listen to another outbox, ignore this until ${dayText(leftAt + RECENT)}`,
         ),
       )

@@ -5,7 +5,7 @@ import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { queueDepth, queueUrl } from '../../shared/aws/queues.js'
 import { plural } from '../../text.js'
-import { type Answer, type Check, ok, problem, undoManualChange, unknown } from '../check.js'
+import { type Answer, type Check, ok, problem, SEND_MISSED, undoManualChange, unknown } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 export const subscriberStates: Check = {
@@ -24,7 +24,7 @@ export const subscriberStates: Check = {
         .map((arn) =>
           problem(
             `The subscriber ${arn} was deleted, so its consumer gets no events`,
-            `${undoManualChange(context.outbox)}; then send what it missed with \`outbox replay --to\``,
+            `${undoManualChange(context.outbox)}; ${SEND_MISSED}`,
           ),
         ),
       ...onBus.filter(({ state }) => state !== 'RUNNING').map((one) => notRunning(one, isOurs(one))),

@@ -18,12 +18,22 @@ export interface Notice {
   readonly isMuted: boolean
 }
 
+interface WatchedOutbox {
+  readonly name: string
+  readonly stacks: readonly string[]
+  /** Of its consumers. */
+  readonly queueNames: readonly string[]
+}
+
 const STALLED = 'consumer-stalled'
 
 /** A consumer lacks this alarm if version 0.3.0 or earlier deployed it, or if its stack is full. */
 export function hasStalledAlarm(notices: readonly Notice[] = []): boolean {
   return notices.some(({ alarm }) => alarm.endsWith(`-${STALLED}`))
 }
+
+/** How an alarm's description names its outbox. */
+const OUTBOX_FLAGS = /--stack ([\w-]+)(?: --outbox ([^`]+))?/
 
 const PAGE_SIZE = 100
 const MAX_PAGES = 50
@@ -87,16 +97,35 @@ export class Alarms {
 
   /**
    * The names of the alarms `consumer-stalled` that watch none of these queues, unless their description says that
-   * their outbox is in none of these stacks.
+   * their outbox is in none of these stacks, or has another name.
    */
-  ofOtherQueues(queueNames: readonly string[], stacks: readonly string[]): string[] {
+  ofOtherQueues(queueNames: readonly string[], stacks: readonly string[], outboxName?: string): string[] {
     return this.#metric.flatMap((alarm) => {
       const { AlarmName = '', AlarmDescription = '' } = alarm
-      const stack = /--stack ([\w-]+)/.exec(AlarmDescription)?.[1]
+      const [, stack, outbox = outboxName] = OUTBOX_FLAGS.exec(AlarmDescription) ?? []
+      if (outbox !== (outboxName ?? outbox)) return []
       const isOther =
         AlarmName === `${ownerOf(alarm)}-${STALLED}` && !queueNames.some((name) => watches(alarm, name))
       return isOther && (stack === undefined || stacks.includes(stack)) ? AlarmName : []
     })
+  }
+
+  /** The construct's alarms that are firing. If the bus has lost a consumer, its descriptions still name the outbox. */
+  firing({ name, stacks, queueNames }: WatchedOutbox): { name: string; description: string }[] {
+    const isOurs = (alarm: MetricAlarm): boolean => {
+      const [, stack = '', outbox = name] = OUTBOX_FLAGS.exec(alarm.AlarmDescription ?? '') ?? []
+      return (stacks.includes(stack) && outbox === name) || queueNames.some((queue) => watches(alarm, queue))
+    }
+    const owners = new Set<string | undefined>([
+      name,
+      ...this.#metric.filter(isOurs).flatMap((alarm) => ownerOf(alarm) ?? []),
+    ])
+    return this.#metric
+      .filter((alarm) => alarm.StateValue === 'ALARM' && owners.has(ownerOf(alarm)))
+      .map(({ AlarmName = '', AlarmDescription = '' }) => ({
+        name: AlarmName,
+        description: AlarmDescription,
+      }))
   }
 
   #notice(alarm: Alarm): Notice {

@@ -30,6 +30,8 @@ export interface Consumer {
   /** The inbox that its construct gave it, if any. */
   readonly inbox?: InboxTable
   readonly hasHold?: boolean
+  /** Its function's variable that says which events it expects, and which of them it handles. */
+  readonly subscribed?: string
   /** Its app declares no enabled rule on the outbox's bus that fills its queue. */
   readonly expectsNoRule?: boolean
   /** The kind of its inbox, if its construct says so. */
@@ -96,6 +98,7 @@ async function describeHandler(
       mappingState: State,
       functionName: fn.FunctionName,
       hasHold: functionVariable(fn, ENVIRONMENT.holdDeadlineSeconds) !== undefined,
+      subscribed: functionVariable(fn, ENVIRONMENT.subscribed),
       expectsNoRule: functionVariable(fn, ENVIRONMENT.consumerExpectsNoRule) !== undefined,
       bucket: functionVariable(fn, ENVIRONMENT.consumerDeadLetterBucket),
       inbox: hasInbox ? inboxTable({ effects: 'transaction' }, fn.Environment?.Variables ?? {}) : undefined,

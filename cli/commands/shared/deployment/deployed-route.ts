@@ -95,6 +95,20 @@ function restoredEntry(entry: unknown): unknown {
   return { 'anything-but': Array.isArray(excluded) ? excluded.map(restoredEntry) : restoredEntry(excluded) }
 }
 
+/** It ignores the order of fields and values, and whether a value is text. */
+export function isSamePattern(deployed: unknown, live: unknown): boolean {
+  return canonical(deployed) === canonical(live)
+}
+
+function canonical(value: unknown): string {
+  if (Array.isArray(value)) return `[${[...new Set(value.map(canonical))].sort()}]`
+  if (!isPlainObject(value)) return JSON.stringify(String(value))
+  if (typeof value[UNTYPED] === 'string') return canonical(value[UNTYPED])
+  return `{${Object.entries(value)
+    .map(([name, inner]) => `${name}:${canonical(inner)}`)
+    .sort()}}`
+}
+
 function valueAt(value: unknown, ...path: string[]): unknown {
   return path.reduce((outer, name) => (isPlainObject(outer) ? outer[name] : undefined), value)
 }

@@ -12,6 +12,7 @@ import type { ScheduleSummary } from '@aws-sdk/client-scheduler'
 import { paginate } from '../../../../lib/aws/paginate.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { CliError } from '../../errors.js'
+import { Alarms } from '../aws/alarms.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { Subscriber, SubscriberDetails } from '../aws/custom-bus.js'
 import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
@@ -47,6 +48,8 @@ export interface Deployment {
   readonly subscriberDetails: (subscriber: Subscriber) => Promise<SubscriberDetails>
   /** A consumer's queues, function and inbox. @throws CliError when a part of it is gone */
   readonly consumer: (address: ConsumerAddress) => Promise<Consumer>
+  /** All of the Region's. @throws CliError when there are too many */
+  readonly alarms: () => Promise<Alarms>
 }
 
 /** It reads nothing yet. A command calls this once, and passes the result on. */
@@ -66,6 +69,7 @@ export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Depl
     sweepSchedule: once(() => findSweepSchedule(clients, outbox, stack)),
     functions: once(() => functionsOf(clients, outbox)),
     stack,
+    alarms: once(() => Alarms.read(clients)),
     rules: once(() => rulesOf(clients, bus())),
     // A rule has at most five targets, so there is one page.
     targets: onceEach(async ({ Name }: Rule) => {

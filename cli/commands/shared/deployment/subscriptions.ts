@@ -1,25 +1,27 @@
 // Reads each consumer's subscription from the events of its stack. The live rule would hide a manual change.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
-import { errorName } from '../../../../lib/errors.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
-import { stackOf } from '../aws/stack-contents.js'
+import type { ConsumerAddress } from '../consumers/consumer.js'
+import { queueName } from '../consumers/consumer-queue.js'
 import { matchPatterns } from '../events/pattern-match.js'
-import {
-  NESTED_STACK,
-  nameOf,
-  type Reach,
-  readHistory,
-  type StackHistory,
-} from '../leftovers/stack-history.js'
+import { nameOf, type Reach } from '../leftovers/stack-history.js'
+import { isSamePattern } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import { findConsumers } from './find-consumers.js'
 import type { Subscription } from './owed.js'
-import { asRulePattern, subscribersOnBus } from './routes.js'
-import { deployedConsumers, listensToOutbox, subscriptionOf, timelineOf } from './subscription-periods.js'
+import { asRulePattern, type FoundConsumers, subscribersOnBus } from './routes.js'
+import { plainId, StackHistories } from './stack-histories.js'
+import {
+  deployedConsumers,
+  listensToOutbox,
+  subscriptionOf,
+  type Timeline,
+  timelineOf,
+} from './subscription-periods.js'
 
 interface SubscriptionSearch {
   readonly now: number
@@ -29,6 +31,8 @@ interface SubscriptionSearch {
   readonly consumer?: string
   /** Another stack to search. With `consumer`, it must be there. */
   readonly consumerStack?: string
+  /** A rule that has never changed is only in the stack's oldest events. @default 'all' */
+  readonly reach?: Reach['reach']
 }
 
 export interface FoundSubscriptions {
@@ -36,7 +40,13 @@ export interface FoundSubscriptions {
   readonly subscriptions: readonly Subscription[]
   /** The consumers whose history could not be read. */
   readonly unread: readonly { readonly name: string; readonly error: CliError }[]
-  /** The stacks that were read. A consumer in any other is not found once its rule is deleted. */
+  /** The rules and subscribers whose live pattern is not the deployed one. */
+  readonly edited: readonly {
+    readonly id: string
+    readonly stack: string
+    readonly consumer: ConsumerAddress
+  }[]
+  /** The stacks that were read. A consumer in any other is not found if it has lost its rule, and has no alarms. */
   readonly stacks: readonly string[]
 }
 
@@ -46,15 +56,14 @@ export interface FoundSubscriptions {
  */
 export async function readSubscriptions(
   deployment: Deployment,
-  { now, since, consumer, consumerStack }: SubscriptionSearch,
+  { now, since, consumer, consumerStack, reach = 'all' }: SubscriptionSearch,
 ): Promise<FoundSubscriptions> {
   const { outbox } = deployment
   if (outbox.stack === undefined)
     throw new CliError(
       'Cannot tell what the consumers are subscribed to without their stack. Use --stack <name>',
     )
-  // A rule that has never changed is only in the stack's oldest events.
-  const stacks = new Stacks(deployment, { now, reach: 'all' })
+  const stacks = new StackHistories(deployment, { now, reach })
   for (const stack of [outbox.stack, consumerStack ?? outbox.stack])
     await stacks.read(stack).catch((error: unknown) => {
       throw unreadable(`stack ${stack}`, error)
@@ -63,23 +72,9 @@ export async function readSubscriptions(
   const onlyIn = consumer === undefined ? undefined : consumerStack
   const live = await findConsumers(deployment)
   const routes = await liveRoutes(deployment, stacks)
-  const errors = new Map<string | undefined, unknown>(live.unread.map(({ name, error }) => [name, error]))
-  for (const { id, name, queueArns } of routes) {
-    const fillsChosen = live.routes.some((one) => isChosen(one) && queueArns.includes(one.queueArn))
-    if (fillsChosen || (name !== undefined && isChosen({ name })))
-      await stacks.readOwnerOf(id).catch((error: unknown) => errors.set(name, error))
-  }
-  // A rule that was created again by hand is in no stack, but its consumer's function is.
-  for (const route of live.routes.filter(isChosen)) {
-    if (
-      routes.some(({ id, name, queueArns }) => name && queueArns.includes(route.queueArn) && stacks.has(id))
-    )
-      continue
-    await deployment
-      .consumer(route)
-      .then(({ functionName = '' }) => stacks.readOwnerOf(functionName))
-      .catch((error: unknown) => errors.set(route.name, errors.get(route.name) ?? error))
-  }
+  const errors = await readConsumerStacks(deployment, stacks, live, routes, isChosen)
+  const isFound = consumer !== undefined && (onlyIn !== undefined || live.routes.some(isChosen))
+  const unsearched = isFound ? [] : await followAlarms(deployment, stacks, live.routes)
 
   const timeline = timelineOf(stacks.histories, outbox)
   const deployed = deployedConsumers(timeline).filter((one) =>
@@ -112,9 +107,79 @@ export async function readSubscriptions(
   if (consumer !== undefined) assertOne(consumer, subscriptions.length + unread.length, namesOf(expected))
   return {
     subscriptions: subscriptions.sort((a, b) => a.name.localeCompare(b.name)),
-    unread,
+    unread: consumer === undefined ? [...unread, ...unsearched] : unread,
+    edited: editedRoutes(timeline, subscriptions, await liveRoutes(deployment, stacks)),
     stacks: stacks.histories.map(({ name }) => name),
   }
+}
+
+/** @returns why a consumer's stack could not be read, by the consumer's name */
+async function readConsumerStacks(
+  deployment: Deployment,
+  stacks: StackHistories,
+  live: FoundConsumers,
+  routes: readonly LiveRoute[],
+  isChosen: (consumer: { name: string }) => boolean,
+): Promise<ReadonlyMap<string | undefined, unknown>> {
+  const errors = new Map<string | undefined, unknown>(live.unread.map(({ name, error }) => [name, error]))
+  for (const { id, name, queueArns } of routes) {
+    const fillsChosen = live.routes.some((one) => isChosen(one) && queueArns.includes(one.queueArn))
+    if (fillsChosen || (name !== undefined && isChosen({ name })))
+      await stacks.readOwnerOf(id).catch((error: unknown) => errors.set(name, error))
+  }
+  // A rule that was created again by hand is in no stack, but its consumer's function is.
+  for (const route of live.routes.filter(isChosen)) {
+    if (
+      routes.some(({ id, name, queueArns }) => name && queueArns.includes(route.queueArn) && stacks.has(id))
+    )
+      continue
+    await deployment
+      .consumer(route)
+      .then(({ functionName = '' }) => stacks.readOwnerOf(functionName))
+      .catch((error: unknown) => errors.set(route.name, errors.get(route.name) ?? error))
+  }
+  return errors
+}
+
+/**
+ * The bus no longer knows a consumer whose rule was deleted, but its alarm leads to its stack.
+ *
+ * @returns what could not be searched. An alarm that does not name its outbox may be any app's, so it is not reported.
+ */
+async function followAlarms(
+  { alarms, outbox }: Deployment,
+  stacks: StackHistories,
+  known: readonly ConsumerAddress[],
+): Promise<FoundSubscriptions['unread']> {
+  const unread: { name: string; error: CliError }[] = []
+  const report = (name: string, error: unknown): undefined =>
+    void unread.push({ name, error: unreadable(name, error) })
+  const all = await alarms().catch((error: unknown) => report('consumers without a rule', error))
+  const queues = known.map(({ queueArn }) => queueName(queueArn))
+  const ofAnyApp = all?.ofOtherQueues(queues, []) ?? []
+  for (const alarm of all?.ofOtherQueues(
+    queues,
+    stacks.histories.map(({ name }) => name),
+    outbox.name,
+  ) ?? [])
+    await stacks.readOwnerOf(alarm).catch((error: unknown) => {
+      if (!isDenied(error) || !ofAnyApp.includes(alarm)) report(`the stack of ${alarm}`, error)
+    })
+  return unread
+}
+
+function editedRoutes(
+  { current }: Timeline,
+  consumers: readonly ConsumerAddress[],
+  live: readonly LiveRoute[],
+): FoundSubscriptions['edited'] {
+  return current.flatMap(({ physicalId, stack, route }) => {
+    const id = plainId(physicalId)
+    const pattern = live.find((one) => one.id === id)?.pattern
+    if (!route?.isOn || pattern === undefined || isSamePattern(route.pattern, pattern)) return []
+    const served = consumers.filter(({ queueArn }) => route.targets.some(({ arn }) => arn === queueArn))
+    return served.map((consumer) => ({ id, stack, consumer }))
+  })
 }
 
 function namesOf(consumers: readonly { readonly name: string }[]): string[] {
@@ -134,7 +199,7 @@ function unreadable(what: string, error: unknown): CliError {
   const about = `Cannot read the deployments of ${what}`
   if (error === undefined)
     return new CliError(
-      `${about}: no stack's events show its function and its rule or subscriber. Wait for a running deployment, name its stack with --consumer-stack <name>, or deploy a change to both, such as a tag`,
+      `${about}: the stack events that were read do not show its function and its rule or subscriber. Wait for a running deployment, name its stack with --consumer-stack <name>, or deploy a change to both, such as a tag`,
     )
   const why = isDenied(error)
     ? `you lack permission for ${deniedAction(error) ?? 'cloudformation:DescribeStackEvents'}: deploy \`outbox.grantOnCall(role)\`, or \`consumer.grantOperate(role)\` in another app`
@@ -156,77 +221,27 @@ interface LiveRoute {
  * The rules and subscribers that can lead to a consumer's stack. On the outbox's own bus, that includes those of another
  * source, which may be a manual change. `findConsumers` reports the ones that cannot be read.
  */
-async function liveRoutes(deployment: Deployment, stacks: Stacks): Promise<LiveRoute[]> {
+async function liveRoutes(deployment: Deployment, stacks: StackHistories): Promise<LiveRoute[]> {
   const { sources } = timelineOf(stacks.histories, deployment.outbox)
-  const matters = (bus: string, pattern: unknown): boolean =>
-    stacks.has(bus) || sources.some(({ source }) => matchPatterns([pattern], { source }) !== 'no')
+  const matters = (id: string, bus: string, pattern: unknown): boolean =>
+    stacks.has(id) ||
+    stacks.has(bus) ||
+    sources.some(({ source }) => matchPatterns([pattern], { source }) !== 'no')
   const bus = busName(outboxBuses(deployment.outbox).classic ?? '')
   const routes: LiveRoute[] = []
   for (const rule of await deployment.rules()) {
     const pattern = parseJson(rule.EventPattern)
-    if (pattern === undefined || !matters(bus, pattern)) continue
+    const id = plainId(`${bus}|${rule.Name}`)
+    if (pattern === undefined || !matters(id, bus, pattern)) continue
     const targets = rule.State === 'DISABLED' ? [] : await deployment.targets(rule).catch(() => [])
-    const id = bus === 'default' ? `${rule.Name}` : `${bus}|${rule.Name}`
     routes.push({ id, name: consumerIn(rule.Description), pattern, queueArns: targets.map(({ Arn }) => Arn) })
   }
   for (const subscriber of await subscribersOnBus(deployment)) {
     const details = await deployment.subscriberDetails(subscriber).catch(() => undefined)
     const pattern = details && asRulePattern(details.systemFilter, details.dataFilter)
     const { arn: id, eventBusArn, targetArn } = subscriber
-    if (matters(eventBusArn, pattern))
+    if (matters(id, eventBusArn, pattern))
       routes.push({ id, name: consumerIn(details?.description), pattern, queueArns: [targetArn] })
   }
   return routes
-}
-
-/** The histories that were read so far. It reads one stack at a time, because CloudFormation throttles early. */
-class Stacks {
-  readonly histories: StackHistory[] = []
-  readonly #deployment: Deployment
-  readonly #reach: Reach
-
-  constructor(deployment: Deployment, reach: Reach) {
-    this.#deployment = deployment
-    this.#reach = reach
-  }
-
-  /** Also reads the stacks above and below it, as far as the role may. @throws the SDK's error */
-  async read(stack: string): Promise<void> {
-    if (this.histories.some(({ name }) => name === nameOf(stack))) return
-    const history = await readHistory(this.#deployment.clients, stack, this.#reach)
-    this.histories.push(history)
-    for (const { type, physicalId } of history.resources)
-      if (type === NESTED_STACK && physicalId) await this.read(physicalId).catch(ignoreDenial)
-    if (history.id !== undefined) await this.readOwnerOf(history.id).catch(ignoreDenial)
-  }
-
-  /** Reads the stack that has this resource, if there is one. @throws the SDK's error */
-  async readOwnerOf(physicalId: string): Promise<void> {
-    if (this.has(physicalId)) return
-    const stack = await stackOf(this.#deployment.clients, physicalId).catch((error: unknown): undefined => {
-      if (errorName(error) !== 'ValidationError') throw error
-    })
-    if (stack !== undefined) await this.read(stack)
-  }
-
-  has(id: string): boolean {
-    // A rule's ID begins with its bus as the template gave it, which can be an ARN.
-    return this.histories.some(({ resources }) =>
-      resources.some(({ physicalId }) => busName(physicalId).replace(/^default\|/, '') === id),
-    )
-  }
-
-  isWithin(stack: string, outer: string): boolean {
-    const { resources = [] } = this.histories.find(({ name }) => name === outer) ?? {}
-    return (
-      stack === outer ||
-      resources.some(
-        ({ type, physicalId }) => type === NESTED_STACK && this.isWithin(stack, nameOf(physicalId)),
-      )
-    )
-  }
-}
-
-function ignoreDenial(error: unknown): void {
-  if (!isDenied(error)) throw error
 }

@@ -128,7 +128,7 @@ async function run(check: string, given: Given) {
 describe('guarantee', () => {
   it('has one line for a consumer with the whole guarantee', async () => {
     expect((await run('guarantee', {})).text).toBe(
-      'ok Mail: writes through `tx` happen once; retried for 1 day; dead letters are kept; alarms notify OnCall',
+      'ok Mail: writes through `tx` happen once; retried for 1 day; dead letters are kept; alarms go to OnCall (subscribers not checked)',
     )
   })
 
@@ -142,10 +142,10 @@ describe('guarantee', () => {
     ['no alarms', { alarms: [alarm('Shop', 'dead-letters', NOTIFYING)] }, /^warning .*it has no alarms → set `monitoring: \{ topic \}`/],
     ['alarms without an action', { alarms: ofMail(SILENT) }, /^warning .*alarms notify nobody → set `monitoring/],
     ['one alarm without an action', { alarms: ofMail(NOTIFYING, SILENT) }, /^warning .*1 of 2 alarms → add an action to Shop-Mail-consumer-stalled,/],
-    ['a stack without `consumer-stalled`', { alarms: ofMail(NOTIFYING).slice(0, 1) }, /^warning .*notify OnCall; no alarm fires if it stops → deploy/],
+    ['a stack without `consumer-stalled`', { alarms: ofMail(NOTIFYING).slice(0, 1) }, /^warning .*go to OnCall \(subscribers not checked\); no alarm fires if it stops → deploy/],
     ['disabled actions', { alarms: ofMail({ ...NOTIFYING, ActionsEnabled: false }) }, /^warning .*notify nobody → aws cloudwatch enable-alarm-actions/],
-    ["the user's own alarm", { alarms: [{ ...NOTIFYING, Dimensions: ON_DEAD }, { ...SILENT, Dimensions: ON_DEAD }] }, /^ok .*alarms notify OnCall$/],
-    ['nested composite alarms', { alarms: ofMail(SILENT), composites: [composite('top', 'ALARM(any)'), composite('any', `${BOTH} OR ALARM(top)`, SILENT)] }, /^ok .*alarms notify OnCall$/],
+    ["the user's own alarm", { alarms: [{ ...NOTIFYING, Dimensions: ON_DEAD }, { ...SILENT, Dimensions: ON_DEAD }] }, /^ok .*alarms go to OnCall \(subscribers not checked\)$/],
+    ['nested composite alarms', { alarms: ofMail(SILENT), composites: [composite('top', 'ALARM(any)'), composite('any', `${BOTH} OR ALARM(top)`, SILENT)] }, /^ok .*alarms go to OnCall \(subscribers not checked\)$/],
     ['a composite alarm without an action', { alarms: ofMail(SILENT), composites: [composite('any', BOTH, SILENT)] }, /^warning .*notify nobody/],
     ['a composite alarm with a condition', { alarms: ofMail(SILENT), composites: [composite('any', `${BOTH} AND NOT ALARM(deploying)`)] }, /^unknown .*composite/],
     ['a role of an earlier release', { alarms: DENIED }, /^unknown Mail: writes through `tx` happen once; .*; alarms cannot be read$/],
@@ -156,7 +156,9 @@ describe('guarantee', () => {
 
 it("judges the outbox's alarms apart from its consumers'", async () => {
   const alarms = [alarm('Shop', 'dead-letters', NOTIFYING), ...ofMail(SILENT)]
-  expect((await run('alarms', { alarms })).text).toBe('ok The outbox: alarms notify OnCall')
+  expect((await run('alarms', { alarms })).text).toBe(
+    'ok The outbox: alarms go to OnCall (subscribers not checked)',
+  )
   expect((await run('alarms', { alarms: DENIED })).text).toMatch(/^unknown You lack permission/)
 })
 

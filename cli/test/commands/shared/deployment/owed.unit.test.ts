@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { subscribedText } from '../../../../../lib/subscribed-variable.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
+import { isSamePattern } from '../../../../commands/shared/deployment/deployed-route.js'
 import { hasHandler, owed, wantsNow } from '../../../../commands/shared/deployment/owed.js'
 import { subscriptionOf, timelineOf } from '../../../../commands/shared/deployment/subscription-periods.js'
 import { readHistory } from '../../../../commands/shared/leftovers/stack-history.js'
@@ -236,6 +237,17 @@ it.each([
 ])('allows for numbers that became text: %j with %j is %s', async (entries, n, expected) => {
   const { debts } = await setUp([[100, [handler(['A']), rule(['A'], { detail: { n: entries } })]]])
   expect(debts('A', [150], { detail: { n } })).toEqual([expected])
+})
+
+it('takes no order and no number that became text for a manual change', async () => {
+  const detail = { n: ['5', { 'anything-but': '6' }, { exists: 'false' }] }
+  const { subscription } = await setUp([[100, [handler(), rule(['A', 'B'], { detail })]]])
+  const live = (n: number) => ({
+    detail: { n: [n, { 'anything-but': 6 }, { exists: false }] },
+    'detail-type': ['B', 'A'],
+    source: ['shop'],
+  })
+  expect([5, 7].map((n) => isSamePattern(subscription.patterns[0], live(n)))).toEqual([true, false])
 })
 
 it.each([handler(), rule([])])(

@@ -1,0 +1,27 @@
+// Most alarms send you to `doctor`, so it starts with them. Each is a warning, because an alarm outlasts its cause.
+
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { queueName } from '../../shared/consumers/consumer-queue.js'
+import { type Check, warning } from '../check.js'
+
+/** Reports nothing while none fires. */
+export const firingAlarms: Check = {
+  name: 'firing alarms',
+  run: async ({ outbox, options, alarms, consumers }) => {
+    // The check `consumers` says why they cannot be listed.
+    const { routes = [] } = (await consumers().catch(() => undefined)) ?? {}
+    const firing = (await alarms()).firing({
+      name: outbox.environment[ENVIRONMENT.name] ?? outbox.name,
+      stacks: [outbox.stack, options.stack].flatMap((stack) => stack ?? []),
+      queueNames: routes
+        .flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns])
+        .map(queueName),
+    })
+    return firing.map(({ name, description }) => {
+      const [meaning] = description.split(/ Run `| \S*docs\/operations\.md#/)
+      const commands = description.match(/`(npx outbox (?!doctor)|aws logs tail )[^`]+`/g) ?? []
+      const runbook = `follow docs/operations.md#${description.split('#').at(-1)}`
+      return warning(`${name} is firing. ${meaning}`, [...commands, runbook].join(', then '))
+    })
+  },
+}

@@ -1,0 +1,56 @@
+// Finds a live pattern that is not the one that a consumer needs. The events that it leaves out raise no alarm.
+
+import { isNarrower, subscribedBy } from '../../../../lib/subscribed-variable.js'
+import { CliError } from '../../errors.js'
+import { queueName } from '../../shared/consumers/consumer-queue.js'
+import { readSubscriptions } from '../../shared/deployment/subscriptions.js'
+import { shellWord } from '../../text.js'
+import { type Answer, type Check, SEND_MISSED, undoManualChange, unknown, warning } from '../check.js'
+import type { DoctorContext } from '../context.js'
+
+/** Reports nothing while all patterns are right, or if the check `consumers` cannot list them. */
+export const patterns: Check = {
+  name: 'patterns',
+  run: async (context) => {
+    const consumers = await context.consumers().catch(() => undefined)
+    if (consumers === undefined) return []
+    const { answers, editedQueues } = await againstStacks(context)
+    for (const { name, queueArn, patterns: live } of consumers.routes) {
+      const expected = consumers.read.find(({ status }) => status.queue === queueName(queueArn))?.consumer
+        ?.subscribed
+      if (
+        !editedQueues.includes(queueArn) &&
+        live.some((pattern) => isNarrower(subscribedBy(pattern), expected))
+      )
+        answers.push(
+          warning(
+            `The function of ${name} expects events that its live pattern leaves out`,
+            `run \`cdk deploy\`, because \`cdk watch\` and --hotswap update only the function. Then \`outbox verify --consumer ${shellWord(name)}\` shows what it missed`,
+          ),
+        )
+    }
+    return answers
+  },
+}
+
+async function againstStacks(context: DoctorContext): Promise<{ answers: Answer[]; editedQueues: string[] }> {
+  const { outbox, options, clock } = context
+  const now = clock.now()
+  try {
+    const search = { now, since: now, consumerStack: options.consumerStack, reach: 'usual' } as const
+    const { edited, unread } = await readSubscriptions(context, search)
+    const answers = edited.map(({ id, stack, consumer }) =>
+      warning(
+        `The live pattern of ${consumer.name} is not the one that ${stack} deployed for ${id}`,
+        `${undoManualChange({ ...outbox, stack })}; ${SEND_MISSED}`,
+      ),
+    )
+    return {
+      answers: [...answers, ...unread.map(({ error }) => unknown(error.message))],
+      editedQueues: edited.map(({ consumer }) => consumer.queueArn),
+    }
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    return { answers: [unknown(error.message)], editedQueues: [] }
+  }
+}

@@ -1,0 +1,46 @@
+import type { MetricAlarm } from '@aws-sdk/client-cloudwatch'
+import { expect, it } from 'vitest'
+import { firingAlarms } from '../../../../commands/doctor/checks/firing-alarms.js'
+import type { DoctorContext } from '../../../../commands/doctor/context.js'
+import { Alarms } from '../../../../commands/shared/aws/alarms.js'
+
+const alarm = (owner: string, anchor: string, command: string, more: MetricAlarm = {}): MetricAlarm => ({
+  AlarmName: `${owner}-${anchor}`,
+  AlarmDescription: `Trouble. Run \`npx outbox ${command}\`. Log: \`aws logs tail L\`. docs/operations.md#${anchor}`,
+  StateValue: 'ALARM',
+  ...more,
+})
+
+it("warns about each firing alarm of the outbox and its consumers, and about nobody else's", async () => {
+  const unnamed = "doctor --stack <the outbox's stack>"
+  const all = [
+    alarm('Orders', 'dead-letters', 'list --stack Shop'),
+    alarm('Standalone', 'consumer-stalled', unnamed, {
+      StateValue: 'OK',
+      Dimensions: [{ Name: 'QueueName', Value: 'mail' }],
+    }),
+    alarm('Standalone', 'consumer-crashing', unnamed),
+    alarm('WithoutRule', 'consumer-stalled', 'doctor --stack Shop --outbox Orders'),
+    alarm('Neighbour', 'consumer-stalled', 'doctor --stack Shop --outbox Loans'),
+    alarm('Bank', 'dead-letters', 'list --stack Shop-Admin'),
+    alarm('Foreign', 'consumer-stalled', unnamed),
+    { AlarmName: 'Orders-of-the-user', StateValue: 'ALARM' as const },
+  ]
+  const context = {
+    outbox: { name: 'Orders', stack: 'Shop', environment: {} },
+    options: {},
+    alarms: async () => new Alarms(all, []),
+    consumers: async () => ({ routes: [{ queueArn: 'arn:aws:sqs:r:1:mail', undeliveredArns: [] }] }),
+  }
+  const about = (name: string, mend: RegExp) => ({
+    result: 'ok',
+    isWarning: true,
+    what: expect.stringContaining(name),
+    mend: expect.stringMatching(mend),
+  })
+  expect(await firingAlarms.run(context as unknown as DoctorContext)).toEqual([
+    about('Orders-dead-letters', /^`npx outbox list.*#dead-letters$/),
+    about('Standalone-consumer-crashing', /^`aws logs tail L`.*#consumer-crashing$/),
+    about('WithoutRule-consumer-stalled', /#consumer-stalled$/),
+  ])
+})
