@@ -82,7 +82,10 @@ async function runBadAddress(stage: HandlerStage): Promise<number> {
 }
 
 /** Runs a command, and shows it with its output. @throws Error if it fails */
-async function showCommand({ cloud, progress }: HandlerStage, args: readonly string[]): Promise<string> {
+export async function showCommand(
+  { cloud, progress }: HandlerStage,
+  args: readonly string[],
+): Promise<string> {
   const { code, lines } = await runCommand(cloud, 'Orders', args)
   const text = [`$ outbox ${args.join(' ')}`, ...lines].join('\n')
   progress.print(`\n${text.replaceAll(/^/gm, '    ')}\n`)

@@ -1,4 +1,5 @@
 import { Ledger, LocalCloud } from 'serverless-outbox/local'
+import { systemClock } from '../../lib/util/clock.js'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
 import { BrokenEvent, runDeadLetter } from './dead-letter-stage.js'
 import { MessageCopies, runDuplicates, runRepeatedRequest, runRepeats } from './duplicate-stages.js'
@@ -8,6 +9,7 @@ import { Operator, type OutboxOutputs } from './operator.js'
 import { OrdersClient } from './orders-client.js'
 import { runOutage, waitForBacklog } from './outage-stage.js'
 import { type DemoResult, deadLetterText, Progress, printTable } from './output.js'
+import { runLoss, runVerify } from './verify-stage.js'
 
 export interface DemoOptions {
   readonly orders: number
@@ -33,6 +35,8 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
   const progress = new Progress()
   progress.begin(`Starting the local cloud from ${assembly}`)
   const cloud = await LocalCloud.start({ assembly, authoriser: simulatedAuthoriser() })
+  // The commands run in this process, and the cloud's time will be hours ahead.
+  Object.assign(systemClock, { now: () => cloud.clock.now() })
   const stopOnSignal = (): void => {
     void cloud.stop().finally(() => process.exit(130))
   }
@@ -55,9 +59,10 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
     const repeated = Math.min(MAX_REPEATED_ORDERS, Math.floor((orders - outageOrders) / 2))
     const failing = Math.min(MAX_FAILING_ORDERS, Math.floor((orders - outageOrders - repeated) / 2))
     const withKey = Math.min(1, Math.floor((orders - outageOrders - repeated - failing) / 2))
+    const purged = Math.min(1, Math.floor((orders - outageOrders - repeated - failing - withKey) / 2))
     const ids = await progress.each(
       'Placing orders',
-      orders - outageOrders - repeated - failing - withKey,
+      orders - outageOrders - repeated - failing - withKey - purged,
       CONCURRENT_CALLERS,
       () => client.place(),
     )
@@ -79,7 +84,9 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
     // With `--json`, a program reads stdout, so the notice goes to stderr with the rest of the narration.
     const show = (body: string): void => (json ? progress.print : console.log)(deadLetterText(body))
     const redriven = await runDeadLetter({ cloud, operator, brokenEvent, progress, show })
-    const mails = await runFailingHandler({ cloud, client, operator, progress, outputs }, failing)
+    const stage = { cloud, client, operator, progress, outputs }
+    const mails = await runFailingHandler(stage, failing)
+    if (purged > 0) await runLoss(stage)
     const effects = await runDuplicates({ cloud, operator, copies, progress, outputs })
 
     const consumed = await operator.count(outputs['AuditTableName'] ?? '', 'EVENT#')
@@ -92,8 +99,9 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
       ...mails,
       ...effects,
     })
+    if (!json) printTable(result)
+    await runVerify(stage)
     if (json) console.log(JSON.stringify(result))
-    else printTable(result)
     const areMailsSent = mails.retried + mails.rejected === failing
     return passed(result, orders) && areMailsSent && (bus === 'classic' || result.duplicates === 0)
   } catch (error) {
