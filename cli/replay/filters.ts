@@ -10,6 +10,8 @@ export interface ReplayFilters {
   readonly since?: string
   /** Matches events that occurred before this time. ISO 8601 in UTC, with milliseconds. */
   readonly until?: string
+  /** The time range also matches the events that were published in it. */
+  readonly orPublished?: true
   /** Matches any of these types. To match all types, leave it out instead of passing an empty list. */
   readonly eventTypes?: readonly string[]
   readonly aggregate?: { readonly aggregateType: string; readonly aggregateId: string }
@@ -20,11 +22,12 @@ export interface ReplayFilters {
 
 /** Whether the event matches. */
 export function matchesFilters(event: ReplayedEvent, filters: ReplayFilters): boolean {
-  const { since, until, eventTypes, aggregate, context, eventId } = filters
-  const occurredAt = Date.parse(event.occurredAt)
+  const { since, until, orPublished, eventTypes, aggregate, context, eventId } = filters
+  const isInRange = (time = ''): boolean =>
+    (since === undefined || Date.parse(time) >= Date.parse(since)) &&
+    (until === undefined || Date.parse(time) < Date.parse(until))
   return (
-    (since === undefined || occurredAt >= Date.parse(since)) &&
-    (until === undefined || occurredAt < Date.parse(until)) &&
+    (isInRange(event.occurredAt) || (orPublished === true && isInRange(event.publishedAt))) &&
     (eventTypes === undefined || eventTypes.includes(event.eventType)) &&
     (aggregate === undefined ||
       (event.aggregateType === aggregate.aggregateType && event.aggregateId === aggregate.aggregateId)) &&
@@ -52,7 +55,7 @@ const SLACK: number = 10 * 60_000
 /** Whether the event could match, judging by its key alone. Use `matchesFilters` once you have the row. */
 export function mayMatchFilters(
   { aggregateType, aggregateId, eventId }: RowIdentity,
-  { since, until, aggregate, eventId: wanted }: ReplayFilters,
+  { since, until, orPublished, aggregate, eventId: wanted }: ReplayFilters,
 ): boolean {
   if (wanted !== undefined && eventId !== wanted) return false
   if (
@@ -63,9 +66,17 @@ export function mayMatchFilters(
   const time = eventTime(eventId)
   if (time === undefined) return true
   return (
-    (since === undefined || time >= Date.parse(since) - SLACK) &&
+    (since === undefined || orPublished === true || time >= Date.parse(since) - SLACK) &&
     (until === undefined || time < Date.parse(until) + SLACK)
   )
+}
+
+/** How far a writer's clock may be ahead of the relay's. AWS accepts a signature that is at most 15 minutes off. */
+const WRITER_AHEAD: number = 60 * 60_000
+
+/** No matching event was published before this time. Milliseconds since the epoch. */
+export function earliestPublication({ since }: ReplayFilters): number {
+  return since === undefined ? 0 : Date.parse(since) - WRITER_AHEAD
 }
 
 /** An event's ID is created within moments of its `occurredAt`. Milliseconds. */

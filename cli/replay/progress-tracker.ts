@@ -1,9 +1,9 @@
-import { type FailedEvent, NO_PROGRESS, type ReplayProgress } from './replay-plan.js'
+import { type FailedEvent, type LeftOut, NO_PROGRESS, type ReplayProgress, sumOf } from './replay-plan.js'
 
 /** When this many events in a row fail permanently with the same code, we stop blaming the events. */
 export const STREAK_LIMIT = 10
 
-type Position = Pick<ReplayProgress, 'position' | 'reached'>
+type Position = Pick<ReplayProgress, 'position' | 'reached' | 'leftOut'>
 type Counter = 'sent' | 'failed' | 'denied' | 'malformed' | 'duplicates' | 'unpublished'
 
 /** Consecutive events that failed with the same code and have not been skipped yet. */
@@ -44,7 +44,9 @@ export class ProgressTracker {
   }
 
   /** Moves the position. During a streak of failures, the move takes effect only when the streak is skipped. */
-  advance(to: Position): void {
+  advance(position: Position, passed?: LeftOut): void {
+    const before = this.#streak?.end.leftOut ?? this.#progress.leftOut
+    const to = { ...position, ...(passed && { leftOut: sumOf(before, passed) }) }
     if (this.#streak !== undefined) {
       this.#streak.end = { ...this.#streak.end, ...to }
       return

@@ -26,6 +26,8 @@ export interface ReplayPlan {
     /** From `--to-queue` or the bus. Absent when the stack has only one candidate. */
     readonly queueUrl?: string
   }
+  /** Send only what that consumer wants, and has not dealt with. */
+  readonly subscribed?: true
   /** The most events per second. Absent for EventBridge's own replays, which have no rate setting. */
   readonly rate?: number
   readonly skipMalformed: boolean
@@ -98,6 +100,24 @@ export interface ReplayProgress {
   readonly duplicates: number
   /** Rows skipped because the outbox has not delivered them yet. */
   readonly unpublished: number
+  /** Absent if there are none. */
+  readonly leftOut?: LeftOut
+}
+
+/** Why `--subscribed` does not send an event. */
+export type LeftOutReason = 'unwanted' | 'handled' | 'dropped' | 'skipped' | 'maybeHandled' | 'maybeUnwanted'
+
+/** The number of events for each reason. */
+export type LeftOut = Readonly<Partial<Record<LeftOutReason, number>>>
+
+export function sumOf(one: LeftOut | undefined, other: LeftOut): LeftOut {
+  const sum: Record<string, number> = { ...one }
+  for (const [reason, count] of Object.entries(other)) sum[reason] = (sum[reason] ?? 0) + count
+  return sum
+}
+
+export function totalOf(leftOut: LeftOut = {}): number {
+  return Object.values(leftOut).reduce((sum, count) => sum + count, 0)
 }
 
 export const NO_PROGRESS: ReplayProgress = {

@@ -120,7 +120,7 @@ export class ReplayRecords {
       for (const item of Items) {
         if (records.length + unreadable.length === limit) return { records, unreadable, hasMore: true }
         const record = item[ATTRIBUTE]
-        if (isReplayRecord(record)) records.push(record)
+        if (isReplayRecord(record)) records.push(withMark(record, false))
         else unreadable.push(String(item[sortKey]))
       }
     }
@@ -156,14 +156,27 @@ export class ReplayRecords {
 
   #record(item: Readonly<Record<string, unknown>>, id: string): ReplayRecord {
     const record = item[ATTRIBUTE]
-    if (isReplayRecord(record)) return record
+    if (isReplayRecord(record)) return withMark(record, false)
     throw new ReplayError(`The record of replay ${id} was edited: its \`${ATTRIBUTE}\` is no longer valid`)
   }
 }
 
 /** Removes undefined values, which the client would reject. */
 function plain(record: ReplayRecord): unknown {
-  return JSON.parse(JSON.stringify(record))
+  return JSON.parse(JSON.stringify(withMark(record, true)))
+}
+
+const SUBSCRIBED_MARK = ' --subscribed'
+
+/**
+ * A release without `--subscribed` would resume such a replay by sending everything. So the stored name of its consumer
+ * has a mark. That release still lists the replay, but finds no such consumer.
+ */
+function withMark(record: ReplayRecord, isMarked: boolean): ReplayRecord {
+  const { plan } = record
+  if (plan.subscribed !== true || plan.consumer === undefined) return record
+  const name = `${plan.consumer.name.replace(SUBSCRIBED_MARK, '')}${isMarked ? SUBSCRIBED_MARK : ''}`
+  return { ...record, plan: { ...plan, consumer: { ...plan.consumer, name } } }
 }
 
 /** A run saves its position every few seconds. If it has not saved for this long, we assume it died. Milliseconds. */
@@ -219,6 +232,7 @@ const isPlan = shaped({
   filters: shaped({
     since: optional(isTime),
     until: optional(isTime),
+    orPublished: optional(isFlag),
     eventTypes: optional(isTexts),
     aggregate: optional(shaped({ aggregateType: isText, aggregateId: isText })),
     context: optional((value) => isPlainObject(value) && Object.values(value).every(isText)),
@@ -228,6 +242,7 @@ const isPlan = shaped({
   waiting: optional(shaped({ asOf: isTime, region: isText })),
   eventBusArn: isText,
   consumer: optional(shaped({ name: isText, stack: isText, queueUrl: optional(isText) })),
+  subscribed: optional(isFlag),
   rate: optional((value) => isCount(value) && Number(value) > 0),
   skipMalformed: isFlag,
   skipDenied: optional(isFlag),
@@ -245,6 +260,7 @@ const isProgress = shaped({
   malformed: isCount,
   duplicates: isCount,
   unpublished: isCount,
+  leftOut: optional((value) => isPlainObject(value) && Object.values(value).every(isCount)),
 })
 
 const isFailedEvent = shaped({ eventId: isText, eventType: isText, errorCode: isText, errorMessage: isText })

@@ -5,7 +5,14 @@ import type { Clock } from '../../lib/util/clock.js'
 import { matchesFilters, type ReplayFilters } from './filters.js'
 import { ProgressTracker, STREAK_LIMIT } from './progress-tracker.js'
 import { replayCall, type SendOutcome } from './replay-call.js'
-import type { FailedEvent, ReplayProgress, RowCounts } from './replay-plan.js'
+import {
+  type FailedEvent,
+  type LeftOut,
+  type ReplayProgress,
+  type RowCounts,
+  sumOf,
+  totalOf,
+} from './replay-plan.js'
 import type { ReplayedEvent } from './replayed-event.js'
 import type { ReplaySource, SourceItem } from './source.js'
 import type { ReplayTarget } from './targets.js'
@@ -50,7 +57,10 @@ export type ReplayEnd =
   /** Stopped early without skipping the cause. It can be resumed. */
   | { readonly kind: 'stopped'; readonly progress: ReplayProgress; readonly reason: string }
 
-type EventItem = Extract<SourceItem, { kind: 'event' }>
+type EventItem = Extract<SourceItem, { kind: 'event' }> & {
+  /** What was left out after it. That counts only once it is sent, or a resumed run would count it again. */
+  behind?: { readonly position: string; readonly leftOut: LeftOut }
+}
 
 /** The events that are collected for the next call. */
 interface Batch {
@@ -131,9 +141,19 @@ export class ReplayRun {
       return true
     }
     if (!matchesFilters(event, filters)) return true
+    if (item.leftOut !== undefined) {
+      const before = this.#batch.items.at(-1)
+      if (before === undefined) this.#progress.advance({}, { [item.leftOut]: 1 })
+      else
+        before.behind = {
+          position: item.position,
+          leftOut: sumOf(before.behind?.leftOut, { [item.leftOut]: 1 }),
+        }
+      return true
+    }
     const bytes = target.bytesOf(event)
     if (!this.#fitsInBatch(event, bytes) && !(await this.#sendBatch())) return false
-    this.#batch.items.push(item)
+    this.#batch.items.push({ ...item })
     this.#batch.bytes += bytes
     return true
   }
@@ -185,12 +205,16 @@ export class ReplayRun {
 
   #recordOutcomes(items: readonly EventItem[], outcomes: readonly SendOutcome[]): boolean {
     let canContinue = true
-    for (const [index, { event, position }] of items.entries()) {
+    for (const [index, { event, position, behind }] of items.entries()) {
       const outcome = outcomes[index] ?? { kind: 'unsent' }
       if (outcome.kind === 'sent') this.#progress.count('sent')
       if (canContinue) {
         canContinue = this.#recordOutcome(event, outcome)
-        if (canContinue) this.#progress.advance({ position, reached: event.occurredAt })
+        if (canContinue)
+          this.#progress.advance(
+            { position: behind?.position ?? position, reached: event.occurredAt },
+            behind?.leftOut,
+          )
       } else if (outcome.kind === 'sent') {
         // After the stopping point, a resumed run skips the accepted events and retries the others.
         this.#progress.addSentAhead(event.eventId)
@@ -251,8 +275,8 @@ export class ReplayRun {
     if (this.#uncheckedPlan === undefined) return true
     const planned = this.#uncheckedPlan.events
     this.#progress.skipFailures()
-    const { sent, failed, denied = 0 } = this.#progress.current
-    const missing = planned - sent - failed - denied
+    const { sent, failed, denied = 0, leftOut } = this.#progress.current
+    const missing = planned - sent - failed - denied - totalOf(leftOut)
     if (missing > 0 && !this.#options.skipMalformed) {
       this.#stop(
         `${missing} of the ${planned} planned events are no longer in the table, ` +

@@ -12,6 +12,8 @@ export type ReplayedEvent = Pick<
   | 'detail'
   | 'traceHeader'
 > & {
+  /** ISO 8601, UTC. */
+  readonly publishedAt?: string
   /** Set when the event is recovered from a subscriber's record of a failed replay. It is that replay's ID. */
   readonly replayId?: string
 }

@@ -96,7 +96,15 @@ export function rowItem(key: RowKey, row: StoredRow, position: string): SourceIt
   if (!isText(detail) || !isPlainObject(parseJson(detail)))
     return invalidRow(`\`${ATTRIBUTE.detail}\``, 'a JSON object in a string')
   const traceHeader = wellFormedTraceHeader(row[ATTRIBUTE.trace])
-  const event = { ...identity, eventType, source, occurredAt, detail }
+  const publishedAt = row[ATTRIBUTE.publishedAt]
+  const event = {
+    ...identity,
+    eventType,
+    source,
+    occurredAt,
+    detail,
+    ...(isText(publishedAt) && { publishedAt }),
+  }
   return { kind: 'event', event: traceHeader === undefined ? event : { ...event, traceHeader }, position }
 }
 

@@ -1,9 +1,10 @@
 import { type DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
 import type { KeyNames } from '../../lib/environment.js'
+import { ATTRIBUTE } from '../../lib/store/layout.js'
 import { keyAttributes, type RowKey, rowIdentity } from '../../lib/store/row.js'
 import { eventIdOf, inEventOrder, scanRows } from '../../lib/store/scan-rows.js'
 import { chunk } from '../../lib/util/collections.js'
-import { mayMatchFilters, type ReplayFilters } from './filters.js'
+import { earliestPublication, mayMatchFilters, type ReplayFilters } from './filters.js'
 import { ReplayError } from './replay-plan.js'
 import { rowItem } from './row-source.js'
 import type { ReplaySource, SourceItem } from './source.js'
@@ -45,6 +46,12 @@ export class ScanSource implements ReplaySource {
   async #scan(): Promise<readonly Candidate[]> {
     const { client, filters } = this.#options
     const { keys } = await scanRows(client, this.#options, {
+      // A key does not say when its row was published.
+      filter: filters.orPublished && {
+        expression: '#publishedAt >= :earliest OR attribute_not_exists(#publishedAt)',
+        names: { '#publishedAt': ATTRIBUTE.publishedAt },
+        values: { ':earliest': new Date(earliestPublication(filters)).toISOString() },
+      },
       isWanted: (key) => {
         const identity = rowIdentity(key)
         return identity !== undefined && mayMatchFilters(identity, filters)

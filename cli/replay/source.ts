@@ -1,4 +1,5 @@
 import { matchesFilters, type ReplayFilters } from './filters.js'
+import { type LeftOut, type LeftOutReason, sumOf } from './replay-plan.js'
 import type { ReplayedEvent } from './replayed-event.js'
 
 /** A source of delivered events. It always yields them in the same order. */
@@ -12,7 +13,12 @@ export interface ReplaySource {
 
 /** One item from a source. Pass its `position` to `read` to continue after it. */
 export type SourceItem =
-  | { readonly kind: 'event'; readonly event: ReplayedEvent; readonly position: string }
+  | {
+      readonly kind: 'event'
+      readonly event: ReplayedEvent
+      readonly position: string
+      readonly leftOut?: LeftOutReason
+    }
   /** A second copy of an event that was already read. */
   | { readonly kind: 'duplicate'; readonly position: string }
   /** Carries only a position, so that a long stretch without matches can be interrupted and checkpointed. */
@@ -39,6 +45,7 @@ interface Tally {
   readonly malformed: number
   readonly duplicates: number
   readonly unpublished: number
+  readonly leftOut?: LeftOut
 }
 
 interface TalliedEvent {
@@ -50,7 +57,7 @@ interface TalliedEvent {
 interface TallyOptions {
   readonly source: ReplaySource
   readonly filters: ReplayFilters
-  /** Called with the position of each event that would be sent. */
+  /** Called with the position of each event that matches the filters. */
   readonly onEvent?: (position: string) => void
   readonly onMalformed: (item: Extract<SourceItem, { kind: 'malformed' }>) => void
   readonly isInterrupted: () => boolean
@@ -62,6 +69,7 @@ export async function tally(options: TallyOptions): Promise<Tally | undefined> {
   const counts = { event: 0, malformed: 0, duplicate: 0, unpublished: 0, passed: 0 }
   let first: TalliedEvent | null = null
   let last: TalliedEvent | null = null
+  let leftOut: LeftOut | undefined
   for await (const item of options.source.read()) {
     if (options.isInterrupted()) return undefined
     if (item.kind === 'malformed') options.onMalformed(item)
@@ -72,6 +80,10 @@ export async function tally(options: TallyOptions): Promise<Tally | undefined> {
     if (!matchesFilters(item.event, options.filters)) continue
     const { eventType } = item.event
     options.onEvent?.(item.position)
+    if (item.leftOut !== undefined) {
+      leftOut = sumOf(leftOut, { [item.leftOut]: 1 })
+      continue
+    }
     counts.event += 1
     byType.set(eventType, (byType.get(eventType) ?? 0) + 1)
     if (isBefore(item.event, first)) first = shown(item.event)
@@ -85,6 +97,7 @@ export async function tally(options: TallyOptions): Promise<Tally | undefined> {
     malformed: counts.malformed,
     duplicates: counts.duplicate,
     unpublished: counts.unpublished,
+    ...(leftOut && { leftOut }),
   }
 }
 

@@ -33,6 +33,8 @@ export interface WaitingRowsOptions {
   /** The Region whose rows to read. A row belongs to the Region in which it was written. */
   readonly region: string
   readonly filters: ReplayFilters
+  /** No matching row is due before this time. ISO 8601, UTC. @default - any row may match */
+  readonly dueFrom?: string
   readonly clock: Clock
   readonly random: () => number
 }
@@ -126,7 +128,8 @@ export interface IndexOrderOptions {
   readonly keys: KeyNames
   /** Partitions of the index. */
   readonly shards: readonly string[]
-  /** Continue after this entry. @default - from the beginning */
+  readonly dueFrom?: string
+  /** Continue after this entry. @default - from `dueFrom` */
   readonly after?: IndexEntry
 }
 
@@ -189,8 +192,10 @@ async function* merged(options: IndexOrderOptions): AsyncGenerator<IndexEntry, v
 }
 
 /** Loads pages until one has an entry, or the partition ends. */
-async function turn(reading: Reading, { index }: IndexOrderOptions): Promise<void> {
-  const request = { shard: reading.shard, after: reading.next, limit: PAGE }
+async function turn(reading: Reading, { index, dueFrom, after }: IndexOrderOptions): Promise<void> {
+  // DynamoDB rejects a cursor that is outside the condition, and a resumed run's may be.
+  const from = after === undefined ? dueFrom : undefined
+  const request = { shard: reading.shard, from, after: reading.next, limit: PAGE }
   for await (const { entries, next } of indexPages(index, request)) {
     reading.page = entries
     reading.at = 0

@@ -35,6 +35,7 @@ export function replayCommand(
     )
     .optionsGroup('How:')
     .option('--to <consumer>', "send directly to this consumer's queue, bypassing the bus")
+    .option('--subscribed', 'with --to: only what it subscribes to, and has not handled, dropped or skipped')
     .option('--consumer-stack <name>', 'look for the consumer in this stack', tidy)
     .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option(
@@ -71,7 +72,10 @@ export async function runReplay(options: ReplayOptions, terminal: Terminal, cloc
   const { readReplays, replay } = await import('./replay.js')
   const { historyReport, replayPrinter } = await import('./report.js')
   // Only a dry run of an archive leaves the table alone. Every real replay keeps its record there.
-  const usesKeys = options.dryRun !== true || (options.from !== 'archive' && options.from !== 'event-bridge')
+  const usesKeys =
+    options.dryRun !== true ||
+    options.subscribed === true ||
+    (options.from !== 'archive' && options.from !== 'event-bridge')
   return withOutbox(
     options,
     terminal,

@@ -9,6 +9,7 @@ export interface ReplayOptions extends OperateOptions, FilterOptions {
   readonly archive?: string
   /** The name of the consumer to send to. */
   readonly to?: string
+  readonly subscribed?: true
   readonly consumerStack?: string
   /** The URL of one of that consumer's queues. */
   readonly toQueue?: string
@@ -39,6 +40,7 @@ const PLAN_FLAGS = {
   context: '--context',
   event: '--event',
   to: '--to',
+  subscribed: '--subscribed',
   consumerStack: '--consumer-stack',
   toQueue: '--to-queue',
   skipMalformed: '--skip-malformed',
@@ -95,6 +97,7 @@ export function usageError(options: ReplayOptions, now: number): string | undefi
     return '--from rows needs --since, --event or --aggregate <Type/id>'
   if (archive !== undefined && origin !== 'event-bridge')
     return '--archive names an EventBridge archive, so it only works with --from event-bridge'
+  if (options.subscribed === true && to === undefined) return '--subscribed only works with --to'
   if (consumerStack !== undefined && to === undefined) return '--consumer-stack only works with --to'
   if (toQueue !== undefined && to === undefined) return '--to-queue only works with --to'
   if (bucket !== undefined && origin !== 'archive')

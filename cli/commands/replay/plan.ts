@@ -34,6 +34,8 @@ interface PlanOptions {
   readonly eventBusArn: string
   /** Milliseconds since the epoch. */
   readonly now: number
+  /** Whether some of the rows may be in no index, although there is an archive. */
+  readonly hasUnindexed?: boolean
 }
 
 /**
@@ -48,18 +50,20 @@ export async function planOf({
   options,
   eventBusArn,
   now,
+  hasUnindexed = false,
 }: PlanOptions): Promise<ReplayPlan> {
-  const given = filtersOf(options)
+  const { subscribed } = options
+  const given = { ...filtersOf(options), ...(subscribed && { orPublished: subscribed }) }
   const asOf = new Date(now).toISOString()
   const ended = { ...given, until: given.until ?? asOf }
   const requested = originOf(options) ?? 'range'
-  const from = requested === 'range' ? await originOfRange(s3, outbox, ended, now) : requested
+  const isIndexed = hasArchive(outbox) && !(subscribed && hasUnindexed)
+  const chooseOrigin = subscribed ? widestOrigin : originOfRange
+  const from = requested === 'range' ? await chooseOrigin(s3, outbox, ended, now) : requested
   const isOfAggregate =
-    from === 'rows' &&
-    given.aggregate !== undefined &&
-    (outbox.keys.sortKey !== undefined || !hasArchive(outbox))
+    from === 'rows' && given.aggregate !== undefined && (outbox.keys.sortKey !== undefined || !isIndexed)
   const filters = isOfAggregate ? given : ended
-  const common = { from, filters, eventBusArn, ...skipFlags(options) }
+  const common = { from, filters, eventBusArn, ...(subscribed && { subscribed }), ...skipFlags(options) }
   if (from === 'event-bridge') {
     if (isCustomBusArn(eventBusArn))
       throw new CliError(
@@ -68,7 +72,7 @@ export async function planOf({
     const { name } = await eventBridgeArchive(clients.events, eventBusArn, options.archive)
     return { ...common, archive: name }
   }
-  const usesArchive = from !== 'rows' || (!isOfAggregate && hasArchive(outbox))
+  const usesArchive = from !== 'rows' || (!isOfAggregate && isIndexed)
   return {
     ...common,
     ...(usesArchive ? { archive: archiveBucket(outbox, options.bucket) } : {}),
@@ -138,12 +142,23 @@ export async function originOfRange(
   { since, until }: ReplayFilters,
   now: number,
 ): Promise<'archive' | 'rows' | 'both'> {
-  const bucket = archiveBucket(outbox)
+  // A scan must be asked for, so this throws without an archive.
+  archiveBucket(outbox)
   const retention = Number(outbox.environment[ENVIRONMENT.retentionSeconds]) * 1_000
   if (!(retention > 0)) return 'both'
   if (until !== undefined && Date.parse(until) <= now - retention - MAX_ARCHIVE_WAIT) return 'archive'
   if (since === undefined || Date.parse(since) < now - retention + MAX_ARCHIVE_WAIT) return 'both'
-  for await (const _ of archiveObjects(s3, { bucket, outboxName: outbox.name }, { since, until }))
+  return widestOrigin(s3, outbox, { since, until })
+}
+
+/** It always includes the rows, because an old event may have been published only recently. */
+async function widestOrigin(
+  s3: S3Client,
+  outbox: OutboxResources,
+  range: ReplayFilters,
+): Promise<'rows' | 'both'> {
+  if (!hasArchive(outbox)) return 'rows'
+  for await (const _ of archiveObjects(s3, { bucket: archiveBucket(outbox), outboxName: outbox.name }, range))
     return 'both'
   return 'rows'
 }
@@ -162,10 +177,18 @@ interface SourceOptions {
   readonly outbox: OutboxResources
   readonly plan: ReplayPlan
   readonly clock: Clock
+  readonly dueFrom?: string
 }
 
 /** Creates the source of the plan's events. Undefined if EventBridge replays its own archive. @throws ReplayError */
-export function sourceOf({ clients, s3, outbox, plan, clock }: SourceOptions): ReplaySource | undefined {
+export function sourceOf({
+  clients,
+  s3,
+  outbox,
+  plan,
+  clock,
+  dueFrom,
+}: SourceOptions): ReplaySource | undefined {
   const { documents } = clients
   const { name: outboxName, tableName, keys } = outbox
   const { from, filters, archive: bucket, waiting } = plan
@@ -177,11 +200,13 @@ export function sourceOf({ clients, s3, outbox, plan, clock }: SourceOptions): R
       isArchiveMeant: from === 'both',
       random: Math.random,
       ...waiting,
+      dueFrom,
       keys,
       filters,
       clock,
     })
-  if (from === 'rows' && filters.aggregate !== undefined)
+  const mustScan = plan.subscribed === true && keys.sortKey === undefined
+  if (from === 'rows' && filters.aggregate !== undefined && !mustScan)
     return new RowSource({ client: documents, tableName, keys, aggregate: filters.aggregate })
   if (from === 'rows') return new ScanSource({ client: documents, tableName, keys, filters })
   if (from === 'archive' && bucket !== undefined)

@@ -4,7 +4,7 @@ import { type ArchivePlace, archiveObjects } from '../../../lib/archive/read-arc
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import { DEFAULT_INBOX_TTL_SECONDS, ENVIRONMENT } from '../../../lib/environment.js'
 import { eventBridgeArchive } from '../../replay/event-bridge-replay.js'
-import type { ReplayPlan, RowCounts } from '../../replay/replay-plan.js'
+import { type ReplayPlan, type RowCounts, totalOf } from '../../replay/replay-plan.js'
 import { type ReplaySource, tally } from '../../replay/source.js'
 import { filterText } from '../filter-options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
@@ -29,8 +29,9 @@ export function planLines(
   { name: outbox, environment }: PreviewedOutbox,
   found: SourceSummary,
   now: number,
+  warnings: readonly string[] = [],
 ): string[] {
-  const { from, filters, rate, consumer, archive, eventBusArn, waiting } = plan
+  const { from, filters, rate, consumer, archive, eventBusArn, waiting, subscribed } = plan
   const origin = {
     rows: waiting === undefined ? 'the rows in the table' : 'the rows that wait for the archive',
     archive: `the archive in bucket ${archive}`,
@@ -42,22 +43,36 @@ export function planLines(
   const rows: readonly (readonly [string, string])[] = [
     ['replay', `${outbox}, from ${origin}`],
     ['events', filterText(filters)],
+    ...(subscribed && filters.since !== undefined
+      ? [['times', from === 'rows' ? TIMES : ARCHIVE_TIMES] as const]
+      : []),
     ['found', found.text],
     ...(lag === undefined ? [] : [['missing', lag] as const]),
     [
       'to',
       consumer === undefined
         ? `${eventBusArn}: every ${route} that accepts replays`
-        : `the queue of consumer ${consumer.name}${consumer.stack && ` in ${consumer.stack}`}, bypassing its ${route}`,
+        : `the queue of consumer ${consumer.name}${consumer.stack && ` in ${consumer.stack}`}, ${subscribed ? 'only what it subscribes to' : `bypassing its ${route}`}`,
     ],
     ...(from === 'event-bridge'
       ? [['note', EVENT_BRIDGE_NOTE] as const]
       : [['rate', `${rate ?? 'any number of'} events per second at most`] as const]),
     ...(consumer !== undefined && filters.eventTypes !== undefined ? [['order', ORDER_NOTE] as const] : []),
-    ['inbox', inboxNote(found.oldest, now)],
+    subscribed ? ['note', SUBSCRIBED_NOTE] : ['inbox', inboxNote(found.oldest, now)],
+    ...(consumer !== undefined && !subscribed ? [['warning', BYPASS_WARNING] as const] : []),
+    ...warnings.map((text) => ['warning', text] as const),
   ]
   return fieldLines(rows)
 }
+
+const TIMES = 'an event counts if it occurred or was published in the range'
+const ARCHIVE_TIMES = `${TIMES}, but the archive is searched only by when it occurred`
+
+const SUBSCRIBED_NOTE =
+  "it gets nothing that is recorded as handled, dropped or skipped. A handler with `onReplay: 'ignore'` discards the rest"
+
+const BYPASS_WARNING =
+  'it also gets what its `events` and `filter` exclude, what was dropped or skipped, and what it handled under other `effects`. Add --subscribed to leave those out'
 
 const ORDER_NOTE =
   'a consumer with `order` needs every type of its aggregates. It waits for any version that --type leaves out'
@@ -88,7 +103,7 @@ function expired(
   if (from !== 'rows' || archive !== undefined || filters.aggregate !== undefined) return undefined
   const keptSince = now - Number(environment[ENVIRONMENT.retentionSeconds]) * 1_000
   if (Number.isNaN(keptSince) || Date.parse(filters.since ?? '') >= keptSince) return undefined
-  return `events delivered before ${new Date(keptSince).toISOString()} may have expired, because there is no archive`
+  return `events delivered before ${new Date(keptSince).toISOString()} may have expired, because ${environment[ENVIRONMENT.archiveBucket] ? 'the archive was off' : 'there is no archive'}`
 }
 
 const DAYS: number = DEFAULT_INBOX_TTL_SECONDS / 86_400
@@ -176,6 +191,6 @@ export async function previewSource({
   return {
     text: `${counted.events} ${counted.events === 1 ? 'event' : 'events'}${waiting}`,
     oldest: counted.first?.occurredAt ?? filters.since,
-    ...(last === undefined ? {} : { counted: { events: counted.events, last } }),
+    ...(last === undefined ? {} : { counted: { events: counted.events + totalOf(counted.leftOut), last } }),
   }
 }

@@ -7,19 +7,28 @@ import { NO_PROGRESS, ReplayError, type ReplayPlan, type ReplayRecord } from '..
 import { assertResumable, ReplayRecords } from '../../replay/replay-records.js'
 import { type ReplaySource, tally } from '../../replay/source.js'
 import { CliError } from '../errors.js'
+import { filtersOf } from '../filter-options.js'
 import type { Feedback, Operation } from '../operation.js'
-import { archiveClient, explainArchiveError, malformedLine, warnOfUnread } from '../shared/aws/archive.js'
+import {
+  archiveClient,
+  explainArchiveError,
+  hasArchive,
+  malformedLine,
+  warnOfUnread,
+} from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
-import { deploymentOf } from '../shared/deployment/deployment.js'
+import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
+import { readIndexReach } from './index-reach.js'
 import type { ReplayOptions } from './options.js'
 import { busArn, onCurrentBus, planOf, resumedPlan, sourceOf } from './plan.js'
 import { previewSource } from './preview.js'
 import { resumeCommand } from './report.js'
 import type { PlannedReplay, Replayed, ReplayHistory } from './results.js'
 import { runEventBridge, sendReplay } from './send.js'
+import { readRecipient, SubscribedSource } from './subscribed.js'
 
 interface ReplayContext {
   readonly clients: AwsClients
@@ -61,12 +70,19 @@ function recordsOf({ clients, outbox: { tableName, keys, name } }: ReplayContext
   return new ReplayRecords({ client: clients.documents, tableName, keys, outboxName: name })
 }
 
+const UNINDEXED_WARNING =
+  'events that were published while the archive was off are left out. Send them with --from rows --to <consumer> --subscribed'
+
 async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedback): Promise<PlannedReplay> {
   const { clients, outbox, options, clock } = context
   const before =
     options.resume === undefined
       ? undefined
       : await resumedRecord(recordsOf(context), options.resume, clock.now())
+  const deployment = deploymentOf(clients, outbox)
+  const reach = once(() =>
+    readIndexReach(deployment, before?.plan.filters ?? filtersOf(options), clock.now()),
+  )
   const planned =
     before === undefined
       ? await planOf({
@@ -76,11 +92,22 @@ async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedba
           options,
           eventBusArn: await busArn(clients, outbox),
           now: clock.now(),
+          hasUnindexed: options.subscribed && hasArchive(outbox) && (await reach()).hasUnindexed,
         })
       : resumedPlan(onCurrentBus(before.plan, outbox), options)
-  const source = sourceOf({ clients, s3, outbox, plan: planned, clock })
+  const { filters, waiting, subscribed } = planned
+  const { dueFrom, hasUnindexed } = waiting === undefined ? {} : await reach()
+  const all = sourceOf({ clients, s3, outbox, plan: planned, clock, dueFrom })
   // Find the consumer before asking for confirmation, so that a missing one is reported immediately.
-  const { consumer, to } = await receiverOf(context, before)
+  const { consumer, to } = await receiverOf(deployment, options, before)
+  const recipient =
+    subscribed &&
+    to &&
+    consumer &&
+    (await readRecipient(deployment, { ...to, ...consumer }, filters, clock.now()))
+  const source =
+    all && recipient ? new SubscribedSource({ source: all, deployment, filters, clock, ...recipient }) : all
+  const warnings = [...(hasUnindexed ? [UNINDEXED_WARNING] : []), ...(recipient?.warnings ?? [])]
   const warn = warnOfUnread(feedback)
   let unreadObjects = 0
   const found = await previewSource({
@@ -100,19 +127,20 @@ async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedba
     ...(to && { consumer: to }),
     ...(counted !== undefined && { counted }),
   }
-  return { plan, source, consumer, found, unreadObjects, before }
+  return { plan, source, consumer, found, warnings, unreadObjects, before }
 }
 
 /** The consumer's queue, and how the plan names it. A resumed replay goes where its record says. */
 async function receiverOf(
-  { clients, outbox, options }: ReplayContext,
+  deployment: Deployment,
+  options: ReplayOptions,
   before: ReplayRecord | undefined,
 ): Promise<{ readonly consumer?: ConsumerQueue; readonly to?: ReplayPlan['consumer'] }> {
   const given = { name: options.to, stack: options.consumerStack, queueUrl: options.toQueue }
   const wanted = before === undefined ? given : before.plan.consumer
   if (wanted?.name === undefined) return {}
   const where = { ...options, consumerStack: wanted.stack || undefined, toQueue: wanted.queueUrl }
-  const { queue, stack = '' } = await namedQueue(deploymentOf(clients, outbox), wanted.name, where)
+  const { queue, stack = '' } = await namedQueue(deployment, wanted.name, where)
   const { queueUrl } = stack === '' ? queue : wanted
   return { consumer: queue, to: { name: wanted.name, stack, ...(queueUrl !== undefined && { queueUrl }) } }
 }

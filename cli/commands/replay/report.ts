@@ -1,6 +1,6 @@
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import type { Clock } from '../../../lib/util/clock.js'
-import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
+import type { LeftOut, ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
 import { filterText } from '../filter-options.js'
 import type { Printer, Report } from '../operation.js'
 import type { OperateOptions } from '../options.js'
@@ -8,6 +8,7 @@ import { hasArchive } from '../shared/aws/archive.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { filterHints, unmatchedTypeHints } from '../shared/selection/no-match.js'
 import { printable, shellWord, textTable } from '../text.js'
+import { DOUBT_WARNING, isInDoubt, leftOutLines } from './left-out.js'
 import type { ReplayOptions } from './options.js'
 import { planLines } from './preview.js'
 import type { PlannedReplay, Replayed, ReplayHistory } from './results.js'
@@ -15,9 +16,8 @@ import type { PlannedReplay, Replayed, ReplayHistory } from './results.js'
 const ARCHIVE_NOTE =
   'Events that have moved to the archive are left out. To include them, use --from both --since <time>.'
 
-const FIFO_NOTE =
-  'A FIFO queue receives only the detail, so the handler cannot tell that this is a replay. ' +
-  'SQS drops events that it already received in the last 5 minutes.'
+const FIFO_NOTE = 'A FIFO queue receives only the detail, so the handler cannot tell that this is a replay.'
+const FIFO_DROPS = 'SQS drops events that it already received in the last 5 minutes.'
 
 export function replayPrinter(
   outbox: OutboxResources,
@@ -25,10 +25,12 @@ export function replayPrinter(
   clock: Clock,
 ): Printer<PlannedReplay, Replayed> {
   return {
-    intro: ({ plan, found, consumer }) => [
-      ...planLines(plan, outbox, found, clock.now()),
+    intro: ({ plan, found, consumer, warnings }) => [
+      ...planLines(plan, outbox, found, clock.now(), warnings),
       ...(plan.from === 'rows' && plan.waiting === undefined && hasArchive(outbox) ? [ARCHIVE_NOTE] : []),
-      ...(consumer?.isFifo === true && !isCustomBusArn(plan.eventBusArn) ? [FIFO_NOTE] : []),
+      ...(consumer?.isFifo === true && !isCustomBusArn(plan.eventBusArn)
+        ? [plan.subscribed ? FIFO_NOTE : `${FIFO_NOTE} ${FIFO_DROPS}`]
+        : []),
     ],
     dryRun: dryRunReport,
     preview: ({ before }) =>
@@ -53,7 +55,8 @@ function dryRunReport({ plan, source, tallied, unreadObjects }: PlannedReplay): 
       warnings: ['Interrupted.'],
       isFailed: true,
     }
-  const { events, byType, first, last, malformed, duplicates, unpublished } = tallied
+  const { events, byType, first, last, malformed, duplicates, unpublished, leftOut } = tallied
+  const isNothing = events === 0 && leftOut === undefined
   const lines = textTable(
     ['type', 'events'],
     [...Object.entries(byType).map(([type, count]) => [type, String(count)]), ['all', String(events)]],
@@ -65,10 +68,14 @@ function dryRunReport({ plan, source, tallied, unreadObjects }: PlannedReplay): 
   if (malformed > 0) lines.push(`${malformed} are not valid events`)
   return {
     json: { dryRun: true, from: plan.from, ...tallied, unreadObjects },
-    lines,
-    hints: unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType)),
-    warnings: [...(events === 0 ? [nothingFound(plan, tallied)] : []), 'Nothing was sent.'],
-    isFailed: (events === 0 && plan.filters.eventId !== undefined) || (malformed > 0 && !plan.skipMalformed),
+    lines: [...lines, ...leftOutLines(leftOut)],
+    hints: leftOut ? [] : unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType)),
+    warnings: [
+      ...(isNothing ? [nothingFound(plan, tallied)] : []),
+      ...(isInDoubt(leftOut) ? [DOUBT_WARNING] : []),
+      'Nothing was sent.',
+    ],
+    isFailed: (isNothing && plan.filters.eventId !== undefined) || (malformed > 0 && !plan.skipMalformed),
   }
 }
 
@@ -79,8 +86,10 @@ function resultReport(
 ): Report {
   const { state, plan, progress, reason } = record
   const warnings = reason === undefined ? [] : [reason]
-  const { sent, failed, denied = 0 } = progress
-  const isNothing = state === 'done' && plan.from !== 'event-bridge' && sent + failed + denied === 0
+  const { sent, failed, denied = 0, leftOut } = progress
+  const isNothing =
+    state === 'done' && plan.from !== 'event-bridge' && sent + failed + denied === 0 && leftOut === undefined
+  if (isInDoubt(leftOut)) warnings.push(DOUBT_WARNING)
   if (isNothing) warnings.push(nothingFound(plan, progress))
   // A replay that EventBridge has ended cannot be resumed.
   const isOver = state === 'done' || (state === 'failed' && plan.from === 'event-bridge')
@@ -89,7 +98,7 @@ function resultReport(
   const isMissing = isNothing && plan.filters.eventId !== undefined
   return {
     json: { ...replayResult(record), unreadObjects },
-    lines: [printable(resultLine(record))],
+    lines: [printable(resultLine(record)), ...leftOutLines(leftOut)],
     // Only a run from start to end has seen every selected event.
     hints: before === undefined && state === 'done' ? unmatchedTypeHints(plan.filters.eventTypes, types) : [],
     warnings,
@@ -115,6 +124,8 @@ interface ReplayResult {
   readonly malformed: number
   readonly duplicates: number
   readonly unpublished: number
+  /** Only with `--subscribed`, and only if there are any. */
+  readonly leftOut?: LeftOut
   /** When the last processed event occurred. */
   readonly reached: string | null
   /** The first 100 events that failed, or were denied and skipped. */
@@ -143,6 +154,7 @@ function replayResult(record: ReplayRecord): ReplayResult {
     malformed: progress.malformed,
     duplicates: progress.duplicates,
     unpublished: progress.unpublished,
+    ...(progress.leftOut && { leftOut: progress.leftOut }),
     reached: progress.reached ?? null,
     failedEvents: record.failedEvents,
     reason: record.reason ?? null,
@@ -225,7 +237,7 @@ export function historyReport({ records, unreadable, hasMore, limit }: ReplayHis
       record.plan.consumer === undefined ? (to.split('/').at(isCustomBusArn(to) ? -2 : -1) ?? to) : to,
       sent === null ? '-' : String(sent),
       String(failed),
-      filterText(record.plan.filters),
+      `${filterText(record.plan.filters)}${record.plan.subscribed ? ', subscribed' : ''}`,
       by,
     ]
   })

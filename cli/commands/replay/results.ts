@@ -12,6 +12,8 @@ export interface PlannedReplay {
   readonly source?: ReplaySource
   readonly consumer?: ConsumerQueue
   readonly found: SourceSummary
+  /** What the plan warns of, beyond what follows from its flags. */
+  readonly warnings: readonly string[]
   /** The archive objects that are left out because of their names. */
   readonly unreadObjects: number
   /** The record of the run being resumed. */

@@ -65,7 +65,10 @@ export async function sendReplay(run: SendingRun): Promise<ReplayRecord> {
   const { eventBusArn, filters, rate, skipMalformed, skipDenied, skipFailing, counted } = record.plan
   const targetOf = async ({ consumer, outboxName }: SendingRun): Promise<ReplayTarget> => {
     const replayId = record.id
-    if (consumer !== undefined) return queueTarget({ client: sqs, ...consumer, eventBusArn, replayId })
+    // The consumer lacks these events, so a FIFO queue must not take them for duplicates.
+    const resendId = record.plan.subscribed && replayId
+    if (consumer !== undefined)
+      return queueTarget({ client: sqs, ...consumer, eventBusArn, replayId, resendId })
     if (!isCustomBusArn(eventBusArn)) return busTarget({ client: events, eventBusArn, outboxName, clock })
     return customBusTarget({ api: await clients.customBus(settings), eventBusArn, outboxName, replayId })
   }

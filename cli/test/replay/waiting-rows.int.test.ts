@@ -9,6 +9,7 @@ import { HOUR, idAt, idOrKind } from '../../../test/support/archive/waiting-rows
 import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../../../test/support/dynamodb-engine.js'
 import { FakeClock } from '../../../test/support/fake-clock.js'
 import { RangeSource } from '../../replay/range-source.js'
+import { ScanSource } from '../../replay/scan-source.js'
 import type { SourceItem } from '../../replay/source.js'
 
 const engine = useDynamoDbEngine()
@@ -28,6 +29,7 @@ async function fill(table: EngineTable, count: number, age = HOUR): Promise<stri
       obDetail: '{"metadata":{}, "data":{}}',
       obTime: new Date(clock.now() - age).toISOString(),
       obStatus: 'PUBLISHED',
+      obPublishedAt: new Date(clock.now() - HOUR).toISOString(),
       obShard: shardKey('A', REGION, shardOf('Order', aggregateId)),
       obDue: newFence(clock.now() - age + 168 * HOUR + index),
     }
@@ -51,6 +53,7 @@ function sourceOf(table: EngineTable): RangeSource {
     random: Math.random,
     archive: { client: storedArchive({}).client, bucket: 'archive', outboxName: 'Shop/Outbox' },
     filters: { since: SINCE },
+    dueFrom: new Date(clock.now()).toISOString(),
     isArchiveMeant: false,
     asOf: new Date(clock.now()).toISOString(),
   })
@@ -88,4 +91,16 @@ describe('reading the rows that wait for the archive', () => {
     // Each of the 32 shards needs one query, plus one for every further 500 rows.
     expect(sent.filter((action) => action === 'Query').length).toBeLessThan(32 + 10_000 / 500)
   })
+})
+
+it('scans for an old event by its publication only if asked to', async () => {
+  const table = await engine.table()
+  const ids = await fill(table, 2, 72 * HOUR)
+  const scan = async (orPublished?: true) => {
+    const all: SourceItem[] = []
+    for await (const item of new ScanSource({ ...table, filters: { since: SINCE, orPublished } }).read())
+      all.push(item)
+    return all.flatMap(idOrKind)
+  }
+  expect([await scan(), await scan(true)]).toEqual([[], ids])
 })

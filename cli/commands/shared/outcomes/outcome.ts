@@ -205,8 +205,12 @@ function ofSilence(facts: Facts, kind: OutcomeKind, why: string = 'it is not in 
   return { kind, state: doubt === undefined ? 'notHandled' : 'unknown', note }
 }
 
+interface InboxFacts extends Pick<Facts, 'event' | 'record' | 'now'> {
+  readonly consumer: Pick<ConsumerEvidence, 'inbox'>
+}
+
 /** Why it proves nothing that the inbox lacks the event. */
-export function inboxDoubt({ event, consumer: { inbox }, record, now }: Facts): string | undefined {
+export function inboxDoubt({ event, consumer: { inbox }, record, now }: InboxFacts): string | undefined {
   if (inbox === undefined) return 'without an inbox, nothing records what it handled'
   if (event.detail !== undefined && metadataIn(event.detail)['eventId'] === undefined)
     return 'the event has no metadata, so its inbox knows it by another ID'

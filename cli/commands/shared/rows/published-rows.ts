@@ -54,7 +54,7 @@ interface Plan {
 
 const CONCURRENT_BATCHES = 8
 /** The index normally follows the table within a fraction of this time. Milliseconds. */
-const INDEX_LAG = 2_000
+export const INDEX_LAG = 2_000
 const READ_UNIT_BYTES = 4_096
 /** On demand, in us-east-1. */
 const USD_PER_READ_UNIT = 0.125 / 1e6
@@ -78,11 +78,12 @@ export async function publishedRows(
 
 /** @throws CliError without a stack, the SDK's error */
 export async function readRetentionPeriods(
-  { clients, outbox }: Deployment,
+  { clients, outbox, functions }: Deployment,
   now: number,
 ): Promise<RetentionPeriod[]> {
   if (outbox.stack === undefined) throw new CliError("Cannot read the outbox's history. Use --stack <name>")
-  return retentionPeriods(await readHistory(clients, outbox.stack, { now }), outbox)
+  const [history, { relay }] = await Promise.all([readHistory(clients, outbox.stack, { now }), functions()])
+  return retentionPeriods(history, outbox, relay?.Environment?.Variables)
 }
 
 /** Where the table has replicas. @throws the SDK's error */

@@ -29,6 +29,7 @@ const MIN_RETENTION = 86_400_000
 export function retentionPeriods(
   { changes, cutAt }: Pick<StackHistory, 'changes' | 'cutAt'>,
   outbox: OutboxResources,
+  relayVariables: OutboxResources['environment'] = outbox.environment,
 ): RetentionPeriod[] {
   const isOfSweeper = ({ physicalId, variables = {} }: Change): boolean =>
     ENVIRONMENT.retentionSeconds in variables &&
@@ -40,7 +41,8 @@ export function retentionPeriods(
     periodOf(deployment.startedAt, endOf(deployed[at - 1]), variables),
   )
   // `cdk watch` and the console change a function without a deployment.
-  periods.push(periodOf(periods[0]?.from ?? cutAt ?? -FOREVER, FOREVER, outbox.environment))
+  const lastDeployed = periods[0]?.from ?? cutAt ?? -FOREVER
+  for (const live of [outbox.environment, relayVariables]) periods.push(periodOf(lastDeployed, FOREVER, live))
 
   const oldest = deployed.at(-1)
   if (oldest === undefined) periods.push(periodOf(-FOREVER, cutAt ?? FOREVER))

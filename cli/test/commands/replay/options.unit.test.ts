@@ -49,6 +49,7 @@ it.each<[ReplayOptions, string | undefined]>([
     { since: SINCE, archive: 'x' },
     '--archive names an EventBridge archive, so it only works with --from event-bridge',
   ],
+  [{ since: SINCE, subscribed: true }, '--subscribed only works with --to'],
   [{ since: SINCE, consumerStack: 'x' }, '--consumer-stack only works with --to'],
   [{ since: '2026-11-30T12:00:00.000Z' }, 'expected --since to be before now, got 2026-11-30T12:00:00.000Z'],
   [{ since: SINCE, until: SINCE }, `expected --since to be before --until, got ${SINCE} and ${SINCE}`],

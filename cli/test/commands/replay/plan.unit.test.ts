@@ -8,7 +8,8 @@ import type { ReplayOptions } from '../../../commands/replay/options.js'
 import { onCurrentBus, originOfRange, planOf, resumedPlan, sourceOf } from '../../../commands/replay/plan.js'
 import { planLines } from '../../../commands/replay/preview.js'
 import { archiveBucket } from '../../../commands/shared/aws/archive.js'
-import { awsClients } from '../../../commands/shared/aws/clients.js'
+import { type AwsClients, awsClients } from '../../../commands/shared/aws/clients.js'
+import { RangeSource } from '../../../replay/range-source.js'
 import type { ReplayPlan } from '../../../replay/replay-plan.js'
 import { ScanSource } from '../../../replay/scan-source.js'
 
@@ -132,3 +133,24 @@ it.each([
     expect(onCurrentBus(plan, { eventBusArn: current })).toEqual({ ...plan, eventBusArn: expected })
   },
 )
+
+describe('with --subscribed', () => {
+  const clients = { region: async () => 'eu-west-1' } as AwsClients
+  const outbox = { ...OUTBOX, environment: { OUTBOX_RETENTION_SECONDS: '86400', OUTBOX_ARCHIVE_BUCKET: 'b' } }
+  const common = { clients, s3: storedArchive({}).client, outbox, eventBusArn: 'arn', now: NOW }
+  const options = {
+    to: 'View',
+    subscribed: true,
+    since: '2020-01-01T00:00:00.000Z',
+    until: '2020-01-02T00:00:00.000Z',
+  } as const
+
+  it.each([
+    ['reads the rows even for an old range', {}, RangeSource],
+    ['scans without an archive', { outbox: OUTBOX }, ScanSource],
+    ['scans for rows from before the archive', { hasUnindexed: true }, ScanSource],
+  ])('%s', async (_, given, source) => {
+    const plan = await planOf({ ...common, ...given, options })
+    expect(sourceOf({ ...common, ...given, plan, clock: systemClock })).toBeInstanceOf(source)
+  })
+})

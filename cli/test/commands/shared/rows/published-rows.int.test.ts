@@ -7,6 +7,7 @@ import { keyAttributes, newFence, rowKey, shardKey, shardOf } from '../../../../
 import { chunk } from '../../../../../lib/util/collections.js'
 import { HOUR } from '../../../../../test/support/archive/waiting-rows.js'
 import { LAYOUTS, type Layout, useDynamoDbEngine } from '../../../../../test/support/dynamodb-engine.js'
+import { readIndexReach } from '../../../../commands/replay/index-reach.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
 import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
 import { type PublishedEvent, publishedRows } from '../../../../commands/shared/rows/published-rows.js'
@@ -55,9 +56,11 @@ async function setUp(history: readonly Settings[], Table: TableDescription = {},
     documents: table.client,
     dynamodb: { send: async () => ({ Table }) },
     cloudFormation: { send: async () => ({ StackEvents }) },
+    lambda: { send: async () => ({ Environment: { Variables: relayVariables } }) },
     region: async () => REGION,
   } as unknown as AwsClients
   const environment = variables(history.findLast((one) => !one.failsAfterRelay) ?? WEEK)
+  const relayVariables = { ...environment }
   const names = {
     name: 'Shop/Outbox',
     stack: 'Shop',
@@ -89,6 +92,7 @@ async function setUp(history: readonly Settings[], Table: TableDescription = {},
   return {
     table,
     deployment,
+    relayVariables,
     clock,
     /** Writes a row for each age in hours, as the outbox of that time did. */
     publish: async (ages: readonly number[], edit: object = {}) => {
@@ -135,6 +139,13 @@ describe('with an archive', () => {
     await publish([1, 50, 70])
     const gaps = [expect.stringContaining(`from ${iso(60)} to ${iso(48)}`)]
     expect(await read(100)).toMatchObject({ ages: [1, 50, 70], gaps })
+  })
+
+  it('follows a `retention` that was changed by hand in the relay', async () => {
+    const { publish, read, relayVariables } = await setUp([WEEK])
+    relayVariables[ENVIRONMENT.retentionSeconds] = String(48 * 3_600)
+    await publish([1], { obDue: newFence(ago(1 - 48)) })
+    expect((await read(2)).ages).toEqual([1])
   })
 
   it('has no gap before the outbox existed', async () => {
@@ -220,5 +231,48 @@ describe('says what it could not read', () => {
       events: [{ mayBeForeign: true }],
       gaps: [expect.stringContaining('us-east-1')],
     })
+  })
+})
+
+describe('a replay of the last day', () => {
+  const filters = { since: iso(24) }
+
+  it.each<[string, Settings[], object]>([
+    ['one retention', [WEEK], { dueFrom: iso(25 - 168), hasUnindexed: false }],
+    [
+      'a shorter one for a while',
+      [WEEK, { at: 9, retention: 48 }, { ...WEEK, at: 5 }],
+      { dueFrom: iso(9 - 48) },
+    ],
+    [
+      'a new archive',
+      [
+        { ...WEEK, archive: false },
+        { ...WEEK, at: 5 },
+      ],
+      { hasUnindexed: true },
+    ],
+    ['a new outbox', [{ ...WEEK, at: 5 }], { dueFrom: undefined }],
+    [
+      'a new table',
+      [
+        { ...WEEK, tableName: 'former' },
+        { ...WEEK, at: 5 },
+      ],
+      { dueFrom: undefined },
+    ],
+  ])('skips only what the history rules out: %s', async (_, history, reach) => {
+    expect(await readIndexReach((await setUp(history)).deployment, filters, NOW)).toMatchObject(reach)
+  })
+
+  it('walks the whole index if the table has replicas', async () => {
+    const { deployment } = await setUp([WEEK], { Replicas: [{ RegionName: 'us-east-1' }] })
+    expect((await readIndexReach(deployment, filters, NOW)).dueFrom).toBeUndefined()
+  })
+
+  it('walks the whole index if it may not read the history', async () => {
+    const { deployment } = await setUp([WEEK])
+    vi.spyOn(deployment.clients.cloudFormation, 'send').mockRejectedValue(new Error('AccessDenied'))
+    expect(await readIndexReach(deployment, filters, NOW)).toEqual({})
   })
 })

@@ -1,0 +1,186 @@
+// `--subscribed`: marks the events that a consumer does not want, or has already dealt with.
+
+import { orderKey, readPosition } from '../../../lib/consumer/inbox/inbox-store.js'
+import { metadataIn } from '../../../lib/event/detail.js'
+import { BATCH_GET_MAX_KEYS } from '../../../lib/limits.js'
+import { aggregateKey } from '../../../lib/store/row.js'
+import type { Clock } from '../../../lib/util/clock.js'
+import { groupBy } from '../../../lib/util/collections.js'
+import { parseJson } from '../../../lib/util/json.js'
+import { matchesFilters, type ReplayFilters } from '../../replay/filters.js'
+import type { LeftOutReason } from '../../replay/replay-plan.js'
+import type { ReplayedEvent } from '../../replay/replayed-event.js'
+import type { ReplaySource, SourceItem } from '../../replay/source.js'
+import { CliError } from '../errors.js'
+import { getItems } from '../shared/aws/get-items.js'
+import type { Consumer } from '../shared/consumers/consumer.js'
+import { queueName } from '../shared/consumers/consumer-queue.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
+import { type Subscription, wantsNow } from '../shared/deployment/owed.js'
+import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import { readOrScanRecords, type SkipRecord } from '../shared/events/drop-records.js'
+import { positionIn } from '../shared/events/places.js'
+import { type InboxRecord, readInbox } from '../shared/outcomes/evidence.js'
+import { readOtherRegions } from '../shared/rows/published-rows.js'
+import { isoTime } from '../text.js'
+import { type Candidate, whyLeftOut } from './left-out.js'
+
+export interface Recipient {
+  readonly subscription: Subscription
+  readonly consumer: Consumer
+  /** Why an event could still take effect a second time. */
+  readonly warnings: readonly string[]
+}
+
+/** @throws CliError when its subscription is unknown, the SDK's error */
+export async function readRecipient(
+  deployment: Deployment,
+  { name, stack, queueUrl }: { readonly name: string; readonly stack: string; readonly queueUrl: string },
+  filters: ReplayFilters,
+  now: number,
+): Promise<Recipient> {
+  const since = filters.since === undefined ? 0 : Date.parse(filters.since)
+  const search = { now, since, consumer: name, consumerStack: stack || undefined }
+  const { subscriptions, unread } = await readSubscriptions(deployment, search)
+  const subscription = subscriptions.find(({ queueArn }) => queueName(queueArn) === queueName(queueUrl))
+  if (subscription === undefined)
+    throw (
+      unread[0]?.error ??
+      new CliError(`Found no subscription of ${name} for queue ${queueName(queueUrl)}. Check --to-queue`)
+    )
+  const { inbox, ...consumer } = await deployment.consumer(subscription)
+  if (inbox === undefined)
+    return {
+      subscription,
+      consumer,
+      warnings: [`${name} has no inbox, so every event that it has handled runs again`],
+    }
+
+  const { shortestMemory = inbox.ttlSeconds, sameInboxSince: inboxSince } = subscription
+  const ttlSeconds = Math.min(inbox.ttlSeconds, shortestMemory)
+  const warnings: string[] = []
+  if (since < inboxSince)
+    warnings.push(
+      `other code or a former inbox may have handled the events from before ${isoTime(inboxSince)}`,
+    )
+  if (Math.max(since, inboxSince) < now - ttlSeconds * 1_000)
+    warnings.push(`its inbox has forgotten what a replay sent it before ${isoTime(now - ttlSeconds * 1_000)}`)
+  for (const region of await readOtherRegions(deployment))
+    warnings.push(`its inbox in ${region} is not checked`)
+  return { subscription, consumer: { ...consumer, inbox: { ...inbox, ttlSeconds } }, warnings }
+}
+
+interface SubscribedOptions extends Recipient {
+  readonly source: ReplaySource
+  readonly deployment: Deployment
+  readonly filters: ReplayFilters
+  readonly clock: Clock
+}
+
+/** What operators have told this consumer to do without. */
+interface Decisions {
+  readonly droppedIds: ReadonlySet<string | null>
+  readonly skips: ReadonlyMap<string, readonly SkipRecord[]>
+}
+
+/** Yields the items of another source, in the same order and with the same positions. */
+export class SubscribedSource implements ReplaySource {
+  readonly #options: SubscribedOptions
+
+  constructor(options: SubscribedOptions) {
+    this.#options = options
+  }
+
+  async *read(after?: string): AsyncGenerator<SourceItem, void, undefined> {
+    const decisions = await this.#readDecisions()
+    const batch: SourceItem[] = []
+    // A `passed` item stands for a long stretch, after which the run must be able to stop.
+    for await (const item of this.#options.source.read(after))
+      if (batch.push(item) === BATCH_GET_MAX_KEYS || item.kind === 'passed')
+        yield* await this.#marked(batch.splice(0), decisions)
+    yield* await this.#marked(batch, decisions)
+  }
+
+  async #readDecisions(): Promise<Decisions> {
+    const { deployment, consumer } = this.#options
+    const { drops, skips } = await readOrScanRecords(deployment.clients, deployment.outbox)
+    const isOwn = (record: { readonly consumer: string | null }): boolean => record.consumer === consumer.name
+    return {
+      droppedIds: new Set(drops.filter(isOwn).map(({ eventId }) => eventId)),
+      skips: groupBy(skips.filter(isOwn), aggregateKey),
+    }
+  }
+
+  async #marked(items: readonly SourceItem[], decisions: Decisions): Promise<SourceItem[]> {
+    const { filters, subscription } = this.#options
+    const wanted = items
+      .flatMap((item) =>
+        item.kind === 'event' && matchesFilters(item.event, filters) ? candidateOf(item.event) : [],
+      )
+      .filter((event) => wantsNow(subscription, event) !== 'no')
+    const reasons = await this.#judge(wanted, decisions)
+    return items.map((item) => {
+      if (item.kind !== 'event') return item
+      return {
+        ...item,
+        leftOut: reasons.has(item.event.eventId) ? reasons.get(item.event.eventId) : 'unwanted',
+      }
+    })
+  }
+
+  async #judge(
+    events: readonly Candidate[],
+    { droppedIds, skips }: Decisions,
+  ): Promise<Map<string, LeftOutReason | undefined>> {
+    const {
+      deployment: { clients },
+      consumer,
+      subscription,
+      clock,
+    } = this.#options
+    const { name, inbox, hasHold } = consumer
+    const records = await readInbox(
+      clients,
+      consumer,
+      events.map(({ eventId }) => eventId),
+      {},
+    )
+    if (records[0]?.kind === 'unread')
+      throw new CliError(`Cannot read the inbox of ${name}: ${records[0].error}`)
+    const positions =
+      inbox && hasHold
+        ? await getItems(
+            clients,
+            inbox,
+            events.map((event) => orderKey(name, event, inbox.keys)),
+          )
+        : []
+    return new Map(
+      events.map((event, at) => [
+        event.eventId,
+        whyLeftOut({
+          event,
+          subscription,
+          consumer,
+          record: records[at] as InboxRecord,
+          position: readPosition(positions[at]),
+          isDropped: droppedIds.has(event.eventId),
+          skips: skips.get(aggregateKey(event)) ?? [],
+          now: clock.now(),
+        }),
+      ]),
+    )
+  }
+}
+
+function candidateOf(event: ReplayedEvent): Candidate {
+  const detail = parseJson(event.detail)
+  return {
+    ...event,
+    type: event.eventType,
+    detail,
+    status: 'published',
+    position: positionIn(metadataIn(detail)),
+    publishedAt: Date.parse(event.publishedAt ?? '') || Date.parse(event.occurredAt),
+  }
+}
