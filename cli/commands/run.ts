@@ -33,7 +33,11 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
   }
   const program = await outboxProgram(output, ended, args)
   try {
-    await program.parseAsync([...args], { from: 'user' })
+    const parse = (): Promise<Command> => program.parseAsync([...args], { from: 'user' })
+    const local = args.some((word) => word.startsWith('--local'))
+      ? await import('./local-clock.js')
+      : undefined
+    await (local?.withLocalClock(args, parse) ?? parse())
     return code
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_CODE.done : EXIT_CODE.usage

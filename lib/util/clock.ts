@@ -8,8 +8,15 @@ export interface Clock {
   readonly sleep: (milliseconds: number) => Promise<void>
 }
 
+let shift = 0
+
+/** Sets `systemClock` this far ahead of the machine. Only the CLI calls it, to follow a local cloud's clock. */
+export function shiftSystemClock(milliseconds: number): void {
+  shift = milliseconds
+}
+
 export const systemClock: Clock = {
-  now: () => Date.now(),
+  now: () => Date.now() + shift,
   sleep: async (milliseconds) => {
     await delay(milliseconds)
   },

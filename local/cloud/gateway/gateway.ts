@@ -123,6 +123,8 @@ export class Gateway {
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    // For the commands. In the header `Date`, the SDKs would take it for a clock that is wrong.
+    outgoing.setHeader('x-local-cloud-time', this.#options.clock.now())
     try {
       const response = await this.answer(await readRequest(incoming, outgoing))
       send(outgoing, response, incoming.method)

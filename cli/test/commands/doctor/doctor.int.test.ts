@@ -2,6 +2,7 @@ import { UpdateTimeToLiveCommand } from '@aws-sdk/client-dynamodb'
 import {
   GetFunctionConfigurationCommand,
   LambdaClient,
+  PutFunctionConcurrencyCommand,
   UpdateEventSourceMappingCommand,
   UpdateFunctionConfigurationCommand,
 } from '@aws-sdk/client-lambda'
@@ -192,6 +193,16 @@ it('finds manual changes, and says how to fix each', async () => {
     '12 ok, 12 problems, 1 unknown, 1 warning',
     '',
   ])
+})
+
+it("begins with the alarms that fire, and goes by the local cloud's clock", async () => {
+  await putRow('1', { obStatus: 'PENDING', obShard: 'P#us-east-1#00', obDue: newFence(cloud.clock.now()) })
+  const FunctionName = cloud.physicalId('Shop/Outbox/Sweeper')
+  await lambda.send(new PutFunctionConcurrencyCommand({ FunctionName, ReservedConcurrentExecutions: 0 }))
+  await cloud.clock.advance('1h')
+  const { out } = await runCli(['doctor', '--local', folder])
+  expect(out).toMatch(/^warning +firing alarms .* is firing.*\n +→ .*docs\/operations\.md#/)
+  expect(out).toMatch(/pending events .*the oldest for 1 h/)
 })
 
 /** Gives the relay a TTL attribute that differs from the other functions'. */
