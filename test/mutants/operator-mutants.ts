@@ -3,6 +3,20 @@ import type { Mutant } from './mutated-copy.js'
 /** The safeguards of dead letters, replay, erasing and the other tools. */
 export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
+    without: 'proof that the inbox would have recorded an event that `verify` calls missing',
+    file: 'cli/commands/verify/verdict.ts',
+    text: 'inboxDoubt(facts) ??',
+    instead: '',
+    killedBy: 'cli/test/commands/verify/verdict.unit.test.ts',
+  },
+  {
+    without: "the wait for SQS's counts before `verify` calls an event missing",
+    file: 'cli/commands/verify/account.ts',
+    text: 'startedAt - SETTLE',
+    instead: 'startedAt',
+    killedBy: 'cli/test/commands/verify/account.unit.test.ts',
+  },
+  {
     without: 'the condition on rewriting an archive object',
     file: 'lib/archive/archive-eraser.ts',
     text: 'IfMatch: object.etag,',

@@ -14,9 +14,11 @@ export const SETTLE: number = COUNT_LAG + 20_000
 const FIRST_PAUSE = 1_000
 const LONGEST_PAUSE = 15_000
 
-/** The most open events to remember. They take about 25 MB. */
+/** The most open events to remember. */
 export const MAX_OPEN = 50_000
 const TOO_MANY = `one run follows up only the oldest ${MAX_OPEN} that are not handled`
+const ONLY_COPIES =
+  'it holds more events than its queue has messages, so some will run only if their gap is filled soon'
 
 /** Events per call, and calls at a time. */
 export const BATCH = 100
@@ -57,7 +59,7 @@ export class Account {
   async close(clock: Clock, onWait: (events: number) => void): Promise<Balance> {
     const deadline = clock.now() + SETTLE
     this.#keepOldest()
-    for (let pause = FIRST_PAUSE; this.#awaited() > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
+    for (let pause = FIRST_PAUSE; this.#open.length > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
       const [before, startedAt] = [this.#awaited(), clock.now()]
       const backlog = await this.#lookAgain()
       const settled = this.#open.filter(({ event }) => event.publishedAt <= startedAt - SETTLE)
@@ -68,11 +70,11 @@ export class Account {
       // While the consumer still works some of them off, waiting makes the list more exact.
       const isDecided = 'atLeast' in loss && outstanding.length === awaited && awaited === before
       if (isDecided || awaited === 0 || startedAt >= deadline)
-        return this.#balance(new Set(outstanding), loss)
+        return this.#balance(loss, held.length > backlog.queued)
       onWait(awaited)
       await clock.sleep(Math.max(0, Math.min(pause, deadline - clock.now())))
     }
-    return this.#balance(new Set(), { atLeast: 0 })
+    return this.#balance({ atLeast: 0 }, false)
   }
 
   /** A handled event leaves the queue, and a redriven one enters it. So this counts before and after, and takes the higher. */
@@ -98,30 +100,39 @@ export class Account {
 
   #keepOldest(): void {
     this.#open.sort((a, b) => compareTimes(a.event, b.event))
-    for (const one of this.#open.splice(MAX_OPEN)) this.#count(one, TOO_MANY)
+    for (const one of this.#open.splice(MAX_OPEN)) this.#count(one)
   }
 
-  #balance(outstanding: ReadonlySet<Judged>, loss: Loss): Balance {
-    for (const one of this.#open)
-      if ('doubt' in loss) this.#count(one, loss.doubt)
-      else if (!outstanding.has(one)) this.#count(one)
-    const missing = 'doubt' in loss ? [] : inSendingOrder([...outstanding])
+  /** @param lacksHeld whether the queue is too short to have the held events. A held copy outlives its message. */
+  #balance(loss: Loss, lacksHeld: boolean): Balance {
+    const missing: Judged[] = []
+    for (const one of this.#open) {
+      const { kind } = one.verdict
+      if (kind === 'held' && lacksHeld) this.#doubt(one, ONLY_COPIES)
+      else if (kind !== 'outstanding') this.#count(one)
+      else if ('doubt' in loss) this.#doubt(one, loss.doubt)
+      else missing.push(one)
+    }
     return {
       counts: { ...this.#counts, missing: missing.length },
-      missing,
+      missing: inSendingOrder(missing),
       lostAtLeast: 'doubt' in loss ? 0 : loss.atLeast,
       unknown: [...this.#unknown.values()],
       withFormerEffects: this.#withFormerEffects,
     }
   }
 
-  /** @param doubt why an outstanding event does not count as missing */
-  #count({ event, record, verdict }: Judged, doubt: string = ''): void {
+  /** Ends the follow-up of an event. */
+  #count(one: Judged): void {
+    const { record, verdict } = one
     if (record.kind === 'handled' && record.isOfFormerEffects) this.#withFormerEffects += 1
-    const kind = verdict.kind === 'outstanding' ? 'unknown' : verdict.kind
-    this.#counts[kind] += 1
-    if (kind !== 'unknown') return
-    const reason = verdict.kind === 'unknown' ? verdict.reason : doubt
+    if (verdict.kind === 'unknown') this.#doubt(one, verdict.reason)
+    else if (verdict.kind === 'outstanding') this.#doubt(one, TOO_MANY)
+    else this.#counts[verdict.kind] += 1
+  }
+
+  #doubt({ event }: Judged, reason: string): void {
+    this.#counts.unknown += 1
     const group = this.#unknown.get(reason) ?? { reason, events: 0, eventIds: [] }
     this.#unknown.set(reason, group)
     group.events += 1

@@ -137,7 +137,7 @@ function conclusion({ missing, complete, errors }: Verification): string {
 }
 
 const RECORDS_ONLY: string =
-  'This goes by the inbox. If you have restored its table or deleted its records, an effect elsewhere, such as an email, happens again.'
+  'Only the inbox was checked. If you have restored it from a backup, an effect such as an email can happen again.'
 
 function planLines({ subject: { consumer }, events }: Missed): string[] {
   const late = events.filter(({ verdict }) => verdict.kind === 'outstanding' && verdict.isOvertaken).length
@@ -153,7 +153,7 @@ function planLines({ subject: { consumer }, events }: Missed): string[] {
 function resentLine({ consumer, id, state, sent, failed, leftOut, reason }: Resent): string {
   const sentences = [
     `Sent ${plural(sent, 'event')} to ${consumer}${id === null ? '' : ` (record ${id})`}.`,
-    leftOut > 0 && `Left out ${leftOut} that arrived, or were dropped or erased, after the check.`,
+    leftOut > 0 && `Left out ${leftOut} that arrived, were dropped or left the table after the check.`,
     failed > 0 && `${failed} failed.`,
     state === 'interrupted' && 'Interrupted.',
     reason !== null && `Failed: ${reason}.`,

@@ -41,7 +41,7 @@ export interface Resent {
   readonly state: ReplayState
   readonly sent: number
   readonly failed: number
-  /** Events that were handled, dropped or erased after the check, or that have arrived since. */
+  /** Events that arrived or were dropped after the check, or whose row is gone. */
   readonly leftOut: number
   /** Why it stopped. */
   readonly reason: string | null

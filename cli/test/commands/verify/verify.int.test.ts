@@ -158,6 +158,15 @@ describe('finds and repairs', () => {
     expect(await effects('View', 'h')).toEqual([1, 3, 4])
   })
 
+  it('a gap whose held event was purged, which it does not call accounted for', async () => {
+    await loseAt('Shop/Outbox/View', order('Placed', 'q', 1))
+    await publish(order('Placed', 'q', 2))
+    await purge('Shop/Outbox/View')
+    expect(countsIn(await verify(['--resend', '--yes']))['View']).toEqual({ missing: 1, unknown: 1 })
+    await cloud.clock.advance('5s')
+    expect(await effects('View', 'q')).toEqual([1, 2])
+  })
+
   it('a table that was restored to before an event', async () => {
     const lost = order('Placed', 'j', 1)
     await publish(lost)
@@ -309,5 +318,15 @@ describe('across deployments', () => {
       Mail: { handled: 2 },
     })
     expect(result.consumers.find(({ name }) => name === 'Mail')?.withFormerEffects).toBe(2)
+  })
+
+  it('an event from before a move is in doubt, and one after it is missing', async () => {
+    await loseAt('Shop/Outbox/Added', order('Sent', 'r', 1))
+    await cloud.deploy(assembly([{ name: 'Added', types: ['Sent'], isInTeam: true }]))
+    await cloud.clock.advance('5s')
+    await loseAt('Team/Added', order('Sent', 'r', 2))
+    const result = await verify()
+    expect(countsIn(result)).toEqual({ Added: { unknown: 1, missing: 1 } })
+    expect(missingIn(result)).toEqual({ Added: ['r2'] })
   })
 })
