@@ -172,6 +172,9 @@ it('at the end, a repeat and a duplicate have one effect, a failing handler noti
     expect(shown).toContain('guarantee')
     expect(findShown(shown, out, new Map(), false), out).toBeDefined()
   }
-  // The other team's queue is not a consumer.
-  expect(out.match(/^warning .*/gm)).toEqual([expect.stringContaining('Analytics')])
+  // The alarm is still firing, and the other team's queue is not a consumer.
+  expect(out.match(/^warning .*/gm)).toEqual([
+    expect.stringMatching(/Receipts.*consumer-failing is firing/),
+    expect.stringContaining('Analytics'),
+  ])
 })
