@@ -72,6 +72,7 @@ export class LocalCloud extends CloudSpies {
       // Faults get their own random numbers, so that adding a fault does not change any other random choice.
       random: seededRandom(running.seed + 1),
       resource: (name) => this.#resources.find(name),
+      keysOf: running.dynamodb.keysOf,
       kill: running.kill,
       onInvocation: (onInvocation) => recorder.listen({ onInvocation }),
       onStruck: recorder.recordFault,

@@ -5,6 +5,7 @@ import { type StreamOptions, streamSettings } from '../streams/stream-options.js
 import { StreamRegistry } from '../streams/stream-registry.js'
 import { dynamoDbBackend, RequestTokens } from './dynamodb-backend.js'
 import type { DynamoDbEngine } from './dynamodb-engine.js'
+import type { KeysOf } from './partiql/rewrite.js'
 import { tableProvider } from './table-provider.js'
 import { ArnTranslation, Tables } from './tables.js'
 import { ExpirySweep, TimeToLive } from './time-to-live.js'
@@ -14,6 +15,7 @@ export interface DynamoDbService {
   readonly backend: Backend
   readonly providers: readonly ResourceProvider[]
   readonly streams: StreamRegistry
+  readonly keysOf: KeysOf
   readonly replicaOf: (tableName: string) => Replica
   readonly stop: () => Promise<void>
 }
@@ -50,6 +52,7 @@ export function createDynamoDbService(
       tableProvider('AWS::DynamoDB::GlobalTable', engine, tables, timeToLive),
     ],
     streams,
+    keysOf,
     replicaOf: (tableName) =>
       new Replica({
         tableName,

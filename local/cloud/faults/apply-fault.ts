@@ -6,7 +6,7 @@ import { ConnectionReset, type GatewayResponse, jsonResponse, type Next } from '
 import { parseJsonBody } from '../gateway/protocols/json-target.js'
 import { type Clock, milliseconds } from '../time/clock.js'
 import type { FailingEntries, Fault } from './fault.js'
-import { PARTIAL_OPERATIONS } from './partial-operations.js'
+import { type EntryFailure, PARTIAL_OPERATIONS } from './partial-operations.js'
 
 export interface FaultContext {
   readonly clock: Clock
@@ -22,7 +22,7 @@ export interface FaultContext {
 
 /** @throws AwsError, ConnectionReset */
 export async function applyFault(
-  fault: Fault,
+  fault: Exclude<Fault, { kind: 'conflict' }>,
   call: ApiCall,
   next: Next,
   context: FaultContext,
@@ -65,20 +65,30 @@ async function failPartly(
   next: Next,
   { random, struck }: FaultContext,
 ): Promise<GatewayResponse> {
+  const entries = PARTIAL_OPERATIONS[`${call.service}:${call.operation}`]?.entries(call.input) ?? []
+  const failed = entries.length === 0 ? new Set<number>() : failingPlaces(entries, fault.entries, random)
+  if (failed.size > 0) struck([...failed])
+  return failEntries(call, next, failed, fault)
+}
+
+/** Fails the entries of a batch that have these indexes, and sends the others. */
+export async function failEntries(
+  call: ApiCall,
+  next: Next,
+  failed: ReadonlySet<number>,
+  failure: EntryFailure,
+): Promise<GatewayResponse> {
   const { input } = call
   const operation = PARTIAL_OPERATIONS[`${call.service}:${call.operation}`]
-  const entries = operation?.entries(input) ?? []
-  const failed = entries.length === 0 ? new Set<number>() : failingPlaces(entries, fault.entries, random)
   if (operation === undefined || failed.size === 0) return next()
-  struck([...failed])
-  const rest = new Set(entries.keys())
+  const rest = new Set(operation.entries(input).keys())
   for (const place of failed) rest.delete(place)
-  if (rest.size === 0) return jsonResponse(operation.answer(input, {}, failed, fault))
+  if (rest.size === 0) return jsonResponse(operation.answer(input, {}, failed, failure))
   const response = await next(operation.keep(input, rest))
   if (errorCodeOf(response) !== undefined) return response
   // DynamoDB's checksum covers only the original body.
   const { 'x-amz-crc32': _checksum, ...headers } = response.headers
-  return jsonResponse(operation.answer(input, parseJsonBody(response.body), failed, fault), 200, headers)
+  return jsonResponse(operation.answer(input, parseJsonBody(response.body), failed, failure), 200, headers)
 }
 
 function failingPlaces(

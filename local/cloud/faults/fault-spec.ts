@@ -5,7 +5,7 @@ import { assertFault, type Fault, type FaultEffect, type FaultMoment, type Fault
 /** What a fault looks like as text. */
 export const FAULT_FORM: string =
   '<service>:<operation|*> <kind> [when …], e.g. `events:PutEvents throttle 10%`, `dynamodb:* server-error 5m..10m`, `sqs:SendMessage lost-answer #3`. ' +
-  'Kinds: throttle, server-error, unavailable, time-out, reset, lost-answer, latency <duration>, error <Code>[/<status>], partial [<Code>]. ' +
+  'Kinds: throttle, server-error, unavailable, time-out, reset, lost-answer, conflict, latency <duration>, error <Code>[/<status>], partial [<Code>]. ' +
   'When: 10% (share of calls), #3 (the third call), #*3 (every third), 5m..10m (from..to, either may be left out), x2 (twice at most), by <caller>, on <resource>.'
 
 /** The words of a fault's text that have not been read yet. */
@@ -66,6 +66,7 @@ function parseEffect(words: Words): FaultEffect {
     case 'time-out':
     case 'reset':
     case 'lost-answer':
+    case 'conflict':
       return { kind }
     case 'latency':
       return { kind, latency: duration(words.next() ?? '', 'latency') }

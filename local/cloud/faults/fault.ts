@@ -73,6 +73,13 @@ export type FaultEffect =
       readonly kind: 'lost-answer'
     }
   | {
+      /**
+       * For `dynamodb`: each transaction holds its items for at least 10 ms of real time. A write or a transactional read
+       * of such an item fails, as on AWS. Conditions such as `times` count only those calls. Other faults still apply.
+       */
+      readonly kind: 'conflict'
+    }
+  | {
       /** The call reaches the service after a delay. */
       readonly kind: 'latency'
       /** The delay, in the local cloud's time. */
@@ -146,6 +153,7 @@ const MEMBERS_OF_KIND: Readonly<Record<FaultKind, readonly string[]>> = {
   'time-out': [],
   reset: [],
   'lost-answer': [],
+  conflict: [],
   latency: ['latency'],
   error: ['code', 'status', 'message'],
   partial: ['entries', 'code', 'message'],
@@ -168,6 +176,8 @@ export function assertFault(fault: Fault): void {
   if (nth !== undefined && every !== undefined)
     throw new LocalCloudError('Expected `nth` or `every`, got both.')
   assertSpan(from, to)
+  if (fault.kind === 'conflict' && service !== 'dynamodb')
+    throw invalidOption('service', 'dynamodb for a conflict', service)
   if (fault.kind === 'latency') milliseconds(fault.latency, 'latency')
   if (fault.kind === 'error') assertError(fault)
   if (fault.kind === 'partial') assertPartial(fault)

@@ -1,12 +1,14 @@
 import { assertMembers } from '../core/assert-members.js'
 import { LocalCloudError, quoteSetting } from '../core/errors.js'
 import type { ApiCall } from '../core/service.js'
+import type { KeysOf } from '../dynamodb/partiql/rewrite.js'
 import { callResources, resourceName } from '../gateway/call-resources.js'
 import type { GatewayResponse, Interceptor, Next } from '../gateway/gateway-message.js'
 import { BoundedLog } from '../recording/bounded-log.js'
 import type { InvocationChange } from '../recording/spy-log.js'
 import { type Clock, type Duration, milliseconds } from '../time/clock.js'
 import { applyFault } from './apply-fault.js'
+import { Conflicts } from './conflicts.js'
 import { type Crash, CrashPlan } from './crash-plan.js'
 import { assertFault, type Fault, type StruckFault } from './fault.js'
 
@@ -15,6 +17,7 @@ const MAX_APPLIED_FAULTS = 50_000
 
 export interface FaultsEnvironment extends Omit<TriggerEnvironment, 'now'> {
   readonly clock: Clock
+  readonly keysOf: KeysOf
   /** Ends one execution environment of a function, or all when none is named. */
   readonly kill: (functionName: string, environmentId: string | undefined) => Promise<void>
   readonly onInvocation: (listener: (change: InvocationChange) => void) => () => void
@@ -36,7 +39,7 @@ type Rule = (call: ApiCall, next: Next, signal: AbortSignal) => Promise<GatewayR
 
 /**
  * Injects faults between clients and services. If several faults match a call, only the one that was added first
- * applies.
+ * applies. Conflicts come on top of that, for the calls that reach DynamoDB.
  */
 export class Faults {
   readonly #environment: FaultsEnvironment
@@ -46,18 +49,33 @@ export class Faults {
     maxBytes: Number.POSITIVE_INFINITY,
   })
   readonly #stopListening = new Map<Rule, () => void>()
+  readonly #conflictTriggers = new Set<FaultTrigger>()
+  readonly #conflicts: Conflicts
 
   constructor(environment: FaultsEnvironment) {
     this.#environment = environment
+    this.#conflicts = new Conflicts(environment.keysOf)
   }
 
   /** Applies the faults. It runs before any interceptor that you add. */
-  readonly interceptor: Interceptor = (call, next, signal) => {
+  readonly interceptor: Interceptor = (call, send, signal) => {
+    const next = this.#withConflicts(call, send)
     for (const rule of this.#rules.keys()) {
       const answer = rule(call, next, signal)
       if (answer !== undefined) return answer
     }
     return next()
+  }
+
+  #withConflicts(call: ApiCall, next: Next): Next {
+    if (call.service !== 'dynamodb' || this.#conflictTriggers.size === 0) return next
+    const strikes = (): boolean => {
+      const isStruck = [...this.#conflictTriggers].some((trigger) => trigger.strikes(call))
+      if (isStruck) this.#record('conflict', call)
+      return isStruck
+    }
+    return (input) =>
+      this.#conflicts.apply({ ...call, input: input ?? call.input }, (rest) => next(rest ?? input), strikes)
   }
 
   /**
@@ -68,6 +86,10 @@ export class Faults {
     assertFault(fault)
     const { clock, random } = this.#environment
     const trigger = new FaultTrigger(fault, { ...this.#environment, now: clock.now })
+    if (fault.kind === 'conflict') {
+      this.#conflictTriggers.add(trigger)
+      return () => void this.#conflictTriggers.delete(trigger)
+    }
     const removed = new AbortController()
     return this.#add(removed, (call, next, signal) => {
       if (!trigger.strikes(call)) return undefined
@@ -126,6 +148,7 @@ export class Faults {
   /** Removes all faults, and drops any calls that they are holding. */
   clear(): void {
     for (const rule of [...this.#rules.keys()]) this.#remove(rule)
+    this.#conflictTriggers.clear()
   }
 
   /** The faults that have affected calls so far, in order. */
