@@ -2,7 +2,6 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
-import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Runtime } from 'aws-cdk-lib/aws-lambda'
 import { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
 import { Topic } from 'aws-cdk-lib/aws-sns'
@@ -42,9 +41,8 @@ export async function guideShop(mailUrl: string): Promise<App> {
       subscribe(finance, outbox.eventBus, revenue)
 
       const warehouse = new Stack(app, 'Warehouse')
-      const onCall = new Role(warehouse, 'OnCall', { assumedBy: new AccountRootPrincipal() })
       const entry = join(FOLDER, 'shipping.ts')
-      new View(warehouse, 'Shipments', { outbox, definition: shipping, entry, onCall })
+      new View(warehouse, 'Shipments', { outbox, definition: shipping, entry })
       return app
     })
   } finally {

@@ -24,8 +24,8 @@ const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume |rec
 /** These pages need a different state. Their commands run in the tutorial's test, test/operations and cli/test/commands/erase. */
 const PAGES_WITH_OTHER_TESTS = ['docs/guide/01-start.md', 'docs/operations.md', 'docs/personal-data.md']
 
-/** Its commands follow a deployment that renames a consumer, so they are only parsed. */
-const AFTER_A_DEPLOYMENT = 'docs/guide/09-change.md'
+/** Their commands run in test/docs/procedures. */
+const PROCEDURES = /^docs\/guide\/(08|09|10|11)-/
 
 const NEEDS_AWS = /^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /
 
@@ -70,7 +70,7 @@ async function runCommand(command: string): Promise<Outcome> {
 }
 
 const COMMANDS = WRITTEN_PAGES.filter((page) => !PAGES_WITH_OTHER_TESTS.includes(page))
-  .filter((page) => page !== AFTER_A_DEPLOYMENT)
+  .filter((page) => !PROCEDURES.test(page))
   .map((page) => ({
     page,
     commands: shellCommands(page).filter(({ command }) => OPERATOR_COMMAND.test(command)),
