@@ -1,4 +1,7 @@
 // The outbox is migrating, so each consumer has both a rule and a subscriber that someone can break.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { CloudWatchClient, DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch'
 import {
   DeleteRuleCommand,
@@ -14,7 +17,10 @@ import {
 import { Duration, Stack } from 'aws-cdk-lib'
 import type { CfnRule } from 'aws-cdk-lib/aws-events'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { build } from 'esbuild'
+import { defineConsumer } from 'serverless-outbox'
 import { afterAll, expect, vi } from 'vitest'
+import { thingHappened } from '../support/events.js'
 import { CONNECTIONS } from './headings.js'
 import { setUpRunbook } from './set-up.js'
 import { testSections } from './test-sections.js'
@@ -26,6 +32,19 @@ const IN_SHOP = ['Disabled', 'Untargeted', 'Deleted', 'Stopped']
 /** `doctor` is not told about their stack. */
 const ELSEWHERE = ['DeclaredOff', 'DeletedElsewhere', 'Unsubscribed']
 
+/** The only consumer with an inbox, so the only one that `verify` can judge. */
+const view = defineConsumer('View', { events: [thingHappened], effects: 'transaction' })
+const VIEW_HANDLER = `
+  import { createConsumer, defineConsumer } from '../../lib/index.js'
+  import { thingHappened } from '../support/events.js'
+  const view = defineConsumer('View', { events: [thingHappened], effects: 'transaction' })
+  export const handler = createConsumer(view, { [thingHappened.type]: (_event, _tx) => undefined })`
+
+const viewCode = await mkdtemp(join(tmpdir(), 'outbox-connections-'))
+afterAll(() => rm(viewCode, { recursive: true }))
+const stdin = { contents: VIEW_HANDLER, resolveDir: import.meta.dirname }
+await build({ stdin, outfile: join(viewCode, 'index.cjs'), bundle: true, platform: 'node' })
+
 const setup = await setUpRunbook({
   props: {
     customEventBus: true,
@@ -34,6 +53,14 @@ const setup = await setUpRunbook({
     monitoring: {},
   },
   addToStack: (shop, outbox) => {
+    outbox.addConsumer(view, {
+      handler: new LambdaFunction(shop, 'ViewHandler', {
+        runtime: Runtime.NODEJS_24_X,
+        handler: 'index.handler',
+        code: Code.fromAsset(viewCode),
+        timeout: Duration.seconds(30),
+      }),
+    })
     const other = new Stack(shop.node.root, 'Other', { env: { region: shop.region } })
     for (const name of [...IN_SHOP, ...ELSEWHERE]) {
       const scope = IN_SHOP.includes(name) ? shop : other
@@ -71,7 +98,7 @@ async function removeTarget(consumerPath: string): Promise<void> {
 
 async function disconnectSome(): Promise<void> {
   // `Idle` has no `retry`, and so no keeper.
-  for (const path of ['Shop/Disabled', 'Shop/Outbox/Idle'])
+  for (const path of ['Shop/Disabled', 'Shop/Outbox/View', 'Shop/Outbox/Idle'])
     await events.send(new DisableRuleCommand(ruleOf(path)))
   await removeTarget('Shop/Untargeted')
   for (const path of ['Shop/Deleted', 'Other/DeletedElsewhere']) {
@@ -96,6 +123,9 @@ async function firing(): Promise<Record<string, unknown>> {
 
 const received = (): string => cloud.logLines(cloud.physicalId('Shop/DisabledHandler')).join('\n')
 
+/** The ID of the event that was published while the consumers were disconnected. */
+let missedId: string
+
 testSections(setup, CONNECTIONS, {
   'Reconnect a consumer': async (step) => {
     const doctor = (code: number) => step('outbox doctor --stack <stack>', { code })
@@ -104,10 +134,11 @@ testSections(setup, CONNECTIONS, {
 
     await disconnectSome()
     const missed = await setup.writeOne('missed')
+    missedId = missed.eventId
     await cloud.clock.advance('32m')
     expect(await setup.rowOf(missed)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(received()).not.toContain(missed.eventId)
-    const disconnected = [...IN_SHOP, ...ELSEWHERE].filter((name) => name !== 'DeclaredOff')
+    const disconnected = [...IN_SHOP, ...ELSEWHERE, 'Outbox-View'].filter((name) => name !== 'DeclaredOff')
     expect(await firing()).toEqual(
       Object.fromEntries(disconnected.map((name) => [`${name}-consumer-stalled`, 4])),
     )
@@ -125,18 +156,33 @@ testSections(setup, CONNECTIONS, {
     expect(found).not.toContain('DeclaredOff')
     expect(before).toMatch(/^warning +connections .* DeclaredOff/m)
 
-    const names = { rule, bus, time: '2h', consumer: 'Disabled' }
-    await step('aws events enable-rule --name <rule> --event-bus-name <bus>', { names })
-    await cloud.clock.advance('1m')
-    expect(await step('outbox replay --stack <stack> --since <time> --to <consumer>', { names })).toContain(
-      'done: 1 sent',
-    )
-    await cloud.clock.advance('1m')
-    expect(received()).toContain(missed.eventId)
+    for (const { Name } of ['Shop/Disabled', 'Shop/Outbox/View'].map(ruleOf))
+      await step('aws events enable-rule --name <rule> --event-bus-name <bus>', {
+        names: { rule: Name, bus },
+      })
+    await cloud.clock.advance('2m')
     expect(problems(await doctor(1))).not.toContain(rule)
 
     // A deployment that removes the others ends their alarms.
     for (const consumers of [IN_SHOP, ELSEWHERE]) consumers.splice(1)
     await setup.deploy({})
+  },
+
+  'Send missed events': async (step) => {
+    const names = { time: '2h', consumer: 'Disabled' }
+    const verify = (code: number) => step('outbox verify --stack <stack> --since <time>', { names, code })
+    expect(await verify(1)).toContain(missedId)
+    await step('outbox verify --stack <stack> --since <time> --resend', { names })
+    await cloud.clock.advance('1m')
+    const after = await verify(0)
+    expect(after).toMatch(/^View +1 handled$/m)
+
+    expect(after).toMatch(/^Disabled +1 unknown$/m)
+    expect(received()).not.toContain(missedId)
+    expect(
+      await step('outbox replay --stack <stack> --since <time> --to <consumer> --subscribed', { names }),
+    ).toContain('done: 1 sent')
+    await cloud.clock.advance('1m')
+    expect(received()).toContain(missedId)
   },
 })

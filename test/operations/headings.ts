@@ -36,7 +36,7 @@ export const DEAD_LETTERS = [
 
 export const CONSUMERS = ['consumer-stalled', 'consumer-failing', 'consumer-new-dead-letters'] as const
 
-export const CONNECTIONS = ['Reconnect a consumer'] as const
+export const CONNECTIONS = ['Reconnect a consumer', 'Send missed events'] as const
 
 export const PROCEDURES = [
   'Pause and resume delivery',

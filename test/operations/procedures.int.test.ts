@@ -161,6 +161,7 @@ testSections(setup, PROCEDURES, {
   },
 
   'Replay delivered events to one consumer': async (step) => {
+    const time = new Date(cloud.clock.now()).toISOString()
     const event = await writeOne('again')
     await cloud.clock.advance('1m')
     const queue = cloud.physicalId('Shop/Outbox/Idle/Queue')
@@ -169,14 +170,18 @@ testSections(setup, PROCEDURES, {
         .calls({ service: 'sqs', caller: 'user' })
         .filter(({ operation, input }) => /^SendMessage/.test(operation) && input['QueueUrl'] === queue)
         .length
-    const names = { 'Type/id': 'Thing/again', consumer: 'Idle' }
+    const names = { time, consumer: 'Idle' }
     const before = sends()
     expect(
-      await step('outbox replay --stack <stack> --aggregate <Type/id> --to <consumer> --dry-run', { names }),
+      await step('outbox replay --stack <stack> --since <time> --to <consumer> --subscribed --dry-run', {
+        names,
+      }),
     ).toContain('Nothing was sent.')
     expect(sends()).toBe(before)
     expect(
-      await step('outbox replay --stack <stack> --aggregate <Type/id> --to <consumer> --rate 20', { names }),
+      await step('outbox replay --stack <stack> --since <time> --to <consumer> --subscribed --rate 20', {
+        names,
+      }),
     ).toMatch(/ done: 1 sent/)
     expect(sends()).toBe(before + 1)
     expect(await step('outbox replay --history --stack <stack>')).toMatch(/ done /)
