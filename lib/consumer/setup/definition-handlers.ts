@@ -88,7 +88,7 @@ export interface ConsumerHandlerOptions<Effects extends ConsumerEffects = Consum
   /**
    * What to do with an event whose type has no handler, for example because your own `rule` matches more. With `ignore`,
    * a replay can still bring the event to a handler that you add later.
-   * @default - `fail`; or `ignore` with an `order` that waits, because the consumer then receives all of an aggregate's events
+   * @default - `fail`; or `ignore` for an ordered consumer, because it receives all of an aggregate's events
    */
   readonly onUnknown?: 'fail' | 'ignore'
   /**
