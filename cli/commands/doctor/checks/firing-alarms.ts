@@ -20,7 +20,7 @@ export const firingAlarms: Check = {
     return firing.map(({ name, description }) => {
       const [meaning] = description.split(/ Run `| \S*docs\/operations\.md#/)
       const commands = description.match(/`(npx outbox (?!doctor)|aws logs tail )[^`]+`/g) ?? []
-      const runbook = `follow docs/operations.md#${description.split('#').at(-1)}`
+      const runbook = `follow ${description.slice(description.lastIndexOf('docs/'))}`
       return warning(`${name} is firing. ${meaning}`, [...commands, runbook].join(', then '))
     })
   },
