@@ -76,11 +76,6 @@ export function wantsNow({ patterns, sources }: Subscription, event: MatchedEven
   return matchAny(patterns, formsOf(event, sources))
 }
 
-/** Undefined if today's deployment does not say. */
-export function hasHandler({ periods }: Subscription, type: string): boolean | undefined {
-  return periods[0]?.handles?.(type)
-}
-
 function wantedIn(
   period: Period | undefined,
   forms: readonly MatchedEvent[],

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { subscribedText } from '../../../../../lib/subscribed-variable.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
 import { isSamePattern } from '../../../../commands/shared/deployment/deployed-route.js'
-import { hasHandler, owed, wantsNow } from '../../../../commands/shared/deployment/owed.js'
+import { owed, wantsNow } from '../../../../commands/shared/deployment/owed.js'
 import { subscriptionOf, timelineOf } from '../../../../commands/shared/deployment/subscription-periods.js'
 import { readHistory } from '../../../../commands/shared/leftovers/stack-history.js'
 
@@ -176,12 +176,11 @@ describe('a handler', () => {
       OUTBOX_KEEPER_QUEUE_NAME: 'mail',
       OUTBOX_SUBSCRIBED: subscribedText({ handledTypes: ['A'] }),
     })
-    const { debts, subscription } = await setUp([
+    const { debts } = await setUp([
       [100, [handler(), rule(['A'])]],
       [200, [keeper]],
     ])
     expect(debts('A', [150, 250])).toEqual(['maybe handlers', 'owed'])
-    expect(hasHandler(subscription, 'B')).toBe(false)
   })
 })
 
