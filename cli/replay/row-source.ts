@@ -75,7 +75,12 @@ export class RowSource implements ReplaySource {
 }
 
 /** Converts a row to a replay item. People edit rows, so it may contain anything. */
-export function rowItem(key: RowKey, row: StoredRow, position: string): SourceItem {
+export function rowItem(
+  key: RowKey,
+  row: StoredRow,
+  position: string,
+  parsedDetail: unknown = detailOf(row),
+): SourceItem {
   if (row[ATTRIBUTE.status] !== 'PUBLISHED') return { kind: 'unpublished', position }
   const identity = rowIdentity(key)
   const source = row[ATTRIBUTE.source]
@@ -93,19 +98,27 @@ export function rowItem(key: RowKey, row: StoredRow, position: string): SourceIt
   if (!isText(eventType)) return invalidRow(`\`${ATTRIBUTE.type}\``, 'a string')
   if (!isText(occurredAt) || Number.isNaN(Date.parse(occurredAt)))
     return invalidRow(`\`${ATTRIBUTE.time}\``, 'a time')
-  if (!isText(detail) || !isPlainObject(parseJson(detail)))
+  if (!isText(detail) || !isPlainObject(parsedDetail))
     return invalidRow(`\`${ATTRIBUTE.detail}\``, 'a JSON object in a string')
   const traceHeader = wellFormedTraceHeader(row[ATTRIBUTE.trace])
   const publishedAt = row[ATTRIBUTE.publishedAt]
+  // An object that begins with a spread is slow to build, and `verify` builds one for every row.
   const event = {
-    ...identity,
+    eventId: identity.eventId,
+    aggregateType: identity.aggregateType,
+    aggregateId: identity.aggregateId,
     eventType,
     source,
     occurredAt,
     detail,
     ...(isText(publishedAt) && { publishedAt }),
+    ...(traceHeader !== undefined && { traceHeader }),
   }
-  return { kind: 'event', event: traceHeader === undefined ? event : { ...event, traceHeader }, position }
+  return { kind: 'event', event, position }
+}
+
+export function detailOf({ [ATTRIBUTE.detail]: text }: StoredRow): unknown {
+  return isText(text) ? parseJson(text) : undefined
 }
 
 function isText(value: unknown): value is string {

@@ -12,9 +12,8 @@ export interface CheckedEvent extends JudgedEvent, Aggregate {
   readonly mayBeForeign?: boolean
 }
 
-/** @param detail the row's, parsed */
-export function checkedEvent(row: PublishedEvent, detail: unknown): CheckedEvent {
-  const metadata = metadataIn(detail)
+export function checkedEvent(row: PublishedEvent): CheckedEvent {
+  const metadata = metadataIn(row.detail)
   return {
     eventId: row.eventId,
     type: row.eventType,

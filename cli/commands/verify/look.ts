@@ -50,7 +50,12 @@ export class Look {
     const rest = await this.#explain(batch.filter((_, at) => records[at]?.kind !== 'handled'))
     return batch.map(
       (one, at) =>
-        rest.get(one) ?? { ...one, record: records[at] as InboxRecord, verdict: { kind: 'handled' } },
+        rest.get(one) ?? {
+          event: one.event,
+          debt: one.debt,
+          record: records[at] as InboxRecord,
+          verdict: { kind: 'handled' },
+        },
     )
   }
 

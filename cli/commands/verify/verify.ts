@@ -2,7 +2,6 @@
 
 import pMap from 'p-map'
 import { metadataIn } from '../../../lib/event/detail.js'
-import { parseJson } from '../../../lib/util/json.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Query } from '../operation.js'
 import { deploymentOf, once } from '../shared/deployment/deployment.js'
@@ -110,8 +109,8 @@ class Books {
   async enter(page: readonly PublishedEvent[]): Promise<void> {
     const wanted = new Map([...this.#accounts.keys()].map((subject) => [subject, [] as Wanted[]]))
     for (const row of page) {
-      const content = { source: row.source, type: row.eventType, detail: parseJson(row.detail) }
-      const event = checkedEvent(row, content.detail)
+      const content = { source: row.source, type: row.eventType, detail: row.detail }
+      const event = checkedEvent(row)
       let hasHandler = false
       for (const [{ subscription }, events] of wanted) {
         const debt = owed(subscription, content, event.publishedAt)

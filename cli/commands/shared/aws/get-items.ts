@@ -32,8 +32,9 @@ export async function getItems(
     ConsistentRead: true,
     ...(attributes && projection([partitionKey, sortKey, ...attributes])),
   }
+  const ids = keys.map(idOf)
   // DynamoDB rejects a batch that has a key twice.
-  const distinct = [...new Map(keys.map((key) => [idOf(key), key])).values()]
+  const distinct = [...new Map(keys.map((key, at) => [ids[at], key])).values()]
   const found = new Map<string, Item>()
   for (const part of chunk(distinct, BATCH_GET_MAX_KEYS)) {
     const items = await getBatch(documents, table.tableName, request, part).catch((error: unknown) => {
@@ -43,7 +44,7 @@ export async function getItems(
     })
     for (const item of items) found.set(idOf(item), item)
   }
-  return keys.map((key) => found.get(idOf(key)))
+  return ids.map((id) => found.get(id))
 }
 
 export function projection(

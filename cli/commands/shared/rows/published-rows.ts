@@ -9,7 +9,7 @@ import { keyAttributes, type RowKey, regionIn } from '../../../../lib/store/row.
 import { eventIdOf } from '../../../../lib/store/scan-rows.js'
 import type { Clock } from '../../../../lib/util/clock.js'
 import type { ReplayedEvent } from '../../../replay/replayed-event.js'
-import { EVENT_ATTRIBUTES, rowItem } from '../../../replay/row-source.js'
+import { detailOf, EVENT_ATTRIBUTES, rowItem } from '../../../replay/row-source.js'
 import { CliError } from '../../errors.js'
 import { bytesText, isoTime, plural } from '../../text.js'
 import { hasArchive } from '../aws/archive.js'
@@ -28,8 +28,9 @@ import {
   type Span,
 } from './retention-periods.js'
 
-export interface PublishedEvent extends Omit<ReplayedEvent, 'publishedAt'> {
-  readonly key: RowKey
+export interface PublishedEvent extends Omit<ReplayedEvent, 'publishedAt' | 'detail'> {
+  /** Parsed. */
+  readonly detail: unknown
   /** Milliseconds since the epoch. */
   readonly publishedAt: number
   /** Another Region may have published it. Without an archive a row names no Region, and a takeover changes it. */
@@ -154,10 +155,11 @@ class PublishedRows {
     const publishedAt = Date.parse(String(row[ATTRIBUTE.publishedAt]))
     if (publishedAt < range.from || publishedAt > range.to) return undefined
     if ((regionIn(String(row[ATTRIBUTE.shard])) ?? region) !== region) return undefined
-    const item = rowItem(key, row, '')
+    const detail = detailOf(row)
+    const item = rowItem(key, row, '', detail)
     if (item.kind === 'unpublished') return undefined
     if (item.kind === 'event' && !Number.isNaN(publishedAt))
-      return { ...item.event, key, publishedAt, mayBeForeign: otherRegions.length > 0 }
+      return { mayBeForeign: otherRegions.length > 0, ...item.event, detail, publishedAt }
     this.#edited.count += 1
     this.#edited.eventId ??= eventIdOf(key)
     return undefined
