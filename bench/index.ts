@@ -20,6 +20,7 @@ import type { BenchRun, Figure } from './shared/benchmark.js'
 import { Bundler } from './shared/function-process.js'
 import { startUp } from './start-up.js'
 import { units } from './units.js'
+import { verify } from './verify.js'
 import { write } from './write.js'
 
 /** The parts of the benchmark, in the order in which they run. */
@@ -39,6 +40,7 @@ const PARTS: Readonly<Record<string, (run: BenchRun) => Promise<readonly Figure[
   drain,
   hold,
   'dead-letters': deadLetters,
+  verify,
 }
 const PART_NAMES = Object.keys(PARTS)
 

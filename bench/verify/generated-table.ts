@@ -1,0 +1,122 @@
+// A table of any size that stores nothing. An event's number decides its keys, and the keys decide its row.
+
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { setTimeout } from 'node:timers/promises'
+import type { AttributeValue, BatchGetItemInput, QueryInput } from '@aws-sdk/client-dynamodb'
+import { INBOX_ATTRIBUTE } from '../../lib/consumer/inbox/inbox-store.js'
+import { DEFAULT_KEYS } from '../../lib/environment.js'
+import { ATTRIBUTE, OWNER, OWNER_INDEX, PARTITION_PREFIX } from '../../lib/store/layout.js'
+import { newFence, newRow, SHARD_COUNT, shardKey } from '../../lib/store/row.js'
+import { SOURCE } from '../shared/environment.js'
+import { sampleEvent } from '../shared/rows.js'
+
+export const LATENCY = 20
+const RETENTION = 7 * 86_400_000
+
+type Item = Record<string, AttributeValue>
+
+interface GeneratedTable {
+  readonly events: number
+  /** Of every event. Milliseconds since the epoch. */
+  readonly publishedAt: number
+  /** It answers every other call. */
+  readonly cloud: { readonly endpoint: string; readonly region: string }
+}
+
+interface Served {
+  readonly endpoint: string
+  readonly counts: { calls: number; rows: number; records: number }
+  readonly stop: () => void
+}
+
+/** Starts an endpoint whose index has these events, and whose inbox has a record of each. */
+export async function serveTable(table: GeneratedTable): Promise<Served> {
+  const counts = { calls: 0, rows: 0, records: 0 }
+  const rowOf = rowMaker(table)
+  const record = { [INBOX_ATTRIBUTE.handledAt]: { S: new Date(table.publishedAt).toISOString() } }
+  const itemOf = (key: Item): Item => {
+    const isRow = key['pk']?.S?.startsWith(PARTITION_PREFIX)
+    counts[isRow ? 'rows' : 'records'] += 1
+    return isRow ? rowOf(key) : { ...key, ...record }
+  }
+  const generated = (target: string, body: Buffer): object | undefined => {
+    if (target.endsWith('.Query') && body.includes(OWNER_INDEX))
+      return indexPage(table, JSON.parse(body.toString()))
+    if (!target.endsWith('.BatchGetItem')) return undefined
+    const { RequestItems = {} }: BatchGetItemInput = JSON.parse(body.toString())
+    const items = Object.entries(RequestItems).map(([name, { Keys = [] }]) => [name, Keys.map(itemOf)])
+    return { Responses: Object.fromEntries(items) }
+  }
+  const respond = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
+    counts.calls += 1
+    const { url, method, headers } = incoming
+    const [body] = await Promise.all([buffer(incoming), setTimeout(LATENCY)])
+    const answer = generated(String(headers['x-amz-target']), body)
+    if (answer !== undefined) return void response.end(JSON.stringify(answer))
+    const [forwarded] = await once(
+      request(table.cloud.endpoint, { path: url, method, headers }).end(body),
+      'response',
+    )
+    forwarded.pipe(response.writeHead(forwarded.statusCode, forwarded.headers))
+  }
+  const server = createServer((incoming, response) => {
+    respond(incoming, response).catch((error: unknown) => {
+      console.error(error)
+      response.destroy()
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return {
+    endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    counts,
+    stop: () => server.close().closeAllConnections(),
+  }
+}
+
+/** The events take turns in the shards, and each has an aggregate of its own. */
+function indexPage(
+  { events, publishedAt }: GeneratedTable,
+  { ExpressionAttributeValues: values = {}, ExclusiveStartKey: after, Limit = 0 }: QueryInput,
+): object {
+  const shard = values[':shard']?.S ?? ''
+  const due = newFence(publishedAt + RETENTION)
+  if (due < (values[':from']?.S ?? due) || due > (values[':before']?.S ?? due)) return { Items: [] }
+  const first = after ? Number(after['sk']?.S?.slice(-12)) + SHARD_COUNT : Number(shard.slice(-2))
+  const Items: Item[] = []
+  for (let number = first; number < events && Items.length < Limit; number += SHARD_COUNT)
+    Items.push({
+      pk: { S: `${PARTITION_PREFIX}Sample#${number}` },
+      sk: { S: `0192f0c4-7c1e-7a3b-8000-${String(number).padStart(12, '0')}` },
+      [ATTRIBUTE.shard]: { S: shard },
+      [ATTRIBUTE.due]: { S: due },
+    })
+  return { Items, LastEvaluatedKey: Items.length === Limit ? Items.at(-1) : undefined }
+}
+
+/** Copies one row of the real write path, with each key's IDs. */
+function rowMaker({ publishedAt, cloud: { region } }: GeneratedTable): (key: Item) => Item {
+  const event = sampleEvent(0, 'AGGREGATE')
+  const origin = {
+    keys: DEFAULT_KEYS,
+    source: SOURCE,
+    region,
+    now: publishedAt,
+    correlationId: event.eventId,
+  }
+  const row: Record<string, string> = {
+    ...newRow(event, { eventIndex: 0, eventCount: 1 }, origin),
+    [ATTRIBUTE.status]: 'PUBLISHED',
+    [ATTRIBUTE.publishedAt]: new Date(publishedAt).toISOString(),
+    [ATTRIBUTE.shard]: shardKey(OWNER.archive, region, '00'),
+  }
+  const item = Object.fromEntries(Object.entries(row).map(([name, S]) => [name, { S }]))
+  return (key) => {
+    const detail = String(row[ATTRIBUTE.detail])
+      .replace(event.eventId, String(key['sk']?.S))
+      .replace(event.aggregateId, String(key['pk']?.S?.split('#')[2]))
+    return { ...item, ...key, [ATTRIBUTE.detail]: { S: detail } }
+  }
+}
