@@ -12,6 +12,7 @@ import { deadLetters } from './dead-letters.js'
 import { delay } from './delay.js'
 import { drain } from './drain.js'
 import { hold } from './hold.js'
+import { hotItem } from './hot-item.js'
 import { idempotency } from './idempotency.js'
 import { PRICES_READ } from './money/prices.js'
 import { money } from './money.js'
@@ -31,6 +32,7 @@ const PARTS: Readonly<Record<string, (run: BenchRun) => Promise<readonly Figure[
   write,
   idempotency,
   consumer,
+  'hot-item': hotItem,
   'cold-start': coldStart,
   'start-up': startUp,
   'daily-loop': dailyLoop,
