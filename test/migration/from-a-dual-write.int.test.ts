@@ -1,14 +1,19 @@
 import { CloudWatchClient, DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
+import { DisableRuleCommand, EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
+import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
+import { signIn } from '../../cli/test/commands/set-up.js'
+import { skipWaits } from '../../cli/test/commands/skip-waits.js'
 import { sentMessages } from '../../local/cloud/recording/spy-log.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { findShown } from '../docs/shown-output.js'
 import { runInShop } from '../support/cli/run-cli.js'
 import { codeBlocks } from '../support/docs/pages.js'
 import { shopInSteps } from './shop-in-steps.js'
+
+useShortPolls()
 
 const steps = await shopInSteps()
 afterAll(steps.remove)
@@ -55,6 +60,9 @@ it('no order or email is lost or doubled under load at any step of the guide, or
       .flatMap((call) => sentMessages(call))
       .map(({ MessageBody }) => JSON.parse(String(MessageBody)).detail)
 
+  await signIn(cloud)
+  skipWaits(() => cloud.clock.now())
+
   for (const step of [1, 0, 1, 2, 1, 2, 3, 2, 3, 4, 3, 4, 5, 4]) {
     // Each resource change waits for one checkout, and runs concurrently with the next.
     let running = checkOut()
@@ -74,8 +82,20 @@ it('no order or email is lost or doubled under load at any step of the guide, or
     expect(sorted(analyticsEvents().map(({ _outbox, ...order }) => order))).toEqual(expected)
     expect('_outbox' in analyticsEvents().at(-1), `the outbox writes at step ${step}`).toBe(step >= 2)
     expect(await scan('Shop/Baskets')).toEqual([])
+    if (step < 3) continue
+    // The old handlers leave no record, so a resend of their events would double an order or an email.
+    const { code, out, error } = await runInShop(cloud, ['verify'])
+    expect(code, `verify at step ${step}: ${out}${error}`).toBe(0)
   }
   expect(cloud.invocations('Shop/CreateOrder').filter(({ outcome }) => outcome === 'error')).toEqual([])
+
+  // The new handler has shown that it uses its inbox, so `verify` finds what it misses from now on.
+  const [EventBusName, Name] = cloud.physicalId('Shop/CheckoutRule').split('|')
+  const events = new EventBridgeClient(cloud.clientConfig)
+  await events.send(new DisableRuleCommand({ EventBusName, Name })).finally(() => events.destroy())
+  await checkOut()
+  await cloud.clock.advance('2m')
+  expect(JSON.parse((await runInShop(cloud, ['verify', '--json'])).out)).toMatchObject({ missing: 1 })
 })
 
 it('the new handler processes old messages with retries, and the CLI redrives old dead letters', {

@@ -5,6 +5,7 @@ import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { compareTimes } from '../shared/events/places.js'
 import { inSendingOrder } from './checked-event.js'
+import type { InboxUse } from './inbox-use.js'
 import type { Judged, Look, Wanted } from './look.js'
 import { type Backlog, type Loss, lossOf, wasDue } from './verdict.js'
 import { type ConsumerResult, type Counts, NO_EVENTS } from './verification.js'
@@ -17,6 +18,7 @@ const LONGEST_PAUSE = 15_000
 /** The most open events to remember. */
 export const MAX_OPEN = 50_000
 const TOO_MANY = `one run follows up only the oldest ${MAX_OPEN} that are not handled`
+const OLD_CODE = 'it reads your own queue, and a version of its function may not have used the inbox'
 const ONLY_COPIES =
   'it holds more events than its queue has messages, so some will run only if their gap is filled soon'
 
@@ -29,6 +31,7 @@ const MAX_NAMED = 20
 export interface Reader {
   readonly look: () => Pick<Look, 'judge'>
   readonly backlog: () => Promise<Backlog>
+  readonly inboxUse?: InboxUse
 }
 
 export interface Balance extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
@@ -62,6 +65,7 @@ export class Account {
     for (let pause = FIRST_PAUSE; this.#open.length > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
       const [before, startedAt] = [this.#awaited(), clock.now()]
       const backlog = await this.#lookAgain()
+      this.#doubtOldCode()
       const settled = this.#open.filter(({ event }) => event.publishedAt <= startedAt - SETTLE)
       const outstanding = settled.filter(({ verdict }) => verdict.kind === 'outstanding')
       const held = settled.filter(({ verdict }) => verdict.kind === 'held')
@@ -94,6 +98,17 @@ export class Account {
     await mapConcurrently(chunk(events, BATCH), judgeBatch, { concurrency: CONCURRENT_BATCHES })
   }
 
+  /** This comes last, because any other event's record can remove the doubt. */
+  #doubtOldCode(): void {
+    for (const one of this.#open.splice(0))
+      if (
+        one.verdict.kind === 'outstanding' &&
+        this.#reader.inboxUse?.isProvenAt(one.event.publishedAt) === false
+      )
+        this.#doubt(one, OLD_CODE)
+      else this.#open.push(one)
+  }
+
   #awaited(): number {
     return this.#open.filter(({ verdict }) => verdict.kind !== 'held').length
   }
@@ -124,7 +139,8 @@ export class Account {
 
   /** Ends the follow-up of an event. */
   #count(one: Judged): void {
-    const { record, verdict } = one
+    const { event, record, verdict } = one
+    this.#reader.inboxUse?.note(event.publishedAt, record)
     if (record.kind === 'handled' && record.isOfFormerEffects) this.#withFormerEffects += 1
     if (verdict.kind === 'unknown') this.#doubt(one, verdict.reason)
     else if (verdict.kind === 'outstanding') this.#doubt(one, TOO_MANY)

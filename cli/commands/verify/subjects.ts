@@ -5,6 +5,8 @@ import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/owed.js'
 import { CONCURRENT_CONSUMERS, subscribersOnBus } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import { readHistory } from '../shared/leftovers/stack-history.js'
+import { InboxUse } from './inbox-use.js'
 import type { VerifyContext, VerifyOptions } from './options.js'
 
 /** A consumer to check. */
@@ -13,6 +15,8 @@ export interface Subject {
   readonly consumer: Consumer
   /** Those that fill its queue from a custom bus. */
   readonly subscribers: readonly Subscriber[]
+  /** Only if its function may run code that knows no inbox. */
+  readonly inboxUse?: InboxUse
 }
 
 /** A consumer that could not be checked, or a stack that may have some. */
@@ -48,7 +52,7 @@ export async function findSubjects(
   const found = await mapConcurrently(
     subscriptions,
     (one) =>
-      readSubject(deployment, one).catch((error: unknown) => ({
+      readSubject(deployment, one, clock.now()).catch((error: unknown) => ({
         name: one.name,
         error: whyFailed(error, options),
       })),
@@ -64,11 +68,20 @@ export async function findSubjects(
   }
 }
 
-async function readSubject(deployment: Deployment, subscription: Subscription): Promise<Subject> {
+async function readSubject(
+  deployment: Deployment,
+  subscription: Subscription,
+  now: number,
+): Promise<Subject> {
   const { queueArn, shortestMemory = Number.POSITIVE_INFINITY } = subscription
   const { inbox, ...consumer } = await deployment.consumer(subscription)
+  const history = consumer.hasOwnMapping
+    ? await readHistory(deployment.clients, subscription.stack, { now, reach: 'all' })
+    : undefined
+  const updates = history?.changes.filter(({ physicalId }) => physicalId === consumer.functionName)
   return {
     subscription,
+    inboxUse: updates && new InboxUse([...new Set(updates.map((change) => change.deployment))]),
     consumer: {
       ...consumer,
       inbox: inbox && { ...inbox, ttlSeconds: Math.min(inbox.ttlSeconds, shortestMemory) },

@@ -102,7 +102,10 @@ class Books {
     this.#context = context
     for (const subject of subjects) {
       const look = (): Look => new Look(context, subject, records)
-      this.#accounts.set(subject, new Account({ look, backlog: () => readBacklog(context, subject) }))
+      this.#accounts.set(
+        subject,
+        new Account({ look, backlog: () => readBacklog(context, subject), inboxUse: subject.inboxUse }),
+      )
     }
   }
 

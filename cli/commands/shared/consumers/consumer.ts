@@ -30,6 +30,8 @@ export interface Consumer {
   /** The inbox that its construct gave it, if any. */
   readonly inbox?: InboxTable
   readonly hasHold?: boolean
+  /** Its app connects the function to the queue itself. */
+  readonly hasOwnMapping?: boolean
   /** Its function's variable that says which events it expects, and which of them it handles. */
   readonly subscribed?: string
   /** Its app declares no enabled rule on the outbox's bus that fills its queue. */
@@ -99,6 +101,7 @@ async function describeHandler(
       functionName: fn.FunctionName,
       hasHold: functionVariable(fn, ENVIRONMENT.holdDeadlineSeconds) !== undefined,
       subscribed: functionVariable(fn, ENVIRONMENT.subscribed),
+      hasOwnMapping: functionVariable(fn, ENVIRONMENT.consumerQueueArn) !== undefined,
       expectsNoRule: functionVariable(fn, ENVIRONMENT.consumerExpectsNoRule) !== undefined,
       bucket: functionVariable(fn, ENVIRONMENT.consumerDeadLetterBucket),
       inbox: hasInbox ? inboxTable({ effects: 'transaction' }, fn.Environment?.Variables ?? {}) : undefined,

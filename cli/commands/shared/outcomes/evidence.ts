@@ -45,10 +45,15 @@ export interface ConsumerEvidence {
 
 export type InboxRecord =
   /**
-   * An inbox for outside effects does not store the time. The consumer itself does not see a record that
-   * `isOfFormerEffects`, so it would run that event again.
+   * An inbox for outside effects does not store the time, only that it was `before` its invocation's timeout. The
+   * consumer itself does not see a record that `isOfFormerEffects`, so it would run that event again.
    */
-  | { readonly kind: 'handled'; readonly at?: string; readonly isOfFormerEffects?: true }
+  | {
+      readonly kind: 'handled'
+      readonly at?: string
+      readonly before?: number
+      readonly isOfFormerEffects?: true
+    }
   /** The handler has started an outside effect. `until` is when that invocation times out, in milliseconds. */
   | { readonly kind: 'started'; readonly until: number }
   | { readonly kind: 'absent' }
@@ -147,7 +152,8 @@ function transactionRecord(item: Item): InboxRecord {
 }
 
 function effectRecord(item: Item): InboxRecord {
+  const until = Number(item[INBOX_ATTRIBUTE.inProgressUntil]) || undefined
   return item[INBOX_ATTRIBUTE.effectStatus] === 'COMPLETED'
-    ? { kind: 'handled' }
-    : { kind: 'started', until: Number(item[INBOX_ATTRIBUTE.inProgressUntil] ?? 0) }
+    ? { kind: 'handled', before: until }
+    : { kind: 'started', until: until ?? 0 }
 }
