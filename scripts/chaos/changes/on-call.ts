@@ -8,11 +8,11 @@ import type { LocalCloud } from 'serverless-outbox/local'
 import type { Diagnosis } from '../../../cli/commands/doctor/doctor.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { runCommand } from '../../demo/operator.js'
+import { hasSubscribers, setConnected } from '../connection.js'
 import { pathsOf } from '../consumers.js'
 import type { ConsumerName } from '../protocol.js'
 import type { Notification } from './alarms.js'
 import type { Signs } from './checks.js'
-import { hasSubscribers, setConnected } from './connection.js'
 
 /** A command in a finding's advice that changes something. */
 const FIX = /`(?:npx )?outbox ((?:resume|recover|redrive)\b[^`]*)`/

@@ -2,11 +2,11 @@ import type { LocalCloud, RecordedCall } from 'serverless-outbox/local'
 import { groupBy } from '../../../lib/util/collections.js'
 import { sentMessages } from '../../../local/cloud/recording/spy-log.js'
 import { MINUTE, SECOND } from '../../../local/cloud/time/clock.js'
+import { hasSubscribers } from '../connection.js'
 import { effectsOf, pathsOf } from '../consumers.js'
 import { committedEvents, eventIdOf } from '../parse-calls.js'
 import { byConsumer, CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 import type { Effects, Place, Waiting } from './checks.js'
-import { hasSubscribers } from './connection.js'
 import type { Shapes } from './consumers.js'
 
 /** An event's arrival in a queue or a bucket. */
