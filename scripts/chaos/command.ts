@@ -5,6 +5,8 @@ import { addShapedConsumers, FIRST_SHAPES, OUTBOX_PROPS } from './changes/consum
 import { ChangesRun } from './changes/run.js'
 import { addConsumers } from './handlers/consumers.js'
 import { HandlerRun } from './handlers/run.js'
+import { lossesStack } from './losses/consumers.js'
+import { LossesRun } from './losses/run.js'
 import type { ChaosOptions, Selection } from './options.js'
 import { parseOptions, USAGE } from './options.js'
 import { makePlan } from './outbox/plan.js'
@@ -36,10 +38,16 @@ export async function chaosCommand(
   try {
     prepare?.()
     const reports = await runChaos({ ...options, ...run, log: terminal.error })
-    const { outbox, handlers, changes } = reports
+    const { outbox, handlers, changes, losses } = reports
     const { seed } = options
-    const result = { ...outbox?.result, seed, handlers: handlers?.result, changes: changes?.result }
-    const problems = [outbox, handlers, changes].flatMap((report) => report?.problems ?? [])
+    const result = {
+      ...outbox?.result,
+      seed,
+      handlers: handlers?.result,
+      changes: changes?.result,
+      losses: losses?.result,
+    }
+    const problems = [outbox, handlers, changes, losses].flatMap((report) => report?.problems ?? [])
     for (const line of options.json ? [JSON.stringify(result)] : tableLines(reports, seed)) terminal.out(line)
     for (const problem of problems) terminal.error(problem)
     return problems.length === 0 ? EXIT_CODE.done : EXIT_CODE.failed
@@ -67,8 +75,8 @@ interface RunOptions extends ChaosOptions, Selection {
 
 /**
  * Runs an outbox under load while injecting faults, and checks the outcome. The first part follows events from the
- * commit to the bus, and the second to their effects. The third deploys changes and switches things off. Each part has
- * its own local cloud.
+ * commit to the bus, and the second to their effects. The third deploys changes and switches things off, and the fourth
+ * loses events on purpose. Each part has its own local cloud, in which overlapping transactions conflict.
  * @throws the signal's reason when it aborts; Error when the run itself fails
  */
 async function runChaos(options: RunOptions): Promise<Reports> {
@@ -94,6 +102,7 @@ async function runChaos(options: RunOptions): Promise<Reports> {
       { addTargets: addShapedConsumers(FIRST_SHAPES, seed), props: OUTBOX_PROPS },
       (chaos) => new ChangesRun(chaos, options, log).run(),
     ),
+    losses: await part('losses', lossesStack(seed), (chaos) => new LossesRun(chaos, options, log).run()),
   }
 }
 
@@ -105,6 +114,7 @@ async function runPart<Report>(
   const chaos = await startChaosCloud(seed, stack)
   try {
     signal?.throwIfAborted()
+    chaos.cloud.faults.inject({ service: 'dynamodb', kind: 'conflict' })
     onStarted?.(chaos.cloud)
     return await unlessAborted(run(chaos), signal)
   } finally {

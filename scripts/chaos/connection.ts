@@ -11,15 +11,19 @@ export function hasSubscribers(cloud: LocalCloud): boolean {
 /**
  * Switches a consumer's rule or subscriber on or off, as a person would in the AWS console.
  * @param id the consumer's construct ID
+ * @param ResumePosition with `LATEST`, a subscriber misses what came meanwhile, as a rule does
  */
-export async function setConnected(cloud: LocalCloud, id: string, isOn: boolean): Promise<void> {
+export async function setConnected(
+  cloud: LocalCloud,
+  id: string,
+  isOn: boolean,
+  ResumePosition: 'LAST_PROCESSED' | 'LATEST' = 'LAST_PROCESSED',
+): Promise<void> {
   const path = `Chaos/Outbox/${id}`
   const subscriber = cloud.resources(SUBSCRIBER).find((one) => one.constructPath?.startsWith(`${path}/`))
   if (subscriber !== undefined) {
     const client = new EventBridgeV2Client(cloud.clientConfig)
-    const state = isOn
-      ? ({ State: 'RUNNING', ResumePosition: 'LAST_PROCESSED' } as const)
-      : ({ State: 'STOPPED' } as const)
+    const state = isOn ? ({ State: 'RUNNING', ResumePosition } as const) : ({ State: 'STOPPED' } as const)
     await client
       .send(new UpdateSubscriberCommand({ SubscriberArn: subscriber.ref, ...state }))
       .finally(() => client.destroy())

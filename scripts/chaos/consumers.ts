@@ -1,7 +1,7 @@
 // The four consumers of a chaos run: how they are deployed, how the run steers their handler, and where their effects are.
 
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { DynamoDBDocumentClient, paginateScan } from '@aws-sdk/lib-dynamodb'
+import { DynamoDBDocumentClient, GetCommand, paginateScan } from '@aws-sdk/lib-dynamodb'
 import { type Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, BillingMode, Table } from 'aws-cdk-lib/aws-dynamodb'
 import type { ConsumerRetryProps, HoldProps, TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -16,6 +16,10 @@ import {
   EFFECTS_PREFIX,
   type Effect,
   OLDER_FORM_VARIABLE,
+  REMINDERS_VARIABLE,
+  TOTAL_KEY,
+  TOTAL_VARIABLE,
+  WITH_REMINDERS,
 } from './protocol.js'
 import { type Bundle, chaosFunction } from './stack.js'
 
@@ -50,19 +54,22 @@ export interface Shape {
   /** Only for the consumer `Hold`. @default - the product's times */
   readonly hold?: HoldProps
   readonly timeout?: Duration
+  /** Only with a definition, and not for `Hold`. */
+  readonly takesReminders?: boolean
+  readonly keepsTotal?: boolean
   /** Leaves only the function and its table. */
   readonly isRemoved?: boolean
 }
 
 /**
  * Adds a consumer, its function, and a table for its inbox and its effects. Two of the four consumers have a definition,
- * and the next seed swaps the forms.
+ * and the next seed swaps the forms. Without a seed, all have a definition.
  */
 export async function addChaosConsumer(
   outbox: TransactionalOutbox,
   bundle: Bundle,
   name: ConsumerName,
-  { seed, ...shape }: Shape & { readonly seed: number },
+  { seed, ...shape }: Shape & { readonly seed?: number },
 ): Promise<void> {
   const { id = name, consumerName = name, fifo = name === 'Fifo', retry = {}, hold = {}, timeout } = shape
   const stack = Stack.of(outbox)
@@ -75,13 +82,19 @@ export async function addChaosConsumer(
   const handler = chaosFunction(stack, `${name}Handler`, code, timeout)
   handler.addEnvironment(CONSUMER_VARIABLE, name)
   table.grant(handler, 'dynamodb:UpdateItem')
+  if (shape.takesReminders) handler.addEnvironment(REMINDERS_VARIABLE, 'true')
+  if (shape.keepsTotal) {
+    handler.addEnvironment(TOTAL_VARIABLE, 'true')
+    table.grant(handler, 'dynamodb:GetItem')
+  }
   if (shape.isRemoved === true) return
 
   const inbox = { table, keys: { partitionKey: 'pk' } }
   const common = { handler, consumerName, inbox }
-  if (retry !== false && (seed + CONSUMERS.indexOf(name)) % 2 === 0) {
+  if (retry !== false && (seed === undefined || (seed + CONSUMERS.indexOf(name)) % 2 === 0)) {
+    const definitions = shape.takesReminders ? WITH_REMINDERS : DEFINITIONS
     if (name === 'Hold') outbox.addConsumer(DEFINITIONS.Hold, { ...common, id, retry, hold })
-    else outbox.addConsumer(DEFINITIONS[name], { ...common, id, retry, fifo })
+    else outbox.addConsumer(definitions[name], { ...common, id, retry, fifo })
     return
   }
   handler.addEnvironment(OLDER_FORM_VARIABLE, 'true')
@@ -118,4 +131,11 @@ export async function effectsOf(cloud: LocalCloud, name: ConsumerName): Promise<
   } finally {
     client.destroy()
   }
+}
+
+export async function totalOf(cloud: LocalCloud, name: ConsumerName): Promise<number> {
+  const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
+  const input = { TableName: cloud.physicalId(pathsOf(name).table), Key: TOTAL_KEY, ConsistentRead: true }
+  const { Item } = await client.send(new GetCommand(input)).finally(() => client.destroy())
+  return Item?.['n'] ?? 0
 }

@@ -19,7 +19,7 @@ export interface Selection {
   /** @default 'classic' */
   readonly bus?: Bus
   /** @default - all parts */
-  readonly only?: 'outbox' | 'handlers' | 'changes'
+  readonly only?: 'outbox' | 'handlers' | 'changes' | 'losses'
 }
 
 export const USAGE: string = `usage: npm run chaos -- [--events N] [--kills K] [--seed S] [--bus B] [--only PART] [--json]
@@ -27,8 +27,8 @@ export const USAGE: string = `usage: npm run chaos -- [--events N] [--kills K] [
   --kills    0 to 1000, default 20
   --seed     0 to 4294967295, repeats the plan of an earlier run; default a new one
   --bus      classic or custom, default classic
-  --only     outbox (from the commit to the bus), handlers (on to their effects) or changes (deployments and
-             pauses), default all three
+  --only     outbox (from the commit to the bus), handlers (on to their effects), changes (deployments and
+             pauses) or losses (what verify must find), default all four
   --json     the result as one JSON object on the last line`
 
 const NUMBERS = {
@@ -71,7 +71,7 @@ export function parseOptions(args: readonly string[]): ChaosOptions & Selection 
     kills: number('kills'),
     seed: number('seed'),
     bus: choice('bus', 'classic', 'custom'),
-    only: choice('only', 'outbox', 'handlers', 'changes'),
+    only: choice('only', 'outbox', 'handlers', 'changes', 'losses'),
     json: values.json,
   }
 }

@@ -55,6 +55,20 @@ export const DEFINITIONS = {
   Outside: defineConsumer('Outside', { events: [booked], effects: 'outside' }),
 }
 
+/** Their next release. */
+export const WITH_REMINDERS = {
+  Standard: defineConsumer('Standard', { events: [booked, reminder], effects: 'transaction' }),
+  Fifo: defineConsumer('Fifo', { events: [booked, reminder], effects: 'transaction' }),
+  Outside: defineConsumer('Outside', { events: [booked, reminder], effects: 'outside' }),
+}
+
+/** Set on a function whose definition is in `WITH_REMINDERS`. */
+export const REMINDERS_VARIABLE = 'CHAOS_REMINDERS'
+
+/** Set on a function that also counts its events, in the item with `TOTAL_KEY`. */
+export const TOTAL_VARIABLE = 'CHAOS_TOTAL'
+export const TOTAL_KEY = { pk: 'TOTAL' } as const
+
 /** Tells a function which of `CONSUMERS` it is, because a deployment can rename the consumer. */
 export const CONSUMER_VARIABLE = 'CHAOS_CONSUMER'
 

@@ -1,5 +1,6 @@
 import type { ChangesReport, ChangesResult } from './changes/checks.js'
 import type { ConsumerResult, HandlersReport } from './handlers/checks.js'
+import type { LossesReport, LossesResult } from './losses/checks.js'
 import type { OutboxReport, OutboxResult } from './outbox/checks.js'
 import { CONSUMERS } from './protocol.js'
 
@@ -8,6 +9,7 @@ export interface Reports {
   readonly outbox?: OutboxReport
   readonly handlers?: HandlersReport
   readonly changes?: ChangesReport
+  readonly losses?: LossesReport
 }
 
 const OUTBOX_FIELDS: readonly (readonly [keyof OutboxResult, string])[] = [
@@ -53,11 +55,23 @@ const CHANGES_FIELDS: readonly (readonly [keyof ChangesResult, string])[] = [
   ['repeats', 'any other second effects'],
 ]
 
-export function tableLines({ outbox, handlers, changes }: Reports, seed: number): string[] {
+const LOSSES_FIELDS: readonly (readonly [keyof LossesResult, string])[] = [
+  ['committed', 'events that were committed for verify to check'],
+  ['waiting', 'deliveries that were only late, and that verify did not name'],
+  ['lost', 'deliveries that the run lost on purpose'],
+  ['overlooked', 'lost deliveries that verify did not name'],
+  ['accused', 'other deliveries that it named'],
+  ['notOnce', 'deliveries without exactly one effect after the resends'],
+  ['conflicts', 'calls that conflicted with a transaction'],
+  ['totalOffBy', 'the error of a total that every event changes'],
+]
+
+export function tableLines({ outbox, handlers, changes, losses }: Reports, seed: number): string[] {
   return [
     ...(outbox === undefined ? [] : fieldLines(OUTBOX_FIELDS, outbox.result)),
     ...(handlers === undefined ? [] : handlerLines(handlers.result)),
     ...(changes === undefined ? [] : fieldLines(CHANGES_FIELDS, changes.result)),
+    ...(losses === undefined ? [] : fieldLines(LOSSES_FIELDS, losses.result)),
     '',
     `  To repeat the plan, run it with --seed ${seed} and the same other flags.`,
   ]

@@ -140,6 +140,27 @@ describe('a chaos run', () => {
     expect(code).toBe(0)
   })
 
+  it('loses events on purpose, which verify names exactly and brings back', async () => {
+    const out: string[] = []
+    const errors: string[] = []
+    const code = await chaosCommand('--only losses --events 20 --seed 2 --json'.split(' '), {
+      out: (line) => out.push(line),
+      error: (line) => errors.push(line),
+    })
+    expect(errors.at(-1)).toMatch(/^The losses' part took/)
+    const { losses } = JSON.parse(out.join(''))
+    expect(losses).toMatchObject({
+      committed: 20,
+      lost: 22,
+      overlooked: 0,
+      accused: 0,
+      notOnce: 0,
+      totalOffBy: 0,
+    })
+    expect(losses.waiting).toBeGreaterThan(0)
+    expect(code).toBe(0)
+  })
+
   it('stops when it is interrupted', async () => {
     const stopping = new AbortController()
     const onStarted = (cloud: LocalCloud): void => {

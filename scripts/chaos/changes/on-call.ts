@@ -6,11 +6,10 @@ import {
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
 import type { Diagnosis } from '../../../cli/commands/doctor/doctor.js'
-import { systemClock } from '../../../lib/util/clock.js'
-import { runCommand } from '../../demo/operator.js'
 import { hasSubscribers, setConnected } from '../connection.js'
 import { pathsOf } from '../consumers.js'
 import type { ConsumerName } from '../protocol.js'
+import { runOutbox } from '../run-outbox.js'
 import type { Notification } from './alarms.js'
 import type { Signs } from './checks.js'
 
@@ -51,7 +50,7 @@ export class OnCall {
 
   /** Runs `doctor`, but does not act on it yet. */
   async examine(): Promise<void> {
-    const { code, lines } = await this.run('doctor --json')
+    const { code, lines } = await runOutbox(this.#cloud, 'doctor --json')
     const { findings }: Diagnosis = JSON.parse(lines.join('\n'))
     const problems = findings.filter(({ result }) => result === 'problem')
     this.doctor = { code, problems: problems.map(({ what, mend }) => `${what} → ${mend}`) }
@@ -74,21 +73,6 @@ export class OnCall {
     }
   }
 
-  /** Runs an `outbox` command in the cloud's time. While the command waits, that time passes. */
-  async run(command: string): ReturnType<typeof runCommand> {
-    const { clock } = this.#cloud
-    const real = { ...systemClock }
-    Object.assign(systemClock, {
-      now: clock.now,
-      sleep: (milliseconds: number) => clock.advance(milliseconds),
-    })
-    try {
-      return await runCommand(this.#cloud, 'Chaos', command.replace(' --stack Chaos', '').split(' '))
-    } finally {
-      Object.assign(systemClock, real)
-    }
-  }
-
   /** The steps of docs/operations.md that `doctor` gives no command for. */
   async #followRunbook({ section, consumerName = '', value }: Notification): Promise<void> {
     const consumer = this.#options.consumerNamed(consumerName)
@@ -107,7 +91,7 @@ export class OnCall {
     // A subscriber catches up by itself.
     if (hasSubscribers(this.#cloud)) return
     await this.#cloud.clock.advance('1m')
-    await this.#fix(`replay --since 2h --to ${consumerName}`)
+    await this.#fix(`replay --since 2h --to ${consumerName} --subscribed`)
   }
 
   async #purgeRelayFailures(): Promise<void> {
@@ -131,7 +115,7 @@ export class OnCall {
   }
 
   async #fix(command: string): Promise<void> {
-    const { code, lines } = await this.run(`${command} --yes`)
+    const { code, lines } = await runOutbox(this.#cloud, `${command} --yes`)
     this.#fixed(`outbox ${command}${code === 0 ? '' : `, which exits ${code}: ${lines.at(-1)}`}`)
   }
 

@@ -19,6 +19,10 @@ import {
   DEPENDENCY_PREFIX,
   EFFECTS_PREFIX,
   OLDER_FORM_VARIABLE,
+  REMINDERS_VARIABLE,
+  TOTAL_KEY,
+  TOTAL_VARIABLE,
+  WITH_REMINDERS,
 } from '../protocol.js'
 
 // The function of all four consumers. Its effect is not idempotent, so an event that takes effect twice is listed twice.
@@ -29,6 +33,7 @@ const HANG_MILLISECONDS = 20_000
 const client = DynamoDBDocumentClient.from(new DynamoDBClient({}))
 const TableName = process.env['OUTBOX_INBOX_TABLE_NAME'] ?? ''
 const consumerName = process.env['OUTBOX_CONSUMER_NAME'] ?? ''
+const keepsTotal = process.env[TOTAL_VARIABLE] !== undefined
 
 /** The run intercepts this call, and decides how the handler behaves. */
 async function callDependency({ eventId }: ConsumedEvent): Promise<void> {
@@ -58,12 +63,30 @@ async function outside(event: ConsumedEvent): Promise<void> {
 async function inTransaction(event: ConsumedEvent, tx: Transaction): Promise<void> {
   await callDependency(event)
   tx.update(effect(event))
+  if (keepsTotal) await addToTotal(tx)
+}
+
+/** It reads, and writes on a condition, as the guide teaches. */
+async function addToTotal(tx: Transaction): Promise<void> {
+  const { Item } = await client.send(new GetCommand({ TableName, Key: TOTAL_KEY, ConsistentRead: true }))
+  const seen: number = Item?.['n'] ?? 0
+  tx.update({
+    Key: TOTAL_KEY,
+    UpdateExpression: 'SET n = :next',
+    ConditionExpression: 'attribute_not_exists(n) OR n = :seen',
+    ExpressionAttributeValues: { ':seen': seen, ':next': seen + 1 },
+  })
 }
 
 function withDefinition(name: ConsumerName): ConsumerHandler {
+  const options = { client, attempts: keepsTotal ? 10 : undefined }
+  if (name !== 'Hold' && process.env[REMINDERS_VARIABLE] !== undefined)
+    return name === 'Outside'
+      ? createConsumer(WITH_REMINDERS.Outside, { Booked: outside, Reminder: outside })
+      : createConsumer(WITH_REMINDERS[name], { Booked: inTransaction, Reminder: inTransaction }, options)
   return name === 'Outside'
     ? createConsumer(DEFINITIONS.Outside, { Booked: outside })
-    : createConsumer(DEFINITIONS[name], { Booked: inTransaction }, { client })
+    : createConsumer(DEFINITIONS[name], { Booked: inTransaction }, options)
 }
 
 function inOlderForm(name: ConsumerName): ConsumerHandler {

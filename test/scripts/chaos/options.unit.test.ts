@@ -27,7 +27,7 @@ describe('chaos options', () => {
 
   it.each([
     [['--bus', 'Custom'], 'Expected `--bus` to be classic or custom, got `Custom`'],
-    [['--only', ''], 'Expected `--only` to be outbox, handlers or changes, got ``'],
+    [['--only', ''], 'Expected `--only` to be outbox, handlers, changes or losses, got ``'],
     [['--events', '9'], 'Expected `--events` to be a whole number from 10 to 20000, got `9`'],
     [['--events', ''], 'Expected `--events` to be a whole number from 10 to 20000, got ``'],
     [['--events', '1e3'], 'Expected `--events` to be a whole number from 10 to 20000, got `1e3`'],
