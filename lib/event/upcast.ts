@@ -7,7 +7,7 @@ import type { ConsumedDefinition } from './define-event.js'
  * Upgrades data to the definition's version, one step at a time.
  *
  * An `upcast` without `fromVersion` can be right for several steps, if it only fills in defaults or tells versions by
- * their fields. So it gets a warning only if a later step throws, or overwrites what the step before has written.
+ * their fields. So it gets a warning only if a later step throws, or visibly repeats the step before.
  */
 export function upcastData(
   { type, version, upcast }: ConsumedDefinition,
@@ -17,24 +17,44 @@ export function upcastData(
   if (upcast === undefined) return data
   const isWatched = upcast.length === 1 && version - fromVersion > 1
   let current = data
-  let written: readonly string[] = []
+  // Taken at once, because `upcast` may change its argument.
+  const states = isWatched ? [valuesByPath(data)] : []
   for (let from = fromVersion; from < version; from += 1) {
-    // Taken first, because `upcast` may change its argument.
-    const before = isWatched ? valuesByPath(current) : undefined
     try {
       current = upcast(current, from)
     } catch (error) {
       if (isWatched && from > fromVersion) warnOfRepeat(type)
       throw error
     }
-    if (before === undefined) continue
-    const after = valuesByPath(current)
-    const isWritten = (path: string): boolean =>
-      after.has(path) && !Object.is(before.get(path), after.get(path))
-    if (written.some(isWritten)) warnOfRepeat(type)
-    written = [...after.keys()].filter(isWritten)
+    if (!isWatched) continue
+    states.push(valuesByPath(current))
+    const [first, second, third] = states.slice(-3)
+    if (first && second && third && repeatsStep(first, second, third)) warnOfRepeat(type)
   }
   return current
+}
+
+type Values = ReadonlyMap<string, unknown>
+
+/** Two different steps may well write one field. So this looks for a value that is scaled, extended or wrapped twice, or lost. */
+function repeatsStep(first: Values, second: Values, third: Values): boolean {
+  const addsField = [...third.keys()].some((path) => !second.has(path))
+  return [...second].some(([path, once]) => {
+    const [given, twice] = [first.get(path), third.get(path)]
+    if (Object.is(given, once) || Object.is(once, twice) || !third.has(path)) return false
+    if (twice === undefined || Number.isNaN(twice)) return !addsField
+    if (twice === OBJECT)
+      return !first.has(path) && third.get(path + path.slice(path.lastIndexOf('.'))) === once
+    if (typeof once === 'string') return twice === once.replace(String(given), () => once)
+    return isScaledTwice(given, once, twice)
+  })
+}
+
+/** It allows for rounding. A factor near 1 proves nothing, because a counter or a clock looks the same. */
+function isScaledTwice(given: unknown, once: unknown, twice: unknown): boolean {
+  if (typeof given !== 'number' || typeof once !== 'number' || typeof twice !== 'number') return false
+  const factor = once / given
+  return Math.abs(factor - 1) > 0.1 && Math.abs(twice / once / factor - 1) < 0.001
 }
 
 const OBJECT = Symbol('object')

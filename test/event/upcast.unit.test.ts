@@ -27,6 +27,7 @@ describe('an `upcast` that runs for two versions', () => {
     ['multiplies twice', ({ amount }) => ({ amount: amount * 100 }), { amount: 50_000 }],
     ['does so in place', (data) => Object.assign(data, { amount: data.amount * 100 }), { amount: 50_000 }],
     ['loses a renamed field', ({ amount }) => ({ total: amount }), {}],
+    ['adds a unit twice', ({ amount }) => ({ amount: `${amount} EUR` }), { amount: '5 EUR EUR' }],
     ['wraps twice', ({ amount }) => ({ amount: [amount] }), { amount: [[5]] }],
   ])('gets a warning if it %s, and keeps its result', async (_, upcast, data) => {
     expect(await handlerGets(upcast)).toEqual(data)
@@ -41,6 +42,17 @@ describe('an `upcast` that runs for two versions', () => {
 
   it.each<[string, Convert]>([
     ['takes `fromVersion`', ({ amount }, from) => ({ amount: from === 1 ? amount * 100 : amount + 1 })],
+    [
+      'converts a field, and then wraps it',
+      ({ amount, cents }) => (cents ? { amount: { cents } } : { amount: amount * 100, cents: amount * 100 }),
+    ],
+    ['counts its steps in a field', (data) => ({ ...data, amount: data.amount + 1 })],
+    ['replaces a code in each step', ({ amount }) => ({ amount: amount === 5 ? 'five' : 'FIVE' })],
+    ['sets a new value in each run', (data) => ({ ...data, id: crypto.randomUUID() })],
+    [
+      'renames a field twice',
+      ({ amount, cents }) => (cents ? { cents: undefined, total: cents } : { cents: amount }),
+    ],
     ['only fills in defaults', (data) => ({ tags: ['old'], since: new Date(0), ...data })],
     ['sets the same values again', (data) => ({ ...data, tags: ['old'], since: new Date(0) })],
     [
