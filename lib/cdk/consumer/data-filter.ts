@@ -8,7 +8,7 @@ import { member } from '../synth/final-values.js'
 import { addWarnings } from '../synth/validation.js'
 import type { Selection } from './rule.js'
 
-/** Warns of each event that `filter.data` can never match, and notes those whose older versions it may miss. */
+/** Warns of each event that `filter.data` can never match, and notes those that it may miss. */
 export function reportDataFilter(
   consumer: IConstruct,
   { events = [] }: { readonly events?: readonly unknown[] },
@@ -24,38 +24,45 @@ export function reportDataFilter(
       )
       continue
     }
-    const field = missingField(filter.data, publishedSchema(event), [])
+    const [input, output] = [schemaOf(event, 'input'), schemaOf(event, 'output')]
+    const isUnknown: FieldTest = (path) => lacks(output, path)
+    // A consumer's schema may have only some of the writer's fields, unless it refuses the others.
+    const wrong = missingField(filter.data, (path) => isUnknown(path) && lacks(input, path), [])
+    const field = wrong ?? missingField(filter.data, isUnknown, [])
     if (field === undefined) continue
-    const text = `\`filter.data.${field}\` names a field that the schema of \`${type}\` does not have, so this consumer would never get that event. Correct the name, or use \`$or\` if only other events have it. If the writer does publish the field, add it to the schema.`
-    addWarnings(consumer, [{ id: 'unknownFilterField', text }])
+    const text = `\`filter.data.${field}\` names a field that the schema of \`${type}\` does not have. Unless the writer publishes it, this consumer never gets that event. Correct the name, add the field to the schema, or use \`$or\` if only other events have it.`
+    if (wrong === undefined) Annotations.of(consumer).addInfoV2('serverless-outbox:unknownFilterField', text)
+    else addWarnings(consumer, [{ id: 'unknownFilterField', text }])
   }
 }
 
-/** The JSON Schema of the data on the bus, if the schema's library can tell. https://standardschema.dev/json-schema */
-function publishedSchema(event: unknown): unknown {
+type FieldTest = (path: readonly string[]) => boolean
+
+/** The JSON Schema, if the schema's library can tell. Its output goes on the bus. https://standardschema.dev/json-schema */
+function schemaOf(event: unknown, side: 'input' | 'output'): unknown {
   if (member(event, 'transforms') === 'consumer') return undefined
   try {
     const { jsonSchema } = (member(event, 'schema') as StandardJSONSchemaV1)['~standard']
     // With this option, zod describes the result of a transform as any value, instead of throwing.
-    return jsonSchema.output({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } })
+    return jsonSchema[side]({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } })
   } catch {
     return undefined
   }
 }
 
 /** The path of a field that the filter needs, and that the data cannot have. */
-function missingField(filter: unknown, schema: unknown, path: readonly string[]): string | undefined {
+function missingField(filter: unknown, isMissing: FieldTest, path: readonly string[]): string | undefined {
   if (Array.isArray(filter)) {
     const isNeeded = !filter.some((value) => member(value, 'exists') === false)
-    return isNeeded && lacks(schema, path) ? path.join('.') : undefined
+    return isNeeded && isMissing(path) ? path.join('.') : undefined
   }
   if (!isPlainObject(filter)) return undefined
   return Object.entries(filter)
     .filter(([name]) => !Token.isUnresolved(name))
     .map(([name, inner]) => {
       if (name !== '$or' || !Array.isArray(inner))
-        return missingField(inner, schema, [...path, ...name.split('.')])
-      const fields = inner.map((branch) => missingField(branch, schema, path))
+        return missingField(inner, isMissing, [...path, ...name.split('.')])
+      const fields = inner.map((branch) => missingField(branch, isMissing, path))
       return fields.includes(undefined) ? undefined : fields[0]
     })
     .find((field) => field !== undefined)
@@ -63,7 +70,7 @@ function missingField(filter: unknown, schema: unknown, path: readonly string[])
 
 const WITHOUT_FIELDS: readonly unknown[] = ['string', 'number', 'integer', 'boolean', 'null']
 
-/** True only if the schema proves it. An open object, a reference or a tuple proves nothing. */
+/** True only if the schema proves it, or has nearly that name. An open object, a reference or a tuple proves nothing. */
 function lacks(schema: unknown, [name, ...rest]: readonly string[]): boolean {
   if (name === undefined || !isPlainObject(schema)) return false
   const { type, anyOf, oneOf, items, prefixItems, properties, additionalProperties, patternProperties } =
@@ -76,5 +83,12 @@ function lacks(schema: unknown, [name, ...rest]: readonly string[]): boolean {
   // For EventBridge, a name with a dot is the same as two nested names.
   if (Object.keys(properties).some((other) => other.startsWith(`${name}.`))) return false
   if (Object.hasOwn(properties, name)) return lacks(properties[name], rest)
-  return additionalProperties === false && patternProperties === undefined
+  if (patternProperties !== undefined) return false
+  if (additionalProperties !== undefined) return additionalProperties === false
+  return Object.keys(properties).some((other) => spelling(other) === spelling(name))
+}
+
+/** The same for names that differ only in case, in separators, or by doubled or swapped letters. */
+function spelling(name: string): string {
+  return [...name.toLowerCase().replace(/[_-]|([a-z])(?=\1)/g, '')].sort().join('')
 }

@@ -5,8 +5,8 @@ import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-
 
 const schema = z.object({
   total: z.object({ currency: z.string() }).nullable(),
-  lines: z.array(z.object({ sku: z.string() })),
-  by: z.union([z.object({ card: z.string() }), z.object({ iban: z.string() })]),
+  lines: z.array(z.strictObject({ sku: z.string() })),
+  by: z.union([z.strictObject({ card: z.string() }), z.strictObject({ iban: z.string() })]),
   labels: z.record(z.string(), z.string()),
   extra: z.looseObject({}),
   converted: z.string().transform((text) => ({ text })),
@@ -35,7 +35,8 @@ const lacks = (path: string, type = 'Paid') =>
 
 describe("a consumer's `filter.data`", () => {
   it.each([
-    ['currency', { currency: ['EUR'] }],
+    ['Total', { Total: [null] }],
+    ['lnies.sku', { lnies: { sku: ['a'] } }],
     ['total.curency', { total: { curency: ['EUR'] } }],
     ['total.curency', { 'total.curency': ['EUR'] }],
     ['total.currency.code', { total: { currency: { code: ['EUR'] } } }],
@@ -46,9 +47,18 @@ describe("a consumer's `filter.data`", () => {
   })
 
   it('gets a warning for the one event type that cannot match, in the older form too', () => {
-    const lost = { ...paid, type: 'Lost', schema: z.object({}) }
+    const lost = { ...paid, type: 'Lost', schema: z.strictObject({}) }
     expect(findings({ lines: { sku: ['a'] } }, [paid, lost], true)).toEqual([lacks('lines.sku', 'Lost')])
   })
+
+  it.each(['currency', 'total.amount'])(
+    "gets only a note for %s, which the writer's schema may have",
+    (path) => {
+      expect(findings({ [path]: [1] })).toEqual([
+        expect.stringMatching(`^aws:cdk:info .*filter.data.${path}.*unknownFilterField`),
+      ])
+    },
+  )
 
   it('gets no warning if it can match', () => {
     const data = {
