@@ -2,6 +2,7 @@ import { isOutboxError, type OutboxError } from '../errors.js'
 import { SET_TRANSFORMS, TransformError } from '../event/transform-error.js'
 import { CONSUMER_METRIC } from '../telemetry/names.js'
 import type { LogFields, TelemetrySink } from '../telemetry/sink.js'
+import { ifUncaught } from '../util/uncaught.js'
 import type { Handled } from './inbox/transactional-inbox.js'
 import { errorText } from './message/error-text.js'
 import { isInProgress, reasonOf } from './message/handler-errors.js'
@@ -146,20 +147,21 @@ export class ConsumerReport {
   }
 
   /**
-   * No retry will bring this write back. So it is reported like an event at the end of its retries, which raises the
-   * alarm on failing events. It flushes at once, because the error usually ends the process.
+   * A handler that catches the error has given the write up, as with the loser of a `Promise.race`. Otherwise no retry
+   * will bring it back. So it is reported like an event at the end of its retries, which raises the alarm on failing
+   * events. It flushes at once, because the error ends the process.
    */
   lateWrite(error: OutboxError, metadata: Metadata, giveUpSeconds: number | undefined): void {
-    this.#telemetry.error(
-      `An event has lost a write, and no retry or replay repairs that. ${error.message}`,
-      {
-        ...logged({ metadata }),
-        outcome: 'failed',
-        ...errorFields(error, {}),
-      },
-    )
-    if (giveUpSeconds !== undefined) this.retrying(giveUpSeconds)
-    this.flush()
+    const fields = logged({ metadata })
+    this.#telemetry.info('A call on `tx` was refused, because its handler had returned', fields)
+    ifUncaught(() => {
+      this.#telemetry.error(
+        `An event has lost a write. If \`outbox history\` shows it as handled, no retry or replay repairs that. ${error.message}`,
+        { ...fields, outcome: 'failed', ...errorFields(error, {}) },
+      )
+      if (giveUpSeconds !== undefined) this.retrying(giveUpSeconds)
+      this.flush()
+    })
   }
 
   queueFailed(error: unknown, of: About): void {

@@ -3,7 +3,6 @@
 import { OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { sharedState } from '../util/shared-state.js'
-import { warnOnce } from '../util/warn-once.js'
 
 type NamedEvent = Pick<OutboxEvent, 'eventId' | 'eventType' | 'aggregateType' | 'aggregateId'>
 
@@ -41,7 +40,7 @@ const ENDED =
 const FIX =
   'Await everything that writes or publishes. Instead of `forEach(async …)`, use `for … of` or `await Promise.all(…)`'
 
-/** Returns the error to throw. It also warns, because code that nobody awaits often swallows its errors. */
+/** Returns the error to throw. */
 export function reportLateWrite(
   transaction: EndedTransaction,
   { method, published, hasReturned }: LateCall,
@@ -49,14 +48,10 @@ export function reportLateWrite(
   const watch = watches().get(transaction)
   const event = watch?.event ?? published ?? transaction.events[0]
   const details = event && { eventId: event.eventId, eventType: event.eventType }
-  if (!hasReturned) return new OutboxError('NO_TRANSACTION', ENDED, details)
+  const isEmpty = transaction.actions.length + transaction.events.length === 0
+  if (!hasReturned || isEmpty) return new OutboxError('NO_TRANSACTION', ENDED, details)
 
   const what = `\`tx.${method}\` was called after the ${watch === undefined ? 'callback of `transact`' : 'handler'} had returned`
-  const forType = event === undefined ? '' : `, for an event \`${event.eventType}\``
-  warnOnce('OUTBOX_LATE_WRITE', `${what}${forType}. That write is lost. ${FIX}`)
-  const commitsNothing = transaction.actions.length + transaction.events.length === 0
-  if (commitsNothing) return new OutboxError('NO_TRANSACTION', ENDED, details)
-
   const forEvent =
     event === undefined
       ? ''

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createConsumer, defineConsumer, on, type Transaction } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { RecordedTable } from '../../lib/testing/recorded-table.js'
@@ -8,7 +8,6 @@ import { capturedOutput, emittedWarnings } from '../support/output.js'
 
 const output = capturedOutput()
 const warnings = emittedWarnings()
-const warned = [expect.stringMatching(/^OUTBOX_LATE_WRITE: .*`OrderPaid`.*Promise\.all/)]
 const Item = { pk: 'secret', sk: '-' }
 const event = payment('o-1')
 const namesEvent = {
@@ -17,6 +16,9 @@ const namesEvent = {
   details: { eventId: event.eventId, eventType: 'OrderPaid' },
 }
 const stock = defineConsumer('Stock', { events: [orderPaid], effects: 'transaction' })
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
+afterEach(() => void vi.runAllTimers().useRealTimers())
 
 /** Starts work that nobody awaits, and resolves to its error. */
 const forget = (work: () => void): Promise<unknown> =>
@@ -32,14 +34,12 @@ describe('a writer that forgets to await', () => {
       return { late: forget(() => tooLate(tx)) }
     })
     expect(await late).toMatchObject(namesEvent)
-    expect(warnings()).toEqual(warned)
   })
 
-  it('is warned if the whole transaction stays empty', async () => {
+  it('is told the event if the whole transaction stays empty', async () => {
     const { outbox } = recordOutbox()
     const { late } = await outbox.transact(() => ({ late: forget(() => outbox.enqueue(event)) }))
     expect(await late).toMatchObject({ details: namesEvent.details })
-    expect(warnings()).toEqual(warned)
   })
 })
 
@@ -60,18 +60,20 @@ describe('a handler that forgets to await', () => {
     const { handlers, errors } = setUp()
     await recordConsumer(stock, form === 'with' ? () => handlers : handlers).deliver(event)
     expect(await errors()).toMatchObject([namesEvent, namesEvent])
-    expect(warnings()).toEqual(warned)
   })
 
-  it('gets no warning if it has failed, as when one part of a `Promise.all` outlives another', async () => {
+  it('is told of no commit if it has failed, as when one part of a `Promise.all` outlives another', async () => {
     const { handlers, errors } = setUp(() => Promise.reject(new RangeError()))
     await expect(recordConsumer(stock, handlers).deliver(event)).rejects.toThrow(RangeError)
     const [error] = await errors()
     expect(error).toMatchObject({ code: 'NO_TRANSACTION', message: expect.not.stringContaining('without') })
     expect(warnings()).toEqual([])
   })
+})
 
-  it("logs the event once, and writes the alarm's metric without waiting for another invocation", async () => {
+describe("a deployed handler's late call", () => {
+  /** Returns the transactions of these events, and what has been logged since they were handled. */
+  async function handled(...events: (typeof event)[]) {
     stubRetryVariables()
     const table = { tableName: 'inbox', keys: { partitionKey: 'pk', sortKey: 'sk' } }
     const { client } = new RecordedTable({ ...table, checksKeys: true, hasInbox: true, marshallOptions: {} })
@@ -81,15 +83,59 @@ describe('a handler that forgets to await', () => {
       inbox: { effects: 'transaction', ...table, client },
       events: [on(orderPaid, (_, tx) => void kept.push(tx))],
     })
-    await handler(eventBatch(event))
+    await handler(eventBatch(...events))
     const before = output().length
-    expect(() => kept[0]?.put({ Item })).toThrow()
-    expect(() => kept[0]?.put({ Item })).toThrow()
-    const lines = output().slice(before).trim().split('\n')
-    expect(lines.map((line) => JSON.parse(line))).toMatchObject([
-      { level: 'ERROR', outcome: 'failed', errorCode: 'NO_TRANSACTION', eventId: event.eventId },
-      { service: 'queue', ConsumerRetryAge: DAY },
-    ])
+    const logged = (): unknown[] =>
+      output()
+        .slice(before)
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line))
+    return { kept, logged }
+  }
+
+  /** Stands in for Lambda's runtime, which ends the process in its listener. */
+  function atCrash<Seen>(look: () => Seen): Promise<Seen> {
+    const others = process.listeners('unhandledRejection')
+    onTestFinished(() => {
+      for (const listener of others) process.on('unhandledRejection', listener)
+    })
+    return new Promise((resolve) => {
+      process.removeAllListeners('unhandledRejection').once('unhandledRejection', () => resolve(look()))
+    })
+  }
+
+  const noted = { level: 'INFO' }
+  const alarmed = ({ eventId }: typeof event): object[] => [
+    { level: 'ERROR', outcome: 'failed', errorCode: 'NO_TRANSACTION', eventId },
+    { service: 'queue', ConsumerRetryAge: DAY },
+  ]
+
+  it("logs each event once, and writes the alarm's metric before the process ends", async () => {
+    const other = payment('o-2')
+    const { kept, logged } = await handled(event, other)
+    const seen = atCrash(logged)
+    void Promise.all([...kept, ...kept].map(async (tx) => tx.put({ Item })))
+    expect(await seen).toMatchObject([noted, noted, ...alarmed(event), ...alarmed(other)])
     expect(output()).not.toContain('secret')
+  })
+
+  it('does the same for an uncaught exception, as in a timer', async () => {
+    const { kept, logged } = await handled(event)
+    const error = await forget(() => kept[0]?.put({ Item }))
+    const emitter: NodeJS.EventEmitter = process
+    emitter.emit('uncaughtExceptionMonitor', error)
+    expect(logged()).toMatchObject([noted, ...alarmed(event)])
+  })
+
+  it('raises no warning or alarm if it has lost a `Promise.race`, and leaves no listener', async () => {
+    const { kept, logged } = await handled(event)
+    const listeners = process.listeners('unhandledRejection')
+    await Promise.race([new Promise(setImmediate).then(() => kept[0]?.put({ Item })), 'timeout'])
+    await new Promise(setImmediate)
+    vi.runAllTimers()
+    expect(logged()).toMatchObject([{ ...noted, eventId: event.eventId }])
+    expect(warnings()).toEqual([])
+    expect(process.listeners('unhandledRejection')).toEqual(listeners)
   })
 })
