@@ -2,7 +2,9 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import type { LocalCloud } from 'serverless-outbox/local'
+import { vi } from 'vitest'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
+import { runCli } from '../support/cli/run-cli.js'
 import type { Region } from './orders-app.js'
 
 /** One Region: a local cloud with the table and this Region's stack. */
@@ -43,4 +45,13 @@ export async function setUpRegion(assembly: string, region: Region): Promise<Reg
       documents.destroy()
     },
   }
+}
+
+export async function runOutbox({ cloud, stack, region }: RegionSetup, ...args: string[]): Promise<string> {
+  const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
+  vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', secretAccessKey)
+  const flags = ['--stack', stack, '--endpoint-url', cloud.endpoint, '--region', region]
+  const { code, out, error } = await runCli([...args, ...flags])
+  return code === 0 ? out : `exit ${code}: ${out}${error}`
 }

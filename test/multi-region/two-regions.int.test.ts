@@ -5,12 +5,11 @@ import { App, Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import { afterAll, beforeEach, expect, it, vi } from 'vitest'
 import { systemClock } from '../../lib/util/clock.js'
-import { runCli } from '../support/cli/run-cli.js'
 import { editRow, type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { ordersApp } from './orders-app.js'
 import { Replication } from './replication.js'
-import { type RegionSetup, setUpRegion } from './set-up.js'
+import { type RegionSetup, runOutbox, setUpRegion } from './set-up.js'
 
 const folder = await mkdtemp(join(tmpdir(), 'outbox-regions-'))
 // On AWS the runtime provides the SDK. Here a function finds it in a folder above the assembly.
@@ -101,15 +100,6 @@ function failEvents({ cloud }: RegionSetup, ...texts: readonly string[]): () => 
     entries: ({ Detail }) => texts.some((text) => String(Detail).includes(`"${text}`)),
     code: 'InternalFailure',
   })
-}
-
-async function runOutbox({ cloud, stack, region }: RegionSetup, ...args: string[]): Promise<string> {
-  const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
-  vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId)
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', secretAccessKey)
-  const flags = ['--stack', stack, '--endpoint-url', cloud.endpoint, '--region', region]
-  const { code, out, error } = await runCli([...args, ...flags])
-  return code === 0 ? out : `exit ${code}: ${out}${error}`
 }
 
 it('each Region delivers its events once, however their changes are replicated', async () => {

@@ -16,6 +16,10 @@ export function tableProvider(
 ): ResourceProvider {
   const finish = async (tableName: string, properties: JsonRecord): Promise<ProvisionedResource> => {
     const table = await activeTable(tables, tableName)
+    tables.setRegions(
+      tableName,
+      recordsIn(properties['Replicas']).map(({ Region }) => String(Region)),
+    )
     const attribute = expiryAttribute(properties['TimeToLiveSpecification'])
     if (attribute === undefined) timeToLive.forget(tableName)
     else if (attribute !== timeToLive.attributeOf(tableName)) timeToLive.provision(tableName, attribute)

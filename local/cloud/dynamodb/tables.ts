@@ -24,6 +24,8 @@ interface KnownTable {
   readonly createdAt: number
   /** Partition key first. */
   readonly keys: readonly string[]
+  /** Those of a global table's replicas. */
+  readonly regions?: readonly string[]
 }
 
 /**
@@ -41,6 +43,12 @@ export class Tables {
   /** The names of a table's key attributes, the partition key first; empty for an unknown table. */
   keysOf(tableName: string): readonly string[] {
     return this.#known.get(tableName)?.keys ?? []
+  }
+
+  /** Only the table's description changes. Nothing is replicated. */
+  setRegions(tableName: string, regions: readonly string[]): void {
+    const known = this.#known.get(tableName)
+    if (known !== undefined) this.#known.set(tableName, { ...known, regions })
   }
 
   /** @throws AwsError with the engine's error */
@@ -111,8 +119,10 @@ export class Tables {
     } = description
     const stream = streams.latest(tableName)
     const known = this.#known.get(tableName)
+    const Replicas = known?.regions?.map((RegionName) => ({ RegionName, ReplicaStatus: 'ACTIVE' })) ?? []
     return {
       ...rest,
+      ...(Replicas.length > 1 && { Replicas }),
       ...(known === undefined ? {} : { CreationDateTime: known.createdAt / 1000 }),
       ...(stream === undefined ? {} : { LatestStreamArn: stream.arn, LatestStreamLabel: stream.label }),
       ...(stream === undefined || stream.disabledAt !== undefined

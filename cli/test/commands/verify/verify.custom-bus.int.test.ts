@@ -1,13 +1,12 @@
 // The other half of each choice: a custom bus, no archive, and a table without a sort key.
 
-import { DescribeTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import {
   DeleteSubscriberCommand,
   EventBridgeV2Client,
   ListSubscribersCommand,
   UpdateSubscriberCommand,
 } from '@aws-sdk/client-eventbridgev2'
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { countsIn, missingIn, order, setUp } from './set-up.js'
 
 const { cloud, cli, must, verify, publish, purge, repair, effects } = await setUp(
@@ -59,22 +58,6 @@ it('still knows a consumer whose subscriber was deleted', async () => {
   await bus.send(new DeleteSubscriberCommand({ SubscriberArn }))
   await publish(order('Placed', 'd', 1))
   expect(missingIn(await verify())).toEqual({ Shipping: ['d1'] })
-})
-
-it('calls nothing missing that another Region may have published', async () => {
-  await publish(order('Placed', 'abroad', 1))
-  const { send } = DynamoDBClient.prototype
-  // The local cloud's tables have no replicas.
-  const spy = vi.spyOn(DynamoDBClient.prototype, 'send').mockImplementation(async function (
-    this: DynamoDBClient,
-    ...args
-  ) {
-    const output = Object(await Reflect.apply(send, this, args))
-    if (args[0] instanceof DescribeTableCommand) output.Table.Replicas = [{ RegionName: 'eu-west-1' }]
-    return output
-  })
-  onTestFinished(() => spy.mockRestore())
-  expect(countsIn(await verify())).toEqual({ Shipping: { unknown: 1 } })
 })
 
 it.each([
