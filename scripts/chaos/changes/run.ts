@@ -5,7 +5,6 @@ import { WriterClients } from '../clients.js'
 import { Load } from '../load.js'
 import type { ChaosOptions } from '../options.js'
 import { byConsumer, CONSUMERS, type ConsumerName, type PlannedWrite } from '../protocol.js'
-import { runOutbox } from '../run-outbox.js'
 import type { ChaosCloud } from '../stack.js'
 import { type Notification, readAlarms, ringingAlarms } from './alarms.js'
 import {
@@ -79,7 +78,7 @@ export class ChangesRun {
       repairDependency: (consumer) => this.#saboteur.repair(consumer),
       log,
     })
-    this.#saboteur = new Saboteur(cloud, (command) => runOutbox(cloud, command))
+    this.#saboteur = new Saboteur(cloud)
     this.#clients = new WriterClients(cloud)
     this.#load = new Load(options.seed, options.events)
   }

@@ -10,7 +10,7 @@ import { DAY } from '../../../local/cloud/time/clock.js'
 import { setConnected } from '../connection.js'
 import { answerHandler, pathsOf, type Shape } from '../consumers.js'
 import { type Answer, byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
-import type { OnCall } from './on-call.js'
+import { runOutbox } from '../run-outbox.js'
 import type { SwitchOff } from './plan.js'
 
 /** Older than the age at which the keeper moves a dead letter. */
@@ -27,12 +27,10 @@ interface Trouble {
 /** Does the harm that a round plans, except for deploying. */
 export class Saboteur {
   readonly #cloud: LocalCloud
-  readonly #run: OnCall['run']
   readonly #troubles = byConsumer((): Trouble => ({ rejectsNext: false, isDown: false, failing: new Set() }))
 
-  constructor(cloud: LocalCloud, run: OnCall['run']) {
+  constructor(cloud: LocalCloud) {
     this.#cloud = cloud
-    this.#run = run
     for (const name of CONSUMERS)
       cloud.intercept(answerHandler(cloud.logicalId(pathsOf(name).handler), (id) => this.#answer(name, id)))
   }
@@ -87,7 +85,7 @@ export class Saboteur {
   }
 
   async #pause(command: string): Promise<void> {
-    const { code, lines } = await this.#run(command)
+    const { code, lines } = await runOutbox(this.#cloud, command)
     if (code !== 0) throw new Error(`\`outbox ${command}\` failed: ${lines.join(' ')}`)
   }
 
