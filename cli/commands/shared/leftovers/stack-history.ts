@@ -73,31 +73,20 @@ export async function readHistory(
   stack: string,
   { now, reach = 'usual' }: Reach,
 ): Promise<StackHistory> {
-  const changes: Change[] = []
+  const log = new DeploymentLog(now)
+  const { changes, deployments } = log
   const pages = paginate('NextToken', (NextToken?: string) =>
     clients.cloudFormation.send(new DescribeStackEventsCommand({ StackName: stack, NextToken })),
   )
   let resources: Resource[] | undefined
   let id: string | undefined
-  const deployments: StackDeployment[] = []
-  let deployment: { startedAt: number; endedAt?: number; status?: string } = { startedAt: now }
   let [count, at] = [0, now]
   for await (const { StackEvents = [], NextToken } of pages) {
     resources ??= await currentResources(clients, stack)
     for (const event of StackEvents) {
       at = event.Timestamp?.getTime() ?? at
-      deployment.startedAt = at
       id = event.StackId
-      if (event.PhysicalResourceId !== id) {
-        changes.push(...changeOf(event, at, deployment))
-        continue
-      }
-      const { ResourceStatus: status = '' } = event
-      if (deployment.status === undefined)
-        deployments.push(
-          Object.assign(deployment, { status, endedAt: status.endsWith('_IN_PROGRESS') ? undefined : at }),
-        )
-      if (/^[A-Z]+_IN_PROGRESS$/.test(status)) deployment = { startedAt: at }
+      log.add(event, at)
     }
     count += 1
     if (!NextToken || reach === 'all') continue
@@ -114,6 +103,40 @@ export async function readHistory(
       }
   }
   return { name: nameOf(stack), id, resources: resources ?? [], changes, deployments }
+}
+
+type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
+
+/** Groups a stack's events, which come newest first, by their deployment. */
+class DeploymentLog {
+  readonly changes: Change[] = []
+  readonly deployments: StackDeployment[] = []
+  #deployment: Draft<StackDeployment>
+  /** Whether the stack's last event could be the deployment's first. */
+  #mayBeWhole = false
+
+  constructor(now: number) {
+    this.#deployment = { startedAt: now }
+  }
+
+  add(event: StackEvent, at: number): void {
+    if (event.PhysicalResourceId === event.StackId) this.#addStatus(event.ResourceStatus ?? '', at)
+    else this.changes.push(...changeOf(event, at, this.#deployment))
+    this.#deployment.startedAt = at
+  }
+
+  /**
+   * A stack can repeat its first status in the middle of a deployment. So only the status before that ends the group.
+   * https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/stack-resource-configuration-complete.html
+   */
+  #addStatus(status: string, at: number): void {
+    const isStart = /^(CREATE|UPDATE|IMPORT|DELETE)_IN_PROGRESS$/.test(status)
+    if (this.#mayBeWhole && !isStart) this.#deployment = { startedAt: at }
+    this.#mayBeWhole = isStart
+    if (this.#deployment.status !== undefined) return
+    const endedAt = status.endsWith('_IN_PROGRESS') ? undefined : at
+    this.deployments.push(Object.assign(this.#deployment, { status, endedAt }))
+  }
 }
 
 /** A stack's ID contains its name. */

@@ -27,7 +27,7 @@ const [retained, created, updated] = [as('DELETE_SKIPPED'), as('CREATE_COMPLETE'
 
 function deployment(daysAgo: number, ...events: object[]): object[] {
   const start = { PhysicalResourceId: 'stack', ResourceStatus: 'UPDATE_IN_PROGRESS' }
-  return [...events, start].map((one) => ({
+  return [{ ...start, ResourceStatus: 'UPDATE_COMPLETE' }, ...events, start].map((one) => ({
     ...one,
     StackId: 'stack',
     Timestamp: new Date(NOW - daysAgo * DAY),
