@@ -95,6 +95,13 @@ function restoredEntry(entry: unknown): unknown {
   return { 'anything-but': Array.isArray(excluded) ? excluded.map(restoredEntry) : restoredEntry(excluded) }
 }
 
+/** If the live pattern differs only in the types that the stack's event has lost, it shows what they were. */
+export function withTypesOf(live: unknown, route: DeployedRoute): DeployedRoute {
+  const lacksTypes = (value: unknown): boolean =>
+    typeof value === 'object' && value !== null && (UNTYPED in value || Object.values(value).some(lacksTypes))
+  return lacksTypes(route.pattern) && isSamePattern(route.pattern, live) ? { ...route, pattern: live } : route
+}
+
 /** It ignores the order of fields and values, and whether a value is text. */
 export function isSamePattern(deployed: unknown, live: unknown): boolean {
   return canonical(deployed) === canonical(live)

@@ -16,6 +16,13 @@ export interface Period {
   readonly handles?: (type: string) => boolean
   /** Its deployment has not ended, and may still be rolled back. */
   readonly isDeploying?: boolean
+  /** The end of its deployment. Until then, the period before it may still have applied. @default - `from` */
+  readonly settledAt?: number
+  /** What its inbox's records belonged to. */
+  readonly name?: string
+  readonly inboxTable?: string
+  /** Whether another target took this event before its deployment, and does not today. */
+  readonly isHandedOver?: (event: MatchedEvent) => boolean
 }
 
 /** A consumer as it was deployed. Its `patterns` are today's, proven or not. */
@@ -36,6 +43,7 @@ export const DOUBTS = {
   rule: "the stacks that were read have no enabled rule for them on the outbox's bus",
   handlers: 'its deployment did not say which types have a handler, which takes a definition and release 0.5',
   inbox: 'it had another name, queue or inbox then',
+  source: "it listens to another of the outbox's sources, so deploy its stack",
   deploying: 'its stack is still being deployed',
 } as const
 
@@ -57,7 +65,7 @@ export function owed(subscription: Subscription, event: MatchedEvent, publishedA
   const then = periods.find(({ from }) => from <= publishedAt)
   const forms = formsOf(event, sources)
   const now = wantedIn(today, forms)
-  if (now === 'no') return { kind: 'unwanted' }
+  if (now === 'no') return ofUnmatched(subscription, event)
   const before =
     then === today && forms.length === 1 ? now : wantedIn(then, formsOf(event, sources, publishedAt))
   const doubt =
@@ -66,9 +74,33 @@ export function owed(subscription: Subscription, event: MatchedEvent, publishedA
     [now, before].find((wanted) => wanted === 'filter' || wanted === 'rule')
   const [has, had] = [today?.handles?.(type), then?.handles?.(type)]
   if (has === false) return { kind: 'no-handler', wasDue: before === 'yes' && doubt === undefined }
-  if (before === 'no' || had === false) return { kind: 'earlier' }
+  if (before === 'no' || had === false || wasAnothers(subscription, forms, publishedAt))
+    return { kind: 'earlier' }
   if (doubt !== undefined) return { kind: 'maybe', reason: doubt }
   return has && had ? { kind: 'owed' } : { kind: 'maybe', reason: 'handlers' }
+}
+
+/** A consumer that was left on a former source gets nothing. But another outbox may have that source now. */
+function ofUnmatched({ periods: [today], sources }: Subscription, event: MatchedEvent): Debt {
+  const isLeftBehind =
+    sources.length > 1 &&
+    sources.some(({ source }) => source === event.source) &&
+    sources.some(({ source }) => wantedIn(today, [{ ...event, source }]) !== 'no')
+  return isLeftBehind ? { kind: 'maybe', reason: 'source' } : { kind: 'unwanted' }
+}
+
+/** While a deployment moves events to this consumer, their former target may still handle them. */
+function wasAnothers(subscription: Subscription, forms: readonly MatchedEvent[], at: number): boolean {
+  const [before, during] = periodsSince(subscription, at).reverse()
+  if (during?.isHandedOver === undefined || during.from > at) return false
+  const isNew = wantedIn(before, forms) === 'no' || before?.handles?.(forms[0]?.type ?? '') === false
+  return isNew && forms.some(during.isHandedOver)
+}
+
+/** The periods that may have applied at this time or later, newest first. */
+export function periodsSince({ periods }: Subscription, at: number): Period[] {
+  const last = periods.findIndex(({ from, settledAt = from }) => settledAt <= at)
+  return periods.slice(0, last < 0 ? undefined : last + 1)
 }
 
 /** Whether today's patterns take the event. An ordered consumer also wants the types that have no handler. */

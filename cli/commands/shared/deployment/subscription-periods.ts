@@ -7,7 +7,7 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { busName } from '../aws/outbox-buses.js'
 import type { ConsumerAddress } from '../consumers/consumer.js'
 import { queueName } from '../consumers/consumer-queue.js'
-import { matchPatterns } from '../events/pattern-match.js'
+import { type MatchedEvent, matchPatterns } from '../events/pattern-match.js'
 import {
   type Change,
   NESTED_STACK,
@@ -191,7 +191,7 @@ function inboxIn(step: Step): string {
  * subscription counts from the end, because other code may have handled the events until then.
  */
 function periodsOf(
-  { steps, buses }: Timeline,
+  { steps, buses, current }: Timeline,
   consumer: DeployedConsumer,
   today: Step,
   undeployed: readonly unknown[],
@@ -200,6 +200,7 @@ function periodsOf(
   const resources = new Map<string, Step>()
   let last: string | undefined
   for (const [deployment, its] of groupBy(steps, (step) => step.deployment)) {
+    const before = [...resources.values()]
     const all = applied(resources, its)
     // Before a move it had the same name, and before a rename the same function.
     const fn =
@@ -210,11 +211,13 @@ function periodsOf(
     const proven = routes.filter(({ isOn, bus }) => isOn && buses.has(bus))
     // A disabled rule stands in for one that the app only imports.
     const unproven = routes.filter((route) => proven.length === 0 || (route.isOn && !proven.includes(route)))
-    const keeper =
-      queueArn &&
-      all.find(({ variables }) => variables?.[ENVIRONMENT.keeperQueueName] === queueName(queueArn))
-    const declared = [fn, keeper || undefined].map((step) => step?.variables ?? {})
-    const state = JSON.stringify([routes, declared.map((variables) => variables[ENVIRONMENT.subscribed])])
+    const declared = declaredBy(all, fn, queueArn)
+    const inbox = { name: fn && nameIn(fn), inboxTable: fn?.variables?.[ENVIRONMENT.inboxTableName] }
+    const state = JSON.stringify([
+      routes,
+      inbox,
+      declared.map((variables) => variables[ENVIRONMENT.subscribed]),
+    ])
     if (state === last) continue
     last = state
     const isChange = (periods[0]?.patterns.length ?? 0) > 0 && proven.length > 0 && !isRolledBack(deployment)
@@ -222,9 +225,48 @@ function periodsOf(
       from: isChange ? deployment.startedAt : endOf(deployment),
       patterns: proven.map(({ pattern }) => pattern),
       unprovenPatterns: [...unproven.map(({ pattern }) => pattern), ...(fn === undefined ? [] : undeployed)],
-      handles: declared.map((variables) => parseSubscribed(variables).hasHandler).find(Boolean),
+      handles: handlesIn(declared),
       isDeploying: deployment.endedAt === undefined,
+      settledAt: endOf(deployment),
+      ...inbox,
+      isHandedOver: handedOver(before, current),
     })
   }
   return periods
+}
+
+type Variables = NonNullable<Step['variables']>
+
+/** The handled types are in the function's variables, or in the keeper's if they don't fit. */
+function declaredBy(all: readonly Step[], fn: Step | undefined, queueArn: string | undefined): Variables[] {
+  const keeper =
+    queueArn && all.find(({ variables }) => variables?.[ENVIRONMENT.keeperQueueName] === queueName(queueArn))
+  return [fn, keeper || undefined].map((step) => step?.variables ?? {})
+}
+
+function handlesIn(declared: readonly Variables[]): Period['handles'] {
+  return declared.map((variables) => parseSubscribed(variables).hasHandler).find(Boolean)
+}
+
+function handedOver(before: readonly Step[], current: readonly Step[]): Period['isHandedOver'] {
+  const [formerTargets, targets] = [targetsIn(before), targetsIn(current)]
+  return (event) => formerTargets(event).some((arn) => !targets(event).includes(arn))
+}
+
+/** Returns a function that names the targets that may act on an event, including those of the app's own rules. */
+function targetsIn(all: readonly Step[]): (event: MatchedEvent) => string[] {
+  const routes = all.flatMap(({ route }) => (route?.isOn ? route : []))
+  const targets = routes.flatMap(({ pattern, targets: its }) =>
+    its.map(({ arn = '' }) => {
+      const fn = all.find((step) => queueIn(step) === arn)
+      return { arn, pattern, handles: fn && handlesIn(declaredBy(all, fn, arn)) }
+    }),
+  )
+  return (event) =>
+    targets
+      .filter(
+        ({ pattern, handles }) =>
+          matchPatterns([pattern], event) !== 'no' && handles?.(event.type ?? '') !== false,
+      )
+      .map(({ arn }) => arn)
 }

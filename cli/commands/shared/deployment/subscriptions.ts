@@ -8,8 +8,8 @@ import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import type { ConsumerAddress } from '../consumers/consumer.js'
 import { queueName } from '../consumers/consumer-queue.js'
 import { matchPatterns } from '../events/pattern-match.js'
-import { nameOf, type Reach } from '../leftovers/stack-history.js'
-import { isSamePattern } from './deployed-route.js'
+import { nameOf, type Reach, type StackHistory } from '../leftovers/stack-history.js'
+import { isSamePattern, withTypesOf } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import { findConsumers } from './find-consumers.js'
 import type { Subscription } from './owed.js'
@@ -76,7 +76,9 @@ export async function readSubscriptions(
   const isFound = consumer !== undefined && (onlyIn !== undefined || live.routes.some(isChosen))
   const unsearched = isFound ? [] : await followAlarms(deployment, stacks, live.routes)
 
-  const timeline = timelineOf(stacks.histories, outbox)
+  const allRoutes = await liveRoutes(deployment, stacks)
+  const histories = stacks.histories.map((history) => withLiveTypes(history, allRoutes))
+  const timeline = timelineOf(histories, outbox)
   const deployed = deployedConsumers(timeline).filter((one) =>
     onlyIn === undefined
       ? listensToOutbox(timeline, one) || live.routes.some(({ queueArn }) => queueArn === one.queueArn)
@@ -108,7 +110,7 @@ export async function readSubscriptions(
   return {
     subscriptions: subscriptions.sort((a, b) => a.name.localeCompare(b.name)),
     unread: consumer === undefined ? [...unread, ...unsearched] : unread,
-    edited: editedRoutes(timeline, subscriptions, await liveRoutes(deployment, stacks)),
+    edited: editedRoutes(timeline, subscriptions, allRoutes),
     stacks: stacks.histories.map(({ name }) => name),
   }
 }
@@ -166,6 +168,15 @@ async function followAlarms(
       if (!isDenied(error) || !ofAnyApp.includes(alarm)) report(`the stack of ${alarm}`, error)
     })
   return unread
+}
+
+function withLiveTypes(history: StackHistory, live: readonly LiveRoute[]): StackHistory {
+  const patterns = new Map(live.map(({ id, pattern }) => [id, pattern]))
+  const changes = history.changes.map((change) => ({
+    ...change,
+    route: change.route && withTypesOf(patterns.get(plainId(change.physicalId)), change.route),
+  }))
+  return { ...history, changes }
 }
 
 function editedRoutes(

@@ -98,6 +98,46 @@ describe('a subscription counts', () => {
     expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
   })
 
+  it('the same if the stack reports its progress in the middle of a deployment', async () => {
+    const progress = { ...resource('Shop', ''), ResourceStatus: 'CREATE_IN_PROGRESS' }
+    const { debts } = await setUp([
+      [100, [handler(['A']), progress, rule(['A']), progress], 'CREATE_COMPLETE'],
+      [200, [{ ...progress, ResourceStatus: 'UPDATE_IN_PROGRESS' }, ...WITH_B]],
+    ])
+    expect(debts('A', [109, 110, 300])).toEqual(['earlier', 'owed', 'owed'])
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+  })
+
+  const otherRule = (types: string[]) => rule(types, {}, { Targets: [{ Arn: 'other' }] }, 'OtherRule')
+  const otherHandler = (handledTypes: string[]) =>
+    lambda('OtherHandler', {
+      OUTBOX_CONSUMER_NAME: 'Other',
+      OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: 'other',
+      OUTBOX_SUBSCRIBED: subscribedText({ handledTypes }),
+    })
+
+  it.each([
+    ['loses its rule', deleted(otherRule([])), 'earlier'],
+    ['loses the type', otherRule(['A']), 'earlier'],
+    ['loses its handler', otherHandler(['A']), 'earlier'],
+    ['keeps the type', otherRule(['B']), 'owed'],
+  ])('from the end only for a type that it takes over: another target %s', async (_, change, during) => {
+    const { debts } = await setUp([
+      [50, [otherRule(['A', 'B']), otherHandler(['A', 'B'])]],
+      FIRST,
+      [200, [...WITH_B, change]],
+    ])
+    expect(debts('B', [205, 210])).toEqual([during, 'owed'])
+    expect(debts('A', [205])).toEqual(['owed'])
+  })
+
+  it("as a doubt if it was left on the outbox's former source", async () => {
+    const { debts } = await setUp([FIRST, [200, [sweeper('store')]]])
+    expect(debts('A', [250], { source: 'store' })).toEqual(['maybe source'])
+    expect(debts('B', [250], { source: 'store' })).toEqual(['unwanted'])
+    expect(debts('A', [250], { source: 'bank' })).toEqual(['unwanted'])
+  })
+
   it('only for the types that it still has', async () => {
     const { debts } = await setUp([[50, WITH_B], FIRST])
     expect(debts('B', [70])).toEqual(['unwanted'])

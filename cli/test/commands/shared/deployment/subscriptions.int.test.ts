@@ -1,3 +1,4 @@
+import type { DescribeStackEventsOutput } from '@aws-sdk/client-cloudformation'
 import {
   DeleteRuleCommand,
   DescribeRuleCommand,
@@ -27,7 +28,7 @@ const { cloud } = await setUpCliCloud({}, (shop, outbox) => {
   const add = (owner: TransactionalOutbox, name: string, scope: Stack, environment: string = '') =>
     owner.addConsumer(defineConsumer(name, { events: [orderPaid], effects: 'transaction' }), {
       handler: addFunction(scope, `${name}Handler`).addEnvironment('SETTINGS', environment),
-      filter: { data: { cents: [{ numeric: ['>', 5] }] } },
+      filter: { data: { cents: [{ numeric: ['>', 5] }, 1] } },
       scope,
     })
   const cut = add(outbox, 'Cut', shop)
@@ -79,6 +80,18 @@ it("adds the app's own rule from a third stack", async () => {
     Edited: 'unwanted',
     Full: 'unwanted',
   })
+})
+
+it("takes a filter's numbers from the live rule, if the stack's events have them as text", async () => {
+  const { cloudFormation, debts } = await setUp('Shop')
+  const asText = (_: string, value: unknown) => (typeof value === 'object' ? value : String(value))
+  cloudFormation.middlewareStack.add((next) => async (call) => {
+    const result = await next(call)
+    for (const event of (result.output as DescribeStackEventsOutput).StackEvents ?? [])
+      event.ResourceProperties &&= JSON.stringify(JSON.parse(event.ResourceProperties), asText)
+    return result
+  })
+  expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'owed', Edited: 'owed', Full: 'owed' })
 })
 
 it('names the grant for each consumer whose stack it may not read', async () => {
