@@ -4,7 +4,7 @@ import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import type { Position } from '../../../lib/consumer/message/order.js'
 import type { LeftOut, LeftOutReason } from '../../replay/replay-plan.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
-import { owed, type Subscription, wantsNow } from '../shared/deployment/owed.js'
+import { owed, periodsSince, type Subscription, wantsNow } from '../shared/deployment/owed.js'
 import type { SkipRecord } from '../shared/events/drop-records.js'
 import { comparePlaces } from '../shared/events/places.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
@@ -18,7 +18,7 @@ export interface Candidate extends JudgedEvent, Aggregate {
 export interface Case {
   readonly event: Candidate
   readonly subscription: Subscription
-  readonly consumer: Pick<Consumer, 'inbox'>
+  readonly consumer: Pick<Consumer, 'inbox' | 'effects'>
   readonly record: InboxRecord
   /** Where an ordered consumer stands in the event's aggregate. */
   readonly position?: Position
@@ -42,9 +42,19 @@ export function whyLeftOut(facts: Case): LeftOutReason | undefined {
   // An ordered consumer needs an event without a handler too. Only its position shows that it got it.
   if (debt.kind === 'no-handler') return isPassed ? 'handled' : undefined
   // An event that never went to this inbox is new to it, however old it is.
-  const isNew = debt.kind === 'earlier' || (debt.kind === 'maybe' && debt.reason === 'inbox')
-  if (isNew || consumer.inbox === undefined) return undefined
-  return inboxDoubt(facts) === undefined ? undefined : 'maybeHandled'
+  if (debt.kind === 'earlier' || consumer.inbox === undefined) return undefined
+  return mayRepeat(facts) ? 'maybeHandled' : undefined
+}
+
+/** A new name or table is the way to rebuild a view. It never undoes an outside effect. */
+function mayRepeat(facts: Case): boolean {
+  const { subscription, event, consumer } = facts
+  const [today] = subscription.periods
+  const wasOtherInbox = periodsSince(subscription, event.publishedAt)
+    .filter(({ name }) => name !== undefined)
+    .map(({ name, inboxTable }) => name !== today?.name || inboxTable !== today?.inboxTable)
+  if (consumer.effects !== 'transaction' && wasOtherInbox.includes(true)) return true
+  return !wasOtherInbox.at(-1) && inboxDoubt(facts) !== undefined
 }
 
 const WORDS: Readonly<Record<LeftOutReason, string>> = {

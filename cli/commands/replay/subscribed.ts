@@ -16,7 +16,7 @@ import { getItems } from '../shared/aws/get-items.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { queueName } from '../shared/consumers/consumer-queue.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
-import { type Subscription, wantsNow } from '../shared/deployment/owed.js'
+import { periodsSince, type Subscription, wantsNow } from '../shared/deployment/owed.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { readOrScanRecords, type SkipRecord } from '../shared/events/drop-records.js'
 import { positionIn } from '../shared/events/places.js'
@@ -59,9 +59,12 @@ export async function readRecipient(
   const { shortestMemory = inbox.ttlSeconds, sameInboxSince: inboxSince } = subscription
   const ttlSeconds = Math.min(inbox.ttlSeconds, shortestMemory)
   const warnings: string[] = []
-  if (since < inboxSince)
+  // Other code may have had a type before the last change, and can read the app's own queue at any time.
+  const changedAt = Math.max(inboxSince, subscription.periods[0]?.settledAt ?? 0)
+  const aloneSince = consumer.hasOwnMapping ? now : Math.min(now, changedAt)
+  if (since < aloneSince)
     warnings.push(
-      `other code or a former inbox may have handled the events from before ${isoTime(inboxSince)}`,
+      `other code or a former inbox may have handled the events from before ${isoTime(aloneSince)}`,
     )
   if (Math.max(since, inboxSince) < now - ttlSeconds * 1_000)
     warnings.push(`its inbox has forgotten what a replay sent it before ${isoTime(now - ttlSeconds * 1_000)}`)
@@ -102,12 +105,19 @@ export class SubscribedSource implements ReplaySource {
   }
 
   async #readDecisions(): Promise<Decisions> {
-    const { deployment, consumer } = this.#options
+    const { deployment, subscription } = this.#options
     const { drops, skips } = await readOrScanRecords(deployment.clients, deployment.outbox)
-    const isOwn = (record: { readonly consumer: string | null }): boolean => record.consumer === consumer.name
+    // A record keeps the name that the consumer had then.
+    const isOwn = (consumer: string | null, at: string): boolean =>
+      periodsSince(subscription, Date.parse(at)).some(({ name }) => name === consumer)
     return {
-      droppedIds: new Set(drops.filter(isOwn).map(({ eventId }) => eventId)),
-      skips: groupBy(skips.filter(isOwn), aggregateKey),
+      droppedIds: new Set(
+        drops.filter((one) => isOwn(one.consumer, one.droppedAt)).map(({ eventId }) => eventId),
+      ),
+      skips: groupBy(
+        skips.filter((one) => isOwn(one.consumer, one.skippedAt)),
+        aggregateKey,
+      ),
     }
   }
 

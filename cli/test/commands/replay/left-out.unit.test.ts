@@ -4,7 +4,7 @@ import { type Case, whyLeftOut } from '../../../commands/replay/left-out.js'
 const DAY = 86_400_000
 const NOW = 100 * DAY
 const patterns = [{ 'detail-type': ['Placed'] }]
-const period = { from: 10 * DAY, patterns, unprovenPatterns: [], handles: () => true }
+const period = { from: 10 * DAY, patterns, unprovenPatterns: [], handles: () => true, name: 'Mail' }
 
 function judge({ event, subscription, ...rest }: { [Name in keyof Case]?: Partial<Case[Name]> }) {
   return whyLeftOut({
@@ -26,7 +26,7 @@ function judge({ event, subscription, ...rest }: { [Name in keyof Case]?: Partia
       ...event,
     },
     subscription: { patterns, periods: [period], sources: [], sameInboxSince: 10 * DAY, ...subscription },
-    consumer: { inbox: { ttlSeconds: 35 * 86_400 } },
+    consumer: { inbox: { ttlSeconds: 35 * 86_400 }, effects: 'transaction' },
     record: { kind: 'absent' },
     isDropped: false,
     skips: [],
@@ -36,11 +36,18 @@ function judge({ event, subscription, ...rest }: { [Name in keyof Case]?: Partia
 }
 
 const old = { publishedAt: 20 * DAY }
+const changed = (today: object) => ({
+  sameInboxSince: NOW,
+  periods: [{ ...period, from: NOW, ...today }, period],
+})
+const renamed = changed({ name: 'Post' })
 
 it.each<[string, Parameters<typeof judge>[0]]>([
   ['that its inbox would remember', {}],
   ['from before the consumer, however old', { event: { publishedAt: DAY } }],
-  ['from before its new name, however old', { event: old, subscription: { sameInboxSince: NOW } }],
+  ['from before its new name, however old', { event: old, subscription: renamed }],
+  ['from before its new table, however old', { event: old, subscription: changed({ inboxTable: 'new' }) }],
+  ['from before its new queue, which its inbox would remember', { subscription: changed({}) }],
   [
     'from before its handler',
     {
@@ -60,6 +67,7 @@ it.each<[string, Parameters<typeof judge>[0]]>([
 
 it.each<[string, Parameters<typeof judge>[0]]>([
   ['that its inbox may have forgotten', { event: old }],
+  ['that its inbox may have forgotten, although its queue is new', { event: old, subscription: changed({}) }],
   ['without metadata', { event: { detail: {} } }],
   ['whose outside effect began', { record: { kind: 'started', until: 0 } }],
 ])('does not risk repeating an event %s', (_, facts) => {

@@ -24,6 +24,8 @@ import { skipWaits } from '../skip-waits.js'
 import { type Data, type Declared, definitionOf, orderEvent } from './definitions.js'
 
 export interface Deployed extends Declared {
+  /** Its construct and function keep this name. */
+  readonly formerName?: string
   readonly isInTeam?: boolean
   readonly fifo?: boolean
   readonly filter?: Record<string, unknown>
@@ -55,11 +57,12 @@ function synth(
   // Each deployment changes the writer first, which is the order that loses events.
   const writer = addFunction(shop, 'Writer').addEnvironment('RELEASE', basename(outdir))
   for (const one of consumers) {
-    const handler = addFunction(one.isInTeam ? team : shop, `${one.name}Handler`, code)
+    const id = one.formerName ?? one.name
+    const handler = addFunction(one.isInTeam ? team : shop, `${id}Handler`, code)
     handler.addEnvironment('DECLARED', JSON.stringify(one)).addEnvironment('EFFECTS', table.tableName)
     table.grantReadWriteData(handler)
     const inbox = one.effects === 'repeatable' ? undefined : { table }
-    const settings = { handler, inbox, fifo: one.fifo, filter: one.filter }
+    const settings = { id, handler, inbox, fifo: one.fifo, filter: one.filter }
     const consumer = outbox.addConsumer(definitionOf(one), {
       ...settings,
       scope: one.isInTeam ? team : undefined,
