@@ -6,6 +6,9 @@ interface OrderResponse {
   readonly eventId: string
 }
 
+/** On a busy machine, the service's calls can time out. */
+const MAX_TRIES = 5
+
 /** An HTTP client of the order service. It records each confirmed event in the ledger. */
 export class OrdersClient {
   readonly #url: string
@@ -17,9 +20,9 @@ export class OrdersClient {
   }
 
   /** Places an order, and returns its ID. Calls with the same idempotency key send the same request. */
-  async place(key?: string): Promise<string> {
+  async place(key: string = randomUUID()): Promise<string> {
     const body = {
-      customerId: `customer-${key ?? randomUUID()}`,
+      customerId: `customer-${key}`,
       currency: 'EUR',
       lines: [{ sku: 'teapot', quantity: 1, priceCents: 2490 }],
     }
@@ -28,15 +31,20 @@ export class OrdersClient {
   }
 
   async pay(orderId: string): Promise<void> {
-    await this.#post(`orders/${orderId}/pay`, { paymentId: randomUUID() })
+    await this.#post(`orders/${orderId}/pay`, { paymentId: randomUUID() }, randomUUID())
   }
 
-  async #post(path: string, body: object, key?: string): Promise<OrderResponse> {
+  /** If the service reports an error of its own, it repeats the request with the same key, as a client should. */
+  async #post(path: string, body: object, key: string, tries: number = 1): Promise<OrderResponse> {
     const response = await fetch(new URL(path, this.#url), {
       method: 'POST',
-      headers: { 'content-type': 'application/json', ...(key && { 'idempotency-key': key }) },
+      headers: { 'content-type': 'application/json', 'idempotency-key': key },
       body: JSON.stringify(body),
     })
+    if (response.status === 500 && tries < MAX_TRIES) {
+      await response.body?.cancel()
+      return this.#post(path, body, key, tries + 1)
+    }
     if (!response.ok)
       throw new Error(`POST /${path} was answered with ${response.status}: ${await response.text()}`)
     const result = (await response.json()) as OrderResponse
