@@ -19,6 +19,7 @@ import type { OutboxOptions } from '../outbox/outbox-options.js'
 import { ATTRIBUTE, INBOX_PREFIX, ORDER_PREFIX, PARTITION_PREFIX, REQUEST_PREFIX } from '../store/layout.js'
 import { keyOf, rowIdentity } from '../store/row.js'
 import { parseJson } from '../util/json.js'
+import { warnOfUnmatchedPlaceholders } from './placeholders.js'
 
 /** An event as it would be committed. */
 export interface RecordedEvent {
@@ -109,6 +110,7 @@ export class RecordedTable {
 
   #commit({ TransactItems: actions = [] }: TransactWriteItemsInput): void {
     if (this.#checksKeys) for (const [index, action] of actions.entries()) this.#assertKey(action, index)
+    for (const action of actions) warnOfUnmatchedPlaceholders(action)
     // That commit follows a failure. It is not the one that a test wants to fail.
     const keepsFirst = actions[0]?.Put?.Item?.[INBOX_ATTRIBUTE.mark]?.S === 'unstarted'
     const failure = keepsFirst ? undefined : this.failures.shift()
