@@ -2,6 +2,7 @@ import { LocalCloudError } from '../core/errors.js'
 import type { ProvisionedResource } from '../core/resource-provider.js'
 import type { StackDefinition } from './cloud-assembly.js'
 import type { PhysicalResource } from './physical-resource.js'
+import { bySimilarity } from './similar-names.js'
 import { StackHistory, type StackResource, type StackStatus } from './stack-history.js'
 
 export interface StackOutput {
@@ -170,6 +171,9 @@ export class StackRegistry {
 /** The suffixes that the CDK adds to the path of a construct that wraps one resource. */
 const DEFAULT_CHILDREN = ['/Resource', '/Default']
 
+/** How many resources an error names. An app with an outbox has about a hundred. */
+const MAX_LISTED = 10
+
 /** Finds resources by the names that a user can refer to them by. */
 export class ResourceIndex {
   readonly #stacks: () => readonly Pick<RunningStack, 'resources'>[]
@@ -195,11 +199,8 @@ export class ResourceIndex {
   find(name: string): RunningResource {
     const [found, ...others] = this.#resources.filter((resource) => namesOf(resource).includes(name))
     if (found === undefined) {
-      const known = this.#resources
-        .map(({ constructPath, logicalId }) => constructPath ?? logicalId)
-        .join(', ')
       throw new LocalCloudError(
-        `There is no resource '${name}' in the local cloud. It has: ${known}.${this.#pathHint()}`,
+        `There is no resource '${name}' in the local cloud. ${this.#alternativesTo(name)}${this.#pathHint()}`,
       )
     }
     if (others.length > 0) {
@@ -207,6 +208,14 @@ export class ResourceIndex {
       throw new LocalCloudError(`Several resources match '${name}': ${candidates.join(', ')}.`)
     }
     return found
+  }
+
+  #alternativesTo(name: string): string {
+    const resources = this.#resources
+    if (resources.length <= MAX_LISTED)
+      return `It has: ${resources.map(({ constructPath, logicalId }) => constructPath ?? logicalId).join(', ')}.`
+    const closest = bySimilarity(resources.map(resourceName), name).slice(0, MAX_LISTED)
+    return `The closest of its ${resources.length} resources are: ${closest.join(', ')}.`
   }
 
   /** The CDK's CLI turns construct paths on. An app that synthesises itself, as in tests, leaves them out. */

@@ -25,6 +25,13 @@ it('ResourceIndex says how to enable construct paths only when the template has 
   expect(lookupError(table('Shop/Carts/Resource'))).not.toContain('path-metadata')
 })
 
+it('ResourceIndex names only the most similar resources of a large app', () => {
+  const paths = [...Array.from({ length: 100 }, (_, n) => `Shop/Outbox/Alarm${n}`), 'Consumers/Stock']
+  const index = new ResourceIndex(() => [{ resources: paths.map((path) => table(`${path}/Resource`)) }])
+  for (const name of ['Consumers/Stok', 'stock', 'Shop/Stock'])
+    expect(() => index.find(name)).toThrow(/: Consumers\/Stock(, [\w/]+){9}\.$/)
+})
+
 describe('StackRegistry', () => {
   it('lists each stack with its resources, in the order of their creation', async () => {
     const { registry } = await deploy({
