@@ -2,19 +2,18 @@
 
 import { request } from 'node:http'
 import { shiftSystemClock } from '../../lib/util/clock.js'
-import { localFolder, readRunningCloud } from './running-cloud.js'
+import { LOOPBACK, localFolder, readRunningCloud } from './running-cloud.js'
 
 const TIMEOUT = 5_000
 
 /**
- * With `--local`, runs the command by that cloud's clock. It looks for the flag itself, because parsing the command line
- * already turns `--since 1h` into a time.
+ * Runs the command by the clock of the local cloud that `--local` or AWS_ENDPOINT_URL names. It looks for the flags itself,
+ * because parsing the command line already turns `--since 1h` into a time.
  */
 export async function withLocalClock<T>(args: readonly string[], command: () => Promise<T>): Promise<T> {
-  const folder = folderIn(args)
-  const cloud = folder === undefined ? undefined : await readRunningCloud(folder)
-  if (cloud === undefined) return command()
-  shiftSystemClock(await leadOf(cloud.endpoint))
+  const endpoint = await localEndpoint(args)
+  if (endpoint === undefined) return command()
+  shiftSystemClock(await leadOf(endpoint))
   try {
     return await command()
   } finally {
@@ -22,10 +21,19 @@ export async function withLocalClock<T>(args: readonly string[], command: () => 
   }
 }
 
+async function localEndpoint(args: readonly string[]): Promise<string | undefined> {
+  // These can start a cloud of their own.
+  if (args[0] === 'accept' || args[0] === 'local') return undefined
+  const folder = folderIn(args)
+  if (folder !== undefined) return (await readRunningCloud(folder))?.endpoint
+  const { AWS_ENDPOINT_URL: url = '', AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: ignores } = process.env
+  const isOverruled = ignores === 'true' || args.some((word) => word.startsWith('--endpoint-url'))
+  return !isOverruled && LOOPBACK.test(url) && URL.canParse(url) ? url : undefined
+}
+
 function folderIn(args: readonly string[]): string | undefined {
   const place = args.findIndex((word) => /^--local(=|$)/.test(word))
-  // `accept --local` starts a cloud of its own.
-  if (place < 0 || args[0] === 'accept') return undefined
+  if (place < 0) return undefined
   const [flag = '', next = '-'] = args.slice(place)
   return flag.slice('--local='.length) || localFolder(next.startsWith('-') || next)
 }

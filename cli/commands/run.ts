@@ -34,9 +34,8 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
   const program = await outboxProgram(output, ended, args)
   try {
     const parse = (): Promise<Command> => program.parseAsync([...args], { from: 'user' })
-    const local = args.some((word) => word.startsWith('--local'))
-      ? await import('./local-clock.js')
-      : undefined
+    const mayBeLocal = 'AWS_ENDPOINT_URL' in process.env || args.some((word) => word.startsWith('--local'))
+    const local = mayBeLocal ? await import('./local-clock.js') : undefined
     await (local?.withLocalClock(args, parse) ?? parse())
     return code
   } catch (error) {

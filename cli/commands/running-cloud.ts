@@ -16,7 +16,7 @@ interface RunningCloud {
 const FILE = 'outbox-local.json'
 
 /** A local cloud listens only on this address, so a file with any other address was not written by one. */
-const LOOPBACK = /^http:\/\/127\.0\.0\.1:\d+\/?$/
+export const LOOPBACK: RegExp = /^http:\/\/127\.0\.0\.1:\d+\/?$/
 
 /**
  * Saves the cloud's address beside the assembly, in a file that only this user can read.
