@@ -8,6 +8,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { AttributeValue, BatchGetItemInput, QueryInput } from '@aws-sdk/client-dynamodb'
 import { INBOX_ATTRIBUTE } from '../../lib/consumer/inbox/inbox-store.js'
 import { DEFAULT_KEYS } from '../../lib/environment.js'
+import { UNPUBLISHED_OWNERS } from '../../lib/store/backlog.js'
 import { ATTRIBUTE, OWNER, OWNER_INDEX, PARTITION_PREFIX } from '../../lib/store/layout.js'
 import { newFence, newRow, SHARD_COUNT, shardKey } from '../../lib/store/row.js'
 import { SOURCE } from '../shared/environment.js'
@@ -45,6 +46,8 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
   const generated = (target: string, body: Buffer): object | undefined => {
     if (target.endsWith('.Query') && body.includes(OWNER_INDEX))
       return indexPage(table, JSON.parse(body.toString()))
+    if (target.endsWith('.Scan') && body.includes(OWNER_INDEX))
+      return scanPage(table, JSON.parse(body.toString()))
     if (!target.endsWith('.BatchGetItem')) return undefined
     const { RequestItems = {} }: BatchGetItemInput = JSON.parse(body.toString())
     const items = Object.entries(RequestItems).map(([name, { Keys = [] }]) => [name, Keys.map(itemOf)])
@@ -76,12 +79,19 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
   }
 }
 
+/** A scan only has to show how large the index is, so one shard stands for all. */
+function scanPage(table: GeneratedTable, input: QueryInput): object {
+  const ExpressionAttributeValues = { ':shard': { S: shardKey(OWNER.archive, table.cloud.region, '00') } }
+  return indexPage({ ...table, events: table.events * SHARD_COUNT }, { ...input, ExpressionAttributeValues })
+}
+
 /** The events take turns in the shards, and each has an aggregate of its own. */
 function indexPage(
   { events, publishedAt }: GeneratedTable,
   { ExpressionAttributeValues: values = {}, ExclusiveStartKey: after, Limit = 0 }: QueryInput,
 ): object {
   const shard = values[':shard']?.S ?? ''
+  if (UNPUBLISHED_OWNERS.some((owner) => shard.startsWith(owner))) return { Items: [] }
   const due = newFence(publishedAt + RETENTION)
   if (due < (values[':from']?.S ?? due) || due > (values[':before']?.S ?? due)) return { Items: [] }
   const first = after ? Number(after['sk']?.S?.slice(-12)) + SHARD_COUNT : Number(shard.slice(-2))

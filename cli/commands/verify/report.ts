@@ -139,7 +139,7 @@ function conclusion({ missing, complete, errors }: Verification): string {
   if (missing > 0) return `${plural(missing, 'event')} ${missing === 1 ? 'is' : 'are'} missing.`
   if (errors.length > 0) return 'The check failed, so events may be missing.'
   return complete
-    ? 'Every event is accounted for.'
+    ? 'Every published event is accounted for.'
     : 'Found no missing event, but could not account for everything.'
 }
 

@@ -2,6 +2,7 @@
 
 import pMap from 'p-map'
 import { metadataIn } from '../../../lib/event/detail.js'
+import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Query } from '../operation.js'
 import { deploymentOf, once } from '../shared/deployment/deployment.js'
@@ -15,6 +16,7 @@ import { checkedEvent } from './checked-event.js'
 import { type Judged, Look, type Wanted } from './look.js'
 import type { VerifyContext } from './options.js'
 import { findSubjects, type Subject, type Unchecked, whyFailed } from './subjects.js'
+import { unpublishedGaps } from './unpublished.js'
 import { type ConsumerResult, NO_EVENTS, type UnwantedType, type Verification } from './verification.js'
 
 const DAY = 86_400_000
@@ -39,6 +41,12 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
   const { clients, outbox, options, clock } = context
   const { since, until } = rangeOf(context)
   const deployment = deploymentOf(clients, outbox)
+  // This comes first, because an event that is published during the check is past the range.
+  const unpublished = await unpublishedGaps(new OwnerIndex(clients.documents, outbox), {
+    region: await clients.region(),
+    until,
+    now: clock.now(),
+  })
   const { subjects, unchecked, stacks } = await findSubjects(context, deployment, since)
   const books = new Books(context, subjects)
 
@@ -52,7 +60,7 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
 
   const failed = [...unchecked, ...books.failed]
   const consumers = [...balances.map(shownBalance), ...failed.map(shownFailure)]
-  const gaps = [...rows.gaps, ...(consumers.length === 0 ? ['Found no consumer.'] : [])]
+  const gaps = [...rows.gaps, ...unpublished, ...(consumers.length === 0 ? ['Found no consumer.'] : [])]
   const isAccounted = ({ error, counts }: ConsumerResult): boolean =>
     error === null && counts.missing + counts.earlier + counts.unknown === 0
   return {

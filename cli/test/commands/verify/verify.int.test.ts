@@ -85,6 +85,22 @@ describe('a healthy app', () => {
   })
 })
 
+it('is not complete while a paused outbox has an overdue event', async () => {
+  await must('pause')
+  await publish(order('Placed', 'paused', 1))
+  await cloud.clock.advance('6m')
+  const result = await verify()
+  await must('resume')
+  await cloud.clock.advance('30s')
+  expect(result).toMatchObject({
+    code: 0,
+    events: 0,
+    complete: false,
+    gaps: [expect.stringContaining('--status pending')],
+  })
+  expect(await verify()).toMatchObject({ events: 1, complete: true })
+})
+
 describe('finds and repairs', () => {
   it('a rule that was off, also for a consumer that ignores replays', async () => {
     const lost = order('Placed', 'd', 1)
