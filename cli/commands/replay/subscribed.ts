@@ -13,7 +13,7 @@ import type { ReplayedEvent } from '../../replay/replayed-event.js'
 import type { ReplaySource, SourceItem } from '../../replay/source.js'
 import { CliError } from '../errors.js'
 import { getItems } from '../shared/aws/get-items.js'
-import type { Consumer } from '../shared/consumers/consumer.js'
+import { type Consumer, mayBypassInbox } from '../shared/consumers/consumer.js'
 import { queueName } from '../shared/consumers/consumer-queue.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { periodsSince, type Subscription, wantsNow } from '../shared/deployment/owed.js'
@@ -59,9 +59,9 @@ export async function readRecipient(
   const { shortestMemory = inbox.ttlSeconds, sameInboxSince: inboxSince } = subscription
   const ttlSeconds = Math.min(inbox.ttlSeconds, shortestMemory)
   const warnings: string[] = []
-  // Other code may have had a type before the last change, and can read the app's own queue at any time.
+  // Other code may have had a type before the last change, and a function that bypasses the inbox may have had any.
   const changedAt = Math.max(inboxSince, subscription.periods[0]?.settledAt ?? 0)
-  const aloneSince = consumer.hasOwnMapping ? now : Math.min(now, changedAt)
+  const aloneSince = mayBypassInbox(consumer) ? now : Math.min(now, changedAt)
   if (since < aloneSince)
     warnings.push(
       `other code or a former inbox may have handled the events from before ${isoTime(aloneSince)}`,

@@ -18,7 +18,8 @@ const LONGEST_PAUSE = 15_000
 /** The most open events to remember. */
 export const MAX_OPEN = 50_000
 const TOO_MANY = `one run follows up only the oldest ${MAX_OPEN} that are not handled`
-export const OLD_CODE = 'it reads your own queue, and a version of its function may not have used the inbox'
+export const OLD_CODE =
+  'it reads your own queue or has no Node runtime, and a version of its function may not have used the inbox'
 const ONLY_COPIES =
   'it holds more events than its queue has messages, so some will run only if their gap is filled soon'
 

@@ -1,5 +1,6 @@
 // An app that keeps its own queue deploys the construct first, and changes the handler later. Until then, and after a
 // rollback, old code handles the events without a record. The stack cannot show that, so only a record proves otherwise.
+// The same goes for a function without a Node runtime, which may be in another language.
 
 import type { StackDeployment } from '../shared/leftovers/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'

@@ -146,10 +146,14 @@ function conclusion({ missing, complete, errors }: Verification): string {
 const RECORDS_ONLY: string =
   'Only the inbox was checked. If you have restored it from a backup, an effect such as an email can happen again.'
 
-function planLines({ subject: { consumer }, events }: Missed): string[] {
+const NO_RECORDS: string =
+  '  WARNING: its inbox has no event of this range. If its function does not use `createConsumer`, it may have handled them all, and this repeats their effects.'
+
+function planLines({ subject: { consumer }, events, hasRecords }: Missed): string[] {
   const late = events.filter(({ verdict }) => verdict.kind === 'outstanding' && verdict.isOvertaken).length
   return [
     `This sends ${plural(events.length, 'event')} to the queue of ${consumer.name}, oldest first.`,
+    ...(hasRecords ? [] : [NO_RECORDS]),
     ...(late === 0
       ? []
       : [`  It has moved past ${late} of them, so its handler gets those with the order \`old\`.`]),

@@ -1,6 +1,6 @@
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
-import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
+import { type Consumer, mayBypassInbox, whyUnseen } from '../shared/consumers/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/owed.js'
 import { CONCURRENT_CONSUMERS, subscribersOnBus } from '../shared/deployment/routes.js'
@@ -75,7 +75,7 @@ async function readSubject(
 ): Promise<Subject> {
   const { queueArn, shortestMemory = Number.POSITIVE_INFINITY } = subscription
   const { inbox, ...consumer } = await deployment.consumer(subscription)
-  const history = consumer.hasOwnMapping
+  const history = mayBypassInbox(consumer)
     ? await readHistory(deployment.clients, subscription.stack, { now, reach: 'all' })
     : undefined
   const updates = history?.changes.filter(({ physicalId }) => physicalId === consumer.functionName)

@@ -30,6 +30,8 @@ export interface Findings {
 export interface Missed {
   readonly subject: Subject
   readonly events: readonly Judged[]
+  /** Whether its inbox has any event of the range. */
+  readonly hasRecords: boolean
 }
 
 /** Its `select` throws if the outbox's stack or rows cannot be read. A consumer's failure goes into `errors`. */
@@ -77,8 +79,8 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
       gaps,
       errors: failed.map(({ name, error }) => `${name} was not checked: ${error}`),
     },
-    missed: balances.flatMap(({ subject, missing }) =>
-      missing.length > 0 ? { subject, events: missing } : [],
+    missed: balances.flatMap(({ subject, missing, counts }) =>
+      missing.length > 0 ? { subject, events: missing, hasRecords: counts.handled > 0 } : [],
     ),
   }
 }

@@ -46,6 +46,14 @@ export interface Consumer {
   readonly receives?: { readonly count: number; readonly seconds: number }
 }
 
+/** Whether its deployment gives reason to doubt that `createConsumer` handles its events. That needs Node. */
+export function mayBypassInbox({
+  hasOwnMapping,
+  runtime,
+}: Pick<Consumer, 'hasOwnMapping' | 'runtime'>): boolean {
+  return hasOwnMapping === true || !runtime?.startsWith('nodejs')
+}
+
 /** Lambda lists no mapping for a consumer's queue. */
 export class NoMapping extends CliError {}
 

@@ -9,6 +9,7 @@ import {
 import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { DEFAULT_KEYS } from '../../../../lib/environment.js'
+import * as consumerModule from '../../../commands/shared/consumers/consumer.js'
 import { putDropRecord } from '../../../commands/shared/events/drop-records.js'
 import { orderEvent } from './definitions.js'
 import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
@@ -203,6 +204,25 @@ describe('--resend', () => {
     expect(await cli(['verify', '--resend'], { ask: async () => 'n' })).toMatchObject({ code: 1 })
     await cloud.clock.advance('2s')
     expect(await effects('Shipping', 'k')).toEqual([])
+  })
+
+  it('warns, or sends nothing without a Node runtime, until a record shows that the inbox is in use', async () => {
+    const plan = async () => {
+      const { out, error } = await cli(['verify', '--resend', '--dry-run', '--consumer', 'Shipping'])
+      return out + error
+    }
+    const countsWith = async (runtime?: string) => {
+      const { describeConsumer } = consumerModule
+      const spy = vi.spyOn(consumerModule, 'describeConsumer')
+      spy.mockImplementation(async (...args) => ({ ...(await describeConsumer(...args)), runtime }))
+      return countsIn(await verify(['--consumer', 'Shipping']).finally(() => spy.mockRestore()))['Shipping']
+    }
+    await loseAt('Shop/Outbox/Shipping', order('Placed', 'unrecorded', 1))
+    expect(await plan()).toContain('createConsumer')
+    expect(await countsWith('python3.13')).toEqual({ unknown: 1 })
+    await publish(order('Placed', 'recorded', 1))
+    expect(await plan()).not.toContain('createConsumer')
+    expect(await countsWith(undefined)).toEqual({ handled: 1, missing: 1 })
   })
 
   it('leaves out what was erased or dropped while it asked', async () => {
