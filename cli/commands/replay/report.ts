@@ -19,6 +19,10 @@ const ARCHIVE_NOTE =
 const FIFO_NOTE = 'A FIFO queue receives only the detail, so the handler cannot tell that this is a replay.'
 const FIFO_DROPS = 'SQS drops events that it already received in the last 5 minutes.'
 
+/** The option is in the handler's code, where no command can see it. */
+const MAY_IGNORE =
+  "A handler with `onReplay: 'ignore'` discards replayed events. If this one has it, deploy it without, and replay again."
+
 export function replayPrinter(
   outbox: OutboxResources,
   options: ReplayOptions,
@@ -90,6 +94,7 @@ function resultReport(
   const isNothing =
     state === 'done' && plan.from !== 'event-bridge' && sent + failed + denied === 0 && leftOut === undefined
   if (isInDoubt(leftOut)) warnings.push(DOUBT_WARNING)
+  if (plan.subscribed && sent > 0) warnings.push(MAY_IGNORE)
   if (isNothing) warnings.push(nothingFound(plan, progress))
   // A replay that EventBridge has ended cannot be resumed.
   const isOver = state === 'done' || (state === 'failed' && plan.from === 'event-bridge')

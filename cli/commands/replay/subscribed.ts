@@ -86,29 +86,50 @@ interface Decisions {
   readonly skips: ReadonlyMap<string, readonly SkipRecord[]>
 }
 
+/** Reading the decisions can take a scan. So they last a second, or this many times as long as it took to read them. */
+const KEEP_FACTOR = 20
+const MIN_KEEP = 1_000
+
 /** Yields the items of another source, in the same order and with the same positions. */
 export class SubscribedSource implements ReplaySource {
   readonly #options: SubscribedOptions
+  #decisions?: Decisions & { readonly staleAt: number }
 
   constructor(options: SubscribedOptions) {
     this.#options = options
   }
 
   async *read(after?: string): AsyncGenerator<SourceItem, void, undefined> {
-    const decisions = await this.#readDecisions()
+    // The user may have thought about the plan since the last read.
+    this.#decisions = undefined
     const batch: SourceItem[] = []
     // A `passed` item stands for a long stretch, after which the run must be able to stop.
     for await (const item of this.#options.source.read(after))
       if (batch.push(item) === BATCH_GET_MAX_KEYS || item.kind === 'passed')
-        yield* await this.#marked(batch.splice(0), decisions)
-    yield* await this.#marked(batch, decisions)
+        yield* await this.#marked(batch.splice(0))
+    yield* await this.#marked(batch)
+  }
+
+  /** An operator can drop or skip an event while a replay runs. */
+  async #currentDecisions(): Promise<Decisions> {
+    const { clock } = this.#options
+    const start = clock.now()
+    if (this.#decisions === undefined || start >= this.#decisions.staleAt) {
+      const decisions = await this.#readDecisions()
+      this.#decisions = {
+        ...decisions,
+        staleAt: start + Math.max(MIN_KEEP, KEEP_FACTOR * (clock.now() - start)),
+      }
+    }
+    return this.#decisions
   }
 
   async #readDecisions(): Promise<Decisions> {
     const { deployment, subscription } = this.#options
     const { drops, skips } = await readOrScanRecords(deployment.clients, deployment.outbox)
-    // A record keeps the name that the consumer had then.
+    // A record keeps the name that the consumer had then. A period has none if the stack's events don't show the function.
     const isOwn = (consumer: string | null, at: string): boolean =>
+      consumer === subscription.name ||
       periodsSince(subscription, Date.parse(at)).some(({ name }) => name === consumer)
     return {
       droppedIds: new Set(
@@ -121,14 +142,14 @@ export class SubscribedSource implements ReplaySource {
     }
   }
 
-  async #marked(items: readonly SourceItem[], decisions: Decisions): Promise<SourceItem[]> {
+  async #marked(items: readonly SourceItem[]): Promise<SourceItem[]> {
     const { filters, subscription } = this.#options
     const wanted = items
       .flatMap((item) =>
         item.kind === 'event' && matchesFilters(item.event, filters) ? candidateOf(item.event) : [],
       )
       .filter((event) => wantsNow(subscription, event) !== 'no')
-    const reasons = await this.#judge(wanted, decisions)
+    const reasons = await this.#judge(wanted, await this.#currentDecisions())
     return items.map((item) => {
       if (item.kind !== 'event') return item
       return {

@@ -55,3 +55,13 @@ it('has a JSON document for a dry run that was interrupted', () => {
     isFailed: true,
   })
 })
+
+it.each([
+  [1, [expect.stringContaining('onReplay')]],
+  [0, []],
+])('says that the handler may ignore what --subscribed has sent: %i', (sent, warnings) => {
+  const { result } = replayPrinter({} as never, {}, {} as never)
+  const progress = { sent, failed: 0, leftOut: { handled: 1 } }
+  const record = { state: 'done', plan: { subscribed: true, filters: {} }, progress }
+  expect(result({ record, types: [] } as never, {} as never)).toMatchObject({ warnings })
+})
