@@ -4,14 +4,12 @@ import { addChaosConsumer } from '../consumers.js'
 import { CONSUMERS, type ConsumerName } from '../protocol.js'
 import type { AddTargets, ChaosStack } from '../stack.js'
 
-export const SWEEP_MINUTES = 5
-
 /** `Hold` takes the events of one aggregate type only. */
 export const REMINDED: readonly ConsumerName[] = CONSUMERS.filter((name) => name !== 'Hold')
 
 /** `verify` reads the rows in another way with an archive, so every other seed has one. */
 export function lossesStack(seed: number): Omit<ChaosStack, 'bus'> {
-  const props = { sweeper: { interval: Duration.minutes(SWEEP_MINUTES) }, archive: seed % 2 === 0 }
+  const props = { sweeper: { interval: Duration.minutes(5) }, archive: seed % 2 === 0 }
   return { props, addTargets: addRelease(1) }
 }
 

@@ -1,3 +1,4 @@
+import { DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb'
 import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
@@ -13,13 +14,13 @@ import { type Answer, byConsumer, CONSUMERS, type ConsumerName } from '../protoc
 import { runOutbox } from '../run-outbox.js'
 import { type ChaosCloud, FUNCTIONS } from '../stack.js'
 import { type Deliveries, LossChecks, type LossesReport } from './checks.js'
-import { addRelease, REMINDED, SWEEP_MINUTES } from './consumers.js'
+import { addRelease, REMINDED } from './consumers.js'
 
 /** Three under healthy load, one while `verify` looks at that, and two for each of the three losses. */
 const WAVES = 10
 const FAILING_SHARE = 0.15
 const DUPLICATE_SHARE = 0.2
-const MAX_DRAIN_MINUTES = 60
+const MAX_WAIT_MINUTES = 60
 
 const NOTHING: Deliveries = byConsumer(() => [])
 
@@ -92,7 +93,7 @@ export class LossesRun {
     }
     await this.#setReading(['Standard'], false)
     for (let wave = 0; wave < 3; wave += 1) await this.#wave('Booked')
-    await this.#cloud.clock.advance('2m')
+    await this.#cloud.clock.advance('1m')
     let left = this.#nextWaveSize()
     const writeOne = async (): Promise<unknown> => left-- > 0 && this.#write('Booked', 1)
     const { consumers } = await this.#verify('Under healthy load', NOTHING, writeOne)
@@ -112,8 +113,6 @@ export class LossesRun {
     for (const name of switchedOff) await setConnected(cloud, name, false)
     await cloud.clock.advance('1m')
     const lost = await this.#wave('Booked')
-    // The relay must be done with its duplicates too.
-    await cloud.clock.advance('1m')
     const sqs = new SQSClient(cloud.clientConfig)
     await Promise.all(
       purged.map((name) =>
@@ -170,12 +169,18 @@ export class LossesRun {
 
   async #drain(consumers: readonly ConsumerName[]): Promise<void> {
     const queues = consumers.map((name) => this.#cloud.physicalId(pathsOf(name).queue))
-    for (let minute = 0; minute < MAX_DRAIN_MINUTES; minute += 1) {
-      await this.#cloud.clock.advance('1m')
+    await this.#until('The queues did not drain', async () => {
       const depths = await Promise.all(queues.map((url) => this.#console.depth(url)))
-      if (depths.every((depth) => depth === 0)) return
+      return depths.every((depth) => depth === 0)
+    })
+  }
+
+  async #until(problem: string, isDone: () => Promise<boolean>): Promise<void> {
+    for (let minute = 0; minute < MAX_WAIT_MINUTES; minute += 1) {
+      await this.#cloud.clock.advance('1m')
+      if (await isDone()) return
     }
-    this.#checks.problems.push(`The queues did not drain in ${MAX_DRAIN_MINUTES} min`)
+    this.#checks.problems.push(`${problem} in ${MAX_WAIT_MINUTES} min`)
   }
 
   async #setReading(consumers: readonly ConsumerName[], Enabled: boolean): Promise<void> {
@@ -190,11 +195,14 @@ export class LossesRun {
     return Math.ceil((this.#events - this.#checks.result.committed) / this.#wavesLeft--)
   }
 
-  #wave(type: 'Booked' | 'Reminder'): Promise<string[]> {
-    return this.#write(type, this.#nextWaveSize())
+  /** It waits for the rows, because a sweep whose heartbeat fails sends nothing, and an unmarked row is sent again. */
+  async #wave(type: 'Booked' | 'Reminder'): Promise<string[]> {
+    const eventIds = await this.#write(type, this.#nextWaveSize())
+    await this.#until('The events were not published', () => isAllPublished(this.#chaos))
+    return eventIds
   }
 
-  /** Returns the events' IDs. A transaction has only one reminder, which the next sweep publishes. */
+  /** Returns the events' IDs. A transaction has only one reminder, which a sweep publishes. */
   async #write(type: 'Booked' | 'Reminder', events: number): Promise<string[]> {
     const { answers } = this.#clients
     const before = answers.size
@@ -205,8 +213,18 @@ export class LossesRun {
     await this.#clients.write(writes.map((write) => ({ ...write, dueInSeconds: isReminder ? 0 : undefined })))
     const eventIds = [...answers.values()].slice(before).flatMap(([first = []]) => first)
     for (const name of isReminder ? REMINDED : CONSUMERS) this.#owed[name].push(...eventIds)
-    if (isReminder) await this.#cloud.clock.advance(`${SWEEP_MINUTES + 1}m`)
     this.#checks.result.committed += eventIds.length
     return eventIds
+  }
+}
+
+async function isAllPublished({ cloud, outputs: { TableName } }: ChaosCloud): Promise<boolean> {
+  const client = new DynamoDBClient(cloud.clientConfig)
+  try {
+    for await (const { Items = [] } of paginateScan({ client }, { TableName, ConsistentRead: true }))
+      if (Items.some((item) => item['obStatus']?.S === 'PENDING')) return false
+    return true
+  } finally {
+    client.destroy()
   }
 }
