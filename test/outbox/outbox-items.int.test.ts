@@ -44,7 +44,7 @@ async function setUp(name: keyof typeof LAYOUTS = 'default keys', more: Partial<
   await new Outbox({ client, tableName, keys, source: 'shop' }).transact((tx) => tx.publish(event), {
     idempotency: { key: 'a', input: 1 },
   })
-  await new ReplayRecords({ ...table, outboxName: 'Shop' }).create({ id: 'r-1' } as never)
+  await new ReplayRecords({ ...table, outboxName: 'Shop' }).create({ id: 'r-1', plan: {} } as never)
   const drop = putDropRecord({ ...table, name: 'Shop' } as never, { droppedAt: 'now' } as never)
 
   const inbox = { ...table, ttlSeconds: 60 }
