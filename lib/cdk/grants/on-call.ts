@@ -1,54 +1,22 @@
 // What the people on call may do: everything that the operators' grants allow, for an outbox and all its consumers.
 
-import { ArnFormat, Lazy, Stack, Stage, Token, TokenComparison } from 'aws-cdk-lib'
-import type { IEventBus } from 'aws-cdk-lib/aws-events'
+import { ArnFormat, Lazy, Stack, Stage, Token } from 'aws-cdk-lib'
 import type { IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
-import type { Construct, IConstruct } from 'constructs'
+import type { IConstruct } from 'constructs'
 import { DROP_PREFIX } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
-import type { CustomEventBusAttributes } from '../custom-bus.js'
+import { consumersOf, differ, type GrantingConsumer } from '../consumer-registry.js'
 import { functionOf } from '../function.js'
 import { markOperator } from '../guards/guarded-roles.js'
-import { finalProperty, member } from '../synth/final-values.js'
-import { isSameBus } from '../synth/same-resource.js'
+import { member } from '../synth/final-values.js'
 import { addWarnings, invalidConfiguration } from '../synth/validation.js'
 import { grantTableKey, onlyKeys } from '../table/access.js'
 import { grantRecover, toReadEvents } from './leftovers.js'
 import { grantAtSynth, type RolePolicies } from './on-call-policies.js'
-import {
-  grantCommands,
-  grantDrop,
-  type OperatedConsumer,
-  type OperatedOutbox,
-  onStack,
-  TAKE_MESSAGES,
-} from './operators.js'
+import { grantCommands, grantDrop, type OperatedOutbox, onStack, TAKE_MESSAGES } from './operators.js'
 import { grantPause } from './pausers.js'
 import { grantAll, type Statement } from './statements.js'
-
-type ConsumerGrants = Record<
-  `grant${'Operate' | 'Replay' | 'Pause' | 'Recover'}`,
-  (to: IGrantable) => unknown
->
-
-interface GrantingConsumer extends Construct, OperatedConsumer, ConsumerGrants {
-  readonly retries?: { readonly keeperFunction: IFunction }
-}
-
-/** Where a consumer's events come from. */
-interface Origin {
-  readonly source: string
-  readonly eventBus?: IEventBus
-  readonly customEventBus?: CustomEventBusAttributes
-}
-
-const consumers = new WeakMap<IConstruct, { consumer: GrantingConsumer; origin: Origin }>()
-
-/** Lets `grantOnCall` find the consumer. */
-export function noteConsumer(consumer: GrantingConsumer, origin: Origin): void {
-  consumers.set(consumer, { consumer, origin })
-}
 
 /** @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account */
 export function grantOnCall(role: IRole, outbox: OperatedOutbox): void {
@@ -107,35 +75,6 @@ function grantOnConsumer(policies: RolePolicies, consumer: GrantingConsumer, out
     { actions: TAKE_MESSAGES, resourceArns: [undeliveredQueue.queueArn] },
     toReadLogs(retries === undefined ? [handler] : [handler, retries.keeperFunction]),
   ])
-}
-
-/** A consumer may know only the bus and the source, so it is found by those, as the commands do. */
-function consumersOf(outbox: OperatedOutbox): GrantingConsumer[] {
-  const [classic, custom] = [classicBus(outbox), outbox.customEventBus?.eventBusArn]
-  const listens = ({ source, eventBus, customEventBus }: Origin): boolean =>
-    source === outbox.source &&
-    ((custom !== undefined && customEventBus?.eventBusArn === custom) ||
-      (classic !== undefined && eventBus !== undefined && namesBus(eventBus, classic)))
-  return outbox.node.root.node
-    .findAll()
-    .flatMap((construct) => consumers.get(construct) ?? [])
-    .flatMap(({ consumer, origin }) => (listens(origin) ? consumer : []))
-}
-
-/** The app may create a bus in one stack, and import it in another. */
-function namesBus(given: IEventBus, bus: IEventBus): boolean {
-  if (isSameBus(given, bus)) return true
-  return (
-    (given.eventBusArn === bus.eventBusArn ||
-      [bus.eventBusName, finalProperty(bus, 'name')].includes(given.eventBusName)) &&
-    Stage.of(given) === Stage.of(bus) &&
-    !differ(given.env.account, bus.env.account) &&
-    !differ(given.env.region, bus.env.region)
-  )
-}
-
-function differ(one: string, other: string): boolean {
-  return Token.compareStrings(one, other) === TokenComparison.DIFFERENT
 }
 
 /** `--stack` names the outermost stack. */

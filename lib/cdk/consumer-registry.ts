@@ -1,0 +1,64 @@
+// Knows every consumer of the app, so that an outbox can find its own, whichever stack or construct they are in.
+
+import { Stage, Token, TokenComparison } from 'aws-cdk-lib'
+import type { IEventBus } from 'aws-cdk-lib/aws-events'
+import type { IGrantable } from 'aws-cdk-lib/aws-iam'
+import type { IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { Construct, IConstruct } from 'constructs'
+import { classicBus } from './bus.js'
+import type { CustomEventBusAttributes } from './custom-bus.js'
+import type { OperatedConsumer, OperatedOutbox } from './grants/operators.js'
+import { finalProperty } from './synth/final-values.js'
+import { isSameBus } from './synth/same-resource.js'
+
+type ConsumerGrants = Record<
+  `grant${'Operate' | 'Replay' | 'Pause' | 'Recover'}`,
+  (to: IGrantable) => unknown
+>
+
+export interface GrantingConsumer extends Construct, OperatedConsumer, ConsumerGrants {
+  readonly retries?: { readonly keeperFunction: IFunction }
+}
+
+/** Where a consumer's events come from. */
+interface Origin {
+  readonly source: string
+  readonly eventBus?: IEventBus
+  readonly customEventBus?: CustomEventBusAttributes
+}
+
+const consumers = new WeakMap<IConstruct, { consumer: GrantingConsumer; origin: Origin }>()
+
+/** Lets `consumersOf` find the consumer. */
+export function noteConsumer(consumer: GrantingConsumer, origin: Origin): void {
+  consumers.set(consumer, { consumer, origin })
+}
+
+/** A consumer may know only the bus and the source, so it is found by those, as the commands do. */
+export function consumersOf(outbox: OperatedOutbox): GrantingConsumer[] {
+  const [classic, custom] = [classicBus(outbox), outbox.customEventBus?.eventBusArn]
+  const listens = ({ source, eventBus, customEventBus }: Origin): boolean =>
+    source === outbox.source &&
+    ((custom !== undefined && customEventBus?.eventBusArn === custom) ||
+      (classic !== undefined && eventBus !== undefined && namesBus(eventBus, classic)))
+  return outbox.node.root.node
+    .findAll()
+    .flatMap((construct) => consumers.get(construct) ?? [])
+    .flatMap(({ consumer, origin }) => (listens(origin) ? consumer : []))
+}
+
+/** The app may create a bus in one stack, and import it in another. */
+function namesBus(given: IEventBus, bus: IEventBus): boolean {
+  if (isSameBus(given, bus)) return true
+  return (
+    (given.eventBusArn === bus.eventBusArn ||
+      [bus.eventBusName, finalProperty(bus, 'name')].includes(given.eventBusName)) &&
+    Stage.of(given) === Stage.of(bus) &&
+    !differ(given.env.account, bus.env.account) &&
+    !differ(given.env.region, bus.env.region)
+  )
+}
+
+export function differ(one: string, other: string): boolean {
+  return Token.compareStrings(one, other) === TokenComparison.DIFFERENT
+}
