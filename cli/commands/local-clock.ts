@@ -7,7 +7,7 @@ import { LOOPBACK, localFolder, readRunningCloud } from './running-cloud.js'
 const TIMEOUT = 5_000
 
 /**
- * Runs the command by the clock of the local cloud that `--local` or AWS_ENDPOINT_URL names. It looks for the flags itself,
+ * Runs the command by the clock of the local cloud that `--local`, `--endpoint-url` or AWS_ENDPOINT_URL names. It looks for the flags itself,
  * because parsing the command line already turns `--since 1h` into a time.
  */
 export async function withLocalClock<T>(args: readonly string[], command: () => Promise<T>): Promise<T> {
@@ -24,18 +24,19 @@ export async function withLocalClock<T>(args: readonly string[], command: () => 
 async function localEndpoint(args: readonly string[]): Promise<string | undefined> {
   // These can start a cloud of their own.
   if (args[0] === 'accept' || args[0] === 'local') return undefined
-  const folder = folderIn(args)
-  if (folder !== undefined) return (await readRunningCloud(folder))?.endpoint
-  const { AWS_ENDPOINT_URL: url = '', AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: ignores } = process.env
-  const isOverruled = ignores === 'true' || args.some((word) => word.startsWith('--endpoint-url'))
-  return !isOverruled && LOOPBACK.test(url) && URL.canParse(url) ? url : undefined
+  const folder = flagValue('--local', args)
+  if (folder !== undefined) return (await readRunningCloud(localFolder(folder || true)))?.endpoint
+  const { AWS_ENDPOINT_URL: configured, AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: ignores } = process.env
+  const url = flagValue('--endpoint-url', args) ?? (ignores === 'true' ? undefined : configured) ?? ''
+  return LOOPBACK.test(url) && URL.canParse(url) ? url : undefined
 }
 
-function folderIn(args: readonly string[]): string | undefined {
-  const place = args.findIndex((word) => /^--local(=|$)/.test(word))
+/** Undefined without the flag, and empty if it has no value. */
+function flagValue(flag: string, args: readonly string[]): string | undefined {
+  const place = args.findIndex((word) => word === flag || word.startsWith(`${flag}=`))
   if (place < 0) return undefined
-  const [flag = '', next = '-'] = args.slice(place)
-  return flag.slice('--local='.length) || localFolder(next.startsWith('-') || next)
+  const [word = '', next = '-'] = args.slice(place)
+  return word.slice(flag.length + 1) || (next.startsWith('-') ? '' : next)
 }
 
 /** Milliseconds. It is 0 if the cloud does not answer, which the command then reports. */

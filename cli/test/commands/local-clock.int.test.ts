@@ -26,6 +26,12 @@ it('a command follows the clock of the local cloud at AWS_ENDPOINT_URL', async (
   expect(await daysAhead('verify')).toBe(2)
 })
 
+it('a command follows the clock of the local cloud at --endpoint-url', async () => {
+  vi.stubEnv('AWS_ENDPOINT_URL', 'http://127.0.0.1:9')
+  expect(await daysAhead('verify', '--endpoint-url', cloud.endpoint)).toBe(2)
+  expect(await daysAhead('verify', `--endpoint-url=${cloud.endpoint}`)).toBe(2)
+})
+
 it.each([
   ['verify', '--endpoint-url', 'http://127.0.0.1:9'],
   ['verify', '--local=no-such-folder'],
