@@ -25,7 +25,8 @@ export async function readBacklog(context: VerifyContext, subject: Subject): Pro
   let undelivered = 0
   for (const arn of subject.subscription.undeliveredArns) undelivered += await depth(queueUrl(clients, arn))
   const queued = await depth(Promise.resolve(subject.consumer.queueUrl))
-  return { queued, undelivered, isOnBus: behind.includes(true) }
+  const isPaused = subject.consumer.mappingState === 'Disabled'
+  return { queued, undelivered, isOnBus: behind.includes(true), isPaused }
 }
 
 async function isBehind(

@@ -62,6 +62,7 @@ export interface Backlog {
   readonly undelivered: number
   /** Whether a custom bus has more for it. The bus does not say how many. */
   readonly isOnBus: boolean
+  readonly isPaused?: boolean
 }
 
 export type Loss = { readonly atLeast: number } | { readonly doubt: string }
@@ -70,10 +71,13 @@ export type Loss = { readonly atLeast: number } | { readonly doubt: string }
  * SQS cannot say which events it holds, so this goes by counts: if 8 are outstanding and 1 message waits, at least 7
  * are lost. Each held event explains one of the queue's messages.
  */
-export function lossOf(outstanding: number, held: number, { queued, undelivered, isOnBus }: Backlog): Loss {
+export function lossOf(outstanding: number, held: number, backlog: Backlog): Loss {
+  const { queued, undelivered, isOnBus, isPaused } = backlog
   if (isOnBus) return { doubt: 'its subscriber is stopped or behind, so the bus still has events for it' }
   const atLeast = outstanding - Math.max(0, queued - held) - undelivered
   if (atLeast > 0) return { atLeast }
   const stuck = undelivered === 0 ? '' : `, and ${undelivered} undelivered for \`outbox recover\``
-  return { doubt: `it has ${plural(queued, 'message')} still to handle${stuck}` }
+  return {
+    doubt: `it ${isPaused ? 'is paused, and ' : ''}has ${plural(queued, 'message')} still to handle${stuck}`,
+  }
 }
