@@ -29,6 +29,7 @@ export const ENVIRONMENT = {
   leaseSeconds: 'OUTBOX_LEASE_SECONDS',
   giveUpAfterSeconds: 'OUTBOX_GIVE_UP_AFTER_SECONDS',
   maxPublishRate: 'OUTBOX_MAX_PUBLISH_RATE',
+  consumerStacks: 'OUTBOX_CONSUMER_STACKS',
   consumerName: 'OUTBOX_CONSUMER_NAME',
   consumerDefinition: 'OUTBOX_CONSUMER_DEFINITION',
   subscribed: 'OUTBOX_SUBSCRIBED',

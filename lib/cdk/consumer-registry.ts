@@ -1,6 +1,6 @@
 // Knows every consumer of the app, so that an outbox can find its own, whichever stack or construct they are in.
 
-import { Stage, Token, TokenComparison } from 'aws-cdk-lib'
+import { Lazy, type Stack, Stage, Token, TokenComparison } from 'aws-cdk-lib'
 import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import type { IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
@@ -8,6 +8,7 @@ import type { Construct, IConstruct } from 'constructs'
 import { classicBus } from './bus.js'
 import type { CustomEventBusAttributes } from './custom-bus.js'
 import type { OperatedConsumer, OperatedOutbox } from './grants/operators.js'
+import { rootStackOf } from './monitoring/description.js'
 import { finalProperty } from './synth/final-values.js'
 import { isSameBus } from './synth/same-resource.js'
 
@@ -45,6 +46,32 @@ export function consumersOf(outbox: OperatedOutbox): GrantingConsumer[] {
     .findAll()
     .flatMap((construct) => consumers.get(construct) ?? [])
     .flatMap(({ consumer, origin }) => (listens(origin) ? consumer : []))
+}
+
+/** The outermost stacks, other than the outbox's own, that have one of its consumers in its account and Region. */
+export function consumerStacks(outbox: OperatedOutbox): Stack[] {
+  const own = rootStackOf(outbox)
+  const isNearby = (stack: Stack): boolean =>
+    Stage.of(stack) === Stage.of(own) &&
+    !differ(stack.account, own.account) &&
+    !differ(stack.region, own.region)
+  return [...new Set(consumersOf(outbox).map(rootStackOf))].filter(
+    (stack) => stack !== own && isNearby(stack) && !Token.isUnresolved(stack.stackName),
+  )
+}
+
+/** All variables of a function share 4 KB. */
+const MAX_NAMES_LENGTH = 1_000
+
+/** The names of as many of those stacks as fit into a variable, separated by commas. Without any, it resolves to nothing. */
+export function consumerStacksText(outbox: OperatedOutbox): string {
+  return Lazy.uncachedString({
+    produce: () => {
+      const names = consumerStacks(outbox).map(({ stackName }) => stackName)
+      while (names.join().length > MAX_NAMES_LENGTH) names.pop()
+      return names.join() || undefined
+    },
+  })
 }
 
 /** The app may create a bus in one stack, and import it in another. */

@@ -6,7 +6,7 @@ import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IConstruct } from 'constructs'
 import { DROP_PREFIX } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
-import { consumersOf, differ, type GrantingConsumer } from '../consumer-registry.js'
+import { consumerStacks, consumersOf, differ, type GrantingConsumer } from '../consumer-registry.js'
 import { functionOf } from '../function.js'
 import { markOperator } from '../guards/guarded-roles.js'
 import { member } from '../synth/final-values.js'
@@ -41,6 +41,8 @@ function grantOnOutbox(grantee: IGrantable, outbox: OperatedOutbox): void {
   grantAll(grantee, [
     ...toReadParents(outbox),
     ...toReadRules(outbox),
+    // A stack that is not deployed has no policy of its own yet, and a denial would not show that it has no consumer.
+    ...consumerStacks(outbox).map(toReadEvents),
     // Without a sort key, `verify` cannot query the records of dropped events.
     {
       actions: ['dynamodb:BatchGetItem'],

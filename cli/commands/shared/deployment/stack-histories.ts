@@ -36,7 +36,7 @@ export class StackHistories {
   async readOwnerOf(physicalId: string): Promise<void> {
     if (this.has(physicalId)) return
     const stack = await stackOf(this.#deployment.clients, physicalId).catch((error: unknown): undefined => {
-      if (errorName(error) !== 'ValidationError') throw error
+      if (!isNoStack(error)) throw error
     })
     if (stack !== undefined) await this.read(stack)
   }
@@ -56,6 +56,11 @@ export class StackHistories {
       )
     )
   }
+}
+
+/** CloudFormation has no error of its own for that. */
+export function isNoStack(error: unknown): boolean {
+  return errorName(error) === 'ValidationError'
 }
 
 function ignoreDenial(error: unknown): void {

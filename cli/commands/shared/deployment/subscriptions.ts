@@ -1,6 +1,7 @@
 // Reads each consumer's subscription from the events of its stack. The live rule would hide a manual change.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
@@ -14,7 +15,7 @@ import type { Deployment } from './deployment.js'
 import { findConsumers } from './find-consumers.js'
 import type { Subscription } from './owed.js'
 import { asRulePattern, type FoundConsumers, subscribersOnBus } from './routes.js'
-import { plainId, StackHistories } from './stack-histories.js'
+import { isNoStack, plainId, StackHistories } from './stack-histories.js'
 import {
   deployedConsumers,
   listensToOutbox,
@@ -46,7 +47,7 @@ export interface FoundSubscriptions {
     readonly stack: string
     readonly consumer: ConsumerAddress
   }[]
-  /** The stacks that were read. A consumer in any other is not found if it has lost its rule, and has no alarms. */
+  /** The stacks that were read. A consumer of another app is not found if it has lost its rule, and has no alarms. */
   readonly stacks: readonly string[]
 }
 
@@ -74,7 +75,12 @@ export async function readSubscriptions(
   const routes = await liveRoutes(deployment, stacks)
   const errors = await readConsumerStacks(deployment, stacks, live, routes, isChosen)
   const isFound = consumer !== undefined && (onlyIn !== undefined || live.routes.some(isChosen))
-  const unsearched = isFound ? [] : await followAlarms(deployment, stacks, live.routes)
+  const unsearched = isFound
+    ? []
+    : [
+        ...(await readNamedStacks(deployment, stacks)),
+        ...(await followAlarms(deployment, stacks, live.routes)),
+      ]
 
   const allRoutes = await liveRoutes(deployment, stacks)
   const histories = stacks.histories.map((history) => withLiveTypes(history, allRoutes))
@@ -144,7 +150,25 @@ async function readConsumerStacks(
 }
 
 /**
- * The bus no longer knows a consumer whose rule was deleted, but its alarm leads to its stack.
+ * The bus no longer knows a consumer whose rule was deleted. The outbox names the stacks of those in its own app.
+ *
+ * @returns what could not be searched
+ */
+async function readNamedStacks(
+  { outbox }: Deployment,
+  stacks: StackHistories,
+): Promise<FoundSubscriptions['unread']> {
+  const unread: { name: string; error: CliError }[] = []
+  for (const stack of outbox.environment[ENVIRONMENT.consumerStacks]?.split(',') ?? [])
+    await stacks.read(stack).catch((error: unknown) => {
+      const name = `stack ${stack}`
+      if (!isNoStack(error)) unread.push({ name, error: unreadable(name, error) })
+    })
+  return unread
+}
+
+/**
+ * If such a consumer is in another app, its alarm leads to its stack.
  *
  * @returns what could not be searched. An alarm that does not name its outbox may be any app's, so it is not reported.
  */
