@@ -19,7 +19,7 @@ const LONGEST_PAUSE = 15_000
 export const MAX_OPEN = 50_000
 const TOO_MANY = `one run follows up only the oldest ${MAX_OPEN} that are not handled`
 export const OLD_CODE =
-  'it reads your own queue or has no Node runtime, and a version of its function may not have used the inbox'
+  'a version of its function recorded nothing, and may have handled them without `createConsumer`'
 const ONLY_COPIES =
   'it holds more events than its queue has messages, so some will run only if their gap is filled soon'
 
@@ -32,7 +32,7 @@ const MAX_NAMED = 20
 export interface Reader {
   readonly look: () => Pick<Look, 'judge'>
   readonly backlog: () => Promise<Backlog>
-  readonly inboxUse?: InboxUse
+  readonly inboxUse: Pick<InboxUse, 'note' | 'provenSince'>
 }
 
 export interface Balance extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
@@ -66,7 +66,7 @@ export class Account {
     for (let pause = FIRST_PAUSE; this.#open.length > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
       const [before, startedAt] = [this.#awaited(), clock.now()]
       const backlog = await this.#lookAgain()
-      this.#doubtOldCode()
+      await this.#doubtOldCode()
       const settled = this.#open.filter(({ event }) => event.publishedAt <= startedAt - SETTLE)
       const outstanding = settled.filter(({ verdict }) => verdict.kind === 'outstanding')
       const held = settled.filter(({ verdict }) => verdict.kind === 'held')
@@ -100,13 +100,14 @@ export class Account {
   }
 
   /** This comes last, because any other event's record can remove the doubt. */
-  #doubtOldCode(): void {
+  async #doubtOldCode(): Promise<void> {
+    const isOutstanding = ({ verdict }: Judged): boolean => verdict.kind === 'outstanding'
+    const oldest = this.#open
+      .filter(isOutstanding)
+      .reduce((min, { event }) => Math.min(min, event.publishedAt), Number.POSITIVE_INFINITY)
+    const provenSince = await this.#reader.inboxUse.provenSince(oldest)
     for (const one of this.#open.splice(0))
-      if (
-        one.verdict.kind === 'outstanding' &&
-        this.#reader.inboxUse?.isProvenAt(one.event.publishedAt) === false
-      )
-        this.#doubt(one, OLD_CODE)
+      if (isOutstanding(one) && one.event.publishedAt < provenSince) this.#doubt(one, OLD_CODE)
       else this.#open.push(one)
   }
 
@@ -141,7 +142,7 @@ export class Account {
   /** Ends the follow-up of an event. */
   #count(one: Judged): void {
     const { event, record, verdict } = one
-    this.#reader.inboxUse?.note(event.publishedAt, record)
+    this.#reader.inboxUse.note(event.publishedAt, record)
     if (record.kind === 'handled' && record.isOfFormerEffects) this.#withFormerEffects += 1
     if (verdict.kind === 'unknown') this.#doubt(one, verdict.reason)
     else if (verdict.kind === 'outstanding') this.#doubt(one, TOO_MANY)

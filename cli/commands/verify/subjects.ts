@@ -1,12 +1,10 @@
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
-import { type Consumer, mayBypassInbox, whyUnseen } from '../shared/consumers/consumer.js'
+import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/owed.js'
 import { CONCURRENT_CONSUMERS, subscribersOnBus } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { readHistory } from '../shared/leftovers/stack-history.js'
-import { InboxUse } from './inbox-use.js'
 import type { VerifyContext, VerifyOptions } from './options.js'
 
 /** A consumer to check. */
@@ -15,8 +13,6 @@ export interface Subject {
   readonly consumer: Consumer
   /** Those that fill its queue from a custom bus. */
   readonly subscribers: readonly Subscriber[]
-  /** Only if its function may run code that knows no inbox. */
-  readonly inboxUse?: InboxUse
 }
 
 /** A consumer that could not be checked, or a stack that may have some. */
@@ -52,7 +48,7 @@ export async function findSubjects(
   const found = await mapConcurrently(
     subscriptions,
     (one) =>
-      readSubject(deployment, one, clock.now()).catch((error: unknown) => ({
+      readSubject(deployment, one).catch((error: unknown) => ({
         name: one.name,
         error: whyFailed(error, options),
       })),
@@ -68,20 +64,11 @@ export async function findSubjects(
   }
 }
 
-async function readSubject(
-  deployment: Deployment,
-  subscription: Subscription,
-  now: number,
-): Promise<Subject> {
+async function readSubject(deployment: Deployment, subscription: Subscription): Promise<Subject> {
   const { queueArn, shortestMemory = Number.POSITIVE_INFINITY } = subscription
   const { inbox, ...consumer } = await deployment.consumer(subscription)
-  const history = mayBypassInbox(consumer)
-    ? await readHistory(deployment.clients, subscription.stack, { now, reach: 'all' })
-    : undefined
-  const updates = history?.changes.filter(({ physicalId }) => physicalId === consumer.functionName)
   return {
     subscription,
-    inboxUse: updates && new InboxUse([...new Set(updates.map((change) => change.deployment))]),
     consumer: {
       ...consumer,
       inbox: inbox && { ...inbox, ttlSeconds: Math.min(inbox.ttlSeconds, shortestMemory) },

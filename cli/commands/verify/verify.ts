@@ -5,6 +5,7 @@ import { metadataIn } from '../../../lib/event/detail.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Query } from '../operation.js'
+import { mayBypassInbox } from '../shared/consumers/consumer.js'
 import { deploymentOf, once } from '../shared/deployment/deployment.js'
 import { owed } from '../shared/deployment/owed.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
@@ -13,10 +14,12 @@ import { plural } from '../text.js'
 import { Account, type Balance, CONCURRENT_BATCHES, SETTLE } from './account.js'
 import { readBacklog } from './backlog.js'
 import { checkedEvent } from './checked-event.js'
+import { InboxUse } from './inbox-use.js'
 import { type Judged, Look, type Wanted } from './look.js'
 import type { VerifyContext } from './options.js'
 import { findSubjects, type Subject, type Unchecked, whyFailed } from './subjects.js'
 import { unpublishedGaps } from './unpublished.js'
+import { hasUnreportedMessages } from './unreported-messages.js'
 import { type ConsumerResult, NO_EVENTS, type UnwantedType, type Verification } from './verification.js'
 
 const DAY = 86_400_000
@@ -112,9 +115,15 @@ class Books {
     this.#context = context
     for (const subject of subjects) {
       const look = (): Look => new Look(context, subject, records)
+      const { consumer, subscription } = subject
+      // SQS's metrics can be minutes late, so they don't clear a function that its deployment already puts in doubt.
+      const inboxUse = new InboxUse(
+        subscription.functionDeployments,
+        async (span) => mayBypassInbox(consumer) || hasUnreportedMessages(context, consumer, span),
+      )
       this.#accounts.set(
         subject,
-        new Account({ look, backlog: () => readBacklog(context, subject), inboxUse: subject.inboxUse }),
+        new Account({ look, backlog: () => readBacklog(context, subject), inboxUse }),
       )
     }
   }

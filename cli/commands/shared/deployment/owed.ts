@@ -3,6 +3,7 @@
 
 import { type Match, type MatchedEvent, matchPatterns } from '../events/pattern-match.js'
 import { some } from '../events/pattern-operators.js'
+import type { StackDeployment } from '../leftovers/stack-history.js'
 import type { ConsumerRoute } from './routes.js'
 
 /** What a consumer was subscribed to, from one deployment to the next. */
@@ -34,6 +35,8 @@ export interface Subscription extends ConsumerRoute {
   readonly sources: readonly { readonly from: number; readonly source: string }[]
   /** Since when it has had today's name, queue and inbox table. */
   readonly sameInboxSince: number
+  /** Those that changed its function, newest first. They include the ones that were rolled back. */
+  readonly functionDeployments: readonly StackDeployment[]
   /** The shortest time for which its inbox has kept a record since the start of the range, in seconds. */
   readonly shortestMemory?: number
 }

@@ -178,6 +178,7 @@ export function subscriptionOf(
     periods,
     sources,
     sameInboxSince: endOf((sameInbox[0] ?? states.at(-1) ?? fn).deployment),
+    functionDeployments: [...new Set(states.map(({ deployment }) => deployment))].reverse(),
     shortestMemory: memories.length === 0 ? undefined : Math.min(...memories),
   }
 }

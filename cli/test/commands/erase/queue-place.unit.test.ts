@@ -75,7 +75,9 @@ async function check({
   const periods = [{ from: START - handlerAge, patterns, unprovenPatterns: [], handles: () => true }]
   const route = { name: 'Mail', queueArn: '', undeliveredArns: [], patterns }
   const { find } = queuePlace(erasure, patterns, source.consumer, UNATTENDED, async () =>
-    handlerAge === 0 ? undefined : { ...route, stack: 'Shop', periods, sources: [], sameInboxSince: 0 },
+    handlerAge === 0
+      ? undefined
+      : { ...route, stack: 'Shop', periods, sources: [], sameInboxSince: 0, functionDeployments: [] },
   )
   return { ...(await find()), find, notes, waited: clock.now() - START }
 }

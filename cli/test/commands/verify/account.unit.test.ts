@@ -32,6 +32,7 @@ async function settle(events: readonly Wanted[], { handledAfter = {}, queued = (
   const account = new Account({
     look: () => ({ judge: async (batch) => batch.map(judged) }),
     backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false }),
+    inboxUse: { note: () => undefined, provenSince: async () => 0 },
   })
   await account.enter(events)
   const balance = await account.close(clock, () => undefined)

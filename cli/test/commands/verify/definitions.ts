@@ -19,6 +19,8 @@ export interface Declared {
   readonly effects?: 'outside' | 'transaction' | 'repeatable'
   readonly order?: 'fromFirst'
   readonly dropsResult?: boolean
+  /** The function handles its messages without `createConsumer`. */
+  readonly isPlain?: boolean
 }
 
 export function definitionOf({ name, types, effects = 'transaction', order }: Declared) {

@@ -1,5 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb'
+import type { SQSEvent } from 'aws-lambda'
 import { type ConsumedEvent, createConsumer, PermanentError, type Transaction } from 'serverless-outbox'
 import { type Data, type Declared, definitionOf } from './definitions.js'
 
@@ -34,6 +35,10 @@ const consumer = createConsumer(
 )
 
 export const handler = async (...args: Parameters<typeof consumer>) => {
+  if (declared.isPlain) {
+    for (const { body } of (args[0] as SQSEvent).Records) await outside(JSON.parse(body).detail.metadata)
+    return undefined
+  }
   const result = await consumer(...args)
   return declared.dropsResult ? undefined : result
 }

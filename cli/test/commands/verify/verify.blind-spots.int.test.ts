@@ -1,0 +1,74 @@
+// Consumers that the usual evidence does not show: they write no record, or have neither a rule nor an alarm.
+
+import {
+  DeleteRuleCommand,
+  DisableRuleCommand,
+  EnableRuleCommand,
+  RemoveTargetsCommand,
+} from '@aws-sdk/client-eventbridge'
+import { expect, it } from 'vitest'
+import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
+
+const PLAIN: Deployed = { name: 'Plain', types: ['Sent'], isPlain: true }
+const STOCK: Deployed = { name: 'Stock', types: ['Placed'] }
+const REMOTE: Deployed = { name: 'Remote', types: ['Paid'], isInTeam: true }
+
+const { cloud, events, assembly, verify, must, publish, repair, effects } = await setUp({}, [
+  PLAIN,
+  STOCK,
+  REMOTE,
+])
+
+function ruleOf(path: string) {
+  const [EventBusName, Name] = cloud.physicalId(`${path}/Rule`).split('|')
+  return { EventBusName, Name }
+}
+
+it('reports an event that never reached a function that has not run yet', async () => {
+  await events.send(new DisableRuleCommand(ruleOf('Shop/Outbox/Plain')))
+  await publish(order('Sent', 'lost', 1))
+  await events.send(new EnableRuleCommand(ruleOf('Shop/Outbox/Plain')))
+  expect(missingIn(await verify())).toEqual({ Plain: ['lost1'] })
+})
+
+it('resends nothing to a function that handles its messages without `createConsumer`', async () => {
+  await publish(order('Sent', 'plain', 1))
+  await cloud.clock.advance('2m')
+  const result = await verify(['--resend', '--yes'])
+  await cloud.clock.advance('5s')
+  expect(result).toMatchObject({ code: 0, complete: false, resent: [] })
+  expect(countsIn(result)['Plain']).toEqual({ unknown: 1 })
+  expect(await effects('Plain', 'plain')).toEqual([1])
+})
+
+it('resends nothing once a function has stopped using `createConsumer`', async () => {
+  await publish(order('Placed', 'before', 1))
+  await cloud.deploy(assembly([PLAIN, { ...STOCK, isPlain: true }, REMOTE]))
+  await cloud.clock.advance('3m')
+  await publish(order('Placed', 'after', 1))
+  await cloud.clock.advance('2m')
+  const result = await verify(['--resend', '--yes'])
+  expect(result.resent).toEqual([])
+  expect(countsIn(result)['Stock']).toEqual({ handled: 1, unknown: 1 })
+})
+
+it('says that a consumer with a backlog is paused', async () => {
+  await must('pause', '--consumer', 'Remote')
+  await publish(order('Paid', 'waits', 1))
+  const { consumers } = await verify(['--consumer', 'Remote'])
+  await must('resume', '--consumer', 'Remote')
+  await cloud.clock.advance('5s')
+  expect(consumers).toMatchObject([{ unknown: [{ events: 1, reason: expect.stringContaining('paused') }] }])
+})
+
+it('finds a consumer in another stack that has no alarms and has lost its rule', async () => {
+  const { EventBusName, Name } = ruleOf('Team/Remote')
+  await events.send(new RemoveTargetsCommand({ EventBusName, Rule: Name, Ids: ['Target0'] }))
+  await events.send(new DeleteRuleCommand({ EventBusName, Name }))
+  await publish(order('Paid', 'cut', 1))
+  const result = await verify()
+  expect(missingIn(result)).toEqual({ Remote: ['cut1'] })
+  expect(result.stacks).toEqual(['Shop', 'Team'])
+  await repair()
+  expect(await effects('Remote', 'cut')).toEqual([1])
+})
