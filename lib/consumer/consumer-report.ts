@@ -212,13 +212,7 @@ export class ConsumerReport {
   }
 
   /** Like `refused`, for an error of the handler or its transaction. */
-  async failed(error: unknown, of: About): Promise<void> {
-    // The other delivery reports its own failure, if it has one.
-    if (isInProgress(error) && !of.isLastTry)
-      return this.#telemetry.info(
-        'A duplicate event is in progress elsewhere, and will come again',
-        logged(of),
-      )
+  failed(error: unknown, of: About): Promise<void> {
     return this.#failed(this.#logErrorMessages ? errorText(error) : this.#messageLeftOut(), error, of)
   }
 
@@ -235,11 +229,15 @@ export class ConsumerReport {
     const fields = logged(of)
     const outlook = of.isLastTry ? 'becomes a dead letter' : 'will be retried'
     this.#telemetry.count(CONSUMER_METRIC.failed, 1)
-    this.#telemetry.error(`An event could not be handled and ${outlook}. ${reason}`, {
-      ...fields,
-      outcome: 'failed',
-      ...errorFields(error, of),
-    })
+    // The other delivery logs its own failure, if it has one.
+    if (isInProgress(error) && !of.isLastTry)
+      this.#telemetry.info('A duplicate event is in progress elsewhere, and will come again', fields)
+    else
+      this.#telemetry.error(`An event could not be handled and ${outlook}. ${reason}`, {
+        ...fields,
+        outcome: 'failed',
+        ...errorFields(error, of),
+      })
     try {
       await this.#onError?.(error, of.event)
     } catch (thrown) {

@@ -94,23 +94,33 @@ it("if two workers get an event at the same time, one runs the effect and the ot
   expect(sent).toHaveLength(1)
 })
 
-it('a duplicate that is in progress elsewhere comes again, and is not reported as a failure', async () => {
+it('a duplicate that is in progress elsewhere comes again, and is not logged as a failure', async () => {
   const event = eventBridgeEvent(payment('a'))
   let duplicates: unknown
-  const { handler, onError } = await setUp(async () => {
+  const { handler } = await setUp(async () => {
     duplicates = await Promise.allSettled([handler(sqsEvent([event]), context), handler(event, context)])
   })
   await handler(event, context)
   expect(duplicates).toMatchObject([{ value: failed }, { status: 'rejected' }])
-  expect(onError).not.toHaveBeenCalled()
+  expect(output()).toContain('in progress elsewhere')
   expect(output()).not.toMatch(/"ERROR"|"failed"/)
-  expect(output()).not.toContain(CONSUMER_METRIC.failed)
 })
 
-it("a handler's own error about something in progress is a failure", async () => {
-  const { handler, onError } = await setUp(() => Promise.reject(new IdempotencyAlreadyInProgressError()))
+// Without `retry`, the alarm `consumer-stalled` takes that metric as the sign that the function runs.
+it('a duplicate that is in progress elsewhere reaches `onError` and the metric of failed messages', async () => {
+  const event = eventBridgeEvent(payment('a'))
+  const { handler, onError } = await setUp(() => handler(sqsEvent([event]), context))
+  await handler(event, context)
+  expect(onError.mock.calls).toMatchObject([
+    [expect.any(IdempotencyAlreadyInProgressError), { aggregateId: 'a' }],
+  ])
+  expect(output()).toContain(`"${CONSUMER_METRIC.failed}":1`)
+})
+
+it("a handler's own error about something in progress is logged as a failure", async () => {
+  const { handler } = await setUp(() => Promise.reject(new IdempotencyAlreadyInProgressError()))
   expect(await handler(sqsEvent([eventBridgeEvent(payment('a'))]), context)).toEqual(failed)
-  expect(onError).toHaveBeenCalledOnce()
+  expect(output()).toContain('"outcome":"failed"')
 })
 
 it("after a worker crashes in the effect, the event is retried only when that worker's time is up", async () => {
