@@ -153,7 +153,7 @@ export class ConsumerReport {
    */
   lateWrite(error: OutboxError, metadata: Metadata, giveUpSeconds: number | undefined): void {
     const fields = logged({ metadata })
-    this.#telemetry.info('A call on `tx` was refused, because its handler had returned', fields)
+    this.#telemetry.info(error.message, fields)
     ifUncaught(() => {
       this.#telemetry.error(
         `An event has lost a write. If \`outbox history\` shows it as handled, no retry or replay repairs that. ${error.message}`,

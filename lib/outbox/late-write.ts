@@ -1,6 +1,6 @@
 // A call on `tx` after its function has returned. The usual cause is `forEach(async …)` or a missing `await`.
 
-import { OutboxError } from '../errors.js'
+import { OutboxError, type OutboxErrorDetails } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { sharedState } from '../util/shared-state.js'
 
@@ -9,13 +9,16 @@ type NamedEvent = Pick<OutboxEvent, 'eventId' | 'eventType' | 'aggregateType' | 
 interface HandlerWatch {
   readonly event: NamedEvent
   /** Called for the transaction's first late call only. */
-  onLate: ((error: OutboxError) => void) | undefined
+  readonly onLate: (error: OutboxError) => void
 }
 
 /** The consumer's `outbox` can come from another copy of this package. */
 function watches(): WeakMap<object, HandlerWatch> {
   return sharedState('late write watches', () => new WeakMap())
 }
+
+/** The transactions and batches that have had a late call. */
+const reported: WeakSet<object> = new WeakSet()
 
 /** Says which event a handler's transaction belongs to, and who must hear of a write that it misses. */
 export function watchLateWrites(transaction: object, watch: HandlerWatch): void {
@@ -40,31 +43,60 @@ const ENDED =
 const FIX =
   'Await everything that writes or publishes. Instead of `forEach(async …)`, use `for … of` or `await Promise.all(…)`'
 
-/** Returns the error to throw. */
+/** Returns the error to throw. It also logs the call, because code that nobody awaits often swallows its errors. */
 export function reportLateWrite(
   transaction: EndedTransaction,
   { method, published, hasReturned }: LateCall,
 ): OutboxError {
   const watch = watches().get(transaction)
   const event = watch?.event ?? published ?? transaction.events[0]
-  const details = event && { eventId: event.eventId, eventType: event.eventType }
-  const isEmpty = transaction.actions.length + transaction.events.length === 0
-  if (!hasReturned || isEmpty) return new OutboxError('NO_TRANSACTION', ENDED, details)
+  if (!hasReturned) return new OutboxError('NO_TRANSACTION', ENDED, detailsOf(event))
 
   const what = `\`tx.${method}\` was called after the ${watch === undefined ? 'callback of `transact`' : 'handler'} had returned`
-  const forEvent =
-    event === undefined
-      ? ''
-      : `, for event \`${event.eventId}\` (\`${event.eventType}\` of ${event.aggregateType}/${event.aggregateId})`
   const result = watch === undefined ? '' : ', and the event then counts as handled'
   const error = new OutboxError(
     'NO_TRANSACTION',
-    `The transaction has ended: ${what}${forEvent}. The commit went ahead without this write${result}. ${FIX}`,
-    details,
+    `The transaction has ended: ${what}${forEvent(event)}. The commit went ahead without this write${result}. ${FIX}`,
+    detailsOf(event),
   )
-  if (watch?.onLate !== undefined) {
-    watch.onLate(error)
-    watch.onLate = undefined
+  reportOnce(transaction, error, watch?.onLate)
+  const isEmpty = transaction.actions.length + transaction.events.length === 0
+  return isEmpty ? new OutboxError('NO_TRANSACTION', ENDED, error.details) : error
+}
+
+/** Logs an event that was added to a batch after its items were taken. */
+export function reportLateEvent(batch: object, event: NamedEvent): void {
+  const message = `\`batch.add\` was called after \`items()\`${forEvent(event)}. Your transaction goes ahead without it. ${FIX}`
+  reportOnce(batch, new OutboxError('NO_TRANSACTION', message, detailsOf(event)))
+}
+
+/**
+ * For code that has no logger. This is not a warning, because a correct program can give a write up, as with the loser
+ * of a `Promise.race`. It goes to stderr, so that it stays out of a script's output.
+ */
+export function logLateWrite({ message, code, details, stack }: OutboxError): void {
+  const line = {
+    level: 'INFO',
+    message,
+    timestamp: new Date().toISOString(),
+    ...details,
+    errorCode: code,
+    stack: stack?.split('\n').slice(1).join('\n'),
   }
-  return error
+  process.stderr.write(`${JSON.stringify(line)}\n`)
+}
+
+function reportOnce(ended: object, error: OutboxError, report: HandlerWatch['onLate'] = logLateWrite): void {
+  if (reported.has(ended)) return
+  reported.add(ended)
+  report(error)
+}
+
+function detailsOf(event: NamedEvent | undefined): OutboxErrorDetails | undefined {
+  return event && { eventId: event.eventId, eventType: event.eventType }
+}
+
+function forEvent(event: NamedEvent | undefined): string {
+  if (event === undefined) return ''
+  return `, for event \`${event.eventId}\` (\`${event.eventType}\` of ${event.aggregateType}/${event.aggregateId})`
 }

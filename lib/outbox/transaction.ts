@@ -4,7 +4,7 @@ import type { OutboxEvent } from '../event/define-event.js'
 import { sharedState } from '../util/shared-state.js'
 import { warnOnce } from '../util/warn-once.js'
 import { AddedAction } from './added-action.js'
-import { reportLateWrite } from './late-write.js'
+import { reportLateEvent, reportLateWrite } from './late-write.js'
 
 /**
  * Collects the writes and events that commit together. They are sent in one request, after the function you passed to
@@ -214,11 +214,13 @@ export class EventBatch {
    * @throws OutboxError NO_TRANSACTION after `items()` was called, because no transaction would contain the event
    */
   add(...events: readonly OutboxEvent[]): this {
-    if (this.#taken)
+    if (this.#taken) {
+      if (events[0] !== undefined) reportLateEvent(this, events[0])
       throw new OutboxError(
         'NO_TRANSACTION',
         '`items()` was already called on this batch: add all events first, or start another batch',
       )
+    }
     this.#events.push(...events)
     return this
   }

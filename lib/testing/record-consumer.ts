@@ -10,6 +10,7 @@ import { type ConsumerSetup, consumerSetup } from '../consumer/setup/definition-
 import { DEFAULT_KEYS } from '../environment.js'
 import { OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
+import { logLateWrite } from '../outbox/late-write.js'
 import { Outbox } from '../outbox/outbox.js'
 import { silentTelemetry } from '../telemetry/sink.js'
 import { isObject } from '../util/guards.js'
@@ -197,10 +198,14 @@ function record(
   }
 }
 
-/** The recorder logs nothing. But a wrong guess gives the handler wrong values, so a test must show it. */
+/** The recorder logs nothing. But a wrong guess and a late write need not fail a test, so it must show them. */
 class RecorderReport extends ConsumerReport {
   override guessedTransform({ eventType }: Metadata): void {
     warnOnce('OUTBOX_GUESSED_TRANSFORM', `Event \`${eventType}\`: ${GUESSED_TRANSFORM}`)
+  }
+
+  override lateWrite(error: OutboxError): void {
+    logLateWrite(error)
   }
 }
 

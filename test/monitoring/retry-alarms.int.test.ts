@@ -23,10 +23,10 @@ const HANDLER = `
     ],
   })`
 
-it('the alarms of a consumer with retry fire on the metrics that it and its keeper emit', async () => {
+async function setUp(contents: string, inbox?: { effects: 'transaction' }) {
   const code = await mkdtemp(join(tmpdir(), 'outbox-retry-alarms-'))
   onTestFinished(() => rm(code, { recursive: true }))
-  const stdin = { contents: HANDLER, resolveDir: import.meta.dirname }
+  const stdin = { contents, resolveDir: import.meta.dirname }
   await build({ stdin, outfile: join(code, 'index.cjs'), bundle: true, platform: 'node' })
   const { cloud, outbox } = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.hours(1) } }),
@@ -37,6 +37,7 @@ it('the alarms of a consumer with retry fire on the metrics that it and its keep
         events: [thingHappened],
         retry: true,
         batchSize: 1,
+        inbox,
         handler: new LambdaFunction(stack, 'Handler', {
           runtime: Runtime.NODEJS_24_X,
           handler: 'index.handler',
@@ -61,7 +62,11 @@ it('the alarms of a consumer with retry fire on the metrics that it and its keep
     )
     return MetricAlarms.map(({ AlarmName = '' }) => AlarmName.replace(/^.*-[0-9A-F]{8}-/, '')).sort()
   }
+  return { cloud, s3, publish, firingAfter }
+}
 
+it('the alarms of a consumer with retry fire on the metrics that it and its keeper emit', async () => {
+  const { cloud, s3, publish, firingAfter } = await setUp(HANDLER)
   await publish('fails')
   expect(await firingAfter(14)).toEqual([])
   expect(await firingAfter(18)).toEqual(['consumer-failing'])
@@ -96,4 +101,30 @@ it('the alarms of a consumer with retry fire on the metrics that it and its keep
     'consumer-failing',
     'keeper-failing',
   ])
+})
+
+const FORGETS_AWAIT = `
+  import { createConsumer, on } from '../../lib/index.js'
+  import { thingHappened } from '../support/events.js'
+  export const handler = createConsumer({
+    inbox: { effects: 'transaction' },
+    events: [
+      on(thingHappened, ({ data }, tx) => {
+        const late = new Promise(setImmediate).then(() => tx.put({ Item: { pk: 'late' } }))
+        if (data.text === 'caught') late.catch(() => undefined)
+      }),
+    ],
+  })`
+
+it('a write that comes too late raises `consumer-failing`, unless its error is caught', async () => {
+  const { cloud, publish, firingAfter } = await setUp(FORGETS_AWAIT, { effects: 'transaction' })
+  const logged = (): string => cloud.logLines('Shop/Handler').join('\n')
+
+  await publish('caught')
+  expect(await firingAfter(6)).toEqual([])
+  expect(logged()).toMatch(/INFO.*caught.*without this write/)
+
+  await publish('uncaught')
+  expect(await firingAfter(6)).toEqual(['consumer-failing'])
+  expect(logged()).toMatch(/ERROR.*An event has lost a write.*uncaught/)
 })

@@ -24,7 +24,19 @@ afterEach(() => void vi.runAllTimers().useRealTimers())
 const forget = (work: () => void): Promise<unknown> =>
   new Promise(setImmediate).then(work).catch((error: unknown) => error)
 
-describe('a writer that forgets to await', () => {
+/** All that was written must be one line, which names the event, the fix and the late call, but no data. */
+function expectOneNote(): void {
+  expect(JSON.parse(output())).toMatchObject({
+    level: 'INFO',
+    message: expect.stringMatching(`${event.eventId}.*Order/o-1.*without.*for … of`),
+    ...namesEvent.details,
+    stack: expect.stringContaining('late-write.unit.test.ts'),
+  })
+  expect(output()).not.toContain('secret')
+  expect(warnings()).toEqual([])
+}
+
+describe('a writer that forgets to await, and swallows the error,', () => {
   it.each<[string, (tx: Transaction) => void, (tx: Transaction) => void]>([
     ['the event that is lost', (tx) => tx.put({ Item }), (tx) => tx.publish(event)],
     ['the event whose write is lost', (tx) => tx.publish(event), (tx) => tx.put({ Item })],
@@ -34,12 +46,39 @@ describe('a writer that forgets to await', () => {
       return { late: forget(() => tooLate(tx)) }
     })
     expect(await late).toMatchObject(namesEvent)
+    expectOneNote()
   })
 
   it('is told the event if the whole transaction stays empty', async () => {
     const { outbox } = recordOutbox()
     const { late } = await outbox.transact(() => ({ late: forget(() => outbox.enqueue(event)) }))
     expect(await late).toMatchObject({ details: namesEvent.details })
+    expectOneNote()
+  })
+
+  it('gets one line for all the late calls of a transaction', async () => {
+    const tx = await recordOutbox().outbox.transact((tx) => tx)
+    await Promise.all([forget(() => tx.publish(event)), forget(() => tx.put({ Item }))])
+    expectOneNote()
+  })
+
+  it('is told the event that a batch has missed', async () => {
+    const batch = recordOutbox().outbox.batch()
+    const late = forget(() => batch.add(event))
+    await batch.items()
+    expect(await late).toMatchObject({ code: 'NO_TRANSACTION' })
+    expectOneNote()
+  })
+
+  it('gets no line if its callback has thrown, because nothing commits', async () => {
+    let late: unknown
+    const failing = recordOutbox().outbox.transact((tx) => {
+      late = forget(() => tx.publish(event))
+      throw new RangeError()
+    })
+    await expect(failing).rejects.toThrow(RangeError)
+    expect(await late).toMatchObject({ code: 'NO_TRANSACTION' })
+    expect([output(), warnings()]).toEqual(['', []])
   })
 })
 
@@ -60,6 +99,7 @@ describe('a handler that forgets to await', () => {
     const { handlers, errors } = setUp()
     await recordConsumer(stock, form === 'with' ? () => handlers : handlers).deliver(event)
     expect(await errors()).toMatchObject([namesEvent, namesEvent])
+    expectOneNote()
   })
 
   it('is told of no commit if it has failed, as when one part of a `Promise.all` outlives another', async () => {
@@ -67,7 +107,7 @@ describe('a handler that forgets to await', () => {
     await expect(recordConsumer(stock, handlers).deliver(event)).rejects.toThrow(RangeError)
     const [error] = await errors()
     expect(error).toMatchObject({ code: 'NO_TRANSACTION', message: expect.not.stringContaining('without') })
-    expect(warnings()).toEqual([])
+    expect([output(), warnings()]).toEqual(['', []])
   })
 })
 
@@ -105,7 +145,7 @@ describe("a deployed handler's late call", () => {
     })
   }
 
-  const noted = { level: 'INFO' }
+  const noted = { level: 'INFO', message: expect.stringContaining('for … of') }
   const alarmed = ({ eventId }: typeof event): object[] => [
     { level: 'ERROR', outcome: 'failed', errorCode: 'NO_TRANSACTION', eventId },
     { service: 'queue', ConsumerRetryAge: DAY },
