@@ -27,6 +27,8 @@ class ContendedTable {
   readonly counts: Record<string, number> = {}
   /** When each transaction was sent. */
   readonly sentAt: number[] = []
+  /** When each item was last written. */
+  readonly endedAt: Record<string, number> = {}
   readonly #held = new Set<string>()
 
   readonly read = async (pk: string): Promise<number> => this.counts[pk] ?? 0
@@ -37,7 +39,7 @@ class ContendedTable {
       pk: String((Put?.Item ?? (Update ?? Delete ?? ConditionCheck)?.Key)?.['pk']),
       seen: (Put ?? Update)?.ExpressionAttributeValues?.[':seen'],
     }))
-    if (writes.some(({ pk }) => pk === 'hangs')) await new Promise(() => undefined)
+    if (writes.some(({ pk }) => pk.startsWith('hangs'))) await new Promise(() => undefined)
     const reasons = writes.map(({ pk, seen }) => {
       if (this.#held.has(pk)) return 'TransactionConflict'
       const isStale = seen !== undefined && seen !== (this.counts[pk] ?? 0)
@@ -48,6 +50,7 @@ class ContendedTable {
     await sleep(COMMIT)
     for (const { pk } of writes) {
       this.#held.delete(pk)
+      this.endedAt[pk] = Date.now()
       this.counts[pk] = (this.counts[pk] ?? 0) + 1
     }
   }
@@ -87,5 +90,6 @@ export async function runBatch(
   onTestFinished(() => void vi.useRealTimers())
   const response = handler(batch, { getRemainingTimeInMillis: () => timeout - Date.now() })
   await vi.runAllTimersAsync()
-  return { response: await response, errors, counts: table.counts, sentAt: table.sentAt }
+  const { counts, sentAt, endedAt } = table
+  return { response: await response, errors, counts, sentAt, endedAt }
 }

@@ -71,8 +71,39 @@ describe('commits that share an item', () => {
     })
   })
 
+  it('wait only two seconds in all, however many commits hang', async () => {
+    const { counts, sentAt } = await runBatch(hanging(9))
+    expect(counts['total']).toBe(1)
+    expect(sentAt.at(-1)).toBeLessThanOrEqual(2_000)
+  })
+
+  it('wait only two seconds in all for handlers that fail in every attempt', async () => {
+    const { counts, endedAt } = await runBatch(
+      async (tx, index) => {
+        if (index === 9) await sleep(1)
+        tx.update(add('total', index < 9 ? -1 : undefined))
+      },
+      { attempts: 10 },
+    )
+    expect(counts['total']).toBe(1)
+    expect(endedAt['total']).toBeLessThanOrEqual(2_000 + COMMIT)
+  })
+
+  it('still take turns after commits have hung that nobody waited for', async () => {
+    const { sentAt } = await runBatch(async (tx, index) => {
+      if (index >= 7) await sleep(5_000)
+      tx.update(add(index < 7 ? `hangs ${index}` : 'total'))
+    })
+    expect(sentAt.slice(7)).toEqual(inTurn(3, 5_000))
+  })
+
+  it('take turns for as long as their commits succeed', async () => {
+    const { sentAt } = await runBatch((tx) => tx.update(add('total')), { events: 300 })
+    expect(sentAt).toEqual(inTurn(300))
+  })
+
   it('wait less if the function has little time', async () => {
-    expect((await runBatch(hanging(9), { timeout: 3_000 })).counts['total']).toBe(1)
+    expect((await runBatch(hanging(9), { timeout: 2_000 })).counts['total']).toBe(1)
   })
 
   it('are not sent if the time ran out while they waited', async () => {

@@ -96,10 +96,12 @@ export class TransactionalInbox {
    */
   async handle(metadata: Metadata, effect: Effect, running?: Running): Promise<Handled> {
     const turn = running && this.#turnIn(running)
+    let handled: Handled | undefined
     try {
-      return await this.#commit(metadata, effect, turn)
+      handled = await this.#commit(metadata, effect, turn)
+      return handled
     } finally {
-      turn?.end()
+      turn?.end(handled?.kind === 'handled')
     }
   }
 

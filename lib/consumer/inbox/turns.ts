@@ -4,9 +4,12 @@
 import { identityOf, type KeysOfTables } from '../../outbox/preflight.js'
 import type { TransactItem } from '../../outbox/transaction.js'
 
-/** The longest turn in milliseconds. It covers a commit's retries, but not a call that hangs. */
-const MAX_TURN = 1_000
-/** Turns get shorter as the invocation's time runs out, so that the last commit in line is still sent. */
+/**
+ * How many milliseconds an invocation waits in all for turns that fail or hang. A turn gets half of what is left. At
+ * first, that covers a commit's retries, but not a call that hangs.
+ */
+const PATIENCE = 2_000
+/** Turns also get shorter as the invocation's time runs out, so that the last commit in line is still sent. */
 const SHARE_OF_TIME_LEFT = 1 / 4
 /** How long others wait for a handler that runs again, in milliseconds. That is enough for a few reads. */
 const MAX_RERUN = 250
@@ -14,13 +17,14 @@ const MAX_RERUN = 250
 /** A commit's place in the lines of all its items. */
 interface Place {
   readonly items: readonly string[]
-  readonly leave: () => void
+  readonly leave: (hasCommitted?: boolean) => void
 }
 
 /** The lines in which the commits of one invocation wait, one for each item. */
 export class Lines {
   /** False once a handler was too slow. If they are all slow, waiting for each would add up. */
   waitsForHandlers = true
+  #patience = PATIENCE
   readonly #timeLeft: () => number
   /** For each item, resolves when the last commit in its line has left. */
   readonly #last = new Map<string, Promise<void>>()
@@ -38,13 +42,11 @@ export class Lines {
    */
   async join(items: readonly string[], signal: AbortSignal, onLeft: () => void): Promise<Place> {
     const ahead = items.flatMap((item) => this.#last.get(item) ?? [])
-    let timer: NodeJS.Timeout | undefined
     let release: () => void
     const left = new Promise<void>((resolve) => {
       release = resolve
     })
-    const leave = (): void => {
-      clearTimeout(timer)
+    const leaveLines = (): void => {
       for (const item of items) if (this.#last.get(item) === left) this.#last.delete(item)
       onLeft()
       release()
@@ -53,11 +55,19 @@ export class Lines {
     if (ahead.length > 0) {
       await Promise.all(ahead)
       if (signal.aborted) {
-        leave()
+        leaveLines()
         throw signal.reason
       }
     }
-    timer = setTimeout(leave, Math.max(0, Math.min(MAX_TURN, this.#timeLeft() * SHARE_OF_TIME_LEFT)))
+    const start = performance.now()
+    const leave = (hasCommitted = false): void => {
+      clearTimeout(timer)
+      const isAwaited = items.some((item) => this.#last.get(item) !== left)
+      if (isAwaited && !hasCommitted) this.#patience -= performance.now() - start
+      leaveLines()
+    }
+    const limit = Math.min(this.#patience / 2, this.#timeLeft() * SHARE_OF_TIME_LEFT)
+    const timer = setTimeout(leave, Math.max(0, limit))
     return { items, leave }
   }
 }
@@ -101,8 +111,8 @@ export class Turn {
     }, MAX_RERUN)
   }
 
-  end(): void {
+  end(hasCommitted = false): void {
     clearTimeout(this.#rerunTimer)
-    this.#place?.leave()
+    this.#place?.leave(hasCommitted)
   }
 }
