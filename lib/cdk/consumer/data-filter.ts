@@ -85,10 +85,17 @@ function lacks(schema: unknown, [name, ...rest]: readonly string[]): boolean {
   if (Object.hasOwn(properties, name)) return lacks(properties[name], rest)
   if (patternProperties !== undefined) return false
   if (additionalProperties !== undefined) return additionalProperties === false
-  return Object.keys(properties).some((other) => spelling(other) === spelling(name))
+  return Object.keys(properties).some((other) => isMisspelling(name, other))
 }
 
-/** The same for names that differ only in case, in separators, or by doubled or swapped letters. */
+/** Whether two names differ only in case, in separators, by doubled letters, or by two swapped neighbours. */
+function isMisspelling(name: string, other: string): boolean {
+  const [given, known] = [spelling(name), spelling(other)]
+  const swapped = (at: number): string =>
+    given.slice(0, at) + given.charAt(at + 1) + given.charAt(at) + given.slice(at + 2)
+  return given === known || [...given].some((_, at) => swapped(at) === known)
+}
+
 function spelling(name: string): string {
-  return [...name.toLowerCase().replace(/[_-]|([a-z])(?=\1)/g, '')].sort().join('')
+  return name.toLowerCase().replace(/[_-]|([a-z])(?=\1)/g, '')
 }

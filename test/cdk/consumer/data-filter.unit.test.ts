@@ -9,6 +9,7 @@ const schema = z.object({
   by: z.union([z.strictObject({ card: z.string() }), z.strictObject({ iban: z.string() })]),
   labels: z.record(z.string(), z.string()),
   extra: z.looseObject({}),
+  item: z.string(),
   converted: z.string().transform((text) => ({ text })),
   'a.b': z.string(),
 })
@@ -51,7 +52,7 @@ describe("a consumer's `filter.data`", () => {
     expect(findings({ lines: { sku: ['a'] } }, [paid, lost], true)).toEqual([lacks('lines.sku', 'Lost')])
   })
 
-  it.each(['currency', 'total.amount'])(
+  it.each(['currency', 'total.amount', 'time'])(
     "gets only a note for %s, which the writer's schema may have",
     (path) => {
       expect(findings({ [path]: [1] })).toEqual([
