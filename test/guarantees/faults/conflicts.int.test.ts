@@ -2,13 +2,13 @@ import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { createConsumer, on, type Transaction } from 'serverless-outbox'
 import { eventBridgeEvent, sqsEvent } from 'serverless-outbox/testing'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../../support/events.js'
 import { capturedOutput } from '../../support/output.js'
 import { expectEachArrivedOnce, untilAllPublished } from '../set-up.js'
 
-capturedOutput()
+const output = capturedOutput()
 
 const TOTAL = { pk: 'TOTAL', sk: '-' }
 
@@ -25,24 +25,63 @@ async function setUp() {
   cloud.faults.inject({ service: 'dynamodb', kind: 'conflict' })
   const total = async () =>
     (await documents.send(new GetCommand({ TableName, Key: TOTAL, ConsistentRead: true }))).Item?.['n']
-  /** The next transaction commits, but keeps its items until this many calls have conflicted with it. */
-  const holdNext = (conflicts: number): void => {
+  const conflicts = (): number => cloud.faults.applied().length
+  /** The next transaction keeps its items, before or after it writes them, until this many calls have conflicted. */
+  const holdNext = (count: number, when: 'before' | 'after' = 'after'): void => {
+    const held = () => expect.poll(conflicts, { timeout: 60_000, interval: 5 }).toBeGreaterThanOrEqual(count)
     const stop = cloud.intercept(async ({ operation }, next) => {
       if (operation !== 'TransactWriteItems') return next()
       stop()
+      if (when === 'before') await held()
       const response = await next()
-      await expect
-        .poll(() => cloud.faults.applied().length, { timeout: 60_000, interval: 5 })
-        .toBeGreaterThanOrEqual(conflicts)
+      await held()
       return response
     })
   }
-  return { ...setup, total, holdNext }
+  return { ...setup, total, holdNext, conflicts }
 }
+
+it('a writer that conflicts sends its transaction again, and runs its callback once', async () => {
+  const setup = await setUp()
+  const { cloud, outbox, ledger, total, holdNext, conflicts } = setup
+  const work = vi.fn((tx: Transaction) => {
+    const event = thing('a')
+    addOne(tx)
+    tx.publish(event)
+    return event.eventId
+  })
+  holdNext(1)
+  const eventIds = await Promise.all([outbox.transact(work), outbox.transact(work)])
+
+  expect(conflicts()).toBeGreaterThan(0)
+  expect(work).toHaveBeenCalledTimes(2)
+  expect(await total()).toBe(2)
+  for (const eventId of eventIds) ledger.acknowledge(eventId)
+  await cloud.clock.advance('30s')
+  await expectEachArrivedOnce(setup, 2)
+})
+
+it('a repeat that conflicts with its first request gets that result, without `attempts`', async () => {
+  const { outbox, total, holdNext, conflicts } = await setUp()
+  const request = (result: string) =>
+    outbox.transact(
+      (tx) => {
+        addOne(tx)
+        return result
+      },
+      { idempotency: { key: 'k', input: 'add' } },
+    )
+  holdNext(1, 'before')
+  const [first, second] = await Promise.all([request('one'), request('other')])
+
+  expect(conflicts()).toBeGreaterThan(0)
+  expect(second).toBe(first)
+  expect(await total()).toBe(1)
+})
 
 it('requests that conflict with each other and with their repeats have one effect and one event each', async () => {
   const setup = await setUp()
-  const { outbox, ledger, total, holdNext } = setup
+  const { outbox, ledger, total, holdNext, conflicts } = setup
   const request = (key: string) =>
     outbox.transact(
       (tx) => {
@@ -56,6 +95,7 @@ it('requests that conflict with each other and with their repeats have one effec
   holdNext(10)
   const results = await Promise.all([...'abcde'].map((key) => Promise.all([key, key, key].map(request))))
 
+  expect(conflicts()).toBeGreaterThanOrEqual(10)
   expect(results.map((repeats) => new Set(repeats).size)).toEqual([1, 1, 1, 1, 1])
   expect(await total()).toBe(5)
   for (const eventId of new Set(results.flat())) ledger.acknowledge(eventId)
@@ -81,7 +121,7 @@ it.each([1, 3])(
 )
 
 it('workers that conflict on an inbox record, a position and a total handle each event once', async () => {
-  const { documents: client, tableName, total, holdNext } = await setUp()
+  const { documents: client, tableName, total, holdNext, conflicts } = await setUp()
   const worker = () =>
     createConsumer({
       name: 'Totals',
@@ -97,5 +137,50 @@ it('workers that conflict on an inbox record, a position and a total handle each
   if (responses.some(({ batchItemFailures }) => batchItemFailures.length > 0))
     await worker()(sqsEvent(events))
 
+  expect(conflicts()).toBeGreaterThanOrEqual(4)
   expect(await total()).toBe(events.length)
+})
+
+it('an event whose inbox record conflicts in every try stays in the queue', async () => {
+  const { documents: client, tableName, total, holdNext } = await setUp()
+  const worker = () =>
+    createConsumer({
+      name: 'Totals',
+      inbox: { effects: 'transaction', tableName, client },
+      events: [on(thingHappened, (_, tx) => addOne(tx))],
+    })
+  const batch = sqsEvent([eventBridgeEvent(thing('a'))])
+  holdNext(6, 'before')
+  const responses = await Promise.all([worker()(batch), worker()(batch)])
+
+  // The other worker's commit could still have failed, so a conflict does not prove a duplicate.
+  expect(responses.map(({ batchItemFailures }) => batchItemFailures.length).toSorted()).toEqual([0, 1])
+  expect(await total()).toBe(1)
+})
+
+it("ten events that read and change one item succeed in one delivery with the guide's `attempts`", async () => {
+  const { documents: client, tableName, total, conflicts } = await setUp()
+  const handler = createConsumer({
+    name: 'Totals',
+    inbox: { effects: 'transaction', tableName, client },
+    attempts: 10,
+    events: [
+      on(thingHappened, async (_, tx) => {
+        const seen = (await total()) ?? 0
+        tx.update({
+          Key: TOTAL,
+          UpdateExpression: 'SET n = :next',
+          ConditionExpression: 'attribute_not_exists(n) OR n = :seen',
+          ExpressionAttributeValues: { ':seen': seen, ':next': seen + 1 },
+        })
+      }),
+    ],
+  })
+  const response = await handler(sqsEvent([...'abcdefghij'].map((id) => eventBridgeEvent(thing(id)))))
+
+  expect(response.batchItemFailures).toEqual([])
+  expect(await total()).toBe(10)
+  expect(conflicts()).toBe(0)
+  expect(output()).toContain('EventsHandled')
+  expect(output()).not.toMatch(/ERROR|WARN|Failed/)
 })
