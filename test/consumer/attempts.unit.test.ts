@@ -45,8 +45,10 @@ describe('events of a batch that read and change one item', () => {
   it('do not wait long for a handler that hangs in its second run', async () => {
     const hanging: Handle = async (tx, index, read) =>
       index === 1 && (await read('total')) > 0 ? sleep(60_000) : readAndChange(tx, index, read)
-    const result = await runBatch(hanging, { attempts: 10, timeout: 2_000 })
+    const result = await runBatch(hanging, { attempts: 10 })
     expect(result).toMatchObject({ response: failures(1), counts: { total: 9 } })
+    // The turn itself would last a second.
+    expect(result.endedAt['total']).toBeLessThan(1_000)
   })
 })
 
