@@ -18,6 +18,14 @@ export const OUTBOX_PROPS: ChaosStack['props'] = {
   archive: true,
 }
 
+/** The consumers that get a new queue, and so a new rule or subscriber. */
+export function newlyConnected(before: Shapes, after: Shapes): ConsumerName[] {
+  return CONSUMERS.filter((name) => {
+    const [was, is] = [before[name], after[name]]
+    return is.isRemoved !== true && (was.isRemoved === true || was.id !== is.id || was.fifo !== is.fifo)
+  })
+}
+
 export function addShapedConsumers(shapes: Shapes, seed: number): AddTargets {
   return async (outbox, bundle) => {
     for (const name of CONSUMERS) await addChaosConsumer(outbox, bundle, name, { ...shapes[name], seed })

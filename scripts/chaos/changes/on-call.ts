@@ -6,6 +6,7 @@ import {
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
 import type { Diagnosis } from '../../../cli/commands/doctor/doctor.js'
+import { DOUBTS } from '../../../cli/commands/shared/deployment/owed.js'
 import { hasSubscribers, setConnected } from '../connection.js'
 import { pathsOf } from '../consumers.js'
 import type { ConsumerName } from '../protocol.js'
@@ -19,6 +20,22 @@ const FIX = /`(?:npx )?outbox ((?:resume|recover|redrive)\b[^`]*)`/
 /** The value of `consumer-stalled` if a rule or subscriber is switched off. */
 const DISCONNECTED = 4
 
+/** When a deployment began and ended, in ISO 8601. */
+export interface Window {
+  readonly began: string
+  readonly ended: string
+}
+
+/**
+ * The replays that send what `verify --resend` does not. It prints the one for earlier events. For a consumer without a
+ * definition it cannot tell, so the operator replays what came after the deployment, which no other code has handled.
+ */
+export function replaysAfter(printed: readonly string[], consumerName: string, { ended }: Window): string[] {
+  const replays = printed.flatMap((line) => /^ +outbox (replay .*)$/.exec(line)?.[1] ?? [])
+  if (replays.length > 0 || !printed.some((line) => line.includes(DOUBTS.handlers))) return replays
+  return [`replay --to ${consumerName} --subscribed --since ${ended}`]
+}
+
 export interface OnCallOptions {
   /** The construct ID that a consumer has now. */
   readonly idOf: (consumer: ConsumerName) => string
@@ -30,7 +47,7 @@ export interface OnCallOptions {
   readonly log: (line: string) => void
 }
 
-/** The run's operator. They know the consumers' names, and do only what an alarm, its runbook or `doctor` says. */
+/** The run's operator. They know the consumers' names, and do only what the manual, an alarm or a command says. */
 export class OnCall {
   /** How many commands they ran to fix something. */
   fixes = 0
@@ -55,6 +72,15 @@ export class OnCall {
     const problems = findings.filter(({ result }) => result === 'problem')
     this.doctor = { code, problems: problems.map(({ what, mend }) => `${what} → ${mend}`) }
     this.#advice = problems.flatMap(({ mend = '' }) => FIX.exec(mend)?.[1] ?? [])
+  }
+
+  /**
+   * A new rule or subscriber can miss its first events, and no alarm finds those. They check only this consumer and this
+   * deployment, so that `verify` cannot hide a repair of the runbook that fails.
+   */
+  async verify(consumerName: string, window: Window): Promise<void> {
+    const printed = await this.#fix(`verify --resend --consumer ${consumerName} --since ${window.began}`)
+    for (const replay of replaysAfter(printed, consumerName, window)) await this.#fix(replay)
   }
 
   /** An alarm notifies only when it begins to ring. After that, they go on until `doctor` gives no more commands. */
@@ -114,9 +140,11 @@ export class OnCall {
     }
   }
 
-  async #fix(command: string): Promise<void> {
+  /** Returns what the command printed. */
+  async #fix(command: string): Promise<readonly string[]> {
     const { code, lines } = await runOutbox(this.#cloud, `${command} --yes`)
     this.#fixed(`outbox ${command}${code === 0 ? '' : `, which exits ${code}: ${lines.at(-1)}`}`)
+    return lines
   }
 
   #fixed(what: string): void {

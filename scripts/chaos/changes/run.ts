@@ -15,7 +15,7 @@ import {
   PROMISES,
   type Waiting,
 } from './checks.js'
-import { addShapedConsumers, FIRST_SHAPES, type Shapes } from './consumers.js'
+import { addShapedConsumers, FIRST_SHAPES, newlyConnected, type Shapes } from './consumers.js'
 import { OnCall } from './on-call.js'
 import { type Deployment, planRounds, type Round } from './plan.js'
 import { Saboteur } from './saboteur.js'
@@ -29,6 +29,8 @@ const LOAD_AT = [0, 10, 40]
 const WAVES_PER_ROUND = LOAD_AT.length + 4
 /** How long the operator has until everything is handled and every alarm has ended. Minutes. */
 const MAX_RECOVERY = 180
+/** How long the operator gives a new rule or subscriber before they run `verify`. Minutes. */
+const VERIFY_AFTER = 2
 
 /** An event is written after each change to one of these, so that events meet every state in between. */
 const ROUTING = /Rule|Subscriber|EventSourceMapping|QueuePolicy|Function$/
@@ -148,15 +150,18 @@ export class ChangesRun {
     })
   }
 
-  /** Deploys under load, and runs `doctor` afterwards, as the manual says. */
+  /** Deploys under load, and runs `doctor` and `verify` afterwards, as the manual says. */
   async #deploy(shapes: Shapes): Promise<void> {
     const writes = this.#nextWave()
     const writeOne = async ({ type }: ResourceChange): Promise<void> => {
       if (ROUTING.test(type) && writes.length > 0) await this.#write(writes.splice(0, 1))
     }
     const before = await this.#tracker.effects()
+    const connected = newlyConnected(this.#shapes, shapes)
+    const began = this.#time()
     this.#tracker.deploying(shapes)
     await this.#chaos.deploy(addShapedConsumers(shapes, this.#options.seed), writeOne)
+    const ended = this.#time()
     this.#shapes = shapes
     this.#deployments += 1
     this.#tracker.deployed(shapes)
@@ -164,6 +169,8 @@ export class ChangesRun {
     this.#judge.deployed(before, await this.#tracker.effects())
     await this.#onCall.examine()
     await this.#check()
+    if (connected.length > 0) await this.#cloud.clock.advance(VERIFY_AFTER * MINUTE)
+    for (const consumer of connected) await this.#onCall.verify(this.#nameOf(consumer), { began, ended })
   }
 
   /** Switches things off, and lets the promised times run out. */
@@ -238,6 +245,10 @@ export class ChangesRun {
     const events = Math.ceil((this.#options.events - this.#tracker.committed) / this.#wavesLeft)
     this.#wavesLeft -= 1
     return this.#load.take(events).map((write) => ({ ...write, dueInSeconds: undefined }))
+  }
+
+  #time(): string {
+    return new Date(this.#cloud.clock.now()).toISOString()
   }
 
   #consumerNamed(consumerName: string | undefined): ConsumerName | undefined {

@@ -1,13 +1,13 @@
 import type { LocalCloud, RecordedCall } from 'serverless-outbox/local'
 import { groupBy } from '../../../lib/util/collections.js'
 import { sentMessages } from '../../../local/cloud/recording/spy-log.js'
-import { MINUTE, SECOND } from '../../../local/cloud/time/clock.js'
-import { hasSubscribers } from '../connection.js'
+import { MINUTE } from '../../../local/cloud/time/clock.js'
 import { effectsOf, pathsOf } from '../consumers.js'
 import { committedEvents, eventIdOf } from '../parse-calls.js'
 import { byConsumer, CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 import type { Effects, Place, Waiting } from './checks.js'
 import type { Shapes } from './consumers.js'
+import { Debts } from './debts.js'
 
 /** An event's arrival in a queue or a bucket. */
 interface Arrival {
@@ -26,9 +26,6 @@ interface Resource {
   readonly deadLetterQueue?: string
 }
 
-/** For this long, a new subscriber in the local cloud misses events, as one on AWS can. */
-const ACTIVATION = 30 * SECOND
-
 const KINDS = {
   Queue: 'queue',
   DeadLetterQueue: 'dead letters',
@@ -42,17 +39,15 @@ const KINDS = {
  * because the alarms would take that for progress.
  */
 export class Tracker {
-  /** When each event was committed, and which consumers were deployed at that time. */
-  readonly #committed = new Map<string, { readonly at: number; readonly owedBy: readonly ConsumerName[] }>()
+  /** When each event was committed. */
+  readonly #committed = new Map<string, number>()
   readonly #accepted = new Map<string, number>()
   /** By event ID, oldest first. */
   readonly #arrivals = new Map<string, Arrival[]>()
   readonly #resources = new Map<string, Resource>()
-  /** A consumer that was added again is owed events only once its subscriber is active. A replaced one is owed all. */
-  readonly #owedFrom = byConsumer(() => 0)
+  readonly #debts = new Debts()
   readonly #cloud: LocalCloud
   readonly #depth: (queueUrl: string) => Promise<number>
-  #subscribed: readonly ConsumerName[] = []
   #shapes: Shapes | undefined
 
   constructor(cloud: LocalCloud, depth: (queueUrl: string) => Promise<number>) {
@@ -60,7 +55,7 @@ export class Tracker {
     this.#depth = depth
     cloud.listen({
       onCall: (call) => this.#onCall(call),
-      onEvent: ({ detailText }) => this.#accepted.set(eventIdOf(detailText) ?? '', cloud.clock.now()),
+      onEvent: ({ detailText }) => this.#onPublished(eventIdOf(detailText) ?? ''),
     })
   }
 
@@ -68,21 +63,17 @@ export class Tracker {
     return this.#committed.size
   }
 
-  /** A consumer that is being removed is no longer owed new events. It still has to handle those that reach its queue. */
   deploying(shapes: Shapes): void {
-    this.#subscribed = this.#subscribed.filter((name) => shapes[name].isRemoved !== true)
+    this.#debts.deploying(shapes)
   }
 
   deployed(shapes: Shapes): void {
-    for (const name of CONSUMERS)
-      if (this.#shapes?.[name].isRemoved === true && hasSubscribers(this.#cloud))
-        this.#owedFrom[name] = this.#cloud.clock.now() + ACTIVATION
     this.#shapes = shapes
-    this.#subscribed = CONSUMERS.filter((name) => shapes[name].isRemoved !== true)
+    this.#debts.deployed(shapes)
     for (const [ref, resource] of this.#resources)
       this.#resources.set(ref, { ...resource, place: { kind: 'leftover', resource: nameOf(ref) } })
     const running = ['AWS::SQS::Queue', 'AWS::S3::Bucket'].flatMap((type) => this.#cloud.resources(type))
-    for (const consumer of this.#subscribed) {
+    for (const consumer of CONSUMERS.filter((name) => shapes[name].isRemoved !== true)) {
       const { id = consumer, consumerName = consumer } = shapes[consumer]
       const deadLetters = this.#cloud.physicalId(pathsOf(consumer, id).deadLetterQueue)
       for (const [child, kind] of Object.entries(KINDS)) {
@@ -113,9 +104,10 @@ export class Tracker {
       const handled = new Set(effects[consumer].map(({ eventId }) => eventId))
       const unhandled = [...this.#committed].filter(([eventId]) => !handled.has(eventId))
       await this.#noticeMoves(unhandled.flatMap(([eventId]) => this.#latest(eventId, consumer) ?? []))
-      for (const [eventId, { at, owedBy }] of unhandled) {
+      for (const [eventId, at] of unhandled) {
         const arrival = this.#latest(eventId, consumer)
-        if (arrival === undefined && !owedBy.includes(consumer)) continue
+        // A consumer also has to handle any other event that reaches its queue.
+        if (arrival === undefined && !this.#debts.isOwed(eventId, consumer)) continue
         const accepted = this.#accepted.get(eventId)
         const { consumerName = consumer } = this.#shapes?.[consumer] ?? {}
         const place: Place =
@@ -148,14 +140,19 @@ export class Tracker {
     }
   }
 
+  #onPublished(eventId: string): void {
+    this.#accepted.set(eventId, this.#cloud.clock.now())
+    this.#debts.note(eventId)
+  }
+
   #onCall(call: RecordedCall): void {
     const { operation, input, errorCode } = call
     if (errorCode !== undefined) return
-    if (operation === 'TransactWriteItems') {
-      const at = this.#cloud.clock.now()
-      const owedBy = this.#subscribed.filter((name) => at >= this.#owedFrom[name])
-      for (const [eventId] of committedEvents(input)) this.#committed.set(eventId, { at, owedBy })
-    }
+    if (operation === 'TransactWriteItems')
+      for (const [eventId] of committedEvents(input)) {
+        this.#committed.set(eventId, this.#cloud.clock.now())
+        this.#debts.note(eventId)
+      }
     // A kept letter's key has the ID of its event.
     if (operation === 'PutObject')
       for (const part of String(input['Key']).split('_')) this.#arrive(part, String(input['Bucket']))
