@@ -9,20 +9,26 @@ import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { shellWords } from '../../support/docs/shell.js'
-import type { ConsumerSpec, Written } from './definitions.js'
+import type { ConsumerSpec, Request, Written } from './definitions.js'
 import { commandsIn, DEPLOY, setUpVersions, type Version } from './set-up.js'
 
 vi.setConfig({ testTimeout: 180_000 })
 
+const FAILURES = 'docs/guide/04-failures.md'
 const CHANGE = 'docs/guide/09-change.md'
 const OPERATE = 'docs/guide/10-operate.md'
 const LEFTOVERS = 'docs/leftovers.md'
 
-const mail: ConsumerSpec = { name: 'Mail', log: 'mail', types: ['OrderPlaced', 'PaymentDue'] }
+const mail: ConsumerSpec = {
+  name: 'Mail',
+  log: 'mail',
+  types: ['OrderPlaced', 'PaymentDue', 'CustomerRegistered'],
+}
 let version: Version = {
   source: 'shop.orders',
   type: 'OrderNoted',
   reminder: 'PaymentDue',
+  schemaVersion: 1,
   shipping: { name: 'Shipping', log: 'shipping', types: ['OrderPlaced', 'OrderNoted'], order: 'fromFirst' },
   others: [mail],
 }
@@ -44,14 +50,22 @@ beforeEach(async () => {
   vi.spyOn(systemClock, 'sleep').mockImplementation(async (time) => void (await cloud.clock.advance(time)))
 })
 
-const written: Written[] = []
+/** The events that must take effect. */
+let written: (Written & { readonly at: number })[] = []
 let order = 41
+
+/** @returns the ID of its first event */
+async function request(input: Request): Promise<string> {
+  const result = await cloud.invoke('Shop/Orders', input)
+  if (result.kind !== 'success') throw new Error(JSON.stringify(result))
+  const events = result.payload as [Written, ...Written[]]
+  written.push(...events.map((event) => ({ ...event, at: cloud.clock.now() })))
+  return events[0].eventId
+}
 
 async function write(remindAt?: number): Promise<void> {
   order += 1
-  const result = await cloud.invoke('Shop/Orders', { order, remindAt })
-  if (result.kind !== 'success') throw new Error(JSON.stringify(result))
-  written.push(...(result.payload as Written[]))
+  await request({ order, remindAt })
 }
 
 /** The logical IDs that the last deployment changed, in order. */
@@ -68,12 +82,17 @@ async function deploy(change: Partial<Version>): Promise<void> {
   })
 }
 
-/** Answers every question with yes. @returns all that the command printed */
-async function type(command: string, code = 0): Promise<string> {
+/** Answers every question with yes. */
+async function attempt(command: string): Promise<{ code: number; printed: string }> {
   const words = [...shellWords(command).slice(2), '--endpoint-url', cloud.endpoint, '--region', cloud.region]
   const result = await runCli(words, async () => 'y')
-  const printed = `$ ${command}\n${result.out}${result.error}`
-  expect(result.code, printed).toBe(code)
+  return { code: result.code, printed: `$ ${command}\n${result.out}${result.error}` }
+}
+
+/** @returns all that the command printed */
+async function type(command: string, expectedCode = 0): Promise<string> {
+  const { code, printed } = await attempt(command)
+  expect(code, printed).toBe(expectedCode)
   expect(printed).not.toMatch(/lack permission|not authorized|^unknown /m)
   return printed
 }
@@ -96,10 +115,11 @@ async function follow(page: string, heading: string, change?: Partial<Version>):
 /** Every consumer has had one effect for each event of its types, in its aggregate's order. */
 async function expectEachOnce(): Promise<void> {
   await cloud.clock.advance('30s')
-  for (const { log, types } of [version.shipping, ...version.others]) {
+  for (const { log, types, until = Number.POSITIVE_INFINITY } of [version.shipping, ...version.others]) {
     const expected: Record<string, string[]> = {}
-    for (const { aggregateId, eventId, eventType } of written)
-      if (types.includes(eventType)) expected[aggregateId] = [...(expected[aggregateId] ?? []), eventId]
+    for (const { aggregateId, eventId, eventType, at } of written)
+      if (types.includes(eventType) && at < until)
+        expected[aggregateId] = [...(expected[aggregateId] ?? []), eventId]
     const { Items = [] } = await documents.query({
       TableName: cloud.physicalId('Shop/Shipments'),
       KeyConditionExpression: 'pk = :log',
@@ -108,6 +128,20 @@ async function expectEachOnce(): Promise<void> {
     expect(Items).not.toEqual([])
     expect(Object.fromEntries(Items.map(({ sk, seen }) => [sk, seen])), log).toEqual(expected)
   }
+}
+
+/** Looks at two dead letters, drops the second, and redrives the first. */
+async function clearDeadLetters(
+  [list = '', redrive = '', drop = '']: string[],
+  [kept, dropped]: [string, string],
+): Promise<void> {
+  await write()
+  const listed = await type(list)
+  for (const eventId of [kept, dropped]) expect(listed).toContain(eventId)
+  await type(`${drop.replace('<eventId>', dropped)} ${/--stack \S+( --consumer \S+)?/.exec(list)?.[0]}`)
+  written = written.filter(({ eventId }) => eventId !== dropped)
+  await write()
+  await type(redrive)
 }
 
 it('the checks pass after the first deployment', async () => {
@@ -138,6 +172,39 @@ it('the events of a purged queue are found and sent again', async () => {
   await expectEachOnce()
 })
 
+it("you can list, drop and redrive a consumer's dead letters", async () => {
+  const rejectedUntil = cloud.clock.now() + 20_000
+  const register = (customer: string) => request({ customer, rejectedUntil })
+  const letters: [string, string] = [await register('c1'), await register('c2')]
+  await cloud.clock.advance('30s')
+  await clearDeadLetters(commandsIn(FAILURES, 'Dead letters'), letters)
+  await expectEachOnce()
+})
+
+it("the same commands work on the outbox's dead letters without `--consumer`", async () => {
+  const caller = 'Shop/Outbox/Relay'
+  cloud.faults.inject({
+    service: 'events',
+    operation: 'PutEvents',
+    caller,
+    kind: 'partial',
+    code: 'MalformedDetail',
+  })
+  const letters: [string, string] = [await request({ customer: 'c3' }), await request({ customer: 'c4' })]
+  await cloud.clock.advance('30s')
+  cloud.faults.clear()
+  const commands = commandsIn(FAILURES, 'Dead letters').map((line) => line.replace(' --consumer Mail', ''))
+  await clearDeadLetters(commands, letters)
+  await cloud.clock.advance('5m')
+  await expectEachOnce()
+})
+
+it('events get a new version, and a consumer that is deployed after the writer catches up', async () => {
+  const printed = await follow(CHANGE, 'Change an event', { schemaVersion: 2 })
+  expect(printed).toContain('Every published event is accounted for')
+  await expectEachOnce()
+})
+
 it('one release adds an event type, and the writer goes live last', async () => {
   const shipping = { ...version.shipping, types: [...version.shipping.types, 'OrderPaid'] }
   await follow(CHANGE, 'Add an event type', { type: 'OrderPaid', shipping })
@@ -164,9 +231,45 @@ it("a consumer's queues are replaced", async () => {
   await expectEachOnce()
 })
 
+it("a consumer's `effects` change, and a replay repeats nothing", async () => {
+  const others = version.others.map((one) => ({ ...one, effects: 'outside' as const }))
+  await follow(CHANGE, 'Replace or remove a consumer', { others })
+  expect(await follow(CHANGE, 'Change `effects`')).toMatch(/Left out: .*\d+ handled, 1 dropped/)
+  await expectEachOnce()
+})
+
+it('a temporary consumer corrects past events once, and is removed', async () => {
+  const { others } = version
+  const repair: ConsumerSpec = {
+    name: 'Repair',
+    log: 'repair',
+    types: ['OrderPlaced'],
+    until: cloud.clock.now(),
+  }
+  await cloud.clock.advance('10m')
+  await follow(OPERATE, 'Correct past events', { others: [...others, repair] })
+  await expectEachOnce()
+  await follow(CHANGE, 'Replace or remove a consumer', { others })
+  await expectEachOnce()
+})
+
 it('a new view is built from past events', async () => {
   const view: ConsumerSpec = { name: 'OrderList', log: 'list', types: ['OrderPaid'], order: 'fromFirst' }
   await follow(OPERATE, 'Build a view from past events', { others: [...version.others, view] })
+  await expectEachOnce()
+})
+
+it("the on-call role can erase a person's events only with the grants for that", async () => {
+  const eventId = await request({ customer: '42' })
+  await cloud.clock.advance('30s')
+  const [erase = ''] = commandsIn(OPERATE, "Erase a person's data")
+  const history = 'npx outbox history Customer/42 --stack Shop'
+  expect(await attempt(erase)).toMatchObject({ code: 1, printed: expect.stringContaining('grantErase') })
+  expect(await type(history)).toContain(eventId)
+
+  await deploy({ mayErase: true })
+  await follow(OPERATE, "Erase a person's data")
+  expect((await attempt(history)).printed).not.toContain(eventId)
   await expectEachOnce()
 })
 

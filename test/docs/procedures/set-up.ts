@@ -5,13 +5,14 @@ import { join } from 'node:path'
 import { App, Duration, Stack, Tags } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus } from 'aws-cdk-lib/aws-events'
+import { type IRole, ManagedPolicy } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { EmailSubscription } from 'aws-cdk-lib/aws-sns-subscriptions'
 import { build } from 'esbuild'
 import type { ConsumerDefinition } from 'serverless-outbox'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { codeBlocks } from '../../support/docs/pages.js'
@@ -26,11 +27,15 @@ export interface Version {
   /** The types that the writer gives an order's second event, and a reminder. */
   readonly type: string
   readonly reminder: string
+  /** Of all event types. */
+  readonly schemaVersion: number
   /** The guide's own consumer. */
   readonly shipping: ConsumerSpec
   /** The consumers in the stack `Team`. */
   readonly others: readonly (ConsumerSpec & { readonly fifo?: true })[]
   readonly tag?: string
+  /** Whether the on-call role also has the grants for `erase`. */
+  readonly mayErase?: true
 }
 
 /** The commands below a heading, up to the next one: those in blocks, and those in the text. */
@@ -68,7 +73,7 @@ export async function setUpVersions(): Promise<(version: Version) => string> {
 }
 
 function addStacks(app: App, version: Version, code: string): void {
-  const { source, type, reminder, shipping, others, tag } = version
+  const { source, type, reminder, schemaVersion, shipping, others, tag, mayErase } = version
   const [shop, team] = [new Stack(app, 'Shop'), new Stack(app, 'Team')]
   const shipments = new TableV2(shop, 'Shipments', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
@@ -76,19 +81,24 @@ function addStacks(app: App, version: Version, code: string): void {
     timeToLiveAttribute: 'expiresAt',
   })
   const functionIn = (stack: Stack, id: string, environment: Record<string, string>) =>
-    handlerFunction(stack, id, { code: Code.fromAsset(code), timeout: Duration.seconds(30), environment })
+    handlerFunction(stack, id, {
+      code: Code.fromAsset(code),
+      timeout: Duration.seconds(30),
+      environment: { ...environment, SCHEMA_VERSION: String(schemaVersion) },
+    })
   const handlerOf = (stack: Stack, spec: ConsumerSpec) => {
     const handler = functionIn(stack, `${spec.name}Function`, { SPEC: JSON.stringify(spec) })
     shipments.grant(handler, 'dynamodb:UpdateItem')
     return handler
   }
+  // The local cloud gives out only the credentials of functions.
+  const onCallRole = handlerFunction(shop, 'OnCall').role as IRole
   const outbox = runGuide(shop, {
     ordersFunction: functionIn(shop, 'Orders', { TYPE: type, REMINDER: reminder }),
     shippingFunction: handlerOf(shop, shipping),
     shipping: definitionOf(shipping),
     shipments,
-    // The local cloud gives out only the credentials of functions.
-    onCallRole: handlerFunction(shop, 'OnCall').role,
+    onCallRole,
     outboxProps: {
       source,
       eventBus: new EventBus(shop, 'Bus', { eventBusName: 'shop', kmsKey: new Key(shop, 'Key') }),
@@ -98,6 +108,12 @@ function addStacks(app: App, version: Version, code: string): void {
   for (const { fifo, ...spec } of others) {
     const props = { scope: team, handler: handlerOf(team, spec), inbox: { table: shipments }, fifo }
     outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), props)
+  }
+  if (mayErase) {
+    const consumersIn = ({ node }: Stack) => node.findAll().filter((one) => one instanceof OutboxConsumer)
+    for (const one of [outbox, ...consumersIn(shop)]) one.grantErase(onCallRole)
+    const policy = new ManagedPolicy(team, 'Erase', { roles: [onCallRole] })
+    for (const consumer of consumersIn(team)) consumer.grantErase(policy)
   }
   if (tag !== undefined) Tags.of(outbox.relayMapping).add('commit', tag)
 }
