@@ -252,9 +252,9 @@ export class TransactionalOutbox extends OutboxMetrics {
   }
 
   /**
-   * Lets a role run every command but `outbox erase`, and read the functions' logs. It covers all consumers of this outbox
-   * in the app, also those that you add later or in other stacks. Each of those stacks gets managed policies for the role.
-   * The role can read, send and delete events, and reaches as far as `grantRecover`.
+   * Lets a role run the runbook's commands, but not `outbox erase`, and read the functions' logs. It covers all consumers
+   * of this outbox in the app, also those that you add later or in other stacks. Each of those stacks gets managed
+   * policies for the role. The role can read, send and delete events, and reaches as far as `grantRecover`.
    *
    * @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account
    */
