@@ -1,14 +1,13 @@
 // The local cloud's clock can be moved forward. Its rows, metrics and stack events then lie in this machine's future.
 
-import { request } from 'node:http'
 import { shiftSystemClock } from '../../lib/util/clock.js'
 import { LOOPBACK, localFolder, readRunningCloud } from './running-cloud.js'
 
 const TIMEOUT = 5_000
 
 /**
- * Runs the command by the clock of the local cloud that `--local`, `--endpoint-url` or AWS_ENDPOINT_URL names. It looks for the flags itself,
- * because parsing the command line already turns `--since 1h` into a time.
+ * Runs the command by the clock of the local cloud that `--local`, `--endpoint-url` or AWS_ENDPOINT_URL names. It looks for
+ * the flags itself, because parsing the command line already turns `--since 1h` into a time.
  */
 export async function withLocalClock<T>(args: readonly string[], command: () => Promise<T>): Promise<T> {
   const endpoint = await localEndpoint(args)
@@ -40,7 +39,8 @@ function flagValue(flag: string, args: readonly string[]): string | undefined {
 }
 
 /** Milliseconds. It is 0 if the cloud does not answer, which the command then reports. */
-function leadOf(endpoint: string): Promise<number> {
+async function leadOf(endpoint: string): Promise<number> {
+  const { request } = await import('node:http')
   return new Promise((resolve) => {
     request(endpoint, { method: 'HEAD', agent: false, signal: AbortSignal.timeout(TIMEOUT) }, (response) => {
       response.resume()

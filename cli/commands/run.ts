@@ -9,6 +9,7 @@ import { eraseCommand } from './erase/command.js'
 import { historyCommand } from './history/command.js'
 import { listCommand } from './list/command.js'
 import { localCommand } from './local/command.js'
+import { withLocalClock } from './local-clock.js'
 import { orphansCommand } from './orphans/command.js'
 import { pauseCommand, resumeCommand } from './pause/command.js'
 import { recoverCommand } from './recover/command.js'
@@ -33,10 +34,7 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
   }
   const program = await outboxProgram(output, ended, args)
   try {
-    const parse = (): Promise<Command> => program.parseAsync([...args], { from: 'user' })
-    const mayBeLocal = 'AWS_ENDPOINT_URL' in process.env || args.some((word) => word.startsWith('--local'))
-    const local = mayBeLocal ? await import('./local-clock.js') : undefined
-    await (local?.withLocalClock(args, parse) ?? parse())
+    await withLocalClock(args, () => program.parseAsync([...args], { from: 'user' }))
     return code
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_CODE.done : EXIT_CODE.usage

@@ -27,7 +27,7 @@ it('a command follows the clock of the local cloud at AWS_ENDPOINT_URL', async (
 })
 
 it('a command follows the clock of the local cloud at --endpoint-url', async () => {
-  vi.stubEnv('AWS_ENDPOINT_URL', 'http://127.0.0.1:9')
+  vi.stubEnv('AWS_ENDPOINT_URL', undefined)
   expect(await daysAhead('verify', '--endpoint-url', cloud.endpoint)).toBe(2)
   expect(await daysAhead('verify', `--endpoint-url=${cloud.endpoint}`)).toBe(2)
 })

@@ -31,7 +31,13 @@ function loadedWith(...entries: string[]): { files: string[]; packages: string[]
 it('loads only the argument parser for --version and --help', () => {
   const { files, packages } = loadedWith('bin/outbox.ts')
   expect(packages).toEqual(['commander'])
-  expect(files.length, files.join('\n')).toBeLessThanOrEqual(43)
+  expect(files.length, files.join('\n')).toBeLessThanOrEqual(44)
+})
+
+// From Node 22 on, importing them also loads Node's `fetch`, which doubles the time of --help.
+it("loads none of Node's HTTP modules for --version and --help", () => {
+  const imports = loadedWith('bin/outbox.ts').files.flatMap((file) => metafile.inputs[file]?.imports ?? [])
+  expect(imports.filter(({ kind, path }) => kind !== 'dynamic-import' && /^node:http/.test(path))).toEqual([])
 })
 
 it('loads neither S3, the compilers nor the local cloud for status', () => {
