@@ -5,8 +5,9 @@ import { defineEvent, mayHaveCommitted, OutboxError, type Transaction } from '..
 import { recordOutbox } from '../../lib/testing/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
-import { emittedWarnings } from '../support/output.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 
+capturedOutput()
 emittedWarnings()
 const paid = defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({}) })
 const conditionFailed = () => canceled('ConditionalCheckFailed', 'None')

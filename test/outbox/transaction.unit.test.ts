@@ -3,8 +3,9 @@ import type { Transaction, UnitOfWork } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { anythingGoes } from '../support/events.js'
 import { setUpOutbox } from '../support/mocked-outbox.js'
-import { emittedWarnings } from '../support/output.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 
+capturedOutput()
 const warnings = emittedWarnings()
 const keys = { partitionKey: 'pk', sortKey: 'sk' }
 const Key = { pk: 'a', sk: 'b' }
