@@ -94,11 +94,11 @@ it("takes a filter's numbers from the live rule, if the stack's events have them
   expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'owed', Edited: 'owed', Full: 'owed' })
 })
 
-it('names the grant for each consumer whose stack it may not read', async () => {
+it('names the grant for each consumer and stack that it may not read', async () => {
   const { read } = await setUp('Shop', 'Roles/Operator')
   const { subscriptions, unread } = await read()
   expect(subscriptions).toMatchObject([{ name: 'Cut' }])
-  expect(unread.map(({ name }) => name)).toEqual(['Edited', 'Full'])
+  expect(unread.map(({ name }) => name)).toEqual(['Edited', 'Full', 'stack Far', 'stack Parent'])
   expect(unread[0]?.error.message).toMatch(/DescribeStackEvents.*grantOnCall/)
 })
 
