@@ -89,7 +89,7 @@ describe('commits that share an item', () => {
     expect(endedAt['total']).toBeLessThanOrEqual(2_000 + COMMIT)
   })
 
-  it('still take turns after commits have hung that nobody waited for', async () => {
+  it('still take turns after earlier commits on other items have hung', async () => {
     const { sentAt } = await runBatch(async (tx, index) => {
       if (index >= 7) await sleep(5_000)
       tx.update(add(index < 7 ? `hangs ${index}` : 'total'))

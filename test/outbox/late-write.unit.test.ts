@@ -62,7 +62,7 @@ describe('a writer that forgets to await, and swallows the error,', () => {
     expectOneNote()
   })
 
-  it('is told the event that a batch has missed', async () => {
+  it('gets a line for an event that was added to a finished batch', async () => {
     const batch = recordOutbox().outbox.batch()
     const late = forget(() => batch.add(event))
     await batch.items()
