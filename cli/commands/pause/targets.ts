@@ -1,12 +1,12 @@
 // What a pause of delivery or of a consumer consists of, and how long its events can wait.
 
-import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { ENVIRONMENT } from '../../../lib/environment.js'
-import { CONSUMER_METRIC, METRICS_NAMESPACE } from '../../../lib/telemetry/names.js'
+import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { CliError, isDenied } from '../errors.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
 import { listMappings, type Mapping, readMapping } from '../shared/aws/mappings.js'
+import { ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/consumers/consumer.js'
 import { queueName } from '../shared/consumers/consumer-queue.js'
@@ -147,28 +147,12 @@ const LOOK_BACK = 30 * 60_000
  * Estimates from metrics, because receiving a message would cost it a try. SQS's own age leaves out a message that has
  * been received three times, so the consumer's own metrics count too.
  */
-async function oldestSentAt({ cloudWatch }: AwsClients, queue: string, now: number): Promise<number> {
-  const metrics = [
-    ['oldest', 'AWS/SQS', 'ApproximateAgeOfOldestMessage', 'QueueName'],
-    ['retried', METRICS_NAMESPACE, CONSUMER_METRIC.retryAge, 'service'],
-    ['held', METRICS_NAMESPACE, CONSUMER_METRIC.gapAge, 'service'],
-  ] as const
-  const { MetricDataResults = [] } = await cloudWatch.send(
-    new GetMetricDataCommand({
-      StartTime: new Date(now - LOOK_BACK),
-      EndTime: new Date(now + 60_000),
-      MetricDataQueries: metrics.map(([Id, Namespace, MetricName, Name]) => ({
-        Id,
-        MetricStat: {
-          Metric: { Namespace, MetricName, Dimensions: [{ Name, Value: queue }] },
-          Period: 60,
-          Stat: 'Maximum',
-        },
-      })),
-    }),
-  )
-  const times = MetricDataResults.flatMap(({ Timestamps = [], Values = [] }) =>
-    Timestamps.map((at, place) => at.getTime() - (Values[place] ?? 0) * 1_000),
-  )
-  return Math.min(now, ...times)
+async function oldestSentAt(clients: AwsClients, queue: string, now: number): Promise<number> {
+  const span = { from: now - LOOK_BACK, to: now }
+  const { oldest, retried, held } = await readMetrics(clients, span, {
+    oldest: queueMetric(queue, 'ApproximateAgeOfOldestMessage', 'Maximum'),
+    retried: ownMetric(queue, CONSUMER_METRIC.retryAge, 'Maximum'),
+    held: ownMetric(queue, CONSUMER_METRIC.gapAge, 'Maximum'),
+  })
+  return Math.min(now, ...[...oldest, ...retried, ...held].map(({ at, value }) => at - value * 1_000))
 }

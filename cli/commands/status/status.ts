@@ -1,4 +1,3 @@
-import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import type { TableDescription } from '@aws-sdk/client-dynamodb'
 import {
   type Backlog,
@@ -16,6 +15,7 @@ import { isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { functionMetric, readMetrics } from '../shared/aws/metrics.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../shared/aws/queues.js'
 import { type ConsumerStatuses, consumerStatuses } from '../shared/consumers/consumer-status.js'
@@ -173,37 +173,18 @@ const LOOK_BACK = 15 * MINUTE
  * @throws the SDK's error
  */
 async function iteratorAge(
-  { cloudWatch }: AwsClients,
+  clients: AwsClients,
   { relayFunctionName }: OutboxResources,
   clock: Clock,
 ): Promise<number | null> {
   if (relayFunctionName === undefined) return null
   const now = clock.now()
   try {
-    const { MetricDataResults = [] } = await cloudWatch.send(
-      new GetMetricDataCommand({
-        StartTime: new Date(now - LOOK_BACK * 1_000),
-        // Include the current minute, which is not over yet.
-        EndTime: new Date(now + MINUTE * 1_000),
-        ScanBy: 'TimestampDescending',
-        MetricDataQueries: [
-          {
-            Id: 'age',
-            MetricStat: {
-              Metric: {
-                Namespace: 'AWS/Lambda',
-                MetricName: 'IteratorAge',
-                Dimensions: [{ Name: 'FunctionName', Value: relayFunctionName }],
-              },
-              Period: MINUTE,
-              Stat: 'Maximum',
-            },
-          },
-        ],
-      }),
-    )
-    const [latest] = MetricDataResults[0]?.Values ?? []
-    return latest === undefined ? null : Math.round(latest / 1_000)
+    const span = { from: now - LOOK_BACK * 1_000, to: now }
+    const { ages } = await readMetrics(clients, span, {
+      ages: functionMetric(relayFunctionName, 'IteratorAge', 'Maximum'),
+    })
+    return ages[0] === undefined ? null : Math.round(ages[0].value / 1_000)
   } catch (error) {
     if (isDenied(error)) return null
     throw error

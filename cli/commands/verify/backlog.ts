@@ -1,5 +1,5 @@
-import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
+import { readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueUrl } from '../shared/aws/queues.js'
 import type { VerifyContext } from './options.js'
 import type { Subject } from './subjects.js'
@@ -34,18 +34,14 @@ async function isBehind(
   { arn, eventBusArn, state }: Subscriber,
 ): Promise<boolean> {
   if (state !== 'RUNNING') return state !== 'REVOKED'
-  const Dimensions = [
-    { Name: 'EventBus', Value: eventBusArn.split(':event-busv2/')[1] },
-    { Name: 'Subscriber', Value: arn.split(':subscriber/')[1] },
-  ]
-  const Metric = { Namespace: 'AWS/EventsV2', MetricName: 'ApproximateBacklogAge', Dimensions }
-  const { MetricDataResults: [ages] = [] } = await clients.cloudWatch.send(
-    new GetMetricDataCommand({
-      StartTime: new Date(clock.now() - METRIC_LAG),
-      EndTime: new Date(clock.now() + MINUTE),
-      MetricDataQueries: [{ Id: 'age', MetricStat: { Metric, Period: 60, Stat: 'Maximum' } }],
-    }),
-  )
+  const dimensions = {
+    EventBus: eventBusArn.split(':event-busv2/')[1],
+    Subscriber: arn.split(':subscriber/')[1],
+  }
+  const span = { from: clock.now() - METRIC_LAG, to: clock.now() }
+  const { ages } = await readMetrics(clients, span, {
+    ages: { namespace: 'AWS/EventsV2', name: 'ApproximateBacklogAge', dimensions, stat: 'Maximum' },
+  })
   // A busy subscriber always has a backlog of a moment.
-  return (ages?.Values ?? []).some((age) => age >= MINUTE / 2)
+  return ages.some(({ value }) => value >= MINUTE / 2)
 }

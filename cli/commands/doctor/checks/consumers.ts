@@ -1,6 +1,13 @@
-import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
-import { CONSUMER_METRIC, METRICS_NAMESPACE } from '../../../../lib/telemetry/names.js'
+import { CONSUMER_METRIC } from '../../../../lib/telemetry/names.js'
 import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
+import {
+  type Datapoint,
+  functionMetric,
+  type Metric,
+  ownMetric,
+  queueMetric,
+  readMetrics,
+} from '../../shared/aws/metrics.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { whyUnseen } from '../../shared/consumers/consumer.js'
 import { gapAdvice } from '../../shared/consumers/consumer-hint.js'
@@ -97,11 +104,9 @@ export async function backlogOf(
   if (!consumer.waiting) return []
   const backlog = `${consumer.name} has ${plural(consumer.waiting, 'message')} waiting`
   try {
-    const values = await recentMetrics(consumer, context)
-    const longest = (...ids: MetricId[]): number => Math.round(Math.max(0, ...ids.flatMap(values)))
-    const total = (id: MetricId): number => values(id).reduce((sum, count) => sum + count, 0)
-    const [age, gap] = [longest('retried', 'oldest'), longest('gap')]
-    const [crashes, throttles] = [total('crashes'), total('throttles')]
+    const recent = await recentMetrics(consumer, context)
+    const [age, gap] = [highest([...recent.retried, ...recent.oldest]), highest(recent.gap)]
+    const [crashes, throttles] = [total(recent.crashes), total(recent.throttles)]
     // The last sign chooses the runbook's section, because it can explain those before it.
     const signs = [
       { isSeen: age > LONG_WAIT, text: `one had waited for ${ageText(age)}`, runbook: RUNBOOK.failing },
@@ -132,37 +137,27 @@ function unstickAdvice(name: string): string {
   return `search its handler's log for "stuck", and run \`outbox history <Type/id>\`. If the missing event will never come, run \`${skip}\``
 }
 
-type MetricId = 'retried' | 'gap' | 'oldest' | 'crashes' | 'throttles'
-
 /** SQS's own age leaves out a message that has been received three times, so it takes several metrics. */
-async function recentMetrics(
+function recentMetrics(
   { queue, functionName }: ConsumerStatus,
   { clients, clock }: Pick<DoctorContext, 'clients' | 'clock'>,
-): Promise<(id: MetricId) => number[]> {
-  const metrics = [
-    ['retried', METRICS_NAMESPACE, CONSUMER_METRIC.retryAge, 'service', queue, 'Maximum'],
-    ['gap', METRICS_NAMESPACE, CONSUMER_METRIC.gapAge, 'service', queue, 'Maximum'],
-    ['oldest', 'AWS/SQS', 'ApproximateAgeOfOldestMessage', 'QueueName', queue, 'Maximum'],
-    ['crashes', 'AWS/Lambda', 'Errors', 'FunctionName', functionName, 'Sum'],
-    ['throttles', 'AWS/Lambda', 'Throttles', 'FunctionName', functionName, 'Sum'],
-  ] as const
-  const { MetricDataResults = [] } = await clients.cloudWatch.send(
-    new GetMetricDataCommand({
-      StartTime: new Date(clock.now() - LOOK_BACK * 60_000),
-      EndTime: new Date(clock.now() + 60_000),
-      MetricDataQueries: metrics.flatMap(([Id, Namespace, MetricName, Name, Value, Stat]) =>
-        Value === null
-          ? []
-          : {
-              Id,
-              MetricStat: {
-                Metric: { Namespace, MetricName, Dimensions: [{ Name, Value }] },
-                Period: 60,
-                Stat,
-              },
-            },
-      ),
-    }),
-  )
-  return (id) => MetricDataResults.find(({ Id }) => Id === id)?.Values ?? []
+): Promise<Record<'retried' | 'gap' | 'oldest' | 'crashes' | 'throttles', Datapoint[]>> {
+  const sumOf = (name: string): Metric | undefined =>
+    functionName === null ? undefined : functionMetric(functionName, name, 'Sum')
+  const span = { from: clock.now() - LOOK_BACK * 60_000, to: clock.now() }
+  return readMetrics(clients, span, {
+    retried: ownMetric(queue, CONSUMER_METRIC.retryAge, 'Maximum'),
+    gap: ownMetric(queue, CONSUMER_METRIC.gapAge, 'Maximum'),
+    oldest: queueMetric(queue, 'ApproximateAgeOfOldestMessage', 'Maximum'),
+    crashes: sumOf('Errors'),
+    throttles: sumOf('Throttles'),
+  })
+}
+
+function highest(points: readonly Datapoint[]): number {
+  return Math.round(Math.max(0, ...points.map(({ value }) => value)))
+}
+
+function total(points: readonly Datapoint[]): number {
+  return points.reduce((sum, { value }) => sum + value, 0)
 }

@@ -1,6 +1,6 @@
-import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { functionVariable } from '../../shared/aws/find-outbox.js'
+import { functionMetric, readMetrics } from '../../shared/aws/metrics.js'
 import type { OutboxFunctions } from '../../shared/deployment/deployment.js'
 import { ageText } from '../../text.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
@@ -62,31 +62,11 @@ export const sweepSchedule: Check = {
     if (await isSweeperPaused(context)) return []
     if (sweeperFunctionName === undefined) return unknown('The sweeper is not known', 'pass --stack <name>')
     const now = clock.now()
-    const { MetricDataResults = [] } = await clients.cloudWatch.send(
-      new GetMetricDataCommand({
-        StartTime: new Date(now - LONGEST_INTERVAL * MINUTE * 1_000),
-        EndTime: new Date(now + MINUTE * 1_000),
-        MetricDataQueries: [
-          {
-            Id: 'sweeps',
-            MetricStat: {
-              Metric: {
-                Namespace: 'AWS/Lambda',
-                MetricName: 'Invocations',
-                Dimensions: [{ Name: 'FunctionName', Value: sweeperFunctionName }],
-              },
-              Period: MINUTE,
-              Stat: 'Sum',
-            },
-          },
-        ],
-      }),
-    )
-    const { Timestamps = [], Values = [] } = MetricDataResults[0] ?? {}
-    const sweeps = Timestamps.flatMap((at, place) => {
-      const count = Values[place] ?? 0
-      return count > 0 ? [{ at: at.getTime(), count }] : []
+    const span = { from: now - LONGEST_INTERVAL * MINUTE * 1_000, to: now }
+    const { invocations } = await readMetrics(clients, span, {
+      invocations: functionMetric(sweeperFunctionName, 'Invocations', 'Sum'),
     })
+    const sweeps = invocations.filter(({ value }) => value > 0)
     const fix = `docs/operations.md#no-heartbeat; is the schedule of stack ${stack} enabled?`
     if (sweeps.length === 0) {
       const changedAt = Date.parse((await functions()).sweeper?.LastModified ?? '')
@@ -102,7 +82,7 @@ export const sweepSchedule: Check = {
       return problem(`None for ${age}. Before that, there was one every ${ageText(interval / 1_000)}`, fix)
     const count = sweeps
       .filter(({ at }) => at >= now - LOOK_BACK * MINUTE * 1_000)
-      .reduce((sum, sweep) => sum + sweep.count, 0)
+      .reduce((sum, sweep) => sum + sweep.value, 0)
     return ok(count === 0 ? `the last ${age} ago` : `${count} in the last ${LOOK_BACK} minutes`)
   },
 }

@@ -1,8 +1,8 @@
-import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { BatchGetCommand, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { ATTRIBUTE, OWNER_INDEX, PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { keyAttributes, rowKey } from '../../../../lib/store/row.js'
 import { isDenied } from '../../errors.js'
+import { ownMetric, readMetrics } from '../../shared/aws/metrics.js'
 import { type Answer, type Check, ok, unknown } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
@@ -26,18 +26,7 @@ const READS: Readonly<Record<string, (context: DoctorContext) => Promise<unknown
       new BatchGetCommand({ RequestItems: { [outbox.tableName]: { Keys: [nowhere(outbox)] } } }),
     ),
   'cloudwatch:GetMetricData': ({ clients, clock }) =>
-    clients.cloudWatch.send(
-      new GetMetricDataCommand({
-        StartTime: new Date(clock.now() - 60_000),
-        EndTime: new Date(clock.now()),
-        MetricDataQueries: [
-          {
-            Id: 'none',
-            MetricStat: { Metric: { Namespace: 'none', MetricName: 'none' }, Period: 60, Stat: 'Sum' },
-          },
-        ],
-      }),
-    ),
+    readMetrics(clients, { from: clock.now(), to: clock.now() }, { none: ownMetric('none', 'none', 'Sum') }),
   'sts:GetCallerIdentity': ({ clients }) => clients.caller(),
 }
 

@@ -113,6 +113,7 @@ export async function runCheck(
     .resolves({
       MetricDataResults: [
         {
+          Id: 'invocations',
           Timestamps: sweeps.map((_, place) => new Date(START - (silence + place) * MINUTE)),
           Values: [...sweeps],
         },

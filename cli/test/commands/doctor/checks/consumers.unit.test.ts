@@ -24,7 +24,9 @@ function backlog(waiting: number, ages: number[] | Error, Id = 'retried') {
   mockClient(clients.cloudWatch)
     .on(GetMetricDataCommand)
     .callsFake(async () =>
-      ages instanceof Error ? Promise.reject(ages) : { MetricDataResults: [{ Id, Values: ages }] },
+      ages instanceof Error
+        ? Promise.reject(ages)
+        : { MetricDataResults: [{ Id, Values: ages, Timestamps: ages.map(() => new Date()) }] },
     )
   return backlogOf({ ...mail, waiting }, { clients, clock: new FakeClock() })
 }
