@@ -42,6 +42,15 @@ describe('events of a batch that read and change one item', () => {
     expect(result).toMatchObject({ errors: [], counts: { total: 10 } })
   })
 
+  it('still take turns after one slow second run', async () => {
+    let runs = 0
+    const slowOnce: Handle = async (tx, index, read) => {
+      await readAndChange(tx, index, read)
+      if (index === 1 && ++runs === 2) await sleep(300)
+    }
+    expect(await runBatch(slowOnce, { attempts: 3 })).toMatchObject({ errors: [], counts: { total: 10 } })
+  })
+
   it('do not wait long for a handler that hangs in its second run', async () => {
     const hanging: Handle = async (tx, index, read) =>
       index === 1 && (await read('total')) > 0 ? sleep(60_000) : readAndChange(tx, index, read)

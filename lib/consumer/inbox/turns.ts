@@ -13,6 +13,8 @@ const PATIENCE = 2_000
 const SHARE_OF_TIME_LEFT = 1 / 4
 /** How long others wait for a handler that runs again, in milliseconds. That is enough for a few reads. */
 const MAX_RERUN = 250
+/** One slow run may be bad luck. But if all are slow, waiting for each would add up. */
+const MAX_SLOW_RERUNS = 3
 
 /** A commit's place in the lines of all its items. */
 interface Place {
@@ -22,8 +24,7 @@ interface Place {
 
 /** The lines in which the commits of one invocation wait, one for each item. */
 export class Lines {
-  /** False once a handler was too slow. If they are all slow, waiting for each would add up. */
-  waitsForHandlers = true
+  slowReruns = 0
   #patience = PATIENCE
   readonly #timeLeft: () => number
   /** For each item, resolves when the last commit in its line has left. */
@@ -103,10 +104,10 @@ export class Turn {
 
   /** Keeps the turn while the handler runs again. Otherwise the next commit would change what it has just read. */
   keepForRerun(): void {
-    if (!this.#lines.waitsForHandlers) this.end()
+    if (this.#lines.slowReruns >= MAX_SLOW_RERUNS) this.end()
     if (this.#place === undefined) return
     this.#rerunTimer = setTimeout(() => {
-      this.#lines.waitsForHandlers = false
+      this.#lines.slowReruns += 1
       this.end()
     }, MAX_RERUN)
   }
