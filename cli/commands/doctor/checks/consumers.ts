@@ -3,7 +3,6 @@ import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
 import {
   type Datapoint,
   functionMetric,
-  type Metric,
   ownMetric,
   queueMetric,
   readMetrics,
@@ -142,15 +141,13 @@ function recentMetrics(
   { queue, functionName }: ConsumerStatus,
   { clients, clock }: Pick<DoctorContext, 'clients' | 'clock'>,
 ): Promise<Record<'retried' | 'gap' | 'oldest' | 'crashes' | 'throttles', Datapoint[]>> {
-  const sumOf = (name: string): Metric | undefined =>
-    functionName === null ? undefined : functionMetric(functionName, name, 'Sum')
   const span = { from: clock.now() - LOOK_BACK * 60_000, to: clock.now() }
   return readMetrics(clients, span, {
-    retried: ownMetric(queue, CONSUMER_METRIC.retryAge, 'Maximum'),
-    gap: ownMetric(queue, CONSUMER_METRIC.gapAge, 'Maximum'),
-    oldest: queueMetric(queue, 'ApproximateAgeOfOldestMessage', 'Maximum'),
-    crashes: sumOf('Errors'),
-    throttles: sumOf('Throttles'),
+    retried: queue ? ownMetric(queue, CONSUMER_METRIC.retryAge, 'Maximum') : undefined,
+    gap: queue ? ownMetric(queue, CONSUMER_METRIC.gapAge, 'Maximum') : undefined,
+    oldest: queue ? queueMetric(queue, 'ApproximateAgeOfOldestMessage', 'Maximum') : undefined,
+    crashes: functionName ? functionMetric(functionName, 'Errors', 'Sum') : undefined,
+    throttles: functionName ? functionMetric(functionName, 'Throttles', 'Sum') : undefined,
   })
 }
 
