@@ -1,6 +1,6 @@
 // Knows every consumer of the app, so that an outbox can find its own, whichever stack or construct they are in.
 
-import { Lazy, type Stack, Stage, Token, TokenComparison } from 'aws-cdk-lib'
+import { type Stack, Stage, Token, TokenComparison } from 'aws-cdk-lib'
 import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import type { IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
@@ -58,20 +58,6 @@ export function consumerStacks(outbox: OperatedOutbox): Stack[] {
   return [...new Set(consumersOf(outbox).map(rootStackOf))].filter(
     (stack) => stack !== own && isNearby(stack) && !Token.isUnresolved(stack.stackName),
   )
-}
-
-/** All variables of a function share 4 KB. */
-const MAX_NAMES_LENGTH = 1_000
-
-/** The names of as many of those stacks as fit into a variable, separated by commas. Without any, it resolves to nothing. */
-export function consumerStacksText(outbox: OperatedOutbox): string {
-  return Lazy.uncachedString({
-    produce: () => {
-      const names = consumerStacks(outbox).map(({ stackName }) => stackName)
-      while (names.join().length > MAX_NAMES_LENGTH) names.pop()
-      return names.join() || undefined
-    },
-  })
 }
 
 /** The app may create a bus in one stack, and import it in another. */

@@ -8,7 +8,7 @@ import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct } from 'constructs'
 import type { ConsumerDefinition } from '../consumer/setup/define-consumer.js'
-import { ENVIRONMENT, type KeyNames } from '../environment.js'
+import type { KeyNames } from '../environment.js'
 import { archivePrefix } from '../store/layout.js'
 import { archiveBucket, eventArchive, validateArchive, validateEventArchive } from './archive.js'
 import { foreignBusWarnings, hasClassicBus, outboxBus, validateBusRegion, validateClassicBus } from './bus.js'
@@ -17,7 +17,7 @@ import { assertNoDefinitionAfterId, placeDefinition } from './consumer/definitio
 import type { AddDefinedConsumerProps } from './consumer/definition-props.js'
 import { defaultScope } from './consumer/handler.js'
 import { OutboxConsumer } from './consumer/outbox-consumer.js'
-import { consumerStacksText } from './consumer-registry.js'
+import { nameConsumerStacks } from './consumer-stack-names.js'
 import {
   type BusMigration,
   type CustomEventBusAttributes,
@@ -199,8 +199,7 @@ export class TransactionalOutbox extends OutboxMetrics {
     this.relayFunction = relay.relayFunction
     this.relayMapping = relay.relayMapping
     this.sweeperFunction = createSweeper(this, settings, this, this.#finalSettings)
-    // Only the CLI reads it, to find a consumer that has lost its rule.
-    this.sweeperFunction.addEnvironment(ENVIRONMENT.consumerStacks, consumerStacksText(this))
+    nameConsumerStacks(this, this.sweeperFunction)
     this.redriveFunction = createRedrive(this, settings, this)
 
     describeImportedTable(this, { ...settings, table, tableStreamArn })

@@ -1,4 +1,4 @@
-import { App, NestedStack, Stack } from 'aws-cdk-lib'
+import { App, Fn, NestedStack, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { defineConsumer, defineEvent } from 'serverless-outbox'
@@ -9,10 +9,11 @@ import { z } from 'zod'
 const placed = defineEvent('Placed', { version: 1, aggregateType: 'Order', schema: z.object({}) })
 
 /** What the sweeper says about an app that has a consumer in each of these stacks. */
-function namedStacks(stacksIn: (app: App, shop: Stack) => Stack[]): string | undefined {
+function namedStacks(stacksIn: (app: App, shop: Stack) => Stack[], own = ''): string | undefined {
   const app = new App()
   const shop = new Stack(app, 'Shop')
   const outbox = new TransactionalOutbox(shop, 'Outbox', { source: 'shop', monitoring: false })
+  outbox.sweeperFunction.addEnvironment('OWN', own)
   for (const [at, stack] of stacksIn(app, shop).entries()) {
     const code = Code.fromInline('exports.handler = async () => {}')
     const handler = new LambdaFunction(stack, `Handler${at}`, {
@@ -41,7 +42,18 @@ it('an outbox names each other stack with a consumer once, by its outermost name
   expect(namedStacks(stacks)).toBe('Team,prod-mail')
 })
 
-it("the names leave room for the sweeper's other variables", () => {
+it("the names leave room for the sweeper's other variables, and the rest is counted", () => {
   const names = [...'ABCDEFGH'].map((letter) => letter.repeat(128))
-  expect(namedStacks((app) => names.map((name) => new Stack(app, name)))).toBe(names.slice(0, 7).join())
+  expect(namedStacks((app) => names.map((name) => new Stack(app, name)))).toBe(
+    `${names.slice(0, 7).join()},+1`,
+  )
+})
+
+it("only a count remains if the app has filled the sweeper's variables", () => {
+  const stacks = (app: App) => [...'ABC'].map((letter) => new Stack(app, letter.repeat(128)))
+  expect(namedStacks(stacks, 'x'.repeat(3_000))).toBe('+3')
+})
+
+it("a variable of unknown length does not take the names' room", () => {
+  expect(namedStacks((app) => [new Stack(app, 'Team')], Fn.importValue('Setting'))).toBe('Team')
 })

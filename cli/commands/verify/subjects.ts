@@ -5,6 +5,7 @@ import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/owed.js'
 import { CONCURRENT_CONSUMERS, subscribersOnBus } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import { plural } from '../text.js'
 import type { VerifyContext, VerifyOptions } from './options.js'
 
 /** A consumer to check. */
@@ -37,9 +38,10 @@ export async function findSubjects(
   readonly subjects: Subject[]
   readonly unchecked: Unchecked[]
   readonly stacks: readonly string[]
+  readonly gaps: readonly string[]
 }> {
   const { consumer, consumerStack } = options
-  const { subscriptions, unread, stacks } = await readSubscriptions(deployment, {
+  const { subscriptions, unread, stacks, unfoundStacks } = await readSubscriptions(deployment, {
     now: clock.now(),
     since,
     consumer,
@@ -61,6 +63,12 @@ export async function findSubjects(
       ...unread.map(({ name, error }) => ({ name, error: error.message })),
     ],
     stacks,
+    gaps:
+      unfoundStacks === 0
+        ? []
+        : [
+            `Did not find ${plural(unfoundStacks, 'stack')} in which the outbox's app has a consumer. Use --consumer-stack <name>.`,
+          ],
   }
 }
 

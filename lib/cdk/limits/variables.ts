@@ -12,8 +12,7 @@ const VARIABLES_MAX_BYTES = 4096
 
 /** For a function of the app that gets our variables on top of its own. Call this at synth. */
 export function variablesWarnings(fn: LambdaFunction): Warning[] {
-  const environment = resourceOf(fn, CfnFunction)?.environment ?? {}
-  const size = deployedSize(fn, environment).characters - '{"variables":}'.length
+  const size = likelyVariableBytes(fn)
   if (size <= VARIABLES_MAX_BYTES) return []
   return [
     {
@@ -48,6 +47,35 @@ export function variableIfItFits(
       }
     },
   })
+}
+
+/**
+ * The value of a variable that can be shortened. Unlike `variableIfItFits`, it goes by the likely size of the others, so
+ * an imported name does not take all the room.
+ *
+ * @param produce gets the bytes that are left for the value
+ */
+export function variableWithin(
+  fn: LambdaFunction,
+  name: string,
+  produce: (room: number) => string | undefined,
+): string {
+  return Lazy.uncachedString({
+    produce: () => {
+      if (beingMeasured.has(fn) || produce(VARIABLES_MAX_BYTES) === undefined) return undefined
+      beingMeasured.add(fn)
+      try {
+        return produce(VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES - likelyVariableBytes(fn) - name.length)
+      } finally {
+        beingMeasured.delete(fn)
+      }
+    },
+  })
+}
+
+function likelyVariableBytes(fn: LambdaFunction): number {
+  const environment = resourceOf(fn, CfnFunction)?.environment ?? {}
+  return deployedSize(fn, environment).characters - '{"variables":}'.length
 }
 
 function mostVariableBytes(fn: LambdaFunction): number {

@@ -1,7 +1,6 @@
 // Reads each consumer's subscription from the events of its stack. The live rule would hide a manual change.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
@@ -13,6 +12,7 @@ import { nameOf, type Reach, type StackHistory } from '../leftovers/stack-histor
 import { isSamePattern, withTypesOf } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import { findConsumers } from './find-consumers.js'
+import { namedStacks, unfoundStacks } from './named-stacks.js'
 import type { Subscription } from './owed.js'
 import { asRulePattern, type FoundConsumers, subscribersOnBus } from './routes.js'
 import { isNoStack, plainId, StackHistories } from './stack-histories.js'
@@ -49,6 +49,8 @@ export interface FoundSubscriptions {
   }[]
   /** The stacks that were read. A consumer of another app is not found if it has lost its rule, and has no alarms. */
   readonly stacks: readonly string[]
+  /** How many of the app's stacks with a consumer the outbox had no room to name, and nothing else led to. */
+  readonly unfoundStacks: number
 }
 
 /**
@@ -118,6 +120,7 @@ export async function readSubscriptions(
     unread: consumer === undefined ? [...unread, ...unsearched] : unread,
     edited: editedRoutes(timeline, subscriptions, allRoutes),
     stacks: stacks.histories.map(({ name }) => name),
+    unfoundStacks: consumer === undefined ? unfoundStacks(outbox, stacks) : 0,
   }
 }
 
@@ -159,7 +162,7 @@ async function readNamedStacks(
   stacks: StackHistories,
 ): Promise<FoundSubscriptions['unread']> {
   const unread: { name: string; error: CliError }[] = []
-  for (const stack of outbox.environment[ENVIRONMENT.consumerStacks]?.split(',') ?? [])
+  for (const stack of namedStacks(outbox).names)
     await stacks.read(stack).catch((error: unknown) => {
       const name = `stack ${stack}`
       if (!isNoStack(error)) unread.push({ name, error: unreadable(name, error) })
