@@ -20,6 +20,8 @@ export const MAX_OPEN = 50_000
 const TOO_MANY = `one run follows up only the oldest ${MAX_OPEN} that are not handled`
 export const OLD_CODE =
   'a version of its function recorded nothing, and may have handled them without `createConsumer`'
+export const OTHER_READER =
+  'messages left its queue without reaching `createConsumer`, so other code may have handled them'
 const ONLY_COPIES =
   'it holds more events than its queue has messages, so some will run only if their gap is filled soon'
 
@@ -32,11 +34,18 @@ const MAX_NAMED = 20
 export interface Reader {
   readonly look: () => Pick<Look, 'judge'>
   readonly backlog: () => Promise<Backlog>
-  readonly inboxUse: Pick<InboxUse, 'note' | 'provenSince'>
+  readonly inboxUse: Pick<InboxUse, 'note' | 'provenSince' | 'aloneSince'>
 }
 
 export interface Balance extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
   readonly missing: readonly Judged[]
+}
+
+interface Weight {
+  readonly outstanding: number
+  readonly loss: Loss
+  /** Whether the queue is too short to have the held events. A held copy outlives its message. */
+  readonly lacksHeld: boolean
 }
 
 /** Its methods throw what the reader throws. */
@@ -61,25 +70,27 @@ export class Account {
 
   /** Looks at the open events again until each is handled or lost, or the time is up. */
   async close(clock: Clock, onWait: (events: number) => void): Promise<Balance> {
+    const { inboxUse } = this.#reader
     const deadline = clock.now() + SETTLE
     this.#keepOldest()
     for (let pause = FIRST_PAUSE; this.#open.length > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
       const [before, startedAt] = [this.#awaited(), clock.now()]
       const backlog = await this.#lookAgain()
-      await this.#doubtOldCode()
-      const settled = this.#open.filter(({ event }) => event.publishedAt <= startedAt - SETTLE)
-      const outstanding = settled.filter(({ verdict }) => verdict.kind === 'outstanding')
-      const held = settled.filter(({ verdict }) => verdict.kind === 'held')
-      const loss = lossOf(outstanding.length, held.length, backlog)
+      // These doubts come last, because any other event's record can remove them.
+      await this.#doubtOlder((oldest) => inboxUse.provenSince(oldest), OLD_CODE)
+      const { loss, outstanding } = this.#weigh(backlog, startedAt)
       const awaited = this.#awaited()
       // While the consumer still works some of them off, waiting makes the list more exact.
-      const isDecided = 'atLeast' in loss && outstanding.length === awaited && awaited === before
-      if (isDecided || awaited === 0 || startedAt >= deadline)
-        return this.#balance(loss, held.length > backlog.queued)
+      const isDecided = 'atLeast' in loss && outstanding === awaited && awaited === before
+      if (isDecided || awaited === 0 || startedAt >= deadline) {
+        // The metrics are approximate, so they may only withdraw a loss, and never fail a healthy consumer.
+        if ('atLeast' in loss) await this.#doubtOlder((oldest) => inboxUse.aloneSince(oldest), OTHER_READER)
+        return this.#balance(this.#weigh(backlog, startedAt))
+      }
       onWait(awaited)
       await clock.sleep(Math.max(0, Math.min(pause, deadline - clock.now())))
     }
-    return this.#balance({ atLeast: 0 }, false)
+    return this.#balance({ loss: { atLeast: 0 }, lacksHeld: false })
   }
 
   /** A handled event leaves the queue, and a redriven one enters it. So this counts before and after, and takes the higher. */
@@ -99,16 +110,24 @@ export class Account {
     await mapConcurrently(chunk(events, BATCH), judgeBatch, { concurrency: CONCURRENT_BATCHES })
   }
 
-  /** This comes last, because any other event's record can remove the doubt. */
-  async #doubtOldCode(): Promise<void> {
+  /** Gives up on the outstanding events that were published before the inbox can be trusted. */
+  async #doubtOlder(trustedSince: (oldest: number) => Promise<number>, reason: string): Promise<void> {
     const isOutstanding = ({ verdict }: Judged): boolean => verdict.kind === 'outstanding'
     const oldest = this.#open
       .filter(isOutstanding)
       .reduce((min, { event }) => Math.min(min, event.publishedAt), Number.POSITIVE_INFINITY)
-    const provenSince = await this.#reader.inboxUse.provenSince(oldest)
+    const since = await trustedSince(oldest)
     for (const one of this.#open.splice(0))
-      if (isOutstanding(one) && one.event.publishedAt < provenSince) this.#doubt(one, OLD_CODE)
+      if (isOutstanding(one) && one.event.publishedAt < since) this.#doubt(one, reason)
       else this.#open.push(one)
+  }
+
+  /** Compares the open events with the backlog. The newest are left out, because SQS may not count them yet. */
+  #weigh(backlog: Backlog, now: number): Weight {
+    const settled = this.#open.filter(({ event }) => event.publishedAt <= now - SETTLE)
+    const outstanding = settled.filter(({ verdict }) => verdict.kind === 'outstanding').length
+    const held = settled.filter(({ verdict }) => verdict.kind === 'held').length
+    return { outstanding, loss: lossOf(outstanding, held, backlog), lacksHeld: held > backlog.queued }
   }
 
   #awaited(): number {
@@ -120,8 +139,7 @@ export class Account {
     for (const one of this.#open.splice(MAX_OPEN)) this.#count(one)
   }
 
-  /** @param lacksHeld whether the queue is too short to have the held events. A held copy outlives its message. */
-  #balance(loss: Loss, lacksHeld: boolean): Balance {
+  #balance({ loss, lacksHeld }: Omit<Weight, 'outstanding'>): Balance {
     const missing: Judged[] = []
     for (const one of this.#open) {
       const { kind } = one.verdict

@@ -1,28 +1,37 @@
 // A missing record proves a loss only if the function writes records. A stack cannot show that: an app that keeps its own
-// queue changes the handler later, a rollback brings old code back, and a handler may not call `createConsumer` at all.
+// queue changes the handler later, a rollback brings old code back, and a handler may not give `createConsumer` everything.
 
 import type { StackDeployment } from '../shared/leftovers/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
 import type { Span } from '../shared/rows/retention-periods.js'
+import type { Departures } from './departures.js'
 
 const FOREVER = Number.POSITIVE_INFINITY
 
+/** When one version of the function ran alone. */
+interface Version extends Span {
+  /** The publication of the newest event that it has recorded. */
+  lastRecorded?: number
+}
+
+interface Signs {
+  /** Whether the function's deployment gives reason for doubt. */
+  readonly mayBypass: boolean
+  readonly departures: (span: Span) => Promise<Departures>
+}
+
 /** Learns since when a function has used its inbox. All times are milliseconds since the epoch. */
 export class InboxUse {
-  /** When each version of the function ran alone. Newest first. */
-  readonly #versions: (Span & { hasRecorded: boolean })[]
-  readonly #mayHaveBypassed: (span: Span) => Promise<boolean>
+  /** Newest first. */
+  readonly #versions: Version[]
+  readonly #signs: Signs
 
-  /**
-   * @param deployments those that changed the function, newest first
-   * @param mayHaveBypassed whether other code may have handled messages then. It is asked about versions without a record.
-   */
-  constructor(deployments: readonly StackDeployment[], mayHaveBypassed: (span: Span) => Promise<boolean>) {
-    this.#mayHaveBypassed = mayHaveBypassed
+  /** @param deployments those that changed the function, newest first */
+  constructor(deployments: readonly StackDeployment[], signs: Signs) {
+    this.#signs = signs
     this.#versions = deployments.map(({ endedAt = FOREVER }, at) => ({
       from: endedAt,
       to: deployments[at - 1]?.startedAt ?? FOREVER,
-      hasRecorded: false,
     }))
   }
 
@@ -31,21 +40,40 @@ export class InboxUse {
     if (record.kind !== 'handled') return
     const handledBy = record.before ?? Date.parse(record.at ?? '')
     const version = this.#versions.find(({ from, to }) => from <= publishedAt && handledBy < to)
-    if (version !== undefined) version.hasRecorded = true
+    if (version !== undefined) version.lastRecorded = Math.max(version.lastRecorded ?? 0, publishedAt)
   }
 
   /**
-   * The time from which a published event would have left a record. An event can wait in the queue, so that must hold for
-   * every version since its publication.
+   * The time since which each version has written records, or shows no sign of doing without them.
    *
    * @param oldest the earliest publication that matters
    */
-  async provenSince(oldest: number): Promise<number> {
+  provenSince(oldest: number): Promise<number> {
+    const { mayBypass, departures } = this.#signs
+    // SQS's metrics can be minutes late, so they don't clear a function that its deployment already puts in doubt.
+    return this.#trustedSince(
+      oldest,
+      async ({ lastRecorded, ...span }) =>
+        lastRecorded === undefined && (mayBypass || (await departures(span)).hasUnreported),
+    )
+  }
+
+  /** The time since which no other code has taken messages from a version that writes records. */
+  aloneSince(oldest: number): Promise<number> {
+    return this.#trustedSince(oldest, async ({ from, to, lastRecorded }) => {
+      if (lastRecorded === undefined) return false
+      // This span has a record. If it has no report, the metrics are switched off, and show nothing.
+      const found = await this.#signs.departures({ from: Math.min(from, lastRecorded), to })
+      return found.hasReports && found.hasUnreported
+    })
+  }
+
+  /** An event can wait in the queue, so every version since its publication must be free of doubt. */
+  async #trustedSince(oldest: number, isInDoubt: (version: Version) => Promise<boolean>): Promise<number> {
     let since = FOREVER
-    for (const { from, to, hasRecorded } of this.#versions) {
-      if (since <= oldest) break
-      if (!hasRecorded && (await this.#mayHaveBypassed({ from: Math.max(from, oldest), to }))) break
-      since = from
+    for (const version of this.#versions) {
+      if (since <= oldest || (await isInDoubt({ ...version, from: Math.max(version.from, oldest) }))) break
+      since = version.from
     }
     return since
   }

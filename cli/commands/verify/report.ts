@@ -1,7 +1,7 @@
 import type { Printer, Report } from '../operation.js'
 import { DOUBTS } from '../shared/deployment/owed.js'
 import { plural, printable, shellWord, textTable } from '../text.js'
-import { OLD_CODE } from './account.js'
+import { OLD_CODE, OTHER_READER } from './account.js'
 import type { Resent } from './resend.js'
 import type { ConsumerResult, Counts, Verification } from './verification.js'
 import type { Findings, Missed } from './verify.js'
@@ -123,7 +123,7 @@ function unknownLines({ name, unknown }: ConsumerResult): string[] {
 /** The replay takes the whole range, so it also sends the events that were handled without a record in this inbox. */
 function earlierLines({ name, counts, unknown }: ConsumerResult, since: string, until: string): string[] {
   if (counts.earlier === 0) return []
-  const mayRepeat = unknown.some(({ reason }) => reason === DOUBTS.inbox || reason === OLD_CODE)
+  const mayRepeat = unknown.some(({ reason }) => [DOUBTS.inbox, OLD_CODE, OTHER_READER].includes(reason))
   return [
     mayRepeat
       ? `${name}: a replay of this range could repeat its unknown events. Narrow it with --type or --since.`

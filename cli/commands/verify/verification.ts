@@ -17,7 +17,7 @@ export interface Verification {
   readonly unwanted: readonly UnwantedType[]
   /** What there is no way to check. */
   readonly gaps: readonly string[]
-  /** What could not be read, and how to fix that. It includes each consumer's `error`. */
+  /** What made the check fail, and how to fix that. It includes each consumer's `error`. */
   readonly errors: readonly string[]
 }
 

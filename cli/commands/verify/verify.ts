@@ -10,16 +10,16 @@ import { deploymentOf, once } from '../shared/deployment/deployment.js'
 import { owed } from '../shared/deployment/owed.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
 import { type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
-import { plural } from '../text.js'
-import { Account, type Balance, CONCURRENT_BATCHES, SETTLE } from './account.js'
+import { plural, shellWord } from '../text.js'
+import { Account, type Balance, CONCURRENT_BATCHES, OTHER_READER, SETTLE } from './account.js'
 import { readBacklog } from './backlog.js'
 import { checkedEvent } from './checked-event.js'
+import { readDepartures } from './departures.js'
 import { InboxUse } from './inbox-use.js'
 import { type Judged, Look, type Wanted } from './look.js'
 import type { VerifyContext } from './options.js'
 import { findSubjects, type Subject, type Unchecked, whyFailed } from './subjects.js'
 import { unpublishedGaps } from './unpublished.js'
-import { hasUnreportedMessages } from './unreported-messages.js'
 import { type ConsumerResult, NO_EVENTS, type UnwantedType, type Verification } from './verification.js'
 
 const DAY = 86_400_000
@@ -52,7 +52,7 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
     until,
     now: clock.now(),
   })
-  const { subjects, unchecked, stacks } = await findSubjects(context, deployment, since)
+  const { subjects, unchecked, stacks, gaps: unfound } = await findSubjects(context, deployment, since)
   const books = new Books(context, subjects)
 
   const rows = await publishedRows(deployment, { since, until: until - 1, clock })
@@ -65,14 +65,19 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
 
   const failed = [...unchecked, ...books.failed]
   const consumers = [...balances.map(shownBalance), ...failed.map(shownFailure)]
-  const gaps = [...rows.gaps, ...unpublished, ...(consumers.length === 0 ? ['Found no consumer.'] : [])]
+  const gaps = [
+    ...rows.gaps,
+    ...unpublished,
+    ...unfound,
+    ...(consumers.length === 0 ? ['Found no consumer.'] : []),
+  ]
+  const range = { since: new Date(since).toISOString(), until: new Date(until).toISOString() }
   const isAccounted = ({ error, counts }: ConsumerResult): boolean =>
     error === null && counts.missing + counts.earlier + counts.unknown === 0
   return {
     verification: {
       outbox: outbox.name,
-      since: new Date(since).toISOString(),
-      until: new Date(until).toISOString(),
+      ...range,
       events: books.events,
       missing: consumers.reduce((sum, { counts }) => sum + counts.missing, 0),
       complete: gaps.length === 0 && consumers.every(isAccounted),
@@ -80,12 +85,25 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
       consumers,
       unwanted: options.consumer === undefined && failed.length === 0 ? [...books.unwanted.values()] : [],
       gaps,
-      errors: failed.map(({ name, error }) => `${name} was not checked: ${error}`),
+      errors: consumers.flatMap((one) => errorsOf(one, range)),
     },
     missed: balances.flatMap(({ subject, missing, counts }) =>
       missing.length > 0 ? { subject, events: missing, hasRecords: counts.handled > 0 } : [],
     ),
   }
+}
+
+/** Only a person can tell whether another reader of the queue handles events or loses them. So it fails the check. */
+function errorsOf(
+  { name, error, unknown }: ConsumerResult,
+  { since, until }: Pick<Verification, 'since' | 'until'>,
+): string[] {
+  if (error !== null) return [`${name} was not checked: ${error}`]
+  if (!unknown.some(({ reason }) => reason === OTHER_READER)) return []
+  const replay = `outbox replay --to ${shellWord(name)} --subscribed --since ${since} --until ${until}`
+  return [
+    `Something besides \`createConsumer\` takes the messages of ${name}. Look for code around its handler, a filter on its mapping, or another reader of its queue. If the unknown events were lost, send them with: ${replay}`,
+  ]
 }
 
 /** The end is fixed at the start, so that new events cannot keep the command waiting. */
@@ -116,11 +134,10 @@ class Books {
     for (const subject of subjects) {
       const look = (): Look => new Look(context, subject, records)
       const { consumer, subscription } = subject
-      // SQS's metrics can be minutes late, so they don't clear a function that its deployment already puts in doubt.
-      const inboxUse = new InboxUse(
-        subscription.functionDeployments,
-        async (span) => mayBypassInbox(consumer) || hasUnreportedMessages(context, consumer, span),
-      )
+      const inboxUse = new InboxUse(subscription.functionDeployments, {
+        mayBypass: mayBypassInbox(consumer),
+        departures: (span) => readDepartures(context, consumer, span),
+      })
       this.#accounts.set(
         subject,
         new Account({ look, backlog: () => readBacklog(context, subject), inboxUse }),

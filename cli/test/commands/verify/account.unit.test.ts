@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
-import { Account, MAX_OPEN, SETTLE } from '../../../commands/verify/account.js'
+import { Account, MAX_OPEN, OTHER_READER, SETTLE } from '../../../commands/verify/account.js'
 import type { CheckedEvent } from '../../../commands/verify/checked-event.js'
 import type { Judged, Wanted } from '../../../commands/verify/look.js'
 
@@ -20,9 +20,13 @@ interface World {
   /** After how many milliseconds each event is handled. @default - never */
   readonly handledAfter?: Readonly<Record<string, number>>
   readonly queued?: (elapsed: number) => number
+  readonly aloneSince?: number
 }
 
-async function settle(events: readonly Wanted[], { handledAfter = {}, queued = () => 0 }: World = {}) {
+async function settle(
+  events: readonly Wanted[],
+  { handledAfter = {}, queued = () => 0, aloneSince = 0 }: World = {},
+) {
   const clock = new FakeClock()
   const elapsed = (): number => clock.now() - START
   const judged = (one: Wanted): Judged =>
@@ -32,7 +36,7 @@ async function settle(events: readonly Wanted[], { handledAfter = {}, queued = (
   const account = new Account({
     look: () => ({ judge: async (batch) => batch.map(judged) }),
     backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false }),
-    inboxUse: { note: () => undefined, provenSince: async () => 0 },
+    inboxUse: { note: () => undefined, provenSince: async () => 0, aloneSince: async () => aloneSince },
   })
   await account.enter(events)
   const balance = await account.close(clock, () => undefined)
@@ -74,6 +78,20 @@ it('finds a loss in a quiet moment of a busy queue', async () => {
   expect(await settle([eventOf('a')], { queued: (elapsed) => (elapsed === 7_000 ? 0 : 20) })).toMatchObject({
     missing: ['a'],
   })
+})
+
+it('withdraws the losses from the time of another reader, and counts the rest again', async () => {
+  const [events, aloneSince] = [[eventOf('before', 3 * HOUR), eventOf('after')], START - 2 * HOUR]
+  expect(await settle(events, { aloneSince })).toMatchObject({
+    missing: ['after'],
+    unknown: [{ reason: OTHER_READER, eventIds: ['before'] }],
+  })
+  expect(await settle(events, { aloneSince, queued: () => 1 })).toMatchObject({ missing: [] })
+})
+
+it('does not blame another reader for events that may still wait', async () => {
+  const { unknown } = await settle([eventOf('a')], { aloneSince: START, queued: () => 1 })
+  expect(unknown).toMatchObject([{ reason: expect.stringContaining('still to handle') }])
 })
 
 it("sorts by time, but by version if the writers' clocks disagree", async () => {

@@ -21,6 +21,8 @@ export interface Declared {
   readonly dropsResult?: boolean
   /** The function handles its messages without `createConsumer`. */
   readonly isPlain?: boolean
+  /** It does so only for the aggregates whose ID begins with this. */
+  readonly keeps?: string
 }
 
 export function definitionOf({ name, types, effects = 'transaction', order }: Declared) {

@@ -7,6 +7,16 @@ const DEPLOYMENTS = [
   { startedAt: 0, endedAt: 10 },
 ]
 
+function signs(hasUnreported: (span: { from: number; to: number }) => boolean, hasReports = true) {
+  return {
+    mayBypass: false,
+    departures: async (span: { from: number; to: number }) => ({
+      hasReports,
+      hasUnreported: hasUnreported(span),
+    }),
+  }
+}
+
 it.each<[string, [published: number, handled: number][], number[]]>([
   ['no version has recorded anything', [], []],
   ['only the second has', [[31, 32]], [35]],
@@ -32,7 +42,7 @@ it.each<[string, [published: number, handled: number][], number[]]>([
     (time: number) => ({ at: new Date(time).toISOString() }),
     (before: number) => ({ before }),
   ]) {
-    const use = new InboxUse(DEPLOYMENTS, async () => true)
+    const use = new InboxUse(DEPLOYMENTS, { ...signs(() => false), mayBypass: true })
     for (const [published, handled] of records) use.note(published, { kind: 'handled', ...recordAt(handled) })
     const since = await use.provenSince(5)
     expect([5, 15, 25, 35].filter((time) => time >= since)).toEqual(proven)
@@ -40,14 +50,37 @@ it.each<[string, [published: number, handled: number][], number[]]>([
 })
 
 it('trusts a version without a record if no other code can have handled a message then', async () => {
-  expect(await new InboxUse(DEPLOYMENTS, async () => false).provenSince(15)).toBe(10)
-  expect(await new InboxUse(DEPLOYMENTS, async ({ to }) => to === 20).provenSince(15)).toBe(30)
+  expect(
+    await new InboxUse(
+      DEPLOYMENTS,
+      signs(() => false),
+    ).provenSince(15),
+  ).toBe(10)
+  expect(
+    await new InboxUse(
+      DEPLOYMENTS,
+      signs(({ to }) => to === 20),
+    ).provenSince(15),
+  ).toBe(30)
 })
 
 it('asks only about the time since the oldest event, and only for versions without a record', async () => {
-  const mayHaveBypassed = vi.fn(async () => false)
-  const use = new InboxUse([{ startedAt: 40, endedAt: 50 }, ...DEPLOYMENTS], mayHaveBypassed)
+  const mayHaveBypassed = vi.fn(() => false)
+  const use = new InboxUse([{ startedAt: 40, endedAt: 50 }, ...DEPLOYMENTS], signs(mayHaveBypassed))
   use.note(51, { kind: 'handled', before: 52 })
   await use.provenSince(35)
   expect(mayHaveBypassed.mock.calls).toEqual([[{ from: 35, to: 40 }]])
+})
+
+it.each([
+  ['reports fewer messages than left its queue', true, 30],
+  ['has its metrics switched off', false, 10],
+])('knows since when nothing else took messages if an old version %s', async (_, hasReports, since) => {
+  const use = new InboxUse(
+    DEPLOYMENTS,
+    signs(({ from, to }) => from === 11 && to === 20, hasReports),
+  )
+  use.note(11, { kind: 'handled', before: 12 })
+  use.note(31, { kind: 'handled', before: 32 })
+  expect(await use.aloneSince(15)).toBe(since)
 })

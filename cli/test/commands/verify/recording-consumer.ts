@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb'
-import type { SQSEvent } from 'aws-lambda'
+import type { Context, SQSEvent } from 'aws-lambda'
 import { type ConsumedEvent, createConsumer, PermanentError, type Transaction } from 'serverless-outbox'
 import { type Data, type Declared, definitionOf } from './definitions.js'
 
@@ -34,11 +34,15 @@ const consumer = createConsumer(
   declared.name === 'Shipping' ? { onReplay: 'ignore' } : {},
 )
 
-export const handler = async (...args: Parameters<typeof consumer>) => {
-  if (declared.isPlain) {
-    for (const { body } of (args[0] as SQSEvent).Records) await outside(JSON.parse(body).detail.metadata)
-    return undefined
+export const handler = async (batch: SQSEvent, context: Context) => {
+  const Records = []
+  for (const record of batch.Records) {
+    const metadata = JSON.parse(record.body).detail?.metadata
+    if (declared.isPlain || (declared.keeps && metadata.aggregateId.startsWith(declared.keeps)))
+      await outside(metadata)
+    else Records.push(record)
   }
-  const result = await consumer(...args)
+  if (Records.length === 0) return undefined
+  const result = await consumer({ Records }, context)
   return declared.dropsResult ? undefined : result
 }

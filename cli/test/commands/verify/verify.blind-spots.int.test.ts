@@ -11,11 +11,15 @@ import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 
 const PLAIN: Deployed = { name: 'Plain', types: ['Sent'], isPlain: true }
 const STOCK: Deployed = { name: 'Stock', types: ['Placed'] }
+const MIXED: Deployed = { name: 'Mixed', types: ['Billed'], keeps: 'old' }
+const LINE: Deployed = { name: 'Line', types: ['Packed'], fifo: true }
 const REMOTE: Deployed = { name: 'Remote', types: ['Paid'], isInTeam: true }
 
 const { cloud, events, assembly, verify, must, publish, repair, effects } = await setUp({}, [
   PLAIN,
   STOCK,
+  MIXED,
+  LINE,
   REMOTE,
 ])
 
@@ -43,13 +47,36 @@ it('resends nothing to a function that handles its messages without `createConsu
 
 it('resends nothing once a function has stopped using `createConsumer`', async () => {
   await publish(order('Placed', 'before', 1))
-  await cloud.deploy(assembly([PLAIN, { ...STOCK, isPlain: true }, REMOTE]))
+  await cloud.deploy(assembly([PLAIN, { ...STOCK, isPlain: true }, MIXED, LINE, REMOTE]))
   await cloud.clock.advance('3m')
   await publish(order('Placed', 'after', 1))
   await cloud.clock.advance('2m')
   const result = await verify(['--resend', '--yes'])
   expect(result.resent).toEqual([])
   expect(countsIn(result)['Stock']).toEqual({ handled: 1, unknown: 1 })
+})
+
+it('fails, and resends nothing, if a function gives only some messages to `createConsumer`', async () => {
+  await publish(order('Billed', 'new', 1), order('Billed', 'old', 1), order('Billed', 'new', 2))
+  await cloud.clock.advance('2m')
+  const result = await verify(['--resend', '--yes'])
+  await cloud.clock.advance('5s')
+  expect(await effects('Mixed', 'old')).toEqual([1])
+  expect(result).toMatchObject({ code: 1, missing: 0, complete: false, resent: [] })
+  expect(countsIn(result)['Mixed']).toEqual({ handled: 2, unknown: 1 })
+  expect(result.errors).toEqual([expect.stringContaining('outbox replay --to Mixed --subscribed --since')])
+})
+
+it('resends a loss of a FIFO consumer that has deleted messages itself during a retry', async () => {
+  await events.send(new DisableRuleCommand(ruleOf('Shop/Outbox/Line')))
+  await publish(order('Packed', 'gone', 1))
+  await events.send(new EnableRuleCommand(ruleOf('Shop/Outbox/Line')))
+  const first = order('Packed', 'slow', 1, { failsUntil: cloud.clock.now() + 60_000 })
+  await publish(first, ...[2, 3, 4, 5, 6, 7, 8].map((version) => order('Packed', 'slow', version)))
+  await cloud.clock.advance('5m')
+  expect(await effects('Line', 'slow')).toHaveLength(8)
+  expect(missingIn(await verify())).toEqual({ Line: ['gone1'] })
+  await repair()
 })
 
 it('says that a consumer with a backlog is paused', async () => {

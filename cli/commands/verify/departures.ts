@@ -1,0 +1,63 @@
+// `createConsumer` reports every message in a metric. So if one leaves the queue without a report, other code took it.
+
+import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
+import { type Datapoint, ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'
+import type { Consumer } from '../shared/consumers/consumer.js'
+import { queueName } from '../shared/consumers/consumer-queue.js'
+import type { Span } from '../shared/rows/retention-periods.js'
+import type { VerifyContext } from './options.js'
+
+const MINUTE = 60_000
+/** A FIFO message that fails holds back the rest of its batch. Its retry deletes each of those, and so does Lambda. */
+const FIFO_BATCH = 10
+
+/** What the metrics say about the messages that left a consumer's queue. */
+export interface Departures {
+  /** False if the function had no message, or its log level drops the metrics. */
+  readonly hasReports: boolean
+  readonly hasUnreported: boolean
+}
+
+/** @throws the SDK's error */
+export async function readDepartures(
+  { clients, clock }: VerifyContext,
+  { name, queueUrl, isFifo }: Pick<Consumer, 'name' | 'queueUrl' | 'isFifo'>,
+  span: Span,
+): Promise<Departures> {
+  const [from, to] = [Math.floor(span.from / MINUTE) * MINUTE, Math.min(span.to, clock.now())]
+  if (from > to) return { hasReports: false, hasUnreported: false }
+  const { deleted, ...reports } = await readMetrics(
+    clients,
+    { from: from - MINUTE, to: to + MINUTE },
+    {
+      deleted: queueMetric(queueName(queueUrl), 'NumberOfMessagesDeleted', 'Sum'),
+      handled: ownMetric(name, CONSUMER_METRIC.handled, 'Sum'),
+      duplicate: ownMetric(name, CONSUMER_METRIC.duplicate, 'Sum'),
+      ignored: ownMetric(name, CONSUMER_METRIC.ignored, 'Sum'),
+      held: ownMetric(name, CONSUMER_METRIC.held, 'Sum'),
+      failed: ownMetric(name, CONSUMER_METRIC.failed, 'Sum'),
+      dead: ownMetric(name, CONSUMER_METRIC.deadLetters, 'Sum'),
+    },
+  )
+  const all = Object.values(reports).flat()
+  const within = deleted.filter(({ at }) => at >= from && at <= to)
+  const allowed = isFifo ? reports.failed.reduce((sum, { value }) => sum + value * FIFO_BATCH, 0) : 0
+  return { hasReports: all.length > 0, hasUnreported: unreported(within, all) > allowed }
+}
+
+/** Counts the deletions that are left once each report has explained one. The two can be a minute apart. */
+export function unreported(deleted: readonly Datapoint[], reports: readonly Datapoint[]): number {
+  const unused = new Map<number, number>()
+  for (const { at, value } of reports) unused.set(at, (unused.get(at) ?? 0) + value)
+  let total = 0
+  for (const { at, value } of deleted.toSorted((a, b) => a.at - b.at)) {
+    let rest = value
+    for (const minute of [at - MINUTE, at, at + MINUTE]) {
+      const available = unused.get(minute) ?? 0
+      unused.set(minute, Math.max(0, available - rest))
+      rest = Math.max(0, rest - available)
+    }
+    total += rest
+  }
+  return total
+}
