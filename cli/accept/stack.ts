@@ -44,6 +44,7 @@ export function addAcceptanceResources(stack: Stack): void {
   addStoppedConsumer(stack, broken)
   addDisconnectedConsumer(stack, broken)
   addNeighbour(stack, main, blocked)
+  addOutputs(stack, { PurgedQueue: new Queue(stack, 'Purged', encryptedQueue(undefined)).queueUrl })
   main.grantOperate(probeFunction(stack, 'Operator'))
   probeFunction(stack, 'Relay', main.relayFunction.role)
   probeFunction(stack, 'Sweeper', main.sweeperFunction.role)

@@ -9,6 +9,7 @@ import { KEEPER_CHECKS } from './keeper.js'
 import { OUTAGE_CHECKS } from './outages.js'
 import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
+import { PURGE_METRIC } from './purge.js'
 import { RECOVERY_CHECKS } from './recovery.js'
 import { REDEPLOYMENT_CHECKS } from './redeployment.js'
 import { RETRY_CHECKS } from './retries.js'
@@ -29,6 +30,7 @@ export const CHECKS: readonly Check[] = [
   ...BUS_CHECKS,
   ...ALARM_CHECKS,
   ...CONSUMER_ALARM_CHECKS,
+  PURGE_METRIC,
   ...KEEPER_CHECKS,
   ...PAUSE_CHECKS,
   STACK_EVENT_VARIABLES,

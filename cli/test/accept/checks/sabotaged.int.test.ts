@@ -1,4 +1,10 @@
 import { createHash } from 'node:crypto'
+import {
+  DeleteMessageCommand,
+  ReceiveMessageCommand,
+  SendMessageCommand,
+  SQSClient,
+} from '@aws-sdk/client-sqs'
 import { App, type CfnResource, Duration, Stack } from 'aws-cdk-lib'
 import { beforeAll, expect, it } from 'vitest'
 import type { OutboxConsumer, TransactionalOutbox } from '../../../../lib/cdk/index.js'
@@ -40,6 +46,7 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['alarm-consumer-stalled', 'fail', 'OK'],
   ['metric-consumer-gap', 'fail', 'not reported'],
   ['alarm-consumer-new-dead-letters', 'fail', 'SQS counted no message'],
+  ['metric-purge', 'differs', '2 of 3'],
   ['keeper-rule-broken', 'fail', 'lost target was not reported'],
   ['keeper-rule-intact', 'fail', 'disconnected'],
   ['schedule-pause', 'fail', 'did not wait'],
@@ -163,6 +170,11 @@ beforeAll(async () => {
       throw new AwsError('AccessDeniedException', 'The role is not authorized yet.')
     })
     const context = run.context(cloud.outputs['Checked'] ?? {})
+    // Like a queue that counts a purged message as deleted.
+    const [sqs, QueueUrl] = [context.client(SQSClient), context.output('PurgedQueue')]
+    await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: 'extra' }))
+    const { Messages } = await sqs.send(new ReceiveMessageCommand({ QueueUrl }))
+    await sqs.send(new DeleteMessageCommand({ QueueUrl, ReceiptHandle: Messages?.[0]?.ReceiptHandle }))
     const checks = CHECKS.filter((check) => OUTCOMES.some(([id]) => id === check.id))
     results = await Promise.all(checks.map((check) => runCheck(check, context)))
   } finally {
