@@ -12,8 +12,8 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
     without: "the wait for SQS's counts before `verify` calls an event missing",
     file: 'cli/commands/verify/account.ts',
-    text: 'startedAt - SETTLE',
-    instead: 'startedAt',
+    text: '<= now - SETTLE',
+    instead: '<= now',
     killedBy: 'cli/test/commands/verify/account.unit.test.ts',
   },
   {
