@@ -4,6 +4,7 @@ import type { Clock } from '../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { compareTimes } from '../shared/events/places.js'
+import type { Span } from '../shared/rows/retention-periods.js'
 import { inSendingOrder } from './checked-event.js'
 import type { InboxUse } from './inbox-use.js'
 import type { Judged, Look, Wanted } from './look.js'
@@ -39,6 +40,8 @@ export interface Reader {
 
 export interface Balance extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
   readonly missing: readonly Judged[]
+  /** When the first and the last event that other code may have taken were published. */
+  readonly taken?: Span
 }
 
 interface Weight {
@@ -56,6 +59,7 @@ export class Account {
   readonly #unknown: Map<string, { reason: string; events: number; eventIds: string[] }> = new Map()
   readonly #open: Judged[] = []
   #withFormerEffects = 0
+  #taken?: Span
 
   constructor(reader: Reader) {
     this.#reader = reader
@@ -154,6 +158,7 @@ export class Account {
       lostAtLeast: 'doubt' in loss ? 0 : loss.atLeast,
       unknown: [...this.#unknown.values()],
       withFormerEffects: this.#withFormerEffects,
+      taken: this.#taken,
     }
   }
 
@@ -169,6 +174,10 @@ export class Account {
 
   #doubt({ event }: Judged, reason: string): void {
     this.#counts.unknown += 1
+    if (reason === OTHER_READER) {
+      const { from = event.publishedAt, to = event.publishedAt } = this.#taken ?? {}
+      this.#taken = { from: Math.min(from, event.publishedAt), to: Math.max(to, event.publishedAt) }
+    }
     const group = this.#unknown.get(reason) ?? { reason, events: 0, eventIds: [] }
     this.#unknown.set(reason, group)
     group.events += 1

@@ -8,7 +8,7 @@ import type { Span } from '../shared/rows/retention-periods.js'
 import type { VerifyContext } from './options.js'
 
 const MINUTE = 60_000
-/** A FIFO message that fails holds back the rest of its batch. Its retry deletes each of those, and so does Lambda. */
+/** A FIFO message that fails holds back the rest of its batch, without a report. */
 const FIFO_BATCH = 10
 
 /** What the metrics say about the messages that left a consumer's queue. */
@@ -26,11 +26,13 @@ export async function readDepartures(
 ): Promise<Departures> {
   const [from, to] = [Math.floor(span.from / MINUTE) * MINUTE, Math.min(span.to, clock.now())]
   if (from > to) return { hasReports: false, hasUnreported: false }
-  const { deleted, ...reports } = await readMetrics(
+  const queue = queueName(queueUrl)
+  const { received, deleted, handled, duplicate, ignored, held, failed, dead } = await readMetrics(
     clients,
     { from: from - MINUTE, to: to + MINUTE },
     {
-      deleted: queueMetric(queueName(queueUrl), 'NumberOfMessagesDeleted', 'Sum'),
+      received: queueMetric(queue, 'NumberOfMessagesReceived', 'Sum'),
+      deleted: queueMetric(queue, 'NumberOfMessagesDeleted', 'Sum'),
       handled: ownMetric(name, CONSUMER_METRIC.handled, 'Sum'),
       duplicate: ownMetric(name, CONSUMER_METRIC.duplicate, 'Sum'),
       ignored: ownMetric(name, CONSUMER_METRIC.ignored, 'Sum'),
@@ -39,18 +41,26 @@ export async function readDepartures(
       dead: ownMetric(name, CONSUMER_METRIC.deadLetters, 'Sum'),
     },
   )
-  const all = Object.values(reports).flat()
-  const within = deleted.filter(({ at }) => at >= from && at <= to)
-  const allowed = isFifo ? reports.failed.reduce((sum, { value }) => sum + value * FIFO_BATCH, 0) : 0
-  return { hasReports: all.length > 0, hasUnreported: unreported(within, all) > allowed }
+  const done = [...handled, ...duplicate, ...ignored]
+  const stayed = [
+    ...held,
+    ...failed.map(({ at, value }) => ({ at, value: value * (isFifo ? FIFO_BATCH : 1) })),
+  ]
+  // A receive can count in the minute before the span: its poll begins before the event is marked as published.
+  const receives = received.filter(({ at }) => at <= to)
+  const deletions = deleted.filter(({ at }) => at >= from && at <= to)
+  // Either alone has other causes. A crash adds receives. A FIFO retry adds deletions, and so does a dropped response.
+  const hasUnreported =
+    unreported(receives, [...done, ...stayed]) > 0 && unreported(deletions, [...done, ...dead]) > 0
+  return { hasReports: done.length + stayed.length > 0, hasUnreported }
 }
 
-/** Counts the deletions that are left once each report has explained one. The two can be a minute apart. */
-export function unreported(deleted: readonly Datapoint[], reports: readonly Datapoint[]): number {
+/** What is left of SQS's counts once each report has explained one. The two can be a minute apart. */
+export function unreported(counts: readonly Datapoint[], reports: readonly Datapoint[]): number {
   const unused = new Map<number, number>()
   for (const { at, value } of reports) unused.set(at, (unused.get(at) ?? 0) + value)
   let total = 0
-  for (const { at, value } of deleted.toSorted((a, b) => a.at - b.at)) {
+  for (const { at, value } of counts.toSorted((a, b) => a.at - b.at)) {
     let rest = value
     for (const minute of [at - MINUTE, at, at + MINUTE]) {
       const available = unused.get(minute) ?? 0

@@ -11,7 +11,7 @@ import { owed } from '../shared/deployment/owed.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
 import { type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
 import { plural, shellWord } from '../text.js'
-import { Account, type Balance, CONCURRENT_BATCHES, OTHER_READER, SETTLE } from './account.js'
+import { Account, type Balance, CONCURRENT_BATCHES, SETTLE } from './account.js'
 import { readBacklog } from './backlog.js'
 import { checkedEvent } from './checked-event.js'
 import { readDepartures } from './departures.js'
@@ -71,13 +71,13 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
     ...unfound,
     ...(consumers.length === 0 ? ['Found no consumer.'] : []),
   ]
-  const range = { since: new Date(since).toISOString(), until: new Date(until).toISOString() }
   const isAccounted = ({ error, counts }: ConsumerResult): boolean =>
     error === null && counts.missing + counts.earlier + counts.unknown === 0
   return {
     verification: {
       outbox: outbox.name,
-      ...range,
+      since: new Date(since).toISOString(),
+      until: new Date(until).toISOString(),
       events: books.events,
       missing: consumers.reduce((sum, { counts }) => sum + counts.missing, 0),
       complete: gaps.length === 0 && consumers.every(isAccounted),
@@ -85,7 +85,10 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
       consumers,
       unwanted: options.consumer === undefined && failed.length === 0 ? [...books.unwanted.values()] : [],
       gaps,
-      errors: consumers.flatMap((one) => errorsOf(one, range)),
+      errors: [
+        ...failed.map(({ name, error }) => `${name} was not checked: ${error}`),
+        ...balances.flatMap(otherReaderError),
+      ],
     },
     missed: balances.flatMap(({ subject, missing, counts }) =>
       missing.length > 0 ? { subject, events: missing, hasRecords: counts.handled > 0 } : [],
@@ -94,15 +97,13 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
 }
 
 /** Only a person can tell whether another reader of the queue handles events or loses them. So it fails the check. */
-function errorsOf(
-  { name, error, unknown }: ConsumerResult,
-  { since, until }: Pick<Verification, 'since' | 'until'>,
-): string[] {
-  if (error !== null) return [`${name} was not checked: ${error}`]
-  if (!unknown.some(({ reason }) => reason === OTHER_READER)) return []
-  const replay = `outbox replay --to ${shellWord(name)} --subscribed --since ${since} --until ${until}`
+function otherReaderError({ subject: { consumer }, taken }: Closed): string[] {
+  if (taken === undefined) return []
+  // A wider replay could repeat what an earlier version handled without a record.
+  const [since, until] = [taken.from, taken.to + 1].map((time) => new Date(time).toISOString())
+  const replay = `outbox replay --to ${shellWord(consumer.name)} --subscribed --since ${since} --until ${until}`
   return [
-    `Something besides \`createConsumer\` takes the messages of ${name}. Look for code around its handler, a filter on its mapping, or another reader of its queue. If the unknown events were lost, send them with: ${replay}`,
+    `Something besides \`createConsumer\` takes the messages of ${consumer.name}. Look for code around its handler, a filter on its mapping, or another reader of its queue. If it lost them, this sends all that the inbox lacks from that time, dead letters included: ${replay}`,
   ]
 }
 
@@ -194,7 +195,7 @@ class Books {
   }
 }
 
-function shownBalance({ subject, missing, ...balance }: Closed): ConsumerResult {
+function shownBalance({ subject, missing, taken: _, ...balance }: Closed): ConsumerResult {
   return {
     name: subject.consumer.name,
     error: null,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { unreported } from '../../../commands/verify/departures.js'
+import { readDepartures, unreported } from '../../../commands/verify/departures.js'
 
 /** Newest first, as CloudWatch has them. */
 const perMinute = (values: number[]) =>
@@ -12,6 +12,29 @@ it.each<[string, number[], number[], number]>([
   ['a tenth of a busy queue is taken', [100, 100, 100], [90, 90, 90], 30],
   ['one of two messages in a minute is taken', [2], [1], 1],
   ['many failures were reported long before', [0, 0, 0, 2], [50, 0, 0, 1], 1],
-])('counts the deletions without a report if %s', (_, deleted, reports, expected) => {
+])('counts the messages without a report if %s', (_, deleted, reports, expected) => {
   expect(unreported(perMinute(deleted), perMinute(reports))).toBe(expected)
+})
+
+// The span is the second and the third minute.
+it.each<[string, Record<string, number[]>, boolean]>([
+  ['its receive counts in the minute before', { received: [1], deleted: [0, 1] }, true],
+  ['a held message keeps coming', { received: [0, 6, 5], held: [0, 5, 5], deleted: [0, 1] }, true],
+  ['the function has only crashed', { received: [0, 3], handled: [0, 1], deleted: [0, 1] }, false],
+  ['a wrapper has only dropped the response', { received: [0, 1], failed: [0, 1], deleted: [0, 1] }, false],
+  ['that was before the span', { received: [1], deleted: [1] }, false],
+])('tells whether other code took a message if %s', async (_, metrics, hasUnreported) => {
+  const MetricDataResults = Object.entries(metrics).map(([Id, Values]) => ({
+    Id,
+    Values,
+    Timestamps: Values.map((_, minute) => new Date(minute * 60_000)),
+  }))
+  const context = {
+    clients: { cloudWatch: { send: async () => ({ MetricDataResults }) } },
+    clock: { now: () => 170_000 },
+  }
+  const consumer = { name: 'Mail', queueUrl: 'http://127.0.0.1/111122223333/Mail', isFifo: false }
+  expect(await readDepartures(context as never, consumer, { from: 61_000, to: 170_000 })).toMatchObject({
+    hasUnreported,
+  })
 })

@@ -37,7 +37,8 @@ const consumer = createConsumer(
 export const handler = async (batch: SQSEvent, context: Context) => {
   const Records = []
   for (const record of batch.Records) {
-    const metadata = JSON.parse(record.body).detail?.metadata
+    const body = JSON.parse(record.body)
+    const { metadata } = body.detail ?? body
     if (declared.isPlain || (declared.keeps && metadata.aggregateId.startsWith(declared.keeps)))
       await outside(metadata)
     else Records.push(record)

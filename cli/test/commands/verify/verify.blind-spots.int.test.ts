@@ -6,16 +6,17 @@ import {
   EnableRuleCommand,
   RemoveTargetsCommand,
 } from '@aws-sdk/client-eventbridge'
+import { DeleteMessageCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { expect, it } from 'vitest'
 import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 
 const PLAIN: Deployed = { name: 'Plain', types: ['Sent'], isPlain: true }
 const STOCK: Deployed = { name: 'Stock', types: ['Placed'] }
 const MIXED: Deployed = { name: 'Mixed', types: ['Billed'], keeps: 'old' }
-const LINE: Deployed = { name: 'Line', types: ['Packed'], fifo: true }
+const LINE: Deployed = { name: 'Line', types: ['Packed'], fifo: true, keeps: 'old' }
 const REMOTE: Deployed = { name: 'Remote', types: ['Paid'], isInTeam: true }
 
-const { cloud, events, assembly, verify, must, publish, repair, effects } = await setUp({}, [
+const { cloud, events, assembly, cli, verify, must, publish, repair, effects } = await setUp({}, [
   PLAIN,
   STOCK,
   MIXED,
@@ -65,6 +66,39 @@ it('fails, and resends nothing, if a function gives only some messages to `creat
   expect(result).toMatchObject({ code: 1, missing: 0, complete: false, resent: [] })
   expect(countsIn(result)['Mixed']).toEqual({ handled: 2, unknown: 1 })
   expect(result.errors).toEqual([expect.stringContaining('outbox replay --to Mixed --subscribed --since')])
+})
+
+it.each([
+  ['Mixed', 'Billed'],
+  ['Line', 'Packed'],
+])('does not let the failures of %s explain a message that its own code took', async (name, type) => {
+  const failsUntil = cloud.clock.now() + 60_000
+  await publish(order(type, 'retried', 1, { failsUntil }))
+  // For two minutes, a FIFO failure also explains the messages that it may have held back.
+  if (name === 'Line') await cloud.clock.advance('10m')
+  await publish(order(type, 'older', 1))
+  await cloud.clock.advance('10m')
+  expect(countsIn(await verify())[name]).toEqual({ handled: 1, unknown: 1 })
+})
+
+it('prints a replay that sends only what a stray reader has deleted', async () => {
+  await publish(order('Paid', 'kept', 1))
+  await must('pause', '--consumer', 'Remote')
+  await publish(order('Paid', 'stolen', 1))
+  const [sqs, QueueUrl] = [new SQSClient(cloud.clientConfig), cloud.physicalId('Team/Remote/Queue')]
+  const { Messages } = await sqs.send(new ReceiveMessageCommand({ QueueUrl }))
+  await sqs.send(new DeleteMessageCommand({ QueueUrl, ReceiptHandle: Messages?.[0]?.ReceiptHandle }))
+  sqs.destroy()
+  await must('resume', '--consumer', 'Remote')
+  await publish(order('Paid', 'rejected', 1, { isBad: true }))
+  await cloud.clock.advance('2m')
+  const { errors } = await verify()
+  await must(...(errors[0]?.split(': outbox ')[1]?.split(' ') ?? []))
+  await cloud.clock.advance('30s')
+  expect(await effects('Remote', 'stolen')).toEqual([1])
+  expect(
+    JSON.parse((await cli(['list', '--consumer', 'Remote', '--status', 'dead', '--json'])).out).events,
+  ).toHaveLength(1)
 })
 
 it('resends a loss of a FIFO consumer that has deleted messages itself during a retry', async () => {
