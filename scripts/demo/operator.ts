@@ -3,6 +3,7 @@ import {
   DeleteMessageBatchCommand,
   GetQueueAttributesCommand,
   type Message,
+  PurgeQueueCommand,
   ReceiveMessageCommand,
   SendMessageCommand,
   SQSClient,
@@ -151,6 +152,10 @@ export class Operator {
       const Entries = messages.map(({ ReceiptHandle }, index) => ({ Id: String(index), ReceiptHandle }))
       await this.#queues.send(new DeleteMessageBatchCommand({ QueueUrl, Entries }))
     }
+  }
+
+  async purge(QueueUrl: string): Promise<void> {
+    await this.#queues.send(new PurgeQueueCommand({ QueueUrl }))
   }
 
   /** Whether any row is still PENDING. */

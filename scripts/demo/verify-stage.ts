@@ -7,12 +7,12 @@ const SHIPPING = ['--consumer', 'shipping']
 export async function runLoss(stage: HandlerStage): Promise<void> {
   const { cloud, client, operator, progress, outputs } = stage
   progress.print(
-    '\nSomeone pauses shipping and empties its queue, with a payment in it. No alarm can see that:',
+    '\nSomeone pauses shipping and purges its queue, with a payment in it. No alarm can see that:',
   )
   await runCommand(cloud, 'Orders', ['pause', ...SHIPPING, '--yes'])
   await client.pay(await client.place())
   await cloud.clock.advance('1m')
-  await operator.takeMessages(outputs['ShippingQueueUrl'] ?? '')
+  await operator.purge(outputs['ShippingQueueUrl'] ?? '')
   await runCommand(cloud, 'Orders', ['resume', ...SHIPPING, '--yes'])
   await cloud.clock.advance('1m')
   const text = await showCommand(stage, ['verify', ...SHIPPING, '--resend', '--yes'])
