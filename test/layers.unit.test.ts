@@ -25,18 +25,36 @@ it('only run.ts imports from a command, so what two commands need is in shared/'
   expect([...new Set(ofCommands.map(({ file }) => file))]).toEqual(['run.ts'])
 })
 
-it("the consumer's parts import only downwards", () => {
-  const parts = [
-    'create-consumer',
-    'consumer-handler',
-    'consumer',
-    'setup/',
-    'settle/',
-    'consumer-report',
-    'inbox/',
-    'message/',
-  ]
-  const imports = importsWithin('lib/consumer')
+it.each([
+  {
+    folder: 'lib/consumer',
+    parts: [
+      'create-consumer',
+      'consumer-handler',
+      'consumer',
+      'setup/',
+      'settle/',
+      'consumer-report',
+      'inbox/',
+      'message/',
+    ],
+  },
+  {
+    folder: 'cli/commands/shared',
+    parts: [
+      'selection/',
+      'outcomes/',
+      'leftovers/',
+      'consumers/',
+      'with-outbox',
+      'events/',
+      'rows/',
+      'deployment/',
+      'aws/',
+    ],
+  },
+])('the parts of $folder import only downwards', ({ folder, parts }) => {
+  const imports = importsWithin(folder)
   expect(new Set(imports.flatMap(({ from, to }) => [from, to]))).toEqual(new Set(parts))
   expect(imports.filter(({ from, to }) => parts.indexOf(to) < parts.indexOf(from))).toEqual([])
 })

@@ -4,7 +4,7 @@ import type { History } from '../commands/history/history.js'
 import { readHistory } from '../commands/history/read-history.js'
 import type { AwsClients } from '../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../commands/shared/aws/find-outbox.js'
-import { resolveAggregate } from '../commands/shared/aws/with-outbox.js'
+import { resolveAggregate } from '../commands/shared/with-outbox.js'
 import { ActionRefused } from './console-state.js'
 
 /**

@@ -6,7 +6,7 @@ import { WRITTEN_PAGES } from '../support/docs/pages.js'
 import { shellCommands, shellWords } from '../support/docs/shell.js'
 
 // A command checks its arguments and how its flags combine, and stops where it would look for the outbox.
-vi.mock('../../cli/commands/shared/aws/with-outbox.js', () => ({ withOutbox: async () => 0 }))
+vi.mock('../../cli/commands/shared/with-outbox.js', () => ({ withOutbox: async () => 0 }))
 
 /** These have no outbox to look for. They would start servers, deploy or write files, so they are only parsed. */
 const WITHOUT_OUTBOX = ['local', 'accept', 'contracts']

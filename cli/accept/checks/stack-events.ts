@@ -56,7 +56,7 @@ export const STACK_EVENT_VARIABLES: Check = {
   kind: 'requirement',
   assumption:
     "The stack's event for a new function has its environment variables, neither masked nor cut off, and with references resolved.",
-  dependents: ['cli/commands/shared/leftovers/stack-history.ts', 'docs/guarantees.md'],
+  dependents: ['cli/commands/shared/deployment/stack-history.ts', 'docs/guarantees.md'],
   expected: 'as deployed',
   run: async (context) => {
     const events = await completions(context, context.output('StackName'), 'AWS::Lambda::Function')

@@ -65,7 +65,7 @@ function withBucket(command: Command): Command {
 
 /** Imports lazily, because loading the SDK's clients would slow down every other command. */
 export async function listArchive(options: LsOptions, terminal: Terminal): Promise<ExitCode> {
-  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { withOutbox } = await import('../shared/with-outbox.js')
   const { listObjects } = await import('./archive.js')
   const { listingReport } = await import('./report.js')
   return withOutbox(
@@ -78,7 +78,7 @@ export async function listArchive(options: LsOptions, terminal: Terminal): Promi
 
 /** Prints each event as it is read, so no report follows. */
 export async function printArchive(options: CatOptions, terminal: Terminal): Promise<ExitCode> {
-  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { withOutbox } = await import('../shared/with-outbox.js')
   const { readEvents } = await import('./archive.js')
   const print = (event: object): void => terminal.out(jsonText(event))
   return withOutbox(

@@ -12,7 +12,7 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
       .option('--consumer-stack <name>', 'also search this stack for what its deployments left behind', tidy),
   ).action(async (options: ConsumerOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { diagnose } = await import('./doctor.js')
     const { doctorReport } = await import('./report.js')
     ended(

@@ -62,7 +62,7 @@ async function runDrop(
       runChange(dropLetters(source, outbox, eventIds, options), droppedPrinter(options), options, terminal),
     )
   }
-  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { withOutbox } = await import('../shared/with-outbox.js')
   const { readRecords } = await import('../shared/events/drop-records.js')
   const { dropRows } = await import('./drop-rows.js')
   const { dropScheduled } = await import('./drop-scheduled.js')

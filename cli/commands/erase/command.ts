@@ -50,7 +50,7 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
     const problem = usageError(options, overrides.find((one) => one.attributeName() in options)?.long)
     if (problem !== undefined) command.error(`error: ${problem}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { erase } = await import('./erase.js')
     const { ERASE_PRINTER } = await import('./report.js')
     // The aggregate is not left to `withOutbox`. That picks the split that has rows, so a second run could erase

@@ -2,7 +2,7 @@
 
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { isDenied } from '../errors.js'
-import type { Consumer } from '../shared/consumers/consumer.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
 import type { FullRoute } from '../shared/deployment/listeners.js'
 import { type Inspection, inspect } from '../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../shared/leftovers/describe.js'

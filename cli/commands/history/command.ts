@@ -27,7 +27,7 @@ export function historyCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     async (aggregate: AggregateName, options: Omit<AggregateSearch, 'aggregate'>) => {
       refuseEmptyRange(command, options)
       // Imported lazily, because loading the SDK's clients would slow down every other command.
-      const { withOutbox } = await import('../shared/aws/with-outbox.js')
+      const { withOutbox } = await import('../shared/with-outbox.js')
       const { readHistory } = await import('./read-history.js')
       const { historyReport } = await import('./report.js')
       ended(

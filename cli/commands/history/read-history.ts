@@ -5,7 +5,8 @@ import { mapConcurrently } from '../../../lib/util/collections.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { whyUnseen } from '../shared/consumers/consumer.js'
+import { matchPatterns } from '../shared/aws/pattern-match.js'
+import { whyUnseen } from '../shared/deployment/consumer.js'
 import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
@@ -18,7 +19,6 @@ import {
   type FoundEvent,
   isInRange,
 } from '../shared/events/find-events.js'
-import { matchPatterns } from '../shared/events/pattern-match.js'
 import {
   comparePlaces,
   inHistoryOrder,

@@ -40,7 +40,7 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
         ),
       )
     }
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { listRows } = await import('./list.js')
     ended(
       await withOutbox(options, terminal, (clients, outbox, resolved) =>

@@ -1,9 +1,9 @@
 import type { EventFilters } from '../filter-options.js'
 import type { Query } from '../operation.js'
 import { matching } from '../shared/consumers/choose-letters.js'
-import type { Consumer } from '../shared/consumers/consumer.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
 import type { ListOptions } from './options.js'
 

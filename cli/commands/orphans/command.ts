@@ -48,7 +48,7 @@ async function runOrphans(
   options: OrphanOptions,
   terminal: Terminal,
 ): Promise<ExitCode> {
-  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { withOutbox } = await import('../shared/with-outbox.js')
   const { findOrphans } = await import('./find-orphans.js')
   const { dropOrphans, readOrphan, sendOrphans } = await import('./orphans.js')
   const { listReport, orphansPrinter, showReports } = await import('./report.js')

@@ -5,7 +5,7 @@ import { isPlainObject } from '../../../lib/util/json.js'
 import { browseQueue, MAX_BROWSED_MESSAGES } from '../shared/aws/browse-queue.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
-import { deathInMessage } from '../shared/aws/notices.js'
+import { deathInMessage } from '../shared/rows/notices.js'
 import { readRows } from '../shared/rows/read-rows.js'
 
 /** An event that has a notice in the dead-letter queue but no row in the table. */

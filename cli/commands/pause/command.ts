@@ -36,7 +36,7 @@ function withAction(
     const message = consumerUsageError(options)
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { pauseOrResume } = await import('./pause.js')
     const { PAUSE_PRINTER } = await import('./report.js')
     ended(

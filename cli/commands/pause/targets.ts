@@ -8,8 +8,8 @@ import { type OutboxResources, requireResource } from '../shared/aws/find-outbox
 import { listMappings, type Mapping, readMapping } from '../shared/aws/mappings.js'
 import { ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
-import type { Consumer } from '../shared/consumers/consumer.js'
-import { queueName } from '../shared/consumers/consumer-queue.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
+import { queueName } from '../shared/deployment/consumer-queue.js'
 import { deploymentOf } from '../shared/deployment/deployment.js'
 import { type Goal, mappingSwitch, type Switch, sweeperSwitch } from './switches.js'
 

@@ -29,7 +29,7 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     const problem = usageError(name, options)
     if (problem !== undefined) command.error(`error: ${problem}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { outboxBuses } = await import('../shared/aws/outbox-buses.js')
     const { recover } = await import('./recover.js')
     const { recoverClassic } = await import('./recover-classic.js')

@@ -54,7 +54,7 @@ export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => vo
         ),
       )
     }
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { redrive } = await import('./redrive.js')
     const { REDRIVE_PRINTER } = await import('./report.js')
     ended(

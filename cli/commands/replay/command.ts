@@ -68,7 +68,7 @@ export function replayCommand(
 
 /** Imports lazily, because loading the SDK's clients would slow down every other command. */
 export async function runReplay(options: ReplayOptions, terminal: Terminal, clock: Clock): Promise<ExitCode> {
-  const { withOutbox } = await import('../shared/aws/with-outbox.js')
+  const { withOutbox } = await import('../shared/with-outbox.js')
   const { readReplays, replay } = await import('./replay.js')
   const { historyReport, replayPrinter } = await import('./report.js')
   // Only a dry run of an archive leaves the table alone. Every real replay keeps its record there.

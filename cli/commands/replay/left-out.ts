@@ -3,7 +3,7 @@
 import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import type { Position } from '../../../lib/consumer/message/order.js'
 import type { LeftOut, LeftOutReason } from '../../replay/replay-plan.js'
-import type { Consumer } from '../shared/consumers/consumer.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
 import { owed, periodsSince, type Subscription, wantsNow } from '../shared/deployment/owed.js'
 import type { SkipRecord } from '../shared/events/drop-records.js'
 import { comparePlaces } from '../shared/events/places.js'

@@ -18,7 +18,7 @@ import {
 } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
+import type { ConsumerQueue } from '../shared/deployment/consumer-queue.js'
 import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
 import { readIndexReach } from './index-reach.js'

@@ -3,7 +3,7 @@
 import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
 import type { ReplayRecords } from '../../replay/replay-records.js'
 import type { ReplaySource, tally } from '../../replay/source.js'
-import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
+import type { ConsumerQueue } from '../shared/deployment/consumer-queue.js'
 import type { SourceSummary } from './preview.js'
 
 export interface PlannedReplay {

@@ -24,7 +24,7 @@ import { busTarget, customBusTarget, queueTarget, type ReplayTarget } from '../.
 import type { Feedback } from '../operation.js'
 import { malformedLine } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
-import type { ConsumerQueue } from '../shared/consumers/consumer-queue.js'
+import type { ConsumerQueue } from '../shared/deployment/consumer-queue.js'
 import { resultLine } from './report.js'
 
 /** A run whose record has already been saved. */

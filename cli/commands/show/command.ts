@@ -37,7 +37,7 @@ export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void)
           ),
         )
       }
-      const { withOutbox } = await import('../shared/aws/with-outbox.js')
+      const { withOutbox } = await import('../shared/with-outbox.js')
       const { readEvent } = await import('./show.js')
       ended(
         await withOutbox(options, terminal, (clients, outbox, resolved) =>

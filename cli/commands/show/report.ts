@@ -1,7 +1,7 @@
 import { systemClock } from '../../../lib/util/clock.js'
 import type { Report } from '../operation.js'
-import type { NoticePlace } from '../shared/aws/notices.js'
 import { letterLines } from '../shared/consumers/letter.js'
+import type { NoticePlace } from '../shared/rows/notices.js'
 import { ageText, fieldLines, printable } from '../text.js'
 import type { EventWithNotice, ShownEvent } from './show.js'
 import type { LetterWithBody } from './show-letter.js'

@@ -24,7 +24,7 @@ export function skipCommand(terminal: Terminal, ended: (code: ExitCode) => void)
       const message = consumerUsageError(options)
       if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
       // Imported lazily, because loading the SDK's clients would slow down every other command.
-      const { withOutbox } = await import('../shared/aws/with-outbox.js')
+      const { withOutbox } = await import('../shared/with-outbox.js')
       const { skip } = await import('./skip.js')
       const { SKIP_PRINTER } = await import('./report.js')
       ended(

@@ -12,7 +12,7 @@ export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => voi
     ),
   ).action(async (options: OperateOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { readStatus } = await import('./status.js')
     const { statusReport } = await import('./report.js')
     ended(

@@ -16,7 +16,7 @@ export function takeoverCommand(terminal: Terminal, ended: (code: ExitCode) => v
     .option('--yes', 'do not ask for confirmation')
   return withOperateOptions(command).action(async (options: TakeoverOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { takeover } = await import('./takeover.js')
     const { TAKEOVER_PRINTER } = await import('./report.js')
     ended(

@@ -31,7 +31,7 @@ export function verifyCommand(terminal: Terminal, ended: (code: ExitCode) => voi
     const mistake = usageError(options)
     if (mistake !== undefined) command.error(`error: ${mistake}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { withOutbox } = await import('../shared/aws/with-outbox.js')
+    const { withOutbox } = await import('../shared/with-outbox.js')
     const { verify } = await import('./verify.js')
     const { resend } = await import('./resend.js')
     const { RESEND_PRINTER, verifyReport } = await import('./report.js')

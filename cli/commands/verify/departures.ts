@@ -2,8 +2,8 @@
 
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { type Datapoint, ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'
-import type { Consumer } from '../shared/consumers/consumer.js'
-import { queueName } from '../shared/consumers/consumer-queue.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
+import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Span } from '../shared/rows/retention-periods.js'
 import type { VerifyContext } from './options.js'
 

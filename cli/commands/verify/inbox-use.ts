@@ -1,7 +1,7 @@
 // A missing record proves a loss only if the function writes records. A stack cannot show that: an app that keeps its own
 // queue changes the handler later, a rollback brings old code back, and a handler may not give `createConsumer` everything.
 
-import type { StackDeployment } from '../shared/leftovers/stack-history.js'
+import type { StackDeployment } from '../shared/deployment/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
 import type { Span } from '../shared/rows/retention-periods.js'
 import type { Departures } from './departures.js'

@@ -1,6 +1,6 @@
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
-import { type Consumer, whyUnseen } from '../shared/consumers/consumer.js'
+import { type Consumer, whyUnseen } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/owed.js'
 import { CONCURRENT_CONSUMERS, subscribersOnBus } from '../shared/deployment/routes.js'

@@ -16,7 +16,7 @@ import { findOrphans } from '../../commands/orphans/find-orphans.js'
 import { sendUndelivered } from '../../commands/recover/recover.js'
 import { recoverLeftover } from '../../commands/recover/recover-leftover.js'
 import { awsClients } from '../../commands/shared/aws/clients.js'
-import { deleteNotices, findNotice } from '../../commands/shared/aws/notices.js'
+import { deleteNotices, findNotice } from '../../commands/shared/rows/notices.js'
 import type { SelectedRow } from '../../commands/shared/rows/row-summary.js'
 import { skipWaits } from './skip-waits.js'
 

@@ -42,7 +42,7 @@ it("loads none of Node's HTTP modules for --version and --help", () => {
 
 it('loads neither S3, the compilers nor the local cloud for status', () => {
   const { files, packages } = loadedWith(
-    'cli/commands/shared/aws/with-outbox.ts',
+    'cli/commands/shared/with-outbox.ts',
     'cli/commands/status/status.ts',
   )
   expect(packages.filter((name) => /s3|jiti|json-schema|powertools|cdk/.test(name))).toEqual([])

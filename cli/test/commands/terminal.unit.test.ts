@@ -1,7 +1,7 @@
 import { PassThrough, Writable } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
 import { runCli } from '../../../test/support/cli/run-cli.js'
-import { withOutbox } from '../../commands/shared/aws/with-outbox.js'
+import { withOutbox } from '../../commands/shared/with-outbox.js'
 import { confirmed, escapingTerminal, processTerminal, terminalQuestion } from '../../commands/terminal.js'
 
 /** Like a process's stdout, this stream stays usable after an error, and emits each error. */

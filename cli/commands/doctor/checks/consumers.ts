@@ -8,9 +8,9 @@ import {
   readMetrics,
 } from '../../shared/aws/metrics.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
-import { whyUnseen } from '../../shared/consumers/consumer.js'
 import { gapAdvice } from '../../shared/consumers/consumer-hint.js'
 import { type ConsumerStatus, readConsumers } from '../../shared/consumers/consumer-status.js'
+import { whyUnseen } from '../../shared/deployment/consumer.js'
 import { findConsumers } from '../../shared/deployment/find-consumers.js'
 import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem, unknown, warning } from '../check.js'

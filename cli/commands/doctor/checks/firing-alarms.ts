@@ -1,7 +1,7 @@
 // Most alarms send you to `doctor`, so it starts with them. Each is a warning, because an alarm outlasts its cause.
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { queueName } from '../../shared/consumers/consumer-queue.js'
+import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { type Check, warning } from '../check.js'
 
 /** Reports nothing while none fires. */

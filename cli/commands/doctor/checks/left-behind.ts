@@ -2,8 +2,9 @@ import { PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError } from '../../errors.js'
 import { COUNT_LAG } from '../../shared/aws/unseen-messages.js'
-import { type Consumer, whyUnseen } from '../../shared/consumers/consumer.js'
+import { type Consumer, whyUnseen } from '../../shared/deployment/consumer.js'
 import { type ConsumerRoute, subscribedRoutes } from '../../shared/deployment/routes.js'
+import { RECENT } from '../../shared/deployment/stack-history.js'
 import { type Contents, inspect } from '../../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../../shared/leftovers/describe.js'
 import { type FoundLeftovers, findLeftovers } from '../../shared/leftovers/find-leftovers.js'
@@ -14,7 +15,6 @@ import {
   recoverWords,
   reportedUntil,
 } from '../../shared/leftovers/leftover.js'
-import { RECENT } from '../../shared/leftovers/stack-history.js'
 import { ageText, shellWord } from '../../text.js'
 import { type Answer, type Check, type Finding, ok, problem, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'

@@ -1,7 +1,7 @@
 import { onwardMove } from '../../../../lib/dead-letter/onward-move.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
-import type { Consumer } from '../../shared/consumers/consumer.js'
+import type { Consumer } from '../../shared/deployment/consumer.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { plural } from '../../text.js'
 import { type Answer, type Check, warning } from '../check.js'

@@ -2,7 +2,7 @@
 
 import { isNarrower, subscribedBy } from '../../../../lib/subscribed-variable.js'
 import { CliError } from '../../errors.js'
-import { queueName } from '../../shared/consumers/consumer-queue.js'
+import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { readSubscriptions } from '../../shared/deployment/subscriptions.js'
 import { shellWord } from '../../text.js'
 import { type Answer, type Check, SEND_MISSED, undoManualChange, unknown, warning } from '../check.js'

@@ -1,9 +1,9 @@
 import { groupBy, sortWithinGroups } from '../../../../lib/util/collections.js'
 import type { EventFilters } from '../../filter-options.js'
+import type { Consumer } from '../deployment/consumer.js'
 import { livesOf } from '../events/places.js'
+import { meantIds } from '../rows/event-ids.js'
 import { isOneOf } from '../rows/select-rows.js'
-import { meantIds } from '../selection/event-ids.js'
-import type { Consumer } from './consumer.js'
 import { aggregateOf, asEvent, type Letter } from './letter.js'
 
 /** The letters that pass the filters. If there are IDs, they must also have one of those as event or message ID. */

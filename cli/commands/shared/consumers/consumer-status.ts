@@ -2,10 +2,10 @@ import { mapConcurrently } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
+import { type Consumer, NoMapping, whyUnseen } from '../deployment/consumer.js'
 import type { Deployment } from '../deployment/deployment.js'
 import { findConsumers } from '../deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../deployment/routes.js'
-import { type Consumer, NoMapping, whyUnseen } from './consumer.js'
 
 /** A consumer's message counts, which include messages in flight. Null means unknown. */
 export interface ConsumerStatus {

@@ -1,7 +1,7 @@
 import { type KeptLetter, parseKeptKey, tagOf } from '../../../../lib/dead-letter/kept-letter.js'
 import { chunk, groupBy, mapConcurrently } from '../../../../lib/util/collections.js'
 import type { EventFilters } from '../../filter-options.js'
-import { possibleIds } from '../selection/event-ids.js'
+import { possibleIds } from '../rows/event-ids.js'
 import { matching } from './choose-letters.js'
 import { aggregateOf, type Letter } from './letter.js'
 import type { LetterBucket } from './letter-bucket.js'

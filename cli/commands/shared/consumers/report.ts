@@ -4,11 +4,11 @@ import type { EventFilters } from '../../filter-options.js'
 import type { Preview, Printer, Report } from '../../operation.js'
 import type { OperateOptions } from '../../options.js'
 import { plural, printable } from '../../text.js'
-import { vagueReasonWarnings } from '../selection/vague-reasons.js'
 import { missingIds } from './choose-letters.js'
 import type { Survey } from './dead-letters.js'
 import { type Letter, letterId, letterLines } from './letter.js'
 import type { Removal } from './remove-letters.js'
+import { vagueReasonWarnings } from './vague-reasons.js'
 
 /** A letter that matches but stays dead, with the reason. */
 export interface Skipped {

@@ -4,7 +4,7 @@ import type { KeptLetter } from '../../../../lib/dead-letter/kept-letter.js'
 import { isCustomBusArn, safeId } from '../../../../lib/destination/custom-bus-ids.js'
 import { aggregateKey } from '../../../../lib/store/row.js'
 import type { AwsClients } from '../aws/clients.js'
-import type { Consumer } from './consumer.js'
+import type { Consumer } from '../deployment/consumer.js'
 import type { Letter } from './letter.js'
 
 /**

@@ -3,9 +3,9 @@ import type { ConsumerOptions } from '../../options.js'
 import type { ExitCode, Terminal } from '../../terminal.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { withOutbox } from '../aws/with-outbox.js'
 import { deploymentOf } from '../deployment/deployment.js'
 import { namedConsumer } from '../deployment/find-consumers.js'
+import { withOutbox } from '../with-outbox.js'
 import { DeadLetters } from './dead-letters.js'
 
 /** Finds the outbox and its consumer, and runs `work` on the consumer's dead letters. */

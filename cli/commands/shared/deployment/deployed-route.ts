@@ -3,7 +3,7 @@
 import { consumerIn } from '../../../../lib/deployed-names.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { busName } from '../aws/outbox-buses.js'
-import { UNTYPED } from '../events/pattern-operators.js'
+import { UNTYPED } from '../aws/pattern-operators.js'
 import { asRulePattern } from './routes.js'
 
 export const RULE = 'AWS::Events::Rule'

@@ -20,7 +20,7 @@ import { findRelayMapping, type Mapping } from '../aws/mappings.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import { StackContents } from '../aws/stack-contents.js'
 import { findSweepSchedule } from '../aws/sweep-schedule.js'
-import { type Consumer, type ConsumerAddress, describeConsumer } from '../consumers/consumer.js'
+import { type Consumer, type ConsumerAddress, describeConsumer } from './consumer.js'
 
 /**
  * Each part is read when it is first asked for, and only once. So a command needs only the rights for what it asks. It

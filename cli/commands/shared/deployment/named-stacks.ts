@@ -2,8 +2,8 @@
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { nameOf } from '../leftovers/stack-history.js'
 import type { StackHistories } from './stack-histories.js'
+import { nameOf } from './stack-history.js'
 
 type Outbox = Pick<OutboxResources, 'environment' | 'stack'>
 

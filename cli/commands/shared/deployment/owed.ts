@@ -1,10 +1,10 @@
 // Decides whether a consumer should have an event. That takes proof that its deployed subscription wanted the event,
 // and that today's inbox would have recorded it. All times are milliseconds since the epoch.
 
-import { type Match, type MatchedEvent, matchPatterns } from '../events/pattern-match.js'
-import { some } from '../events/pattern-operators.js'
-import type { StackDeployment } from '../leftovers/stack-history.js'
+import { type Match, type MatchedEvent, matchPatterns } from '../aws/pattern-match.js'
+import { some } from '../aws/pattern-operators.js'
 import type { ConsumerRoute } from './routes.js'
+import type { StackDeployment } from './stack-history.js'
 
 /** What a consumer was subscribed to, from one deployment to the next. */
 export interface Period {

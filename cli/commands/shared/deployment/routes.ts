@@ -8,7 +8,7 @@ import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import type { Subscriber } from '../aws/custom-bus.js'
 import { requireResource } from '../aws/find-outbox.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
-import type { ConsumerAddress } from '../consumers/consumer.js'
+import type { ConsumerAddress } from './consumer.js'
 import type { Deployment } from './deployment.js'
 
 /** A consumer, as its rule and its subscriber describe it. During a migration, it has both. */

@@ -13,7 +13,7 @@ import { functionVariable, type OutboxResources } from '../aws/find-outbox.js'
 import { listMappings } from '../aws/mappings.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import type { StackContents } from '../aws/stack-contents.js'
-import { queueName } from '../consumers/consumer-queue.js'
+import { queueName } from './consumer-queue.js'
 import type { Deployment } from './deployment.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, subscribedRoutes } from './routes.js'
 

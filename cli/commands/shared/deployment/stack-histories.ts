@@ -2,14 +2,8 @@ import { errorName } from '../../../../lib/errors.js'
 import { isDenied } from '../../errors.js'
 import { busName } from '../aws/outbox-buses.js'
 import { stackOf } from '../aws/stack-contents.js'
-import {
-  NESTED_STACK,
-  nameOf,
-  type Reach,
-  readHistory,
-  type StackHistory,
-} from '../leftovers/stack-history.js'
 import type { Deployment } from './deployment.js'
+import { NESTED_STACK, nameOf, type Reach, readHistory, type StackHistory } from './stack-history.js'
 
 /** The histories that were read so far. It reads one stack at a time, because CloudFormation throttles early. */
 export class StackHistories {

@@ -5,18 +5,18 @@ import { parseSubscribed } from '../../../../lib/subscribed-variable.js'
 import { groupBy } from '../../../../lib/util/collections.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { busName } from '../aws/outbox-buses.js'
-import type { ConsumerAddress } from '../consumers/consumer.js'
-import { queueName } from '../consumers/consumer-queue.js'
-import { type MatchedEvent, matchPatterns } from '../events/pattern-match.js'
+import { type MatchedEvent, matchPatterns } from '../aws/pattern-match.js'
+import type { ConsumerAddress } from './consumer.js'
+import { queueName } from './consumer-queue.js'
+import type { DeployedRoute } from './deployed-route.js'
+import type { Period, Subscription } from './owed.js'
 import {
   type Change,
   NESTED_STACK,
   nameOf,
   type StackDeployment,
   type StackHistory,
-} from '../leftovers/stack-history.js'
-import type { DeployedRoute } from './deployed-route.js'
-import type { Period, Subscription } from './owed.js'
+} from './stack-history.js'
 
 /** Its `deployment` is the outermost stack's, because a writer in any of the nested stacks may go live first. */
 interface Step extends Change {

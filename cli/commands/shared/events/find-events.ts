@@ -20,9 +20,9 @@ import { archiveBucket, archiveClient, explainArchiveError, hasArchive } from '.
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { getItems } from '../aws/get-items.js'
+import type { MatchedEvent } from '../aws/pattern-match.js'
 import { type SelectedRow, selectedRow, shownRow } from '../rows/row-summary.js'
 import { selectRows } from '../rows/select-rows.js'
-import type { MatchedEvent } from './pattern-match.js'
 import { positionIn } from './places.js'
 
 /**

@@ -12,6 +12,7 @@ import { type AwsClients, withCallNames } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { getItems } from '../aws/get-items.js'
 import { queueAttributes } from '../aws/queues.js'
+import { RECENT } from '../deployment/stack-history.js'
 import {
   describeFormerTable,
   type FormerTable,
@@ -21,7 +22,6 @@ import {
   waitingUnder,
 } from './former-rows.js'
 import type { Leftover } from './leftover.js'
-import { RECENT } from './stack-history.js'
 
 export interface Contents {
   /** Messages, dead letters or rows. Null if it holds something that cannot be counted. */

@@ -4,13 +4,19 @@ import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { stackOf } from '../aws/stack-contents.js'
-import type { Consumer } from '../consumers/consumer.js'
-import { queueName } from '../consumers/consumer-queue.js'
+import type { Consumer } from '../deployment/consumer.js'
+import { queueName } from '../deployment/consumer-queue.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
+import {
+  NESTED_STACK,
+  nameOf,
+  type Reach,
+  readHistory,
+  type StackHistory,
+} from '../deployment/stack-history.js'
 import { formerInboxes, formerSources, formerTables, type Renamed } from './former-names.js'
 import { KINDS, type Leftover } from './leftover.js'
 import { retainedIn } from './retained.js'
-import { NESTED_STACK, nameOf, type Reach, readHistory, type StackHistory } from './stack-history.js'
 
 export interface LeftoverSearch extends Reach {
   readonly clients: AwsClients

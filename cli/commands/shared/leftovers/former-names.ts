@@ -4,10 +4,10 @@ import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import type { Consumer } from '../consumers/consumer.js'
-import { queueName } from '../consumers/consumer-queue.js'
+import type { Consumer } from '../deployment/consumer.js'
+import { queueName } from '../deployment/consumer-queue.js'
+import { type Change, FUNCTION, type StackHistory } from '../deployment/stack-history.js'
 import type { Leftover } from './leftover.js'
-import { type Change, FUNCTION, type StackHistory } from './stack-history.js'
 
 /** A function's variables after one deployment. */
 interface State extends Change {

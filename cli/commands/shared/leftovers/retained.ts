@@ -3,10 +3,10 @@
 
 import { CONSUMER_MARK, OUTBOX_MARK, PART, pathOf, withoutHash } from '../../../../lib/deployed-names.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { queueName } from '../consumers/consumer-queue.js'
+import { queueName } from '../deployment/consumer-queue.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
+import type { Change, Resource, StackHistory } from '../deployment/stack-history.js'
 import type { Kind, Leftover } from './leftover.js'
-import type { Change, Resource, StackHistory } from './stack-history.js'
 
 type Route = Pick<ConsumerRoute, 'name' | 'undeliveredArns'>
 /** Each part's construct ID, its resource type and its kind. */

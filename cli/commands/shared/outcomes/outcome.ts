@@ -3,10 +3,10 @@
 import { missingBefore, type Place } from '../../../../lib/consumer/message/order.js'
 import { metadataIn } from '../../../../lib/event/detail.js'
 import { ageText, plural } from '../../text.js'
+import { matchPatterns } from '../aws/pattern-match.js'
 import type { ShownLetter } from '../consumers/letter.js'
 import { type DropRecord, type SkipRecord, WHILE_SCHEDULED } from '../events/drop-records.js'
 import type { EventStatus, FoundEvent } from '../events/find-events.js'
-import { matchPatterns } from '../events/pattern-match.js'
 import { comparePlaces } from '../events/places.js'
 import type { ConsumerEvidence, InboxRecord, Progress } from './evidence.js'
 

@@ -4,7 +4,7 @@ import { keyText, rowKey } from '../../../../lib/store/row.js'
 import type { AggregateName } from '../../arguments.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { meantIds, possibleIds } from '../selection/event-ids.js'
+import { meantIds, possibleIds } from './event-ids.js'
 import { findEntries, readRows } from './read-rows.js'
 import { type SelectedRow, selectedRow } from './row-summary.js'
 

@@ -15,7 +15,7 @@ import { bytesText, isoTime, plural } from '../../text.js'
 import { hasArchive } from '../aws/archive.js'
 import { getItems } from '../aws/get-items.js'
 import type { Deployment } from '../deployment/deployment.js'
-import { readHistory } from '../leftovers/stack-history.js'
+import { readHistory } from '../deployment/stack-history.js'
 import { type KeyPages, keysInIndex, keysInTable, type OnProgress } from './published-keys.js'
 import {
   dueSpans,

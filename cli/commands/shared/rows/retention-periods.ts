@@ -2,7 +2,7 @@
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import type { Change, StackHistory } from '../leftovers/stack-history.js'
+import type { Change, StackHistory } from '../deployment/stack-history.js'
 
 /** Includes both ends. Milliseconds since the epoch. */
 export interface Span {

@@ -6,7 +6,7 @@ import { UNATTENDED } from '../../../commands/operation.js'
 import { repeatsFor, repeatsIn } from '../../../commands/recover/repeats.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
-import type { Consumer } from '../../../commands/shared/consumers/consumer.js'
+import type { Consumer } from '../../../commands/shared/deployment/consumer.js'
 import type { Leftover } from '../../../commands/shared/leftovers/leftover.js'
 
 const keys = { partitionKey: 'pk' }

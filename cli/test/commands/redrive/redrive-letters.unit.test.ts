@@ -3,7 +3,7 @@ import { QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
 import { thingHappened } from '../../../../test/support/events.js'
 import { START } from '../../../../test/support/fake-clock.js'
-import type { Consumer } from '../../../commands/shared/consumers/consumer.js'
+import type { Consumer } from '../../../commands/shared/deployment/consumer.js'
 import { dead, group, setUpDeadLetters, versioned } from '../shared/consumers/set-up.js'
 
 const DAY = 86_400_000

@@ -17,9 +17,9 @@ import { runChange } from '../../../../commands/frame.js'
 import type { RedriveOptions } from '../../../../commands/redrive/options.js'
 import { redriveLetters } from '../../../../commands/redrive/redrive-letters.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import type { Consumer } from '../../../../commands/shared/consumers/consumer.js'
 import { DeadLetters } from '../../../../commands/shared/consumers/dead-letters.js'
 import { lettersPrinter } from '../../../../commands/shared/consumers/report.js'
+import type { Consumer } from '../../../../commands/shared/deployment/consumer.js'
 
 /** The event `a2` is the second of the group `a`. Later ones have earlier times, so only the sequence gives the order. */
 export function dead(eventId: string, { age = 0, MessageId = `m-${eventId}`, more = {} } = {}): Message {

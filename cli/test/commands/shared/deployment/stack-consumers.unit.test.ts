@@ -12,7 +12,7 @@ import { describe, expect, it } from 'vitest'
 import { CONSUMER_TARGET_ID, routeDescription } from '../../../../../lib/deployed-names.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
-import type { ConsumerQueue } from '../../../../commands/shared/consumers/consumer-queue.js'
+import type { ConsumerQueue } from '../../../../commands/shared/deployment/consumer-queue.js'
 import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
 import { namedQueue } from '../../../../commands/shared/deployment/find-consumers.js'
 

@@ -7,7 +7,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ENVIRONMENT } from '../../../../../lib/environment.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import type { Consumer } from '../../../../commands/shared/consumers/consumer.js'
+import type { Consumer } from '../../../../commands/shared/deployment/consumer.js'
 import { findLeftovers, type LeftoverSearch } from '../../../../commands/shared/leftovers/find-leftovers.js'
 
 const NOW = Date.parse('2026-11-30T12:00:00Z')

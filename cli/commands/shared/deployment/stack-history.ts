@@ -8,7 +8,7 @@ import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import type { AwsClients } from '../aws/clients.js'
 import { StackContents } from '../aws/stack-contents.js'
-import { type DeployedRoute, deployedRoute, RULE, SUBSCRIBER } from '../deployment/deployed-route.js'
+import { type DeployedRoute, deployedRoute, RULE, SUBSCRIBER } from './deployed-route.js'
 
 export interface Resource {
   readonly logicalId: string

@@ -1,10 +1,10 @@
 import { readRedriveMessage } from '../../../../lib/dead-letter/redrive-message.js'
 import { keyText, type RowKey } from '../../../../lib/store/row.js'
 import type { Clock } from '../../../../lib/util/clock.js'
-import type { SelectedRow } from '../rows/row-summary.js'
-import { type Browsed, browseQueue, MAX_BROWSED_MESSAGES } from './browse-queue.js'
-import type { AwsClients } from './clients.js'
-import type { OutboxResources } from './find-outbox.js'
+import { type Browsed, browseQueue, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import type { SelectedRow } from './row-summary.js'
 
 /** Identifies a notice. The row's key is not enough, because a row can die twice. */
 export interface DeathName {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { compilePattern } from '../../../../../local/cloud/events/pattern/event-pattern.js'
-import { matchPatterns } from '../../../../commands/shared/events/pattern-match.js'
+import { matchPatterns } from '../../../../commands/shared/aws/pattern-match.js'
 
 const data = { cents: 5, tags: ['gift'], 'to.city': 'Oslo' }
 const event = { source: 'shop', type: 'OrderPaid', detail: { metadata: { eventId: 'e' }, data } }

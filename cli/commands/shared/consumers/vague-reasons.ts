@@ -1,8 +1,8 @@
 import { VAGUE_REASONS } from '../../../../lib/consumer/message/handler-errors.js'
 import type { EventFilters } from '../../filter-options.js'
 import { shellWord } from '../../text.js'
-import { matching } from '../consumers/choose-letters.js'
-import type { Letter } from '../consumers/letter.js'
+import { matching } from './choose-letters.js'
+import type { Letter } from './letter.js'
 
 const MAX_NAMED = 10
 
