@@ -5,7 +5,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
     without: 'proof that the inbox would have recorded an event that `verify` calls missing',
     file: 'cli/commands/verify/verdict.ts',
-    text: 'inboxDoubt(facts) ??',
+    text: 'whyInboxIsInconclusive(facts) ??',
     instead: '',
     killedBy: 'cli/test/commands/verify/verdict.unit.test.ts',
   },

@@ -1,9 +1,9 @@
 import type { AggregateName } from '../arguments.js'
 import type { ShownLetter } from '../shared/consumers/letter.js'
-import type { JudgedEvent } from '../shared/outcomes/outcome.js'
+import type { EventFacts } from '../shared/outcomes/outcome.js'
 import { SimilarNames } from './similar-names.js'
 
-export interface PublishedEvent extends JudgedEvent {
+export interface PublishedEvent extends EventFacts {
   /** Milliseconds since the epoch. */
   readonly publishedAt: number
 }

@@ -7,11 +7,11 @@ import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { type Consumer, whyUnseen } from '../shared/deployment/consumer.js'
-import { owed, type Subscription } from '../shared/deployment/owed.js'
+import { expectedDelivery, type Subscription } from '../shared/deployment/expected-delivery.js'
 import { restartsIn } from '../shared/events/places.js'
 import type { ConsumerEvidence } from '../shared/outcomes/evidence.js'
 import type { OutcomeKind } from '../shared/outcomes/outcome.js'
-import { readOutcomes, recordsOf } from '../shared/outcomes/read-outcomes.js'
+import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime, plural } from '../text.js'
 import type { PublishedEvent } from './notes.js'
 import { type Erasure, type Finding, type Place, whyFailed } from './place.js'
@@ -149,7 +149,7 @@ async function readQueue(
   const lifetime = Math.min(retention + DAY, consumer.inbox.ttlSeconds * 1_000)
   const since = Math.max(Number(attributes?.['CreatedTimestamp'] ?? 0) * 1_000, clock.now() - lifetime)
   // If the records cannot be read, no event counts as dropped, and a passed one may have been skipped.
-  const records = await recordsOf(clients, outbox, aggregate).catch(() => undefined)
+  const records = await readAggregateRecords(clients, outbox, aggregate).catch(() => undefined)
   const hasRestarted = consumer.hasHold === true && restartsIn(events).firsts.length > 0
   const letters = notes.dead.get(consumer.queueUrl) ?? []
   for (;;) {
@@ -163,7 +163,9 @@ async function readQueue(
     for (const { part, error } of unread) if (part !== 'position' || !isDenied(error)) throw error
     const deployed = outcomes.some(({ kind }) => kind === 'passed') ? await subscription() : undefined
     // An event that had a handler was not ignored. It is late, and still runs when it arrives.
-    const isLate = events.map((event) => deployed && owed(deployed, event, event.publishedAt).kind === 'owed')
+    const isLate = events.map(
+      (event) => deployed && expectedDelivery(deployed, event, event.publishedAt).kind === 'expected',
+    )
     const groups = outcomes
       .map(({ kind }, at) =>
         kind === 'passed' && (records === undefined || isLate[at]) ? 'unrecorded' : kind,

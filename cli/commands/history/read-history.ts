@@ -29,7 +29,7 @@ import {
 } from '../shared/events/places.js'
 import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
 import { dropText, type Outcome } from '../shared/outcomes/outcome.js'
-import { readOutcomes, recordsOf } from '../shared/outcomes/read-outcomes.js'
+import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime } from '../text.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
 
@@ -53,9 +53,11 @@ export async function readHistory(
   const gaps = new Set([...table.gaps, ...archive.gaps])
   const deployment = deploymentOf(clients, outbox)
   const consumers = await readConsumers(deployment, options, gaps)
-  const records = await recordsOf(clients, outbox, options.aggregate).catch((error: unknown): undefined => {
-    gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
-  })
+  const records = await readAggregateRecords(clients, outbox, options.aggregate).catch(
+    (error: unknown): undefined => {
+      gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
+    },
+  )
   const { drops = [], skips = [] } = records ?? {}
   // Of several mentions of an event, the last one counts.
   const mentions = [...leftovers(consumers, drops), ...archive.events, ...table.events]

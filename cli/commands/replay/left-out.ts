@@ -4,14 +4,19 @@ import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import type { Position } from '../../../lib/consumer/message/order.js'
 import type { LeftOut, LeftOutReason } from '../../replay/replay-plan.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
-import { owed, periodsSince, type Subscription, wantsNow } from '../shared/deployment/owed.js'
+import {
+  expectedDelivery,
+  periodsSince,
+  type Subscription,
+  wantsNow,
+} from '../shared/deployment/expected-delivery.js'
 import type { SkipRecord } from '../shared/events/drop-records.js'
 import { comparePlaces } from '../shared/events/places.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
-import { inboxDoubt, type JudgedEvent, movesAround } from '../shared/outcomes/outcome.js'
+import { checkSkips, type EventFacts, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
 
 /** An event that today's subscription does not exclude. */
-export interface Candidate extends JudgedEvent, Aggregate {
+export interface Candidate extends EventFacts, Aggregate {
   readonly publishedAt: number
 }
 
@@ -33,16 +38,16 @@ export function whyLeftOut(facts: Case): LeftOutReason | undefined {
   const { event, subscription, consumer, record, position } = facts
   if (record.kind === 'handled') return 'handled'
   if (facts.isDropped) return 'dropped'
-  if (movesAround(facts).isSkipped) return 'skipped'
+  if (checkSkips(facts).isSkipped) return 'skipped'
   if (record.kind !== 'absent') return 'maybeHandled'
   if (wantsNow(subscription, event) !== 'yes') return 'maybeUnwanted'
 
-  const debt = owed(subscription, event, event.publishedAt)
+  const expectation = expectedDelivery(subscription, event, event.publishedAt)
   const isPassed = position && event.position && comparePlaces(position, event.position) >= 0
   // An ordered consumer needs an event without a handler too. Only its position shows that it got it.
-  if (debt.kind === 'no-handler') return isPassed ? 'handled' : undefined
+  if (expectation.kind === 'no-handler') return isPassed ? 'handled' : undefined
   // An event that never went to this inbox is new to it, however old it is.
-  if (debt.kind === 'earlier' || consumer.inbox === undefined) return undefined
+  if (expectation.kind === 'earlier' || consumer.inbox === undefined) return undefined
   return mayRepeat(facts) ? 'maybeHandled' : undefined
 }
 
@@ -54,7 +59,7 @@ function mayRepeat(facts: Case): boolean {
     .filter(({ name }) => name !== undefined)
     .map(({ name, inboxTable }) => name !== today?.name || inboxTable !== today?.inboxTable)
   if (consumer.effects !== 'transaction' && wasOtherInbox.includes(true)) return true
-  return !wasOtherInbox.at(-1) && inboxDoubt(facts) !== undefined
+  return !wasOtherInbox.at(-1) && whyInboxIsInconclusive(facts) !== undefined
 }
 
 const WORDS: Readonly<Record<LeftOutReason, string>> = {

@@ -186,7 +186,7 @@ export class Account {
 }
 
 /** A held event is accounted for, but stays open because it explains a message in the queue. */
-function isOpen({ debt, verdict }: Judged): boolean {
+function isOpen({ expectation, verdict }: Judged): boolean {
   if (verdict.kind === 'unknown') return verdict.mayChange === true
-  return verdict.kind === 'outstanding' || (verdict.kind === 'held' && wasDue(debt))
+  return verdict.kind === 'outstanding' || (verdict.kind === 'held' && wasDue(expectation))
 }

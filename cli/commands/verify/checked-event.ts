@@ -2,11 +2,11 @@ import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { groupBy, sortWithinGroups } from '../../../lib/util/collections.js'
 import { compareTimes, inHistoryOrder, positionIn } from '../shared/events/places.js'
-import type { JudgedEvent } from '../shared/outcomes/outcome.js'
+import type { EventFacts } from '../shared/outcomes/outcome.js'
 import type { PublishedEvent } from '../shared/rows/published-rows.js'
 
 /** What `verify` remembers of a published event. The payload is left out, because there can be many. */
-export interface CheckedEvent extends JudgedEvent, Aggregate {
+export interface CheckedEvent extends EventFacts, Aggregate {
   readonly type: string
   readonly publishedAt: number
   readonly mayBeForeign?: boolean

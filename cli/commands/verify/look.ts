@@ -19,7 +19,7 @@ import { type Case, type Verdict, verdictOf } from './verdict.js'
 /** An event that the consumer subscribes to today. */
 export interface Wanted {
   readonly event: CheckedEvent
-  readonly debt: Case['debt']
+  readonly expectation: Case['expectation']
 }
 
 export interface Judged extends Wanted {
@@ -29,7 +29,7 @@ export interface Judged extends Wanted {
 
 type Mentions = (event: CheckedEvent) => Pick<Case, 'consumer' | 'drops' | 'skips' | 'letterSeconds'>
 
-/** The debt has already decided whether the event is meant for the consumer. */
+/** The expectation has already decided whether the event is meant for the consumer. */
 const ANY_EVENT: readonly unknown[] = [{}]
 
 /** One look at a consumer. It reads the dead letters, drops and skips once, and only if the inbox lacks an event. */
@@ -52,7 +52,7 @@ export class Look {
       (one, at) =>
         rest.get(one) ?? {
           event: one.event,
-          debt: one.debt,
+          expectation: one.expectation,
           record: records[at] as InboxRecord,
           verdict: { kind: 'handled' },
         },
@@ -68,10 +68,13 @@ export class Look {
     const now = this.#context.clock.now()
     return new Map(
       batch.map((one, at) => {
-        const { event, debt } = one
+        const { event, expectation } = one
         const record = records[at] as InboxRecord
         const facts = { ...mentionsOf(event), progress: progress.get(event) ?? { heldIds: [] }, now }
-        return [one, { event, debt, record, verdict: verdictOf({ ...facts, event, debt, record }) }]
+        return [
+          one,
+          { event, expectation, record, verdict: verdictOf({ ...facts, event, expectation, record }) },
+        ]
       }),
     )
   }

@@ -1,5 +1,5 @@
 import type { Printer, Report } from '../operation.js'
-import { DOUBTS } from '../shared/deployment/owed.js'
+import { DOUBTS } from '../shared/deployment/expected-delivery.js'
 import { plural, printable, shellWord, textTable } from '../text.js'
 import { OLD_CODE, OTHER_READER } from './account.js'
 import type { Resent } from './resend.js'

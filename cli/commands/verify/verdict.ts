@@ -1,9 +1,14 @@
 // The judgement. An event is missing only if there is proof that the consumer wanted it, that its inbox would have
 // recorded it, and that it is not on its way. This file reads nothing, and knows no cause.
 
-import { type Debt, DOUBTS } from '../shared/deployment/owed.js'
+import { DOUBTS, type Expectation } from '../shared/deployment/expected-delivery.js'
 import type { SkipRecord } from '../shared/events/drop-records.js'
-import { type Facts, inboxDoubt, movesAround, outcomeOf } from '../shared/outcomes/outcome.js'
+import {
+  checkSkips,
+  classifyOutcome,
+  type Facts,
+  whyInboxIsInconclusive,
+} from '../shared/outcomes/outcome.js'
 import { ageText, plural } from '../text.js'
 import type { CheckedEvent } from './checked-event.js'
 import type { Counts } from './verification.js'
@@ -18,7 +23,7 @@ export type Verdict =
 export interface Case extends Omit<Facts, 'trail'> {
   readonly event: Omit<CheckedEvent, 'type' | 'aggregateType' | 'aggregateId'>
   /** What the consumer's deployments say about it. */
-  readonly debt: Exclude<Debt, { kind: 'unwanted' }>
+  readonly expectation: Exclude<Expectation, { kind: 'unwanted' }>
   /** This consumer's skips of the event's aggregate. */
   readonly skips: readonly SkipRecord[]
   /** How long the consumer is sure to keep a dead letter. */
@@ -26,22 +31,23 @@ export interface Case extends Omit<Facts, 'trail'> {
 }
 
 export function verdictOf(facts: Case): Verdict {
-  const { debt, consumer } = facts
-  const { kind, state, note } = outcomeOf({ ...facts, trail: { handled: [] } })
+  const { expectation, consumer } = facts
+  const { kind, state, note } = classifyOutcome({ ...facts, trail: { handled: [] } })
   if (kind === 'handled' || kind === 'held' || kind === 'dead' || kind === 'dropped') return { kind }
   if (kind === 'started') return { kind: 'unknown', reason: note, mayChange: state === 'waiting' }
 
-  const { isSkipped, isOfEarlierLife } = movesAround(facts)
+  const { isSkipped, isBeforeRestart } = checkSkips(facts)
   if (isSkipped) return { kind: 'skipped' }
   // An ordered consumer needs even an event that it has no handler for, or the later ones wait for ever.
-  const isAwaited = kind === 'ahead' && wasDue(debt) && !isOfEarlierLife
-  if (debt.kind === 'no-handler' && !isAwaited) return { kind: 'noHandler' }
+  const isAwaited = kind === 'ahead' && wasDue(expectation) && !isBeforeRestart
+  if (expectation.kind === 'no-handler' && !isAwaited) return { kind: 'noHandler' }
 
-  const doubt = inboxDoubt(facts) ?? (debt.kind === 'maybe' ? DOUBTS[debt.reason] : undefined)
+  const doubt =
+    whyInboxIsInconclusive(facts) ?? (expectation.kind === 'maybe' ? DOUBTS[expectation.reason] : undefined)
   if (doubt !== undefined) return { kind: 'unknown', reason: doubt }
   if (facts.event.mayBeForeign) return { kind: 'unknown', reason: "another Region's inbox may have them" }
-  if (debt.kind === 'earlier') return { kind: 'earlier' }
-  if (isOfEarlierLife) return { kind: 'unknown', reason: "the aggregate's versions have started again since" }
+  if (expectation.kind === 'earlier') return { kind: 'earlier' }
+  if (isBeforeRestart) return { kind: 'unknown', reason: "the aggregate's versions have started again since" }
   if (facts.now - facts.event.publishedAt >= facts.letterSeconds * 1_000)
     return { kind: 'unknown', reason: `its dead letters may expire after ${ageText(facts.letterSeconds)}` }
   const [gap] = consumer.letterGaps
@@ -51,8 +57,8 @@ export function verdictOf(facts: Case): Verdict {
 }
 
 /** Whether the event should have reached the consumer's queue. */
-export function wasDue(debt: Debt): boolean {
-  return debt.kind === 'owed' || (debt.kind === 'no-handler' && debt.wasDue)
+export function wasDue(expectation: Expectation): boolean {
+  return expectation.kind === 'expected' || (expectation.kind === 'no-handler' && expectation.wasDue)
 }
 
 /** What is between the bus and the consumer's handler. */

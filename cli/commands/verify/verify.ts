@@ -7,7 +7,7 @@ import { CliError } from '../errors.js'
 import type { Feedback, Query } from '../operation.js'
 import { mayBypassInbox } from '../shared/deployment/consumer.js'
 import { deploymentOf, once } from '../shared/deployment/deployment.js'
-import { owed } from '../shared/deployment/owed.js'
+import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
 import { type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
 import { plural, shellWord } from '../text.js'
@@ -153,10 +153,10 @@ class Books {
       const event = checkedEvent(row)
       let hasHandler = false
       for (const [{ subscription }, events] of wanted) {
-        const debt = owed(subscription, content, event.publishedAt)
-        if (debt.kind === 'unwanted') continue
-        events.push({ event, debt })
-        hasHandler ||= debt.kind !== 'no-handler'
+        const expectation = expectedDelivery(subscription, content, event.publishedAt)
+        if (expectation.kind === 'unwanted') continue
+        events.push({ event, expectation })
+        hasHandler ||= expectation.kind !== 'no-handler'
       }
       if (!hasHandler) this.#countUnwanted(content.type, content.detail)
     }

@@ -6,7 +6,7 @@ import {
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
 import type { Diagnosis } from '../../../cli/commands/doctor/doctor.js'
-import { DOUBTS } from '../../../cli/commands/shared/deployment/owed.js'
+import { DOUBTS } from '../../../cli/commands/shared/deployment/expected-delivery.js'
 import { hasSubscribers, setConnected } from '../connection.js'
 import { pathsOf } from '../consumers.js'
 import type { ConsumerName } from '../protocol.js'

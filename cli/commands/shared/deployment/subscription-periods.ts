@@ -9,7 +9,7 @@ import { type MatchedEvent, matchPatterns } from '../aws/pattern-match.js'
 import type { ConsumerAddress } from './consumer.js'
 import { queueName } from './consumer-queue.js'
 import type { DeployedRoute } from './deployed-route.js'
-import type { Period, Subscription } from './owed.js'
+import type { Period, Subscription } from './expected-delivery.js'
 import {
   type Change,
   NESTED_STACK,

@@ -10,13 +10,13 @@ import type { EventStatus, FoundEvent } from '../events/find-events.js'
 import { comparePlaces } from '../events/places.js'
 import type { ConsumerEvidence, InboxRecord, Progress } from './evidence.js'
 
-export interface JudgedEvent extends Omit<FoundEvent, 'note'> {
+export interface EventFacts extends Omit<FoundEvent, 'note'> {
   /** Milliseconds since the epoch. @default - as early as it can be, which is when it occurred */
   readonly publishedAt?: number
 }
 
 export interface Facts {
-  readonly event: JudgedEvent
+  readonly event: EventFacts
   readonly consumer: ConsumerEvidence
   readonly record: InboxRecord
   readonly progress: Progress
@@ -67,7 +67,7 @@ export interface Outcome {
 }
 
 /** The strongest evidence decides, and no state claims more than its evidence. */
-export function outcomeOf(facts: Facts): Outcome {
+export function classifyOutcome(facts: Facts): Outcome {
   return (
     ofConsumer(facts) ??
     ofHold(facts) ??
@@ -164,7 +164,8 @@ function ofPosition(facts: Facts): Outcome | undefined {
   if (consumer.hasHold !== true || trail === undefined || place === undefined) return undefined
   if (position === undefined || comparePlaces(position, place) < 0)
     return matchPatterns(consumer.patterns, event) === 'yes' ? ofSilence(facts, 'ahead') : undefined
-  if (trail.skips === undefined || inboxDoubt(facts) !== undefined) return ofSilence(facts, 'passed')
+  if (trail.skips === undefined || whyInboxIsInconclusive(facts) !== undefined)
+    return ofSilence(facts, 'passed')
   const isBefore = (other: Place): boolean => comparePlaces(other, place) < 0
   const skip = trail.skips.find((one) => one.consumer === consumer.name && passesOver(one, place))
   if (skip !== undefined)
@@ -176,21 +177,21 @@ function ofPosition(facts: Facts): Outcome | undefined {
 }
 
 interface Moves {
-  readonly event: Pick<JudgedEvent, 'position' | 'occurredAt'>
+  readonly event: Pick<EventFacts, 'position' | 'occurredAt'>
   /** One consumer's skips of the event's aggregate. */
   readonly skips: readonly SkipRecord[]
 }
 
 /** After `skip --back`, an aggregate uses its versions again. So a skip counts only for the events on its side of that. */
-export function movesAround({ event, skips }: Moves): { isSkipped: boolean; isOfEarlierLife: boolean } {
+export function checkSkips({ event, skips }: Moves): { isSkipped: boolean; isBeforeRestart: boolean } {
   const { position, occurredAt } = event
-  if (position === undefined) return { isSkipped: false, isOfEarlierLife: false }
+  if (position === undefined) return { isSkipped: false, isBeforeRestart: false }
   const restartsAfter = (time: string): number =>
     skips.filter(({ isBack, skippedAt }) => isBack && skippedAt > time).length
   const restarts = restartsAfter(occurredAt ?? '')
   return {
     isSkipped: skips.some((skip) => passesOver(skip, position) && restartsAfter(skip.skippedAt) === restarts),
-    isOfEarlierLife: restarts > 0,
+    isBeforeRestart: restarts > 0,
   }
 }
 
@@ -200,7 +201,7 @@ function passesOver({ from, to }: SkipRecord, place: Place): boolean {
 
 /** The inbox has no record of the event. That proves something only if it would still remember it. */
 function ofSilence(facts: Facts, kind: OutcomeKind, why: string = 'it is not in its inbox'): Outcome {
-  const doubt = inboxDoubt(facts)
+  const doubt = whyInboxIsInconclusive(facts)
   const note = [doubt ?? why, ...whereabouts(facts)].join('; ')
   return { kind, state: doubt === undefined ? 'notHandled' : 'unknown', note }
 }
@@ -210,7 +211,12 @@ interface InboxFacts extends Pick<Facts, 'event' | 'record' | 'now'> {
 }
 
 /** Why it proves nothing that the inbox lacks the event. */
-export function inboxDoubt({ event, consumer: { inbox }, record, now }: InboxFacts): string | undefined {
+export function whyInboxIsInconclusive({
+  event,
+  consumer: { inbox },
+  record,
+  now,
+}: InboxFacts): string | undefined {
   if (inbox === undefined) return 'without an inbox, nothing records what it handled'
   if (event.detail !== undefined && metadataIn(event.detail)['eventId'] === undefined)
     return 'the event has no metadata, so its inbox knows it by another ID'

@@ -6,12 +6,12 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { findHeld } from '../consumers/held-events.js'
 import { type Records, readRecords } from '../events/drop-records.js'
 import { type ConsumerEvidence, type InboxRecord, readInbox } from './evidence.js'
-import { type JudgedEvent, type Outcome, outcomeOf, type Trail } from './outcome.js'
+import { classifyOutcome, type EventFacts, type Outcome, type Trail } from './outcome.js'
 
 /** What is known of an aggregate, whichever consumer is asked. */
 export interface AggregateFacts {
   readonly aggregate: Aggregate
-  readonly events: readonly JudgedEvent[]
+  readonly events: readonly EventFacts[]
   /** Its drops and skips. Undefined if they could not be read. */
   readonly records?: Records
   /** Whether its versions have started again. */
@@ -66,12 +66,14 @@ export async function readOutcomes(
   const trail = provesNothing ? undefined : { skips: records?.skips, handled }
   const progress = { position, heldIds: held?.map(({ eventId }) => eventId) ?? [] }
   const facts = { consumer, progress, drops: records?.drops ?? [], trail, now }
-  const outcomes = events.map((event, at) => outcomeOf({ ...facts, event, record: inbox[at] as InboxRecord }))
+  const outcomes = events.map((event, at) =>
+    classifyOutcome({ ...facts, event, record: inbox[at] as InboxRecord }),
+  )
   return { outcomes, position, trail, unread }
 }
 
 /** The aggregate's drops and skips. @throws CliError, the SDK's error */
-export async function recordsOf(
+export async function readAggregateRecords(
   clients: AwsClients,
   outbox: OutboxResources,
   { aggregateType, aggregateId }: Aggregate,

@@ -12,7 +12,7 @@ function eventOf(eventId: string, age: number = HOUR, more: Partial<CheckedEvent
   const occurredAt = new Date(publishedAt).toISOString()
   return {
     event: { ...names, status: 'published', publishedAt, occurredAt, ...more },
-    debt: { kind: 'owed' },
+    expectation: { kind: 'expected' },
   }
 }
 

@@ -33,7 +33,7 @@ const consumer = {
 const LOST: Case = {
   event,
   consumer,
-  debt: { kind: 'owed' },
+  expectation: { kind: 'expected' },
   record: { kind: 'absent' },
   progress: { heldIds: [] },
   drops: [],
@@ -46,7 +46,7 @@ const ordered = (version: number) => ({
   consumer: { ...consumer, hasHold: true },
   progress: { position: at(version), heldIds: [] },
 })
-const noHandler = { debt: { kind: 'no-handler', wasDue: true } } as const
+const noHandler = { expectation: { kind: 'no-handler', wasDue: true } } as const
 const skip = (from: number, to: number, days: number) =>
   ({ from: at(from), to: at(to), isBack: to <= from, skippedAt: daysAgo(days) }) as unknown as SkipRecord
 
@@ -64,7 +64,7 @@ it.each<[string, Partial<Case>, string]>([
   ['it has no handler, and the position has passed it', { ...ordered(5), ...noHandler }, 'noHandler'],
   [
     'it has no handler, and was never due',
-    { ...ordered(4), debt: { kind: 'no-handler', wasDue: false } },
+    { ...ordered(4), expectation: { kind: 'no-handler', wasDue: false } },
     'noHandler',
   ],
   ['it has no handler, and nothing waits', noHandler, 'noHandler'],
@@ -74,14 +74,17 @@ it.each<[string, Partial<Case>, string]>([
     'noHandler',
   ],
   ['it was skipped, and the consumer is no longer ordered', { skips: [skip(4, 6, 1)] }, 'skipped'],
-  ['it is older than the subscription', { debt: { kind: 'earlier' } }, 'earlier'],
+  ['it is older than the subscription', { expectation: { kind: 'earlier' } }, 'earlier'],
   [
     'it is older, but a replay made it a dead letter',
-    { debt: { kind: 'earlier' }, consumer: { ...consumer, letters: [{ eventId: 'e' } as ShownLetter] } },
+    {
+      expectation: { kind: 'earlier' },
+      consumer: { ...consumer, letters: [{ eventId: 'e' } as ShownLetter] },
+    },
     'dead',
   ],
   ['the versions have started again since', { ...ordered(1), skips: [skip(9, 1, 1)] }, 'unknown'],
-  ['the consumer had another inbox', { debt: { kind: 'maybe', reason: 'inbox' } }, 'unknown'],
+  ['the consumer had another inbox', { expectation: { kind: 'maybe', reason: 'inbox' } }, 'unknown'],
   ['there is no inbox', { consumer: { ...consumer, inbox: undefined } }, 'unknown'],
   [
     'the inbox has forgotten it',

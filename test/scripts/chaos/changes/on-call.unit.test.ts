@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { DOUBTS } from '../../../../cli/commands/shared/deployment/owed.js'
+import { DOUBTS } from '../../../../cli/commands/shared/deployment/expected-delivery.js'
 import { verifyReport } from '../../../../cli/commands/verify/report.js'
 import { NO_EVENTS } from '../../../../cli/commands/verify/verification.js'
 import { replaysAfter, type Window } from '../../../../scripts/chaos/changes/on-call.js'

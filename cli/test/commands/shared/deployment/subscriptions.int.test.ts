@@ -19,7 +19,7 @@ import type { Finding } from '../../../../commands/doctor/check.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import { findOutbox } from '../../../../commands/shared/aws/find-outbox.js'
 import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
-import { owed } from '../../../../commands/shared/deployment/owed.js'
+import { expectedDelivery } from '../../../../commands/shared/deployment/expected-delivery.js'
 import { readSubscriptions } from '../../../../commands/shared/deployment/subscriptions.js'
 import { addFunction, signIn } from '../../set-up.js'
 
@@ -61,14 +61,14 @@ async function setUp(stack: string, role?: string) {
     const { subscriptions, unread } = await read()
     expect(unread).toEqual([])
     const event = { source: stack.toLowerCase(), type, detail: { data: { cents } } }
-    return Object.fromEntries(subscriptions.map((one) => [one.name, owed(one, event, at).kind]))
+    return Object.fromEntries(subscriptions.map((one) => [one.name, expectedDelivery(one, event, at).kind]))
   }
   return { ...clients, read, debts }
 }
 
 it('reads a subscriber in another stack', async () => {
   const { debts } = await setUp('Bank')
-  expect(await debts('OrderPaid', 6)).toEqual({ Subscribed: 'owed' })
+  expect(await debts('OrderPaid', 6)).toEqual({ Subscribed: 'expected' })
   expect(await debts('OrderPaid', 5)).toEqual({ Subscribed: 'unwanted' })
   expect(await debts('OrderPaid', 6, 0)).toEqual({ Subscribed: 'earlier' })
 })
@@ -91,7 +91,7 @@ it("takes a filter's numbers from the live rule, if the stack's events have them
       event.ResourceProperties &&= JSON.stringify(JSON.parse(event.ResourceProperties), asText)
     return result
   })
-  expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'owed', Edited: 'owed', Full: 'owed' })
+  expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'expected', Edited: 'expected', Full: 'expected' })
 })
 
 it('names the grant for each consumer and stack that it may not read', async () => {
@@ -140,7 +140,7 @@ it('knows what was deployed after a rule was edited or deleted', async () => {
   const { Description } = await events.send(new DescribeRuleCommand(edited))
   await events.send(new PutRuleCommand({ ...edited, Description, EventPattern: '{"source":["typo"]}' }))
 
-  expect(await debts('OrderPaid', 6)).toEqual({ Cut: 'owed', Edited: 'owed', Full: 'owed' })
+  expect(await debts('OrderPaid', 6)).toEqual({ Cut: 'expected', Edited: 'expected', Full: 'expected' })
   expect(await patternFindings()).toMatchObject([
     { isWarning: true, mend: expect.stringMatching(/cdk drift Far.*verify --resend/) },
   ])

@@ -3,7 +3,11 @@ import type { ShownLetter } from '../../../../commands/shared/consumers/letter.j
 import type { DropRecord, SkipRecord } from '../../../../commands/shared/events/drop-records.js'
 import type { EventStatus } from '../../../../commands/shared/events/find-events.js'
 import type { ConsumerEvidence } from '../../../../commands/shared/outcomes/evidence.js'
-import { type Facts, type OutcomeKind, outcomeOf } from '../../../../commands/shared/outcomes/outcome.js'
+import {
+  classifyOutcome,
+  type Facts,
+  type OutcomeKind,
+} from '../../../../commands/shared/outcomes/outcome.js'
 
 const DAY = 86_400_000
 const inbox = {
@@ -34,7 +38,7 @@ function judge({
   detail,
   ...consumer
 }: Given) {
-  return outcomeOf({
+  return classifyOutcome({
     event: {
       eventId: 'e',
       type: 'OrderPaid',

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { subscribedText } from '../../../../../lib/subscribed-variable.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
 import { isSamePattern } from '../../../../commands/shared/deployment/deployed-route.js'
-import { owed, wantsNow } from '../../../../commands/shared/deployment/owed.js'
+import { expectedDelivery, wantsNow } from '../../../../commands/shared/deployment/expected-delivery.js'
 import { readHistory } from '../../../../commands/shared/deployment/stack-history.js'
 import { subscriptionOf, timelineOf } from '../../../../commands/shared/deployment/subscription-periods.js'
 
@@ -70,7 +70,9 @@ async function setUp(shop: readonly Deployed[], other: readonly Deployed[] = [])
   if (subscription === undefined) throw new Error('no subscription')
   const debts = (type: string, times: number[], more: object = {}): string[] =>
     times.map((at) =>
-      Object.values(owed(subscription, { source: 'shop', type, detail: {}, ...more }, at)).join(' '),
+      Object.values(expectedDelivery(subscription, { source: 'shop', type, detail: {}, ...more }, at)).join(
+        ' ',
+      ),
     )
   return { subscription, debts }
 }
@@ -81,8 +83,8 @@ const WITH_B = [handler(['A', 'B']), rule(['A', 'B'])]
 describe('a subscription counts', () => {
   it('from the end of its deployment if it is new, and from the start if it changed', async () => {
     const { debts } = await setUp([FIRST, [200, WITH_B]])
-    expect(debts('A', [109, 110, 205])).toEqual(['earlier', 'owed', 'owed'])
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+    expect(debts('A', [109, 110, 205])).toEqual(['earlier', 'expected', 'expected'])
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
     expect(debts('C', [300])).toEqual(['unwanted'])
   })
 
@@ -95,7 +97,7 @@ describe('a subscription counts', () => {
       ],
       [FIRST, [204, WITH_B]],
     )
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
   })
 
   it('the same if the stack reports its progress in the middle of a deployment', async () => {
@@ -104,8 +106,8 @@ describe('a subscription counts', () => {
       [100, [handler(['A']), progress, rule(['A']), progress], 'CREATE_COMPLETE'],
       [200, [{ ...progress, ResourceStatus: 'UPDATE_IN_PROGRESS' }, ...WITH_B]],
     ])
-    expect(debts('A', [109, 110, 300])).toEqual(['earlier', 'owed', 'owed'])
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+    expect(debts('A', [109, 110, 300])).toEqual(['earlier', 'expected', 'expected'])
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
   })
 
   const otherRule = (types: string[]) => rule(types, {}, { Targets: [{ Arn: 'other' }] }, 'OtherRule')
@@ -120,15 +122,15 @@ describe('a subscription counts', () => {
     ['loses its rule', deleted(otherRule([])), 'earlier'],
     ['loses the type', otherRule(['A']), 'earlier'],
     ['loses its handler', otherHandler(['A']), 'earlier'],
-    ['keeps the type', otherRule(['B']), 'owed'],
+    ['keeps the type', otherRule(['B']), 'expected'],
   ])('from the end only for a type that it takes over: another target %s', async (_, change, during) => {
     const { debts } = await setUp([
       [50, [otherRule(['A', 'B']), otherHandler(['A', 'B'])]],
       FIRST,
       [200, [...WITH_B, change]],
     ])
-    expect(debts('B', [205, 210])).toEqual([during, 'owed'])
-    expect(debts('A', [205])).toEqual(['owed'])
+    expect(debts('B', [205, 210])).toEqual([during, 'expected'])
+    expect(debts('A', [205])).toEqual(['expected'])
   })
 
   it("as a doubt if it was left on the outbox's former source", async () => {
@@ -145,18 +147,18 @@ describe('a subscription counts', () => {
 
   it('not at all if its deployment was rolled back', async () => {
     const { debts } = await setUp([FIRST, [200, WITH_B, 'UPDATE_ROLLBACK_COMPLETE'], [300, WITH_B]])
-    expect(debts('B', [207, 250, 300])).toEqual(['earlier', 'earlier', 'owed'])
-    expect(debts('A', [207])).toEqual(['owed'])
+    expect(debts('B', [207, 250, 300])).toEqual(['earlier', 'earlier', 'expected'])
+    expect(debts('A', [207])).toEqual(['expected'])
   })
 
   it('not yet while its deployment runs', async () => {
     const { debts } = await setUp([FIRST, [200, WITH_B, 'UPDATE_COMPLETE_CLEANUP_IN_PROGRESS']])
-    expect([...debts('A', [150]), ...debts('B', [207])]).toEqual(['owed', 'maybe deploying'])
+    expect([...debts('A', [150]), ...debts('B', [207])]).toEqual(['expected', 'maybe deploying'])
   })
 
   it.each([{ State: 'DISABLED' }, { EventBusName: 'far' }])('as new after a rule with %o', async (more) => {
     const { debts } = await setUp([[50, [handler(['A']), rule(['A'], {}, more)]], FIRST])
-    expect(debts('A', [109, 110])).toEqual(['maybe rule', 'owed'])
+    expect(debts('A', [109, 110])).toEqual(['maybe rule', 'expected'])
   })
 
   it('with a rule of another stack, while that exists', async () => {
@@ -169,7 +171,7 @@ describe('a subscription counts', () => {
         [400, [own]],
       ],
     )
-    expect(debts('B', [150, 250, 350, 450])).toEqual(['earlier', 'owed', 'earlier', 'owed'])
+    expect(debts('B', [150, 250, 350, 450])).toEqual(['earlier', 'expected', 'earlier', 'expected'])
   })
 
   it('through the replacement of its rule, and a move to a custom bus', async () => {
@@ -184,7 +186,7 @@ describe('a subscription counts', () => {
       [200, [replacement, deleted(rule([]))]],
       [300, [sweeper('shop', CUSTOM_BUS), subscriber, deleted(replacement)]],
     ])
-    expect(debts('A', [150, 250, 302, 350])).toEqual(['owed', 'owed', 'owed', 'owed'])
+    expect(debts('A', [150, 250, 302, 350])).toEqual(['expected', 'expected', 'expected', 'expected'])
   })
 
   it("for the rows of the outbox's former source", async () => {
@@ -192,7 +194,7 @@ describe('a subscription counts', () => {
       FIRST,
       [200, [sweeper('store'), rule(['A'], { source: ['store'] })]],
     ])
-    expect(debts('A', [150, 250])).toEqual(['owed', 'owed'])
+    expect(debts('A', [150, 250])).toEqual(['expected', 'expected'])
     expect(['shop', 'store', 'bank'].map((source) => wantsNow(subscription, { source, type: 'A' }))).toEqual([
       'yes',
       'yes',
@@ -207,7 +209,7 @@ describe('a handler', () => {
       [100, [handler(['A']), rule(['A', 'B', 'C'])]],
       [200, [handler(['A', 'B'])]],
     ])
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'owed'])
+    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
     expect(debts('C', [50, 150])).toEqual(['no-handler false', 'no-handler true'])
   })
 
@@ -220,7 +222,7 @@ describe('a handler', () => {
       [100, [handler(), rule(['A'])]],
       [200, [keeper]],
     ])
-    expect(debts('A', [150, 250])).toEqual(['maybe handlers', 'owed'])
+    expect(debts('A', [150, 250])).toEqual(['maybe handlers', 'expected'])
   })
 })
 
@@ -231,13 +233,13 @@ describe('the inbox', () => {
     { OUTBOX_INBOX_TABLE_NAME: undefined },
   ])('proves nothing until the end of the deployment after %o', async (former) => {
     const { debts } = await setUp([FIRST, [200, [handler(['A'], former)]], [300, [handler(['A'])]]])
-    expect(debts('A', [150, 309, 310])).toEqual(['maybe inbox', 'maybe inbox', 'owed'])
+    expect(debts('A', [150, 309, 310])).toEqual(['maybe inbox', 'maybe inbox', 'expected'])
   })
 
   it('proves nothing about a rename that was rolled back', async () => {
     const andBack = [handler(['A'], { OUTBOX_CONSUMER_NAME: 'Post' }), handler(['A'])]
     const { debts } = await setUp([FIRST, [200, andBack, 'UPDATE_ROLLBACK_COMPLETE']])
-    expect(debts('A', [207, 210])).toEqual(['maybe inbox', 'owed'])
+    expect(debts('A', [207, 210])).toEqual(['maybe inbox', 'expected'])
   })
 
   it('proves nothing from before a move to another stack', async () => {
@@ -252,7 +254,7 @@ describe('the inbox', () => {
       ],
       [FIRST],
     )
-    expect(debts('A', [40, 80, 110])).toEqual(['maybe inbox', 'earlier', 'owed'])
+    expect(debts('A', [40, 80, 110])).toEqual(['maybe inbox', 'earlier', 'expected'])
   })
 
   it('remembers only as long as its shortest setting in the range', async () => {
@@ -268,10 +270,10 @@ it.each([
   [['5'], 6, 'unwanted'],
   [['true'], true, 'maybe filter'],
   [[{ 'anything-but': '5' }], 5, 'maybe filter'],
-  [[{ 'anything-but': ['5'] }], 6, 'owed'],
-  [[{ numeric: ['>', '4'] }], 5, 'owed'],
+  [[{ 'anything-but': ['5'] }], 6, 'expected'],
+  [[{ numeric: ['>', '4'] }], 5, 'expected'],
   [[{ exists: 'false' }], 5, 'unwanted'],
-  [[{ prefix: '5' }], '55', 'owed'],
+  [[{ prefix: '5' }], '55', 'expected'],
   [['5', 6], 5, 'unwanted'],
 ])('allows for numbers that became text: %j with %j is %s', async (entries, n, expected) => {
   const { debts } = await setUp([[100, [handler(['A']), rule(['A'], { detail: { n: entries } })]]])

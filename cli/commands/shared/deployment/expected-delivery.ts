@@ -52,8 +52,8 @@ export const DOUBTS = {
 
 export type Doubt = keyof typeof DOUBTS
 
-export type Debt =
-  | { readonly kind: 'owed' }
+export type Expectation =
+  | { readonly kind: 'expected' }
   /** It wants the event today, but had no subscription or no handler for it then. */
   | { readonly kind: 'earlier' }
   | { readonly kind: 'maybe'; readonly reason: Doubt }
@@ -61,7 +61,11 @@ export type Debt =
   | { readonly kind: 'no-handler'; readonly wasDue: boolean }
   | { readonly kind: 'unwanted' }
 
-export function owed(subscription: Subscription, event: MatchedEvent, publishedAt: number): Debt {
+export function expectedDelivery(
+  subscription: Subscription,
+  event: MatchedEvent,
+  publishedAt: number,
+): Expectation {
   const { periods, sources, sameInboxSince } = subscription
   const { type = '' } = event
   const [today] = periods
@@ -80,11 +84,11 @@ export function owed(subscription: Subscription, event: MatchedEvent, publishedA
   if (before === 'no' || had === false || wasAnothers(subscription, forms, publishedAt))
     return { kind: 'earlier' }
   if (doubt !== undefined) return { kind: 'maybe', reason: doubt }
-  return has && had ? { kind: 'owed' } : { kind: 'maybe', reason: 'handlers' }
+  return has && had ? { kind: 'expected' } : { kind: 'maybe', reason: 'handlers' }
 }
 
 /** A consumer that was left on a former source gets nothing. But another outbox may have that source now. */
-function ofUnmatched({ periods: [today], sources }: Subscription, event: MatchedEvent): Debt {
+function ofUnmatched({ periods: [today], sources }: Subscription, event: MatchedEvent): Expectation {
   const isLeftBehind =
     sources.length > 1 &&
     sources.some(({ source }) => source === event.source) &&
