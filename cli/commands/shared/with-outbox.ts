@@ -7,6 +7,7 @@ import { rowKey } from '../../../lib/store/row.js'
 import type { AggregateName } from '../arguments.js'
 import { errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
+import { withCommandTarget } from '../printed-command.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { printable } from '../text.js'
 import { type AwsClients, awsClients, awsPlace } from './aws/clients.js'
@@ -20,28 +21,30 @@ import { selectRows } from './rows/select-rows.js'
  * @param work receives the options with `--aggregate` resolved
  * @param usesKeys false if the work's result does not depend on the key names, or if it checks them itself
  */
-export async function withOutbox<Options extends OperateOptions & { readonly aggregate?: AggregateName }>(
+export function withOutbox<Options extends OperateOptions & { readonly aggregate?: AggregateName }>(
   options: Options,
   terminal: Terminal,
   work: (clients: AwsClients, outbox: OutboxResources, resolved: Options) => Promise<ExitCode>,
   { usesKeys = true }: { readonly usesKeys?: boolean } = {},
 ): Promise<ExitCode> {
-  let clients: AwsClients | undefined
-  try {
-    clients = awsClients(await awsPlace(options))
-    // Checks the Region's spelling first, because CloudFormation would blame the credentials.
-    if (options.stack !== undefined) await clients.region()
-    const outbox = await findOutbox(clients, options)
-    if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
-    if (options.aggregate === undefined) return await work(clients, outbox, options)
-    const aggregate = await resolveAggregate(clients, outbox, options.aggregate, terminal)
-    return await work(clients, outbox, { ...options, aggregate })
-  } catch (error) {
-    terminal.error(printable(errorLine(error, options)))
-    return EXIT_CODE.failed
-  } finally {
-    clients?.close()
-  }
+  return withCommandTarget(options, async () => {
+    let clients: AwsClients | undefined
+    try {
+      clients = awsClients(await awsPlace(options))
+      // Checks the Region's spelling first, because CloudFormation would blame the credentials.
+      if (options.stack !== undefined) await clients.region()
+      const outbox = await findOutbox(clients, options)
+      if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
+      if (options.aggregate === undefined) return await work(clients, outbox, options)
+      const aggregate = await resolveAggregate(clients, outbox, options.aggregate, terminal)
+      return await work(clients, outbox, { ...options, aggregate })
+    } catch (error) {
+      terminal.error(printable(errorLine(error, options)))
+      return EXIT_CODE.failed
+    } finally {
+      clients?.close()
+    }
+  })
 }
 
 /** The outbox's own functions work with the stack's table and key names, so those need no check. */
