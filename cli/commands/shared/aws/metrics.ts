@@ -64,3 +64,7 @@ function metricStat({ namespace, name, dimensions, stat }: Metric): MetricStat {
   const Dimensions = Object.entries(dimensions).map(([Name, Value]) => ({ Name, Value }))
   return { Metric: { Namespace: namespace, MetricName: name, Dimensions }, Period: 60, Stat: stat }
 }
+
+export function sumValues(datapoints: readonly Datapoint[]): number {
+  return datapoints.reduce((sum, { value }) => sum + value, 0)
+}
