@@ -11,10 +11,10 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     without: "the wait for SQS's counts before `verify` calls an event missing",
-    file: 'cli/commands/verify/account.ts',
-    text: '<= now - SETTLE',
+    file: 'cli/commands/verify/consumer-reconciler.ts',
+    text: '<= now - MAX_TRANSIT_MS',
     instead: '<= now',
-    killedBy: 'cli/test/commands/verify/account.unit.test.ts',
+    killedBy: 'cli/test/commands/verify/consumer-reconciler.unit.test.ts',
   },
   {
     without: 'the condition on rewriting an archive object',

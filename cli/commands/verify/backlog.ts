@@ -1,8 +1,8 @@
 import type { Subscriber } from '../shared/aws/custom-bus.js'
 import { readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueUrl } from '../shared/aws/queues.js'
+import type { CheckedConsumer } from './checked-consumers.js'
 import type { VerifyContext } from './options.js'
-import type { Subject } from './subjects.js'
 import type { Backlog } from './verdict.js'
 
 const MINUTE = 60_000
@@ -14,18 +14,18 @@ const METRIC_LAG: number = 3 * MINUTE
  *
  * @throws the SDK's error
  */
-export async function readBacklog(context: VerifyContext, subject: Subject): Promise<Backlog> {
+export async function readBacklog(context: VerifyContext, checked: CheckedConsumer): Promise<Backlog> {
   const { clients } = context
   const depth = async (url: Promise<string>): Promise<number> => {
     const attributes = await queueAttributes(clients, url)
     const count = (kind: string): number => Number(attributes?.[`ApproximateNumberOfMessages${kind}`] ?? 0)
     return count('') + count('NotVisible') + count('Delayed')
   }
-  const behind = await Promise.all(subject.subscribers.map((one) => isBehind(context, one)))
+  const behind = await Promise.all(checked.subscribers.map((one) => isBehind(context, one)))
   let undelivered = 0
-  for (const arn of subject.subscription.undeliveredArns) undelivered += await depth(queueUrl(clients, arn))
-  const queued = await depth(Promise.resolve(subject.consumer.queueUrl))
-  const isPaused = subject.consumer.mappingState === 'Disabled'
+  for (const arn of checked.subscription.undeliveredArns) undelivered += await depth(queueUrl(clients, arn))
+  const queued = await depth(Promise.resolve(checked.consumer.queueUrl))
+  const isPaused = checked.consumer.mappingState === 'Disabled'
   return { queued, undelivered, isOnBus: behind.includes(true), isPaused }
 }
 

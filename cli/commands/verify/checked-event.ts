@@ -12,7 +12,7 @@ export interface CheckedEvent extends EventFacts, Aggregate {
   readonly mayBeForeign?: boolean
 }
 
-export function checkedEvent(row: PublishedEvent): CheckedEvent {
+export function toCheckedEvent(row: PublishedEvent): CheckedEvent {
   const metadata = metadataIn(row.detail)
   return {
     eventId: row.eventId,
@@ -29,20 +29,20 @@ export function checkedEvent(row: PublishedEvent): CheckedEvent {
   }
 }
 
-export function aggregateOf({ aggregateType, aggregateId }: Aggregate): string {
+export function aggregateKey({ aggregateType, aggregateId }: Aggregate): string {
   return `${aggregateType}#${aggregateId}`
 }
 
 /** Oldest first. Writers' clocks differ, so the versions decide within an aggregate. */
-export function inSendingOrder<One extends { readonly event: CheckedEvent }>(some: readonly One[]): One[] {
+export function sortForSending<One extends { readonly event: CheckedEvent }>(some: readonly One[]): One[] {
   const histories = groupBy(
     some.map(({ event }) => event),
-    aggregateOf,
+    aggregateKey,
   ).values()
   const ranks = new Map([...histories].flatMap(inHistoryOrder).map((event, rank) => [event, rank]))
   return sortWithinGroups(
     [...some].sort((a, b) => compareTimes(a.event, b.event)),
-    ({ event }) => aggregateOf(event),
+    ({ event }) => aggregateKey(event),
     (a, b) => (ranks.get(a.event) ?? 0) - (ranks.get(b.event) ?? 0),
   )
 }

@@ -4,7 +4,7 @@
 import type { StackDeployment } from '../shared/deployment/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
 import type { Span } from '../shared/rows/retention-periods.js'
-import type { Departures } from './departures.js'
+import type { QueueMetrics } from './queue-metrics.js'
 
 const FOREVER = Number.POSITIVE_INFINITY
 
@@ -17,7 +17,7 @@ interface Version extends Span {
 interface Signs {
   /** Whether the function's deployment gives reason for doubt. */
   readonly mayBypass: boolean
-  readonly departures: (span: Span) => Promise<Departures>
+  readonly readQueueMetrics: (span: Span) => Promise<QueueMetrics>
 }
 
 /** Learns since when a function has used its inbox. All times are milliseconds since the epoch. */
@@ -36,7 +36,7 @@ export class InboxUse {
   }
 
   /** A record speaks for a version only if its event was both published and handled under it. */
-  note(publishedAt: number, record: InboxRecord): void {
+  addRecord(publishedAt: number, record: InboxRecord): void {
     if (record.kind !== 'handled') return
     const handledBy = record.before ?? Date.parse(record.at ?? '')
     const version = this.#versions.find(({ from, to }) => from <= publishedAt && handledBy < to)
@@ -48,22 +48,22 @@ export class InboxUse {
    *
    * @param oldest the earliest publication that matters
    */
-  provenSince(oldest: number): Promise<number> {
-    const { mayBypass, departures } = this.#signs
+  recordingSince(oldest: number): Promise<number> {
+    const { mayBypass, readQueueMetrics } = this.#signs
     // SQS's metrics can be minutes late, so they don't clear a function that its deployment already puts in doubt.
     return this.#trustedSince(
       oldest,
       async ({ lastRecorded, ...span }) =>
-        lastRecorded === undefined && (mayBypass || (await departures(span)).hasUnreported),
+        lastRecorded === undefined && (mayBypass || (await readQueueMetrics(span)).hasUnreported),
     )
   }
 
   /** The time since which no other code has taken messages from a version that writes records. */
-  aloneSince(oldest: number): Promise<number> {
+  soleReaderSince(oldest: number): Promise<number> {
     return this.#trustedSince(oldest, async ({ from, to, lastRecorded }) => {
       if (lastRecorded === undefined) return false
       // This span has a record. If it has no report, the metrics are switched off, and show nothing.
-      const found = await this.#signs.departures({ from: Math.min(from, lastRecorded), to })
+      const found = await this.#signs.readQueueMetrics({ from: Math.min(from, lastRecorded), to })
       return found.hasReports && found.hasUnreported
     })
   }

@@ -1,7 +1,7 @@
 import type { Printer, Report } from '../operation.js'
 import { DOUBTS } from '../shared/deployment/expected-delivery.js'
 import { plural, printable, shellWord, textTable } from '../text.js'
-import { OLD_CODE, OTHER_READER } from './account.js'
+import { OLD_CODE, OTHER_READER } from './consumer-reconciler.js'
 import type { Resent } from './resend.js'
 import type { ConsumerResult, Counts, Verification } from './verification.js'
 import type { Findings, Missed } from './verify.js'
@@ -149,7 +149,7 @@ const RECORDS_ONLY: string =
 const NO_RECORDS: string =
   '  WARNING: its inbox has no event of this range. If its function does not use `createConsumer`, it may have handled them all, and this repeats their effects.'
 
-function planLines({ subject: { consumer }, events, hasRecords }: Missed): string[] {
+function planLines({ checked: { consumer }, events, hasRecords }: Missed): string[] {
   const late = events.filter(({ verdict }) => verdict.kind === 'outstanding' && verdict.isOvertaken).length
   return [
     `This sends ${plural(events.length, 'event')} to the queue of ${consumer.name}, oldest first.`,

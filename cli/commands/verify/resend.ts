@@ -23,10 +23,10 @@ import { requireResource } from '../shared/aws/find-outbox.js'
 import { getItems } from '../shared/aws/get-items.js'
 import { describeQueue } from '../shared/deployment/consumer-queue.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
-import { BATCH } from './account.js'
-import { Look } from './look.js'
+import { describeFailure } from './checked-consumers.js'
+import { BATCH_SIZE } from './consumer-reconciler.js'
+import { ConsumerSnapshot } from './consumer-snapshot.js'
 import type { VerifyContext } from './options.js'
-import { whyFailed } from './subjects.js'
 import type { Verification } from './verification.js'
 import { type Findings, type Missed, verify } from './verify.js'
 
@@ -86,14 +86,14 @@ class Resend {
     } catch (error) {
       // The first error is the one to report.
       await this.#save({ state: 'failed' }).catch(() => undefined)
-      return this.#result('failed', whyFailed(error, this.#context.options))
+      return this.#result('failed', describeFailure(error, this.#context.options))
     }
   }
 
   /** The record comes first, so nothing is sent without one. */
   async #begin({ since, until }: Pick<Verification, 'since' | 'until'>): Promise<ReplayRecord> {
     const { clients, outbox, clock } = this.#context
-    const { consumer, subscription } = this.#missed.subject
+    const { consumer, subscription } = this.#missed.checked
     const now = new Date(clock.now()).toISOString()
     const record: ReplayRecord = {
       id: uuidv7(),
@@ -123,7 +123,7 @@ class Resend {
   async #send({ id, plan: { eventBusArn } }: ReplayRecord): ReturnType<ReplayRun['run']> {
     const { clients, clock } = this.#context
     const {
-      subject: { consumer },
+      checked: { consumer },
       events,
     } = this.#missed
     const { note, progress, isInterrupted } = this.#feedback
@@ -157,19 +157,21 @@ class Resend {
     return run.run().finally(() => client.destroy())
   }
 
-  /** The user may have thought about the plan for a while. So each event is judged again, and its row is read last. */
+  /** The user may have thought about the plan for a while. So each event is classified again, and its row is read last. */
   async *#stillMissing(): AsyncGenerator<SourceItem, void, undefined> {
     const { clients, outbox } = this.#context
-    const look = new Look(this.#context, this.#missed.subject, () => readOrScanRecords(clients, outbox))
-    for (const batch of chunk(this.#missed.events, BATCH)) {
-      const judged = await look.judge(batch)
-      const keys = judged.map(({ event }) => rowKey(event, outbox.keys))
+    const look = new ConsumerSnapshot(this.#context, this.#missed.checked, () =>
+      readOrScanRecords(clients, outbox),
+    )
+    for (const batch of chunk(this.#missed.events, BATCH_SIZE)) {
+      const classified = await look.classify(batch)
+      const keys = classified.map(({ event }) => rowKey(event, outbox.keys))
       const rows = await getItems(
         clients,
         outbox,
         keys.map((key) => keyAttributes(key, outbox.keys)),
       )
-      for (const [at, { event, record, verdict }] of judged.entries()) {
+      for (const [at, { event, record, verdict }] of classified.entries()) {
         // Leaving out an event that may still be missing would be a false success, and could break the order.
         if (verdict.kind === 'unknown' && record.kind === 'absent')
           throw new CliError(`cannot tell any more whether ${event.eventId} is missing: ${verdict.reason}`)
@@ -190,7 +192,7 @@ class Resend {
   #result(state: ReplayState, reason?: string): Resent {
     const { sent, failed, malformed, unpublished } = this.#record?.progress ?? NO_PROGRESS
     return {
-      consumer: this.#missed.subject.consumer.name,
+      consumer: this.#missed.checked.consumer.name,
       id: this.#record?.id ?? null,
       state,
       sent,

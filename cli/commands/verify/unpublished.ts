@@ -8,7 +8,7 @@ import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
 import { plural } from '../text.js'
 
 /** How long a row may wait, in milliseconds. A scheduled one needs a sweep, and those can be an hour apart. */
-const PATIENCE = { pending: 5 * 60_000, scheduled: 65 * 60_000, dead: 0 } as const
+const OVERDUE_AFTER_MS = { pending: 5 * 60_000, scheduled: 65 * 60_000, dead: 0 } as const
 /** A partition begins with the rows that are due first. */
 const ROWS_PER_PARTITION = 100
 const CONCURRENT_PARTITIONS = 16
@@ -16,15 +16,16 @@ const CONCURRENT_PARTITIONS = 16
 type Index = Pick<OwnerIndex, 'all' | 'page'>
 
 /** Describes the overdue events that were already waiting at the end of the range. @throws the SDK's error */
-export async function unpublishedGaps(
+export async function findUnpublishedGaps(
   index: Index,
   { region, until, now }: { readonly region: string; readonly until: number; readonly now: number },
 ): Promise<string[]> {
   const overdue = (await readUnpublished(index, region)).filter(
     (entry) =>
-      (pendingSince(entry) ?? fenceTime(entry.due)) < Math.min(until, now - PATIENCE[statusOf(entry)]),
+      (pendingSince(entry) ?? fenceTime(entry.due)) <
+      Math.min(until, now - OVERDUE_AFTER_MS[readStatus(entry)]),
   )
-  return [...groupBy(overdue, statusOf)].map(
+  return [...groupBy(overdue, readStatus)].map(
     ([status, { length }]) =>
       `At least ${plural(length, 'overdue event')} that the outbox has not published: see \`outbox list --status ${status}\`.`,
   )
@@ -42,7 +43,7 @@ async function readUnpublished(index: Index, region: string): Promise<IndexEntry
   return pages.flatMap(({ entries }) => entries)
 }
 
-function statusOf({ shard }: IndexEntry): keyof typeof PATIENCE {
+function readStatus({ shard }: IndexEntry): keyof typeof OVERDUE_AFTER_MS {
   const owner = ownerOf(shard)
   if (owner === OWNER.schedule) return 'scheduled'
   return DEAD_OWNERS.some((dead) => dead === owner) ? 'dead' : 'pending'

@@ -17,20 +17,20 @@ export type Verdict =
   | { readonly kind: Exclude<keyof Counts, 'missing' | 'unknown'> }
   /** With `mayChange`, it is worth another look in a moment. */
   | { readonly kind: 'unknown'; readonly reason: string; readonly mayChange?: boolean }
-  /** It is owed, and nothing accounts for it. So it is lost or on its way, which `lossOf` decides. */
+  /** It is owed, and nothing accounts for it. So it is lost or on its way, which `compareWithQueueDepth` decides. */
   | { readonly kind: 'outstanding'; readonly isOvertaken: boolean }
 
-export interface Case extends Omit<Facts, 'trail'> {
+export interface VerdictFacts extends Omit<Facts, 'trail'> {
   readonly event: Omit<CheckedEvent, 'type' | 'aggregateType' | 'aggregateId'>
   /** What the consumer's deployments say about it. */
   readonly expectation: Exclude<Expectation, { kind: 'unwanted' }>
   /** This consumer's skips of the event's aggregate. */
   readonly skips: readonly SkipRecord[]
   /** How long the consumer is sure to keep a dead letter. */
-  readonly letterSeconds: number
+  readonly deadLetterRetentionSeconds: number
 }
 
-export function verdictOf(facts: Case): Verdict {
+export function classifyEvent(facts: VerdictFacts): Verdict {
   const { expectation, consumer } = facts
   const { kind, state, note } = classifyOutcome({ ...facts, trail: { handled: [] } })
   if (kind === 'handled' || kind === 'held' || kind === 'dead' || kind === 'dropped') return { kind }
@@ -48,8 +48,11 @@ export function verdictOf(facts: Case): Verdict {
   if (facts.event.mayBeForeign) return { kind: 'unknown', reason: "another Region's inbox may have them" }
   if (expectation.kind === 'earlier') return { kind: 'earlier' }
   if (isBeforeRestart) return { kind: 'unknown', reason: "the aggregate's versions have started again since" }
-  if (facts.now - facts.event.publishedAt >= facts.letterSeconds * 1_000)
-    return { kind: 'unknown', reason: `its dead letters may expire after ${ageText(facts.letterSeconds)}` }
+  if (facts.now - facts.event.publishedAt >= facts.deadLetterRetentionSeconds * 1_000)
+    return {
+      kind: 'unknown',
+      reason: `its dead letters may expire after ${ageText(facts.deadLetterRetentionSeconds)}`,
+    }
   const [gap] = consumer.letterGaps
   if (gap !== undefined)
     return { kind: 'unknown', reason: `it may have more dead letters: ${gap}`, mayChange: true }
@@ -77,7 +80,7 @@ export type Loss = { readonly atLeast: number } | { readonly doubt: string }
  * SQS cannot say which events it holds, so this goes by counts: if 8 are outstanding and 1 message waits, at least 7
  * are lost. Each held event explains one of the queue's messages.
  */
-export function lossOf(outstanding: number, held: number, backlog: Backlog): Loss {
+export function compareWithQueueDepth(outstanding: number, held: number, backlog: Backlog): Loss {
   const { queued, undelivered, isOnBus, isPaused } = backlog
   if (isOnBus) return { doubt: 'its subscriber is stopped or behind, so the bus still has events for it' }
   const atLeast = outstanding - Math.max(0, queued - held) - undelivered

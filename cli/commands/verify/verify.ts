@@ -11,15 +11,25 @@ import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
 import { type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
 import { plural, shellWord } from '../text.js'
-import { Account, type Balance, CONCURRENT_BATCHES, SETTLE } from './account.js'
 import { readBacklog } from './backlog.js'
-import { checkedEvent } from './checked-event.js'
-import { readDepartures } from './departures.js'
+import {
+  type CheckedConsumer,
+  describeFailure,
+  findCheckedConsumers,
+  type UncheckedConsumer,
+} from './checked-consumers.js'
+import { toCheckedEvent } from './checked-event.js'
+import {
+  CONCURRENT_BATCHES,
+  ConsumerReconciler,
+  MAX_TRANSIT_MS,
+  type ReconcileResult,
+} from './consumer-reconciler.js'
+import { type ClassifiedEvent, ConsumerSnapshot, type SubscribedEvent } from './consumer-snapshot.js'
 import { InboxUse } from './inbox-use.js'
-import { type Judged, Look, type Wanted } from './look.js'
 import type { VerifyContext } from './options.js'
-import { findSubjects, type Subject, type Unchecked, whyFailed } from './subjects.js'
-import { unpublishedGaps } from './unpublished.js'
+import { readQueueMetrics } from './queue-metrics.js'
+import { findUnpublishedGaps } from './unpublished.js'
 import { type ConsumerResult, NO_EVENTS, type UnwantedType, type Verification } from './verification.js'
 
 const DAY = 86_400_000
@@ -31,8 +41,8 @@ export interface Findings {
 
 /** One consumer's missing events, in the order in which to send them. */
 export interface Missed {
-  readonly subject: Subject
-  readonly events: readonly Judged[]
+  readonly checked: CheckedConsumer
+  readonly events: readonly ClassifiedEvent[]
   /** Whether its inbox has any event of the range. */
   readonly hasRecords: boolean
 }
@@ -44,27 +54,34 @@ export function verify(context: VerifyContext): Query<Findings> {
 
 async function check(context: VerifyContext, feedback: Feedback): Promise<Findings> {
   const { clients, outbox, options, clock } = context
-  const { since, until } = rangeOf(context)
+  const { since, until } = resolveRange(context)
   const deployment = deploymentOf(clients, outbox)
   // This comes first, because an event that is published during the check is past the range.
-  const unpublished = await unpublishedGaps(new OwnerIndex(clients.documents, outbox), {
+  const unpublished = await findUnpublishedGaps(new OwnerIndex(clients.documents, outbox), {
     region: await clients.region(),
     until,
     now: clock.now(),
   })
-  const { subjects, unchecked, stacks, gaps: unfound } = await findSubjects(context, deployment, since)
-  const books = new Books(context, subjects)
+  const {
+    checkedConsumers,
+    unchecked,
+    stacks,
+    gaps: unfound,
+  } = await findCheckedConsumers(context, deployment, since)
+  const reconciler = new Reconciler(context, checkedConsumers)
 
   const rows = await publishedRows(deployment, { since, until: until - 1, clock })
   if (rows.scanNote !== undefined) feedback.note(rows.scanNote)
   const pages = rows.pages((share) =>
-    feedback.progress(() => `Checked ${plural(books.events, 'event')}, about ${Math.floor(share * 100)}%`),
+    feedback.progress(
+      () => `Checked ${plural(reconciler.events, 'event')}, about ${Math.floor(share * 100)}%`,
+    ),
   )
-  await pMap(pages, (page) => books.enter(page), { concurrency: CONCURRENT_BATCHES })
-  const balances = await books.close(feedback)
+  await pMap(pages, (page) => reconciler.addEvents(page), { concurrency: CONCURRENT_BATCHES })
+  const results = await reconciler.finish(feedback)
 
-  const failed = [...unchecked, ...books.failed]
-  const consumers = [...balances.map(shownBalance), ...failed.map(shownFailure)]
+  const failed = [...unchecked, ...reconciler.failed]
+  const consumers = [...results.map(shownBalance), ...failed.map(shownFailure)]
   const gaps = [
     ...rows.gaps,
     ...unpublished,
@@ -78,26 +95,27 @@ async function check(context: VerifyContext, feedback: Feedback): Promise<Findin
       outbox: outbox.name,
       since: new Date(since).toISOString(),
       until: new Date(until).toISOString(),
-      events: books.events,
+      events: reconciler.events,
       missing: consumers.reduce((sum, { counts }) => sum + counts.missing, 0),
       complete: gaps.length === 0 && consumers.every(isAccounted),
       stacks,
       consumers,
-      unwanted: options.consumer === undefined && failed.length === 0 ? [...books.unwanted.values()] : [],
+      unwanted:
+        options.consumer === undefined && failed.length === 0 ? [...reconciler.unwanted.values()] : [],
       gaps,
       errors: [
         ...failed.map(({ name, error }) => `${name} was not checked: ${error}`),
-        ...balances.flatMap(otherReaderError),
+        ...results.flatMap(otherReaderError),
       ],
     },
-    missed: balances.flatMap(({ subject, missing, counts }) =>
-      missing.length > 0 ? { subject, events: missing, hasRecords: counts.handled > 0 } : [],
+    missed: results.flatMap(({ checked, missing, counts }) =>
+      missing.length > 0 ? { checked, events: missing, hasRecords: counts.handled > 0 } : [],
     ),
   }
 }
 
 /** Only a person can tell whether another reader of the queue handles events or loses them. So it fails the check. */
-function otherReaderError({ subject: { consumer }, taken }: Closed): string[] {
+function otherReaderError({ checked: { consumer }, taken }: FinishedConsumer): string[] {
   if (taken === undefined) return []
   // A wider replay could repeat what an earlier version handled without a record.
   const [since, until] = [taken.from, taken.to + 1].map((time) => new Date(time).toISOString())
@@ -108,7 +126,7 @@ function otherReaderError({ subject: { consumer }, taken }: Closed): string[] {
 }
 
 /** The end is fixed at the start, so that new events cannot keep the command waiting. */
-function rangeOf({ options, clock }: VerifyContext): { since: number; until: number } {
+function resolveRange({ options, clock }: VerifyContext): { since: number; until: number } {
   const now = clock.now()
   const until = options.until === undefined ? now : Math.min(now, Date.parse(options.until))
   const since = options.since === undefined ? until - DAY : Date.parse(options.since)
@@ -116,41 +134,41 @@ function rangeOf({ options, clock }: VerifyContext): { since: number; until: num
   return { since, until }
 }
 
-type Closed = Balance & { readonly subject: Subject }
+type FinishedConsumer = ReconcileResult & { readonly checked: CheckedConsumer }
 
 /** The accounts of all consumers. If one of them cannot be read, the others go on. */
-class Books {
+class Reconciler {
   events = 0
   readonly unwanted: Map<string, UnwantedType> = new Map()
-  readonly failed: Unchecked[] = []
+  readonly failed: UncheckedConsumer[] = []
   readonly #context: VerifyContext
-  readonly #accounts: Map<Subject, Account> = new Map()
+  readonly #accounts: Map<CheckedConsumer, ConsumerReconciler> = new Map()
 
-  constructor(context: VerifyContext, subjects: readonly Subject[]) {
+  constructor(context: VerifyContext, checkedConsumers: readonly CheckedConsumer[]) {
     const { clients, outbox } = context
     const read = (): ReturnType<typeof readOrScanRecords> => readOrScanRecords(clients, outbox)
     // A scan costs too much to repeat for each look.
     const records = outbox.keys.sortKey === undefined ? once(read) : read
     this.#context = context
-    for (const subject of subjects) {
-      const look = (): Look => new Look(context, subject, records)
-      const { consumer, subscription } = subject
+    for (const checked of checkedConsumers) {
+      const look = (): ConsumerSnapshot => new ConsumerSnapshot(context, checked, records)
+      const { consumer, subscription } = checked
       const inboxUse = new InboxUse(subscription.functionDeployments, {
         mayBypass: mayBypassInbox(consumer),
-        departures: (span) => readDepartures(context, consumer, span),
+        readQueueMetrics: (span) => readQueueMetrics(context, consumer, span),
       })
       this.#accounts.set(
-        subject,
-        new Account({ look, backlog: () => readBacklog(context, subject), inboxUse }),
+        checked,
+        new ConsumerReconciler({ snapshot: look, backlog: () => readBacklog(context, checked), inboxUse }),
       )
     }
   }
 
-  async enter(page: readonly PublishedEvent[]): Promise<void> {
-    const wanted = new Map([...this.#accounts.keys()].map((subject) => [subject, [] as Wanted[]]))
+  async addEvents(page: readonly PublishedEvent[]): Promise<void> {
+    const wanted = new Map([...this.#accounts.keys()].map((checked) => [checked, [] as SubscribedEvent[]]))
     for (const row of page) {
       const content = { source: row.source, type: row.eventType, detail: row.detail }
-      const event = checkedEvent(row)
+      const event = toCheckedEvent(row)
       let hasHandler = false
       for (const [{ subscription }, events] of wanted) {
         const expectation = expectedDelivery(subscription, content, event.publishedAt)
@@ -160,28 +178,33 @@ class Books {
       }
       if (!hasHandler) this.#countUnwanted(content.type, content.detail)
     }
-    await this.#withEach((account, subject) => account.enter(wanted.get(subject) ?? []))
+    await this.#withEach((account, checked) => account.addEvents(wanted.get(checked) ?? []))
     this.events += page.length
   }
 
-  close({ progress }: Feedback): Promise<Closed[]> {
-    return this.#withEach(async (account, subject) => {
+  finish({ progress }: Feedback): Promise<FinishedConsumer[]> {
+    return this.#withEach(async (account, checked) => {
       const onWait = (events: number): void =>
         progress(
           () =>
-            `Waiting up to ${SETTLE / 1_000} s for ${subject.consumer.name} to handle ${plural(events, 'event')}`,
+            `Waiting up to ${MAX_TRANSIT_MS / 1_000} s for ${checked.consumer.name} to handle ${plural(events, 'event')}`,
         )
-      return { ...(await account.close(this.#context.clock, onWait)), subject }
+      return { ...(await account.finish(this.#context.clock, onWait)), checked }
     })
   }
 
-  async #withEach<Result>(step: (account: Account, subject: Subject) => Promise<Result>): Promise<Result[]> {
-    const results = [...this.#accounts].map(async ([subject, account]): Promise<Result[]> => {
+  async #withEach<Result>(
+    step: (account: ConsumerReconciler, checked: CheckedConsumer) => Promise<Result>,
+  ): Promise<Result[]> {
+    const results = [...this.#accounts].map(async ([checked, account]): Promise<Result[]> => {
       try {
-        return [await step(account, subject)]
+        return [await step(account, checked)]
       } catch (error) {
-        if (this.#accounts.delete(subject))
-          this.failed.push({ name: subject.consumer.name, error: whyFailed(error, this.#context.options) })
+        if (this.#accounts.delete(checked))
+          this.failed.push({
+            name: checked.consumer.name,
+            error: describeFailure(error, this.#context.options),
+          })
         return []
       }
     })
@@ -195,9 +218,9 @@ class Books {
   }
 }
 
-function shownBalance({ subject, missing, taken: _, ...balance }: Closed): ConsumerResult {
+function shownBalance({ checked, missing, taken: _, ...balance }: FinishedConsumer): ConsumerResult {
   return {
-    name: subject.consumer.name,
+    name: checked.consumer.name,
     error: null,
     ...balance,
     missing: missing.map(
@@ -213,6 +236,6 @@ function shownBalance({ subject, missing, taken: _, ...balance }: Closed): Consu
   }
 }
 
-function shownFailure(failure: Unchecked): ConsumerResult {
+function shownFailure(failure: UncheckedConsumer): ConsumerResult {
   return { ...failure, counts: NO_EVENTS, lostAtLeast: 0, unknown: [], withFormerEffects: 0, missing: [] }
 }

@@ -10,7 +10,7 @@ const DEPLOYMENTS = [
 function signs(hasUnreported: (span: { from: number; to: number }) => boolean, hasReports = true) {
   return {
     mayBypass: false,
-    departures: async (span: { from: number; to: number }) => ({
+    readQueueMetrics: async (span: { from: number; to: number }) => ({
       hasReports,
       hasUnreported: hasUnreported(span),
     }),
@@ -43,8 +43,9 @@ it.each<[string, [published: number, handled: number][], number[]]>([
     (before: number) => ({ before }),
   ]) {
     const use = new InboxUse(DEPLOYMENTS, { ...signs(() => false), mayBypass: true })
-    for (const [published, handled] of records) use.note(published, { kind: 'handled', ...recordAt(handled) })
-    const since = await use.provenSince(5)
+    for (const [published, handled] of records)
+      use.addRecord(published, { kind: 'handled', ...recordAt(handled) })
+    const since = await use.recordingSince(5)
     expect([5, 15, 25, 35].filter((time) => time >= since)).toEqual(proven)
   }
 })
@@ -54,21 +55,21 @@ it('trusts a version without a record if no other code can have handled a messag
     await new InboxUse(
       DEPLOYMENTS,
       signs(() => false),
-    ).provenSince(15),
+    ).recordingSince(15),
   ).toBe(10)
   expect(
     await new InboxUse(
       DEPLOYMENTS,
       signs(({ to }) => to === 20),
-    ).provenSince(15),
+    ).recordingSince(15),
   ).toBe(30)
 })
 
 it('asks only about the time since the oldest event, and only for versions without a record', async () => {
   const mayHaveBypassed = vi.fn(() => false)
   const use = new InboxUse([{ startedAt: 40, endedAt: 50 }, ...DEPLOYMENTS], signs(mayHaveBypassed))
-  use.note(51, { kind: 'handled', before: 52 })
-  await use.provenSince(35)
+  use.addRecord(51, { kind: 'handled', before: 52 })
+  await use.recordingSince(35)
   expect(mayHaveBypassed.mock.calls).toEqual([[{ from: 35, to: 40 }]])
 })
 
@@ -80,7 +81,7 @@ it.each([
     DEPLOYMENTS,
     signs(({ from, to }) => from === 11 && to === 20, hasReports),
   )
-  use.note(11, { kind: 'handled', before: 12 })
-  use.note(31, { kind: 'handled', before: 32 })
-  expect(await use.aloneSince(15)).toBe(since)
+  use.addRecord(11, { kind: 'handled', before: 12 })
+  use.addRecord(31, { kind: 'handled', before: 32 })
+  expect(await use.soleReaderSince(15)).toBe(since)
 })

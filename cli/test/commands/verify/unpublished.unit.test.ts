@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { newFence } from '../../../../lib/store/row.js'
-import { unpublishedGaps } from '../../../commands/verify/unpublished.js'
+import { findUnpublishedGaps } from '../../../commands/verify/unpublished.js'
 
 const MINUTE = 60_000
 /** The event's ID is a day older than `NOW`. */
@@ -22,7 +22,7 @@ it.each<[name: string, shard: string, dueAgo: number, untilAgo: number, statuses
 ])('judges a row that %s, in a small index and a large one', async (_, shard, dueAgo, untilAgo, statuses) => {
   const entries = [{ key, shard, due: newFence(NOW - dueAgo * MINUTE) }]
   for (const all of [entries, undefined]) {
-    const gaps = await unpublishedGaps(
+    const gaps = await findUnpublishedGaps(
       {
         all: async () => all,
         page: async (request) => ({ entries: request.shard === shard ? entries : [] }),

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import type { SkipRecord } from '../../../commands/shared/events/drop-records.js'
-import { type Case, lossOf, verdictOf } from '../../../commands/verify/verdict.js'
+import { classifyEvent, compareWithQueueDepth, type VerdictFacts } from '../../../commands/verify/verdict.js'
 
 const DAY = 86_400_000
 const NOW = 100 * DAY
@@ -30,7 +30,7 @@ const consumer = {
   queued: 0,
   undelivered: 0,
 }
-const LOST: Case = {
+const LOST: VerdictFacts = {
   event,
   consumer,
   expectation: { kind: 'expected' },
@@ -38,7 +38,7 @@ const LOST: Case = {
   progress: { heldIds: [] },
   drops: [],
   skips: [],
-  letterSeconds: 14 * 86_400,
+  deadLetterRetentionSeconds: 14 * 86_400,
   now: NOW,
 }
 
@@ -50,7 +50,7 @@ const noHandler = { expectation: { kind: 'no-handler', wasDue: true } } as const
 const skip = (from: number, to: number, days: number) =>
   ({ from: at(from), to: at(to), isBack: to <= from, skippedAt: daysAgo(days) }) as unknown as SkipRecord
 
-it.each<[string, Partial<Case>, string]>([
+it.each<[string, Partial<VerdictFacts>, string]>([
   ['nothing mentions it', {}, 'outstanding'],
   [
     'it was scheduled for longer than the inbox remembers',
@@ -94,10 +94,10 @@ it.each<[string, Partial<Case>, string]>([
   ['another Region may have published it', { event: { ...event, mayBeForeign: true } }, 'unknown'],
   ['it is bare', { event: { ...event, detail: {} } }, 'unknown'],
   ['its outside effect never finished', { record: { kind: 'started', until: 0 } }, 'unknown'],
-  ['its dead letter may have expired', { letterSeconds: 86_400 }, 'unknown'],
+  ['its dead letter may have expired', { deadLetterRetentionSeconds: 86_400 }, 'unknown'],
   ['a dead letter is out of sight', { consumer: { ...consumer, letterGaps: ['hidden'] } }, 'unknown'],
 ])('judges an event if %s', (_, facts, kind) => {
-  expect(verdictOf({ ...LOST, ...facts }).kind).toBe(kind)
+  expect(classifyEvent({ ...LOST, ...facts }).kind).toBe(kind)
 })
 
 it.each([
@@ -109,7 +109,7 @@ it.each([
   [3, { undelivered: 8 }, undefined],
   [0, { isOnBus: true }, undefined],
 ])('with 8 outstanding, %i held and the backlog %j, proves a loss of %s', (held, backlog, atLeast) => {
-  expect(lossOf(8, held, { queued: 0, undelivered: 0, isOnBus: false, ...backlog })).toEqual(
+  expect(compareWithQueueDepth(8, held, { queued: 0, undelivered: 0, isOnBus: false, ...backlog })).toEqual(
     atLeast === undefined ? { doubt: expect.any(String) } : { atLeast },
   )
 })

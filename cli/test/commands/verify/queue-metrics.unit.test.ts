@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { readDepartures, unreported } from '../../../commands/verify/departures.js'
+import { countUnreported, readQueueMetrics } from '../../../commands/verify/queue-metrics.js'
 
 /** Newest first, as CloudWatch has them. */
 const perMinute = (values: number[]) =>
@@ -13,7 +13,7 @@ it.each<[string, number[], number[], number]>([
   ['one of two messages in a minute is taken', [2], [1], 1],
   ['many failures were reported long before', [0, 0, 0, 2], [50, 0, 0, 1], 1],
 ])('counts the messages without a report if %s', (_, deleted, reports, expected) => {
-  expect(unreported(perMinute(deleted), perMinute(reports))).toBe(expected)
+  expect(countUnreported(perMinute(deleted), perMinute(reports))).toBe(expected)
 })
 
 // The span is the second and the third minute.
@@ -34,7 +34,7 @@ it.each<[string, Record<string, number[]>, boolean]>([
     clock: { now: () => 170_000 },
   }
   const consumer = { name: 'Mail', queueUrl: 'http://127.0.0.1/111122223333/Mail', isFifo: false }
-  expect(await readDepartures(context as never, consumer, { from: 61_000, to: 170_000 })).toMatchObject({
+  expect(await readQueueMetrics(context as never, consumer, { from: 61_000, to: 170_000 })).toMatchObject({
     hasUnreported,
   })
 })

@@ -12,18 +12,18 @@ const MINUTE = 60_000
 const FIFO_BATCH = 10
 
 /** What the metrics say about the messages that left a consumer's queue. */
-export interface Departures {
+export interface QueueMetrics {
   /** False if the function had no message, or its log level drops the metrics. */
   readonly hasReports: boolean
   readonly hasUnreported: boolean
 }
 
 /** @throws the SDK's error */
-export async function readDepartures(
+export async function readQueueMetrics(
   { clients, clock }: VerifyContext,
   { name, queueUrl, isFifo }: Pick<Consumer, 'name' | 'queueUrl' | 'isFifo'>,
   span: Span,
-): Promise<Departures> {
+): Promise<QueueMetrics> {
   const [from, to] = [Math.floor(span.from / MINUTE) * MINUTE, Math.min(span.to, clock.now())]
   if (from > to) return { hasReports: false, hasUnreported: false }
   const queue = queueName(queueUrl)
@@ -51,12 +51,12 @@ export async function readDepartures(
   const deletions = deleted.filter(({ at }) => at >= from && at <= to)
   // Either alone has other causes. A crash adds receives. A FIFO retry adds deletions, and so does a dropped response.
   const hasUnreported =
-    unreported(receives, [...done, ...stayed]) > 0 && unreported(deletions, [...done, ...dead]) > 0
+    countUnreported(receives, [...done, ...stayed]) > 0 && countUnreported(deletions, [...done, ...dead]) > 0
   return { hasReports: done.length + stayed.length > 0, hasUnreported }
 }
 
 /** What is left of SQS's counts once each report has explained one. The two can be a minute apart. */
-export function unreported(counts: readonly Datapoint[], reports: readonly Datapoint[]): number {
+export function countUnreported(counts: readonly Datapoint[], reports: readonly Datapoint[]): number {
   const unused = new Map<number, number>()
   for (const { at, value } of reports) unused.set(at, (unused.get(at) ?? 0) + value)
   let total = 0

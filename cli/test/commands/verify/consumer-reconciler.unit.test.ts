@@ -1,12 +1,17 @@
 import { expect, it } from 'vitest'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
-import { Account, MAX_OPEN, OTHER_READER, SETTLE } from '../../../commands/verify/account.js'
 import type { CheckedEvent } from '../../../commands/verify/checked-event.js'
-import type { Judged, Wanted } from '../../../commands/verify/look.js'
+import {
+  ConsumerReconciler,
+  MAX_OPEN,
+  MAX_TRANSIT_MS,
+  OTHER_READER,
+} from '../../../commands/verify/consumer-reconciler.js'
+import type { ClassifiedEvent, SubscribedEvent } from '../../../commands/verify/consumer-snapshot.js'
 
 const HOUR = 3_600_000
 
-function eventOf(eventId: string, age: number = HOUR, more: Partial<CheckedEvent> = {}): Wanted {
+function eventOf(eventId: string, age: number = HOUR, more: Partial<CheckedEvent> = {}): SubscribedEvent {
   const publishedAt = START - age
   const names = { eventId, type: 'Placed', aggregateType: 'Order', aggregateId: eventId }
   const occurredAt = new Date(publishedAt).toISOString()
@@ -20,26 +25,30 @@ interface World {
   /** After how many milliseconds each event is handled. @default - never */
   readonly handledAfter?: Readonly<Record<string, number>>
   readonly queued?: (elapsed: number) => number
-  readonly aloneSince?: number
+  readonly soleReaderSince?: number
 }
 
 async function settle(
-  events: readonly Wanted[],
-  { handledAfter = {}, queued = () => 0, aloneSince = 0 }: World = {},
+  events: readonly SubscribedEvent[],
+  { handledAfter = {}, queued = () => 0, soleReaderSince = 0 }: World = {},
 ) {
   const clock = new FakeClock()
   const elapsed = (): number => clock.now() - START
-  const judged = (one: Wanted): Judged =>
+  const classified = (one: SubscribedEvent): ClassifiedEvent =>
     elapsed() >= (handledAfter[one.event.eventId] ?? Number.POSITIVE_INFINITY)
       ? { ...one, record: { kind: 'handled' }, verdict: { kind: 'handled' } }
       : { ...one, record: { kind: 'absent' }, verdict: { kind: 'outstanding', isOvertaken: false } }
-  const account = new Account({
-    look: () => ({ judge: async (batch) => batch.map(judged) }),
+  const account = new ConsumerReconciler({
+    snapshot: () => ({ classify: async (batch) => batch.map(classified) }),
     backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false }),
-    inboxUse: { note: () => undefined, provenSince: async () => 0, aloneSince: async () => aloneSince },
+    inboxUse: {
+      addRecord: () => undefined,
+      recordingSince: async () => 0,
+      soleReaderSince: async () => soleReaderSince,
+    },
   })
-  await account.enter(events)
-  const balance = await account.close(clock, () => undefined)
+  await account.addEvents(events)
+  const balance = await account.finish(clock, () => undefined)
   return { ...balance, missing: balance.missing.map(({ event }) => event.eventId), waited: elapsed() }
 }
 
@@ -51,7 +60,7 @@ it('does not wait for an old loss, or for a new event that is handled', async ()
 })
 
 it('waits for a new event before it calls it missing', async () => {
-  expect(await settle([eventOf('a', 1)])).toMatchObject({ missing: ['a'], waited: SETTLE })
+  expect(await settle([eventOf('a', 1)])).toMatchObject({ missing: ['a'], waited: MAX_TRANSIT_MS })
 })
 
 it('stops waiting when the event arrives', async () => {
@@ -65,7 +74,7 @@ it("is not fooled by SQS's counts while they are a minute behind", async () => {
   expect(await settle([eventOf('a', 1)], { queued: (elapsed) => Number(elapsed > 60_000) })).toMatchObject({
     missing: [],
     unknown: [{ events: 1, eventIds: ['a'] }],
-    waited: SETTLE,
+    waited: MAX_TRANSIT_MS,
   })
 })
 
@@ -81,16 +90,16 @@ it('finds a loss in a quiet moment of a busy queue', async () => {
 })
 
 it('withdraws the losses from the time of another reader, and counts the rest again', async () => {
-  const [events, aloneSince] = [[eventOf('before', 3 * HOUR), eventOf('after')], START - 2 * HOUR]
-  expect(await settle(events, { aloneSince })).toMatchObject({
+  const [events, soleReaderSince] = [[eventOf('before', 3 * HOUR), eventOf('after')], START - 2 * HOUR]
+  expect(await settle(events, { soleReaderSince })).toMatchObject({
     missing: ['after'],
     unknown: [{ reason: OTHER_READER, eventIds: ['before'] }],
   })
-  expect(await settle(events, { aloneSince, queued: () => 1 })).toMatchObject({ missing: [] })
+  expect(await settle(events, { soleReaderSince, queued: () => 1 })).toMatchObject({ missing: [] })
 })
 
 it('does not blame another reader for events that may still wait', async () => {
-  const { unknown } = await settle([eventOf('a')], { aloneSince: START, queued: () => 1 })
+  const { unknown } = await settle([eventOf('a')], { soleReaderSince: START, queued: () => 1 })
   expect(unknown).toMatchObject([{ reason: expect.stringContaining('still to handle') }])
 })
 

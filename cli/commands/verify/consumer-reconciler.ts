@@ -5,14 +5,14 @@ import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { compareTimes } from '../shared/events/places.js'
 import type { Span } from '../shared/rows/retention-periods.js'
-import { inSendingOrder } from './checked-event.js'
+import { sortForSending } from './checked-event.js'
+import type { ClassifiedEvent, ConsumerSnapshot, SubscribedEvent } from './consumer-snapshot.js'
 import type { InboxUse } from './inbox-use.js'
-import type { Judged, Look, Wanted } from './look.js'
-import { type Backlog, type Loss, lossOf, wasDue } from './verdict.js'
+import { type Backlog, compareWithQueueDepth, type Loss, wasDue } from './verdict.js'
 import { type ConsumerResult, type Counts, NO_EVENTS } from './verification.js'
 
 /** By this age, an event has crossed the bus and shows in SQS's counts. It is also the longest wait. Milliseconds. */
-export const SETTLE: number = COUNT_LAG + 20_000
+export const MAX_TRANSIT_MS: number = COUNT_LAG + 20_000
 const FIRST_PAUSE = 1_000
 const LONGEST_PAUSE = 15_000
 
@@ -27,19 +27,19 @@ const ONLY_COPIES =
   'it holds more events than its queue has messages, so some will run only if their gap is filled soon'
 
 /** Events per call, and calls at a time. */
-export const BATCH = 100
+export const BATCH_SIZE = 100
 export const CONCURRENT_BATCHES = 8
 const MAX_NAMED = 20
 
 /** How an account reads its consumer. */
 export interface Reader {
-  readonly look: () => Pick<Look, 'judge'>
+  readonly snapshot: () => Pick<ConsumerSnapshot, 'classify'>
   readonly backlog: () => Promise<Backlog>
-  readonly inboxUse: Pick<InboxUse, 'note' | 'provenSince' | 'aloneSince'>
+  readonly inboxUse: Pick<InboxUse, 'addRecord' | 'recordingSince' | 'soleReaderSince'>
 }
 
-export interface Balance extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
-  readonly missing: readonly Judged[]
+export interface ReconcileResult extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
+  readonly missing: readonly ClassifiedEvent[]
   /** When the first and the last event that other code may have taken were published. */
   readonly taken?: Span
 }
@@ -52,43 +52,44 @@ interface Weight {
 }
 
 /** Its methods throw what the reader throws. */
-export class Account {
+export class ConsumerReconciler {
   readonly #reader: Reader
-  readonly #firstLook: Pick<Look, 'judge'>
+  readonly #firstLook: Pick<ConsumerSnapshot, 'classify'>
   readonly #counts: Counts = { ...NO_EVENTS }
   readonly #unknown: Map<string, { reason: string; events: number; eventIds: string[] }> = new Map()
-  readonly #open: Judged[] = []
+  readonly #open: ClassifiedEvent[] = []
   #withFormerEffects = 0
   #taken?: Span
 
   constructor(reader: Reader) {
     this.#reader = reader
-    this.#firstLook = reader.look()
+    this.#firstLook = reader.snapshot()
   }
 
-  async enter(events: readonly Wanted[]): Promise<void> {
-    await this.#judge(events, this.#firstLook)
+  async addEvents(events: readonly SubscribedEvent[]): Promise<void> {
+    await this.#classify(events, this.#firstLook)
     // The margin saves a sort for each page.
     if (this.#open.length > MAX_OPEN * 1.2) this.#keepOldest()
   }
 
   /** Looks at the open events again until each is handled or lost, or the time is up. */
-  async close(clock: Clock, onWait: (events: number) => void): Promise<Balance> {
+  async finish(clock: Clock, onWait: (events: number) => void): Promise<ReconcileResult> {
     const { inboxUse } = this.#reader
-    const deadline = clock.now() + SETTLE
+    const deadline = clock.now() + MAX_TRANSIT_MS
     this.#keepOldest()
     for (let pause = FIRST_PAUSE; this.#open.length > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
       const [before, startedAt] = [this.#awaited(), clock.now()]
       const backlog = await this.#lookAgain()
       // These doubts come last, because any other event's record can remove them.
-      await this.#doubtOlder((oldest) => inboxUse.provenSince(oldest), OLD_CODE)
+      await this.#doubtOlder((oldest) => inboxUse.recordingSince(oldest), OLD_CODE)
       const { loss, outstanding } = this.#weigh(backlog, startedAt)
       const awaited = this.#awaited()
       // While the consumer still works some of them off, waiting makes the list more exact.
       const isDecided = 'atLeast' in loss && outstanding === awaited && awaited === before
       if (isDecided || awaited === 0 || startedAt >= deadline) {
         // The metrics are approximate, so they may only withdraw a loss, and never fail a healthy consumer.
-        if ('atLeast' in loss) await this.#doubtOlder((oldest) => inboxUse.aloneSince(oldest), OTHER_READER)
+        if ('atLeast' in loss)
+          await this.#doubtOlder((oldest) => inboxUse.soleReaderSince(oldest), OTHER_READER)
         return this.#balance(this.#weigh(backlog, startedAt))
       }
       onWait(awaited)
@@ -100,23 +101,26 @@ export class Account {
   /** A handled event leaves the queue, and a redriven one enters it. So this counts before and after, and takes the higher. */
   async #lookAgain(): Promise<Backlog> {
     const before = await this.#reader.backlog()
-    await this.#judge(this.#open.splice(0), this.#reader.look())
+    await this.#classify(this.#open.splice(0), this.#reader.snapshot())
     const after = await this.#reader.backlog()
     return { ...before, queued: Math.max(before.queued, after.queued) }
   }
 
-  async #judge(events: readonly Wanted[], look: Pick<Look, 'judge'>): Promise<void> {
-    const judgeBatch = async (batch: Wanted[]): Promise<void> => {
-      for (const one of await look.judge(batch))
+  async #classify(
+    events: readonly SubscribedEvent[],
+    look: Pick<ConsumerSnapshot, 'classify'>,
+  ): Promise<void> {
+    const judgeBatch = async (batch: SubscribedEvent[]): Promise<void> => {
+      for (const one of await look.classify(batch))
         if (isOpen(one)) this.#open.push(one)
         else this.#count(one)
     }
-    await mapConcurrently(chunk(events, BATCH), judgeBatch, { concurrency: CONCURRENT_BATCHES })
+    await mapConcurrently(chunk(events, BATCH_SIZE), judgeBatch, { concurrency: CONCURRENT_BATCHES })
   }
 
   /** Gives up on the outstanding events that were published before the inbox can be trusted. */
   async #doubtOlder(trustedSince: (oldest: number) => Promise<number>, reason: string): Promise<void> {
-    const isOutstanding = ({ verdict }: Judged): boolean => verdict.kind === 'outstanding'
+    const isOutstanding = ({ verdict }: ClassifiedEvent): boolean => verdict.kind === 'outstanding'
     const oldest = this.#open
       .filter(isOutstanding)
       .reduce((min, { event }) => Math.min(min, event.publishedAt), Number.POSITIVE_INFINITY)
@@ -128,10 +132,14 @@ export class Account {
 
   /** Compares the open events with the backlog. The newest are left out, because SQS may not count them yet. */
   #weigh(backlog: Backlog, now: number): Weight {
-    const settled = this.#open.filter(({ event }) => event.publishedAt <= now - SETTLE)
+    const settled = this.#open.filter(({ event }) => event.publishedAt <= now - MAX_TRANSIT_MS)
     const outstanding = settled.filter(({ verdict }) => verdict.kind === 'outstanding').length
     const held = settled.filter(({ verdict }) => verdict.kind === 'held').length
-    return { outstanding, loss: lossOf(outstanding, held, backlog), lacksHeld: held > backlog.queued }
+    return {
+      outstanding,
+      loss: compareWithQueueDepth(outstanding, held, backlog),
+      lacksHeld: held > backlog.queued,
+    }
   }
 
   #awaited(): number {
@@ -143,8 +151,8 @@ export class Account {
     for (const one of this.#open.splice(MAX_OPEN)) this.#count(one)
   }
 
-  #balance({ loss, lacksHeld }: Omit<Weight, 'outstanding'>): Balance {
-    const missing: Judged[] = []
+  #balance({ loss, lacksHeld }: Omit<Weight, 'outstanding'>): ReconcileResult {
+    const missing: ClassifiedEvent[] = []
     for (const one of this.#open) {
       const { kind } = one.verdict
       if (kind === 'held' && lacksHeld) this.#doubt(one, ONLY_COPIES)
@@ -154,7 +162,7 @@ export class Account {
     }
     return {
       counts: { ...this.#counts, missing: missing.length },
-      missing: inSendingOrder(missing),
+      missing: sortForSending(missing),
       lostAtLeast: 'doubt' in loss ? 0 : loss.atLeast,
       unknown: [...this.#unknown.values()],
       withFormerEffects: this.#withFormerEffects,
@@ -163,16 +171,16 @@ export class Account {
   }
 
   /** Ends the follow-up of an event. */
-  #count(one: Judged): void {
+  #count(one: ClassifiedEvent): void {
     const { event, record, verdict } = one
-    this.#reader.inboxUse.note(event.publishedAt, record)
+    this.#reader.inboxUse.addRecord(event.publishedAt, record)
     if (record.kind === 'handled' && record.isOfFormerEffects) this.#withFormerEffects += 1
     if (verdict.kind === 'unknown') this.#doubt(one, verdict.reason)
     else if (verdict.kind === 'outstanding') this.#doubt(one, TOO_MANY)
     else this.#counts[verdict.kind] += 1
   }
 
-  #doubt({ event }: Judged, reason: string): void {
+  #doubt({ event }: ClassifiedEvent, reason: string): void {
     this.#counts.unknown += 1
     if (reason === OTHER_READER) {
       const { from = event.publishedAt, to = event.publishedAt } = this.#taken ?? {}
@@ -186,7 +194,7 @@ export class Account {
 }
 
 /** A held event is accounted for, but stays open because it explains a message in the queue. */
-function isOpen({ expectation, verdict }: Judged): boolean {
+function isOpen({ expectation, verdict }: ClassifiedEvent): boolean {
   if (verdict.kind === 'unknown') return verdict.mayChange === true
   return verdict.kind === 'outstanding' || (verdict.kind === 'held' && wasDue(expectation))
 }

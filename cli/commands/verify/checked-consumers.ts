@@ -9,7 +9,7 @@ import { plural } from '../text.js'
 import type { VerifyContext, VerifyOptions } from './options.js'
 
 /** A consumer to check. */
-export interface Subject {
+export interface CheckedConsumer {
   readonly subscription: Subscription
   readonly consumer: Consumer
   /** Those that fill its queue from a custom bus. */
@@ -17,12 +17,12 @@ export interface Subject {
 }
 
 /** A consumer that could not be checked, or a stack that may have some. */
-export interface Unchecked {
+export interface UncheckedConsumer {
   readonly name: string
   readonly error: string
 }
 
-export function whyFailed(error: unknown, options: VerifyOptions): string {
+export function describeFailure(error: unknown, options: VerifyOptions): string {
   return whyUnseen(error, options, 'outbox.grantOnCall')
 }
 
@@ -30,13 +30,13 @@ export function whyFailed(error: unknown, options: VerifyOptions): string {
  * @param since the start of the range, in milliseconds since the epoch
  * @throws CliError when the outbox's own stack cannot be read, or `--consumer` names nobody; the SDK's error
  */
-export async function findSubjects(
+export async function findCheckedConsumers(
   { options, clock }: VerifyContext,
   deployment: Deployment,
   since: number,
 ): Promise<{
-  readonly subjects: Subject[]
-  readonly unchecked: Unchecked[]
+  readonly checkedConsumers: CheckedConsumer[]
+  readonly unchecked: UncheckedConsumer[]
   readonly stacks: readonly string[]
   readonly gaps: readonly string[]
 }> {
@@ -50,14 +50,14 @@ export async function findSubjects(
   const found = await mapConcurrently(
     subscriptions,
     (one) =>
-      readSubject(deployment, one).catch((error: unknown) => ({
+      readCheckedConsumer(deployment, one).catch((error: unknown) => ({
         name: one.name,
-        error: whyFailed(error, options),
+        error: describeFailure(error, options),
       })),
     { concurrency: CONCURRENT_CONSUMERS },
   )
   return {
-    subjects: found.filter((one) => 'consumer' in one),
+    checkedConsumers: found.filter((one) => 'consumer' in one),
     unchecked: [
       ...found.filter((one) => 'error' in one),
       ...unread.map(({ name, error }) => ({ name, error: error.message })),
@@ -72,7 +72,10 @@ export async function findSubjects(
   }
 }
 
-async function readSubject(deployment: Deployment, subscription: Subscription): Promise<Subject> {
+async function readCheckedConsumer(
+  deployment: Deployment,
+  subscription: Subscription,
+): Promise<CheckedConsumer> {
   const { queueArn, shortestMemory = Number.POSITIVE_INFINITY } = subscription
   const { inbox, ...consumer } = await deployment.consumer(subscription)
   return {

@@ -1,4 +1,4 @@
-// Gathers the facts that `verdictOf` needs, in batches.
+// Gathers the facts that `classifyEvent` needs, in batches.
 
 import { heldKey } from '../../../lib/consumer/inbox/held-copies.js'
 import { orderKey, readPosition } from '../../../lib/consumer/inbox/inbox-store.js'
@@ -11,41 +11,43 @@ import { heldIdsAt } from '../shared/consumers/held-events.js'
 import { once } from '../shared/deployment/deployment.js'
 import type { Records } from '../shared/events/drop-records.js'
 import { type InboxRecord, type Progress, readInbox } from '../shared/outcomes/evidence.js'
-import { aggregateOf, type CheckedEvent } from './checked-event.js'
+import type { CheckedConsumer } from './checked-consumers.js'
+import { aggregateKey, type CheckedEvent } from './checked-event.js'
 import type { VerifyContext } from './options.js'
-import type { Subject } from './subjects.js'
-import { type Case, type Verdict, verdictOf } from './verdict.js'
+import { classifyEvent, type Verdict, type VerdictFacts } from './verdict.js'
 
 /** An event that the consumer subscribes to today. */
-export interface Wanted {
+export interface SubscribedEvent {
   readonly event: CheckedEvent
-  readonly expectation: Case['expectation']
+  readonly expectation: VerdictFacts['expectation']
 }
 
-export interface Judged extends Wanted {
+export interface ClassifiedEvent extends SubscribedEvent {
   readonly record: InboxRecord
   readonly verdict: Verdict
 }
 
-type Mentions = (event: CheckedEvent) => Pick<Case, 'consumer' | 'drops' | 'skips' | 'letterSeconds'>
+type Mentions = (
+  event: CheckedEvent,
+) => Pick<VerdictFacts, 'consumer' | 'drops' | 'skips' | 'deadLetterRetentionSeconds'>
 
 /** The expectation has already decided whether the event is meant for the consumer. */
 const ANY_EVENT: readonly unknown[] = [{}]
 
 /** One look at a consumer. It reads the dead letters, drops and skips once, and only if the inbox lacks an event. */
-export class Look {
+export class ConsumerSnapshot {
   readonly #context: VerifyContext
-  readonly #consumer: Subject['consumer']
+  readonly #consumer: CheckedConsumer['consumer']
   readonly #mentions: () => Promise<Mentions>
 
-  constructor(context: VerifyContext, { consumer }: Subject, records: () => Promise<Records>) {
+  constructor(context: VerifyContext, { consumer }: CheckedConsumer, records: () => Promise<Records>) {
     this.#context = context
     this.#consumer = consumer
     this.#mentions = once(() => this.#readMentions(records))
   }
 
   /** Returns the events in the same order. @throws CliError, the SDK's error */
-  async judge(batch: readonly Wanted[]): Promise<Judged[]> {
+  async classify(batch: readonly SubscribedEvent[]): Promise<ClassifiedEvent[]> {
     const records = await this.#readInbox(batch)
     const rest = await this.#explain(batch.filter((_, at) => records[at]?.kind !== 'handled'))
     return batch.map(
@@ -60,7 +62,7 @@ export class Look {
   }
 
   /** It reads the inbox again at the end, because an event can leave any of the other places for it meanwhile. */
-  async #explain(batch: readonly Wanted[]): Promise<Map<Wanted, Judged>> {
+  async #explain(batch: readonly SubscribedEvent[]): Promise<Map<SubscribedEvent, ClassifiedEvent>> {
     if (batch.length === 0) return new Map()
     const mentionsOf = await this.#mentions()
     const progress = await this.#readProgress(batch.map(({ event }) => event))
@@ -73,13 +75,13 @@ export class Look {
         const facts = { ...mentionsOf(event), progress: progress.get(event) ?? { heldIds: [] }, now }
         return [
           one,
-          { event, expectation, record, verdict: verdictOf({ ...facts, event, expectation, record }) },
+          { event, expectation, record, verdict: classifyEvent({ ...facts, event, expectation, record }) },
         ]
       }),
     )
   }
 
-  async #readInbox(batch: readonly Wanted[]): Promise<InboxRecord[]> {
+  async #readInbox(batch: readonly SubscribedEvent[]): Promise<InboxRecord[]> {
     const { clients, options } = this.#context
     const ids = batch.map(({ event }) => event.eventId)
     const records = await readInbox(clients, this.#consumer, ids, options)
@@ -114,7 +116,7 @@ export class Look {
     if (failure !== undefined) throw new CliError(`its dead letters are unknown: ${failure}`)
     // The queue keeps a letter no longer than `keepDeadLettersFor`, which itself is not readable.
     const queue = await queueAttributes(clients, Promise.resolve(deadLetterQueueUrl))
-    const letterSeconds = Number(queue?.['MessageRetentionPeriod'] ?? 0)
+    const deadLetterRetentionSeconds = Number(queue?.['MessageRetentionPeriod'] ?? 0)
     // These come after the letters, so a letter that is dropped meanwhile is in one of them.
     const records = await readRecords()
 
@@ -124,7 +126,7 @@ export class Look {
       ({ eventId }) => eventId,
     )
     const drops = groupBy(records.drops.filter(isOwn), ({ eventId }) => eventId)
-    const skips = groupBy(records.skips.filter(isOwn), aggregateOf)
+    const skips = groupBy(records.skips.filter(isOwn), aggregateKey)
     const evidence = {
       name,
       inbox,
@@ -137,8 +139,8 @@ export class Look {
     return (event) => ({
       consumer: { ...evidence, letters: letters.get(event.eventId) ?? [] },
       drops: drops.get(event.eventId) ?? [],
-      skips: skips.get(aggregateOf(event)) ?? [],
-      letterSeconds,
+      skips: skips.get(aggregateKey(event)) ?? [],
+      deadLetterRetentionSeconds,
     })
   }
 }
