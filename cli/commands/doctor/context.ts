@@ -1,7 +1,7 @@
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../../lib/aws/paginate.js'
 import { isNotFound } from '../../../lib/errors.js'
-import { type Backlog, countBacklog, UNPUBLISHED_OWNERS } from '../../../lib/store/backlog.js'
+import { type Backlog, UNPUBLISHED_OWNERS } from '../../../lib/store/backlog.js'
 import { ATTRIBUTE, OWNER, OWNER_INDEX } from '../../../lib/store/layout.js'
 import { type IndexCursor, type IndexEntry, OwnerIndex } from '../../../lib/store/owner-index.js'
 import { keyOf, SHARD_NAMES, shardKey } from '../../../lib/store/row.js'
@@ -15,6 +15,7 @@ import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { type ReadConsumer, readConsumers } from '../shared/consumers/consumer-status.js'
 import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
 import { type ConsumerRoute, subscribedRoutes } from '../shared/deployment/routes.js'
+import { readBacklog } from '../shared/rows/read-backlog.js'
 
 /** The checks' input. Data that several checks need is read only once. */
 export interface DoctorContext extends Deployment {
@@ -57,7 +58,7 @@ export async function doctorContextOf(
     options,
     region,
     clock: systemClock,
-    backlog: once(() => countBacklog(index, region, { owners: UNPUBLISHED_OWNERS })),
+    backlog: once(() => readBacklog(index, region, UNPUBLISHED_OWNERS)),
     subscribers: once(() => subscribersOf(deployment)),
     consumers: once(async () => {
       const found = await subscribedRoutes(deployment)

@@ -1,13 +1,5 @@
 import type { TableDescription } from '@aws-sdk/client-dynamodb'
-import {
-  type Backlog,
-  type BacklogCounts,
-  type BacklogFigure,
-  backlogOf,
-  countBacklog,
-  findStrays,
-  MAX_SCANNED,
-} from '../../../lib/store/backlog.js'
+import type { BacklogCounts, BacklogFigure } from '../../../lib/store/backlog.js'
 import { OWNER_INDEX } from '../../../lib/store/layout.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import type { Clock } from '../../../lib/util/clock.js'
@@ -21,6 +13,7 @@ import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../shared/aws
 import { type ConsumerStatuses, consumerStatuses } from '../shared/consumers/consumer-status.js'
 import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
 import { leftBehindText } from '../shared/leftovers/summary.js'
+import { readBacklog } from '../shared/rows/read-backlog.js'
 
 /** An outbox's current state. Null means unknown or not applicable. */
 export interface Status extends BacklogCounts, ConsumerStatuses {
@@ -81,13 +74,7 @@ export async function readStatus(
   // This comes first, so that a missing table is reported as such.
   const table = await deployment.table()
   const index = new OwnerIndex(clients.documents, outbox)
-  const {
-    pending,
-    oldestPending: oldest,
-    lowerBounds,
-    empty: _,
-    ...otherCounts
-  } = await readBacklog(index, region, options)
+  const { pending, oldestPending: oldest, lowerBounds, ...otherCounts } = await readBacklog(index, region)
   return {
     outbox: outbox.name,
     region,
@@ -110,17 +97,6 @@ export async function readStatus(
     leftBehind: await leftBehindText(clients, outbox, clock.now()),
     table: { name: outbox.tableName, ...size(table) },
   }
-}
-
-/**
- * In a local cloud, one Scan of a small index replaces 192 queries. On AWS, `status` only needs permission to query. A
- * Scan would also count stray rows, so it is not used when there are any: both ways must give the same figures.
- */
-async function readBacklog(index: OwnerIndex, region: string, { local }: OperateOptions): Promise<Backlog> {
-  const all = local === undefined ? undefined : await index.all(MAX_SCANNED, () => false)
-  return all === undefined || findStrays(all, region).length > 0
-    ? countBacklog(index, region)
-    : backlogOf(all, region)
 }
 
 async function customBusStatus({
