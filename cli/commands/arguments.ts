@@ -10,6 +10,13 @@ export function tidy(text: string): string {
   return text.replace(AROUND_A_VALUE, '')
 }
 
+/** CloudFormation's own error for an empty name, as from an unset shell variable, does not say which flag it means. */
+export function stackArgument(text: string): string {
+  const name = tidy(text)
+  if (name === '') throw new InvalidArgumentError("Expected a stack's name. Give one, or leave out the flag.")
+  return name
+}
+
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
 
 export function isUuid(text: string): boolean {

@@ -1,6 +1,14 @@
 import { existsSync } from 'node:fs'
 import { type Command, Option } from 'commander'
-import { countArgument, endpointArgument, isUuid, regionArgument, tidy, uuidArgument } from './arguments.js'
+import {
+  countArgument,
+  endpointArgument,
+  isUuid,
+  regionArgument,
+  stackArgument,
+  tidy,
+  uuidArgument,
+} from './arguments.js'
 import { EXIT_CODE } from './terminal.js'
 import { shellWord } from './text.js'
 
@@ -110,7 +118,11 @@ export function withMaxRead(command: Command): Command {
 export function withConsumerOptions(command: Command): Command {
   return withMaxRead(command)
     .option('--consumer <name>', "this consumer's dead letters, instead of the outbox's", tidy)
-    .option('--consumer-stack <name>', 'look for the consumer in this stack, instead of on the bus', tidy)
+    .option(
+      '--consumer-stack <name>',
+      'look for the consumer in this stack, instead of on the bus',
+      stackArgument,
+    )
     .option('--to-queue <url>', "the consumer's queue, if its function in that stack reads several", tidy)
 }
 

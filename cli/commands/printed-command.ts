@@ -1,8 +1,9 @@
 // Prints the commands that our messages suggest. A pasted command must reach the same outbox as the running one, so it
 // repeats the flags that chose that outbox. Messages are written in every layer, so the flags travel in the async context.
+// That needs Node, so a file that the console's page imports cannot use this one.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import type { OperateOptions } from './options.js'
+import type { ConsumerOptions, OperateOptions } from './options.js'
 import { shellWord } from './text.js'
 
 type TargetOption = Exclude<keyof OperateOptions, 'json'>
@@ -24,31 +25,86 @@ const TARGET_FLAGS: Readonly<Record<TargetOption, string>> = {
   relayMapping: '--relay-mapping',
 }
 
-const runningTarget: AsyncLocalStorage<OperateOptions> = new AsyncLocalStorage()
+/** These commands search `--consumer-stack` in addition to the stacks that they find, and have no `--to-queue`. */
+const SEARCHING_COMMANDS: readonly string[] = ['doctor', 'verify']
+
+/** For each command that can look up one consumer in `--consumer-stack`, the word before that consumer's name. */
+const WORD_BEFORE_CONSUMER: Readonly<Record<string, string>> = {
+  list: '--consumer',
+  show: '--consumer',
+  redrive: '--consumer',
+  drop: '--consumer',
+  skip: '--consumer',
+  pause: '--consumer',
+  resume: '--consumer',
+  replay: '--to',
+  recover: 'recover',
+}
+
+/** One word, as `shellWord` quotes it. */
+const SHELL_WORD = /(?:'[^']*'|\\.|\S)+/g
+
+const URL_CREDENTIALS = /^(https?:\/\/)[^/?#]*@/i
+
+type Flag = readonly [flag: string, value: string | true | undefined]
+
+const runningTarget: AsyncLocalStorage<ConsumerOptions> = new AsyncLocalStorage()
 
 /** Commands that `work` prints repeat these options. With `--json` they don't, because scripts add their own. */
-export function withCommandTarget<Result>(options: OperateOptions, work: () => Result): Result {
+export function withCommandTarget<Result>(options: ConsumerOptions, work: () => Result): Result {
   return runningTarget.run(options.json ? {} : options, work)
 }
 
 /**
  * Call it while the command runs, not in a module's constant.
  *
- * @param words what follows `outbox`. Quote each value with `shellWord`.
+ * @param words what follows `outbox`. Quote each value with `shellWord`. A flag in here wins over the target's.
  */
 export function outboxCommand(
   words: string,
-  target: OperateOptions = runningTarget.getStore() ?? {},
+  target: ConsumerOptions = runningTarget.getStore() ?? {},
 ): string {
-  const flags = Object.entries(TARGET_FLAGS).flatMap(([name, flag]) => {
-    const value = target[name as TargetOption]
-    if (value === undefined) return []
-    return value === true ? [flag] : [flag, shellWord(value)]
-  })
-  return ['outbox', words, ...flags].join(' ')
+  const all: readonly string[] = words.match(SHELL_WORD) ?? []
+  // The flags come last, so that `--local` takes no argument for its folder. But after `--`, they would be arguments.
+  const end = all.includes('--') ? all.indexOf('--') : all.length
+  const given = all.slice(0, end)
+  const added = [...consumerFlags(given, target), ...outboxFlags(target)]
+    .filter(([flag]) => !given.includes(flag))
+    .flatMap(formatFlag)
+  return ['outbox', ...given, ...added, ...all.slice(end)].join(' ')
 }
 
 /** `outboxCommand` in backticks, for use in a sentence. */
 export function inlineCommand(words: string): string {
   return `\`${outboxCommand(words)}\``
+}
+
+/** An event's ID as the last of a command's words. Without the two dashes, the ID `--all` would select every event. */
+export function eventIdWords(eventId: string): string {
+  return `${eventId.startsWith('-') ? '-- ' : ''}${shellWord(eventId)}`
+}
+
+function outboxFlags(target: OperateOptions): Flag[] {
+  return Object.entries(TARGET_FLAGS).map(([name, flag]) => [flag, target[name as TargetOption]])
+}
+
+/** The flags that found the running command's consumer. Another consumer may be in another stack, so it gets none. */
+function consumerFlags(
+  words: readonly string[],
+  { consumer, consumerStack, toQueue }: ConsumerOptions,
+): Flag[] {
+  const [command = ''] = words
+  const stack: Flag = ['--consumer-stack', consumerStack || undefined]
+  if (SEARCHING_COMMANDS.includes(command)) return [stack]
+  const before = words.indexOf(WORD_BEFORE_CONSUMER[command] ?? '')
+  const isSameConsumer = consumer !== undefined && before >= 0 && words[before + 1] === shellWord(consumer)
+  return isSameConsumer ? [stack, ['--to-queue', toQueue]] : []
+}
+
+/** Leaves out a URL's user name and password, because the output may end up in a log. */
+function formatFlag([flag, value]: Flag): string[] {
+  if (value === undefined) return []
+  if (value === true) return [flag]
+  const word = shellWord(value.replace(URL_CREDENTIALS, '$1'))
+  return value.startsWith('-') ? [`${flag}=${word}`] : [flag, word]
 }

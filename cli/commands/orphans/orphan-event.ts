@@ -7,6 +7,7 @@ import { aggregateKey, fenceTime } from '../../../lib/store/row.js'
 import { decodeText, positionAfter } from '../../../lib/util/decode-text.js'
 import { parseJson } from '../../../lib/util/json.js'
 import { CliError } from '../errors.js'
+import { eventIdWords, inlineCommand } from '../printed-command.js'
 import type { Orphan } from './find-orphans.js'
 
 /**
@@ -23,7 +24,7 @@ export async function orphanEvent(
   const { source, type, time = '' } = event
   if (!source || !type)
     throw new CliError(
-      `The message for ${eventId} has no \`event.source\` or \`event.detailType\`, so it cannot be sent. Publish the event from your service, then run \`outbox orphans drop\``,
+      `The message for ${eventId} has no \`event.source\` or \`event.detailType\`, so it cannot be sent. Publish the event from your service, then run ${inlineCommand(`orphans drop ${eventIdWords(eventId)}`)}`,
     )
   const given = detailFile === undefined ? event.detail : decodeText(await readFile(detailFile), detailFile)
   const detail = typeof given === 'string' ? given : JSON.stringify(given ?? null)
@@ -31,7 +32,7 @@ export async function orphanEvent(
   if (problem !== undefined)
     throw new CliError(
       detailFile === undefined
-        ? `The detail in the notice of ${eventId} ${problem}. Read it with \`outbox orphans show\`, and pass the corrected detail with --detail <file>`
+        ? `The detail in the notice of ${eventId} ${problem}. Read it with ${inlineCommand(`orphans show ${eventIdWords(eventId)}`)}, and pass the corrected detail with --detail <file>`
         : `${detailFile} ${problem}. Nothing was sent`,
     )
   return {

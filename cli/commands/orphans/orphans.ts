@@ -4,6 +4,7 @@ import type { EventDestination, OutgoingEvent } from '../../../lib/destination/e
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError, errorLine } from '../errors.js'
 import type { Operation } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
 import { meantIds, possibleIds } from '../shared/rows/event-ids.js'
@@ -53,7 +54,7 @@ export function whyPartlyRead({ isComplete, isCut }: FoundOrphans): string | und
 export async function readOrphan(run: OrphanRun): Promise<readonly Orphan[]> {
   const orphans = await namedOrphans(run)
   if (new Set(orphans.map(({ identity }) => identity.eventId)).size > 1)
-    throw new CliError('`outbox orphans show` prints one event: give only one ID')
+    throw new CliError('`orphans show` prints one event: give only one ID')
   return orphans
 }
 
@@ -107,7 +108,7 @@ async function namedOrphans({ clients, outbox, eventIds }: OrphanRun): Promise<r
   if (missing.length === 0) return orphans.filter(({ identity }) => meant.includes(identity.eventId))
   const hint =
     whyPartlyRead(found) ??
-    'If the row still exists, use `outbox redrive`. If the notice is in the redrive queue, wait until it returns.'
+    `If the row still exists, use ${inlineCommand('redrive <eventId>')}. If the notice is in the redrive queue, wait until it returns.`
   throw new CliError(`There is no orphaned notice for ${missing.join(', ')}. ${hint}`)
 }
 

@@ -1,4 +1,5 @@
 import type { Printer, Report } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { jsonText, plural, printable, printableLines, textTable } from '../text.js'
 import type { FoundOrphans, Orphan } from './find-orphans.js'
 import { type ChosenOrphans, type OrphanResult, whyPartlyRead } from './orphans.js'
@@ -45,7 +46,9 @@ export function orphansPrinter(
       const warnings =
         noticesError === null
           ? []
-          : [`Not all notices were deleted. Remove the rest with \`outbox orphans drop\`: ${noticesError}`]
+          : [
+              `Not all notices were deleted. Remove the rest with ${inlineCommand('orphans drop <eventId>')}: ${noticesError}`,
+            ]
       return {
         json: { outbox, [verb]: done.map(({ identity }) => identity.eventId), failed, noticesError },
         lines: [

@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
-import { tidy } from '../arguments.js'
+import { stackArgument, tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
 import { consumerUsageError, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
@@ -28,7 +28,11 @@ function withAction(
 ): Command {
   command
     .option('--consumer <name>', `${command.name()} this consumer, instead of the outbox's delivery`, tidy)
-    .option('--consumer-stack <name>', 'look for the consumer in this stack, instead of on the bus', tidy)
+    .option(
+      '--consumer-stack <name>',
+      'look for the consumer in this stack, instead of on the bus',
+      stackArgument,
+    )
     .option('--to-queue <url>', "the consumer's queue, if its function in that stack reads several", tidy)
     .option('--dry-run', 'show the plan and change nothing')
     .option('--yes', 'do not ask for confirmation')

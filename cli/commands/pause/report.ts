@@ -1,4 +1,5 @@
 import type { Printer } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { ageText, fieldLines, isoTime, plural, printable, shellWord } from '../text.js'
 import { type Outcome, type Part, type Plan, partText } from './pause.js'
 
@@ -94,7 +95,7 @@ function pauseHints({ consumer }: Plan): string[] {
   const flag = consumer === null ? '' : ` --consumer ${shellWord(consumer)}`
   return [
     'An invocation that has already begun still runs to its end.',
-    `End the pause with \`outbox resume${flag}\`. A deployment can end it too: see docs/cli.md#pause-and-resume`,
+    `End the pause with ${inlineCommand(`resume${flag}`)}. A deployment can end it too: see docs/cli.md#pause-and-resume`,
   ]
 }
 
@@ -103,11 +104,13 @@ function resumeHints({ stillPaused = [] }: Plan, parts: readonly Part[]): string
   const running = parts.filter(({ isChanged }) => !isChanged).map(partText)
   const ended =
     `If you paused ${running.join(' and ')}, that pause had already ended. A deployment can do that. ` +
-    'Run `outbox verify` to find events that were missed since, and `outbox doctor`.'
+    `Run ${inlineCommand('verify')} to find events that were missed since, and ${inlineCommand('doctor')}.`
   return [
     ...(running.length === 0 ? [] : [ended]),
     ...stillPaused.map((name) =>
-      printable(`${name} is still paused. Start it with \`outbox resume --consumer ${shellWord(name)}\``),
+      printable(
+        `${name} is still paused. Start it with ${inlineCommand(`resume --consumer ${shellWord(name)}`)}`,
+      ),
     ),
   ]
 }

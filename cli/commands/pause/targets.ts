@@ -3,6 +3,7 @@
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { CliError, isDenied } from '../errors.js'
+import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
 import { listMappings, type Mapping, readMapping } from '../shared/aws/mappings.js'
@@ -101,7 +102,7 @@ async function relayMappings(
   const own = await readMapping(clients, UUID, { FunctionName })
   if (FunctionName === undefined) {
     if (own !== undefined) return [own]
-    throw new CliError(`Cannot find the relay or its mapping ${UUID}: run \`outbox doctor\``)
+    throw new CliError(`Cannot find the relay or its mapping ${UUID}: run ${inlineCommand('doctor')}`)
   }
   const listed = await listMappings(clients, { FunctionName }).catch((error: unknown) => {
     // A role of your own may allow only the stack's mapping.

@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
-import { tidy } from '../arguments.js'
+import { stackArgument, tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
 import { withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
@@ -19,7 +19,7 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
       tidy,
     )
     .option('--include-old', "with --from, also send events that the consumer's inbox may have forgotten")
-    .option('--consumer-stack <name>', 'look for the consumer in this stack', tidy)
+    .option('--consumer-stack <name>', 'look for the consumer in this stack', stackArgument)
     .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option('--scan', 'scan the table once, to find aggregates whose group ID is a hash')
     .option('--dry-run', 'count the records and change nothing')
@@ -36,7 +36,7 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     const { recoverLeftover } = await import('./recover-leftover.js')
     const { LEFTOVER_PRINTER, RECOVER_PRINTER } = await import('./report.js')
     ended(
-      await withOutbox(options, terminal, (clients, outbox) => {
+      await withOutbox({ ...options, consumer: name }, terminal, (clients, outbox) => {
         if (from !== undefined) {
           const run = { clients, outbox, name, from, options, clock: systemClock }
           return runChange(recoverLeftover(run), LEFTOVER_PRINTER, options, terminal)

@@ -13,6 +13,7 @@ import type { ReplayedEvent } from '../../replay/replayed-event.js'
 import { rowItem } from '../../replay/row-source.js'
 import type { UndeliveredEvent } from '../../replay/undelivered.js'
 import type { AggregateName } from '../arguments.js'
+import { inlineCommand } from '../printed-command.js'
 import { explainArchiveError } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -27,7 +28,6 @@ interface EventFinderOptions {
 
 const GONE = 'It is neither in the table nor in the archive'
 const HASHED = 'Its group ID is a hash, so its row could not be found. Run the command again with --scan'
-const UNPUBLISHED = 'Its row is not PUBLISHED. Try again when it is; `outbox show` says what it waits for'
 
 /** Finds the payloads that a subscriber's records leave out. */
 export class EventFinder {
@@ -57,7 +57,11 @@ export class EventFinder {
       }
       const item = rowItem(key, row, '')
       if (item.kind === 'event') found.set(eventId, item.event)
-      else found.set(eventId, item.kind === 'malformed' ? `Its row is invalid: ${item.reason}` : UNPUBLISHED)
+      else
+        found.set(
+          eventId,
+          item.kind === 'malformed' ? `Its row is invalid: ${item.reason}` : explainUnpublished(),
+        )
     }
     // Search the archive after the table. A row is archived before it is deleted, so this order misses no event.
     for await (const event of this.#archived(missing)) found.set(event.eventId, event)
@@ -133,4 +137,8 @@ export class EventFinder {
       throw explainArchiveError(error, bucket)
     }
   }
+}
+
+function explainUnpublished(): string {
+  return `Its row is not PUBLISHED. Try again when it is; ${inlineCommand('show')} says what it waits for`
 }

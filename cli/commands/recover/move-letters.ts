@@ -8,6 +8,7 @@ import { chunk, groupBy, mapConcurrently, sortWithinGroups } from '../../../lib/
 import { isPlainObject, parseJson } from '../../../lib/util/json.js'
 import { errorLine } from '../errors.js'
 import type { Feedback } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { QueueReader } from '../shared/aws/queue-reader.js'
@@ -173,7 +174,7 @@ export async function moveFromQueue(move: LetterMove): Promise<void> {
     reader.unseen,
   )
   tally.leave(
-    'it had used up its tries, so SQS moved it to the former dead-letter queue. Run `outbox doctor`',
+    `it had used up its tries, so SQS moved it to the former dead-letter queue. Run ${inlineCommand('doctor')}`,
     (await countDead()) - deadBefore,
   )
 }

@@ -16,6 +16,7 @@ import {
 } from '../../../lib/store/row.js'
 import { inEventOrder } from '../../../lib/store/scan-rows.js'
 import type { Feedback } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { getItems } from '../shared/aws/get-items.js'
@@ -155,7 +156,7 @@ function withNewSource(
   const due = String(row[ATTRIBUTE.due])
   const isDue = status === 'PENDING' && ownerOf(String(row[ATTRIBUTE.shard])) !== OWNER.schedule
   if (isDue && assertPaused === undefined)
-    return 'it is being delivered. Run the command again after `outbox pause`, or once it is published'
+    return `it is being delivered. Run the command again after ${inlineCommand('pause')}, or once it is published`
   const { [ATTRIBUTE.publishedAt]: _, ...attributes } = attributesOf(row)
   const state =
     status === 'PUBLISHED'

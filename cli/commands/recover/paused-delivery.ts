@@ -4,6 +4,7 @@
 import type { Clock } from '../../../lib/util/clock.js'
 import { CliError, isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { listMappings } from '../shared/aws/mappings.js'
 import { findSweepSchedule } from '../shared/aws/sweep-schedule.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
@@ -43,7 +44,7 @@ export async function waitForWorkers(
     return async () => {
       if ((await pausedSince(deployment, start)) !== since)
         throw new CliError(
-          'The pause ended meanwhile, so events may have gone out under the former source. Run the command again, and then `outbox verify --resend`',
+          `The pause ended meanwhile, so events may have gone out under the former source. Run the command again, and then ${inlineCommand('verify --resend')}`,
         )
     }
   } catch (error) {

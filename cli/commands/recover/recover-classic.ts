@@ -1,6 +1,7 @@
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError } from '../errors.js'
 import type { Operation } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
@@ -54,7 +55,7 @@ async function planOf({ clients, outbox, name, options }: RecoverRun): Promise<C
   const [arn] = route?.undeliveredArns ?? []
   if (route === undefined || arn === undefined)
     throw new CliError(
-      `Consumer ${name} has no rule with an undelivered queue on the bus of ${outbox.name}. Check --stack and --outbox, or run \`outbox doctor\``,
+      `Consumer ${name} has no rule with an undelivered queue on the bus of ${outbox.name}. Check --stack and --outbox, or run ${inlineCommand('doctor')}`,
     )
   const undeliveredUrl = await queueUrl(clients, arn)
   const records = (await queueDepth(clients, Promise.resolve(undeliveredUrl))) ?? 0

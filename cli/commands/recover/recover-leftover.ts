@@ -1,6 +1,7 @@
 import type { Clock } from '../../../lib/util/clock.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
@@ -142,7 +143,7 @@ async function chooseLeftover(
   const [unread] = found.unread
   throw new CliError(
     unread === undefined
-      ? `No deployment of ${found.stacks.join(', ')} left ${shellWord(wanted)} behind${wanted.startsWith('inbox:') ? ' for this consumer' : ''}. \`outbox doctor\` names what can be recovered. If it was in another stack, use --consumer-stack <name>`
+      ? `No deployment of ${found.stacks.join(', ')} left ${shellWord(wanted)} behind${wanted.startsWith('inbox:') ? ' for this consumer' : ''}. ${inlineCommand('doctor')} names what can be recovered. If it was in another stack, use --consumer-stack <name>`
       : `Cannot tell whether ${shellWord(wanted)} was left behind, because ${unread.place} cannot be searched: ${whyUnseen(unread.error, options, 'grantRecover')}`,
   )
 }
@@ -155,7 +156,7 @@ function unused<Found extends object>(leftover: Leftover, found: Found | 'delete
 
 function stillInUse(name: string): CliError {
   return new CliError(
-    `${name} is still in use, so nothing was taken from it. For a consumer's own dead letters, use \`outbox redrive --consumer\``,
+    `${name} is still in use, so nothing was taken from it. For a consumer's own dead letters, use ${inlineCommand('redrive --consumer <name> --all')}`,
   )
 }
 

@@ -4,6 +4,7 @@ import { queueTarget } from '../../replay/targets.js'
 import { Recovery } from '../../replay/undelivered.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { archiveClient } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -91,7 +92,7 @@ async function findSubscription(
   const arn = subscriber && (await deployment.subscriberDetails(subscriber)).undeliveredArn
   if (subscriber === undefined || arn === undefined)
     throw new CliError(
-      `Consumer ${name} has no subscriber with an undelivered queue on ${custom}. Check --stack and --outbox, or run \`outbox doctor\``,
+      `Consumer ${name} has no subscriber with an undelivered queue on ${custom}. Check --stack and --outbox, or run ${inlineCommand('doctor')}`,
     )
   const describe = (): Promise<Consumer> => deployment.consumer({ name, queueArn: subscriber.targetArn })
   return { eventBusArn: custom, consumer, describe, undeliveredUrl: await queueUrl(clients, arn) }

@@ -1,4 +1,5 @@
 import type { Printer } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { contentsText, leftoverText } from '../shared/leftovers/describe.js'
 import { plural, printable } from '../text.js'
 import type { Recovered, RecoverPlan } from './recover.js'
@@ -53,7 +54,7 @@ export const LEFTOVER_PRINTER: Printer<LeftoverPlan, LeftoverResult> = {
         ...reasons.map(({ why, count }) => printable(`left  ${count}  ${why}`)),
         `${done}, ${left} left`,
       ],
-      hints: complete ? ['Run `outbox doctor` to see whether anything else was left behind.'] : [],
+      hints: complete ? [`Run ${inlineCommand('doctor')} to see whether anything else was left behind.`] : [],
       warnings: complete ? [] : ['Not everything was recovered. The rest is still where it was.'],
       isFailed: !complete,
     }

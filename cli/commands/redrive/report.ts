@@ -1,6 +1,7 @@
 import { DEFAULT_INBOX_TTL_SECONDS } from '../../../lib/environment.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import type { Printer } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { type ChosenDead, missingLine, previewLines } from '../shared/rows/dead-rows.js'
 import { rowLines, type SelectedRow, shownRow } from '../shared/rows/row-summary.js'
 import { plural, printable } from '../text.js'
@@ -78,7 +79,7 @@ function noticeWarnings({ notices, mayHaveOrphans }: Redriven, { redriven }: Red
     )
   if (mayHaveOrphans)
     warnings.push(
-      'A dead letter whose row was deleted cannot be redriven. Look for those with `outbox orphans list`.',
+      `A dead letter whose row was deleted cannot be redriven. Look for those with ${inlineCommand('orphans list')}.`,
     )
   return warnings
 }

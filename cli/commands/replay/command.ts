@@ -34,8 +34,9 @@ export function replayCommand(
       bucketArgument,
     )
     .optionsGroup('How:')
-    .option('--to <consumer>', "send directly to this consumer's queue, bypassing the bus")
+    .option('--to <consumer>', "send directly to this consumer's queue, bypassing the bus", tidy)
     .option('--subscribed', 'with --to: only what it subscribes to, and has not handled, dropped or skipped')
+    // Not `stackArgument`: a replay's plan stores an empty name for a consumer on the bus, and scripts may pass that.
     .option('--consumer-stack <name>', 'look for the consumer in this stack', tidy)
     .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option(
@@ -77,7 +78,7 @@ export async function runReplay(options: ReplayOptions, terminal: Terminal, cloc
     options.subscribed === true ||
     (options.from !== 'archive' && options.from !== 'event-bridge')
   return withOutbox(
-    options,
+    { ...options, consumer: options.to },
     terminal,
     (clients, outbox, resolved) => {
       const context = { clients, outbox, options: resolved, clock }

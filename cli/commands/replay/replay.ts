@@ -9,6 +9,7 @@ import { type ReplaySource, tally } from '../../replay/source.js'
 import { CliError } from '../errors.js'
 import { filtersOf } from '../filter-options.js'
 import type { Feedback, Operation } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import {
   archiveClient,
   explainArchiveError,
@@ -25,7 +26,7 @@ import { readIndexReach } from './index-reach.js'
 import type { ReplayOptions } from './options.js'
 import { busArn, onCurrentBus, planOf, resumedPlan, sourceOf } from './plan.js'
 import { previewSource } from './preview.js'
-import { resumeCommand } from './report.js'
+import { resumeHint } from './report.js'
 import type { PlannedReplay, Replayed, ReplayHistory } from './results.js'
 import { runEventBridge, sendReplay } from './send.js'
 import { readRecipient, SubscribedSource } from './subscribed.js'
@@ -189,7 +190,7 @@ async function send(
     return { record: last, types }
   } catch (error) {
     // A ReplayError here means that another run took over.
-    if (!(error instanceof ReplayError)) feedback.note(`Resume with: ${resumeCommand(record.id, options)}`)
+    if (!(error instanceof ReplayError)) feedback.note(resumeHint(record.id, options))
     throw error
   }
 }
@@ -239,7 +240,9 @@ function newRecord({ outboxName, by, plan, now, before }: NewRecordOptions): Rep
 async function resumedRecord(records: ReplayRecords, id: string, now: number): Promise<ReplayRecord> {
   const record = await records.get(id)
   if (record === undefined)
-    throw new CliError(`There is no replay ${id} of this outbox: \`outbox replay --history\` lists them`)
+    throw new CliError(
+      `There is no replay ${id} of this outbox: ${inlineCommand('replay --history')} lists them`,
+    )
   assertResumable(record, now)
   return record
 }

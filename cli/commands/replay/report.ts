@@ -4,6 +4,7 @@ import type { LeftOut, ReplayPlan, ReplayRecord } from '../../replay/replay-plan
 import { filterText } from '../filter-options.js'
 import type { Printer, Report } from '../operation.js'
 import type { OperateOptions } from '../options.js'
+import { outboxCommand } from '../printed-command.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { filterHints, unmatchedTypeHints } from '../shared/selection/no-match.js'
@@ -98,7 +99,7 @@ function resultReport(
   if (isNothing) warnings.push(nothingFound(plan, progress))
   // A replay that EventBridge has ended cannot be resumed.
   const isOver = state === 'done' || (state === 'failed' && plan.from === 'event-bridge')
-  if (!isOver) warnings.push(`Resume with: ${resumeCommand(record.id, options)}`)
+  if (!isOver) warnings.push(resumeHint(record.id, options))
   // An empty time range is fine, but an event named by ID must exist.
   const isMissing = isNothing && plan.filters.eventId !== undefined
   return {
@@ -208,27 +209,9 @@ export function nothingFound(
   )
 }
 
-const FLAGS: Readonly<Partial<Record<keyof OperateOptions, string>>> = {
-  stack: '--stack',
-  outbox: '--outbox',
-  region: '--region',
-  endpointUrl: '--endpoint-url',
-  local: '--local',
-  table: '--table',
-  partitionKey: '--partition-key',
-  sortKey: '--sort-key',
-  ttlAttribute: '--ttl-attribute',
-  bus: '--bus',
-}
-
-/** The command that resumes a replay on the same outbox. */
-export function resumeCommand(id: string, options: OperateOptions): string {
-  const flags = Object.entries(FLAGS).flatMap(([name, flag]) => {
-    const value: unknown = Object.entries(options).find(([option]) => option === name)?.[1]
-    if (value === true) return [flag]
-    return typeof value === 'string' ? [flag, shellWord(value)] : []
-  })
-  return ['outbox', 'replay', '--resume', shellWord(id), ...flags].join(' ')
+/** This line goes to stderr, so it has the outbox's flags even with `--json`. */
+export function resumeHint(id: string, options: OperateOptions): string {
+  return `Resume with: ${outboxCommand(`replay --resume ${shellWord(id)}`, options)}`
 }
 
 export function historyReport({ records, unreadable, hasMore, limit }: ReplayHistory): Report {

@@ -5,6 +5,7 @@ import type { StoredRow } from '../../../lib/store/outbox-store.js'
 import { fenceTime, type RowKey, regionIn, rowKey } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError } from '../errors.js'
+import { eventIdWords, inlineCommand, outboxCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { isIdList, spellingsOf } from '../shared/rows/event-ids.js'
@@ -87,7 +88,7 @@ async function keyInIndex(
 }
 
 function archiveHint(ids: readonly string[]): string {
-  return `run \`outbox archive cat --event ${shellWord(ids.at(-1) ?? '')}\``
+  return `run ${inlineCommand(`archive cat --event ${shellWord(ids.at(-1) ?? '')}`)}`
 }
 
 async function notFound(
@@ -97,7 +98,7 @@ async function notFound(
   message: string,
   typos: readonly string[] = [],
 ): Promise<CliError> {
-  if (ids.some(isIdList)) return new CliError('`outbox show` prints one event: give only one ID')
+  if (ids.some(isIdList)) return new CliError('`show` prints one event: give only one ID')
   const [hint] = await likelyCause(clients, outbox, typos)
   return new CliError(hint === undefined ? message : `${message.replace(/\.$/, '')}. ${hint}`)
 }
@@ -213,22 +214,20 @@ export function nextActor(
     case OWNER.notice:
       return { who: `the sweeper${where}: it sends the notice to the dead-letter queue`, at: null }
     case OWNER.operator:
-      return { who: `you: fix the cause, then run ${redriveCommandLine(identity.eventId)}`, at: null }
+      return {
+        who: `you: fix the cause, then run ${outboxCommand(`redrive ${eventIdWords(identity.eventId)}`)}`,
+        at: null,
+      }
     case OWNER.archive:
       return { who: `the sweeper${where}: it archives the row`, at }
     default:
-      return { who: 'stuck: someone edited the row; see `outbox doctor`', at: null }
+      return { who: `stuck: someone edited the row; see ${inlineCommand('doctor')}`, at: null }
   }
-}
-
-function redriveCommandLine(eventId: string): string {
-  // Without the two dashes, a row with the ID `--all` would suggest redriving everything.
-  return `outbox redrive ${eventId.startsWith('-') ? '-- ' : ''}${shellWord(eventId)}`
 }
 
 function unowned(status: string, expiresAt: number | undefined): NextActor {
   if (status !== 'PUBLISHED')
-    return { who: 'stuck: the row is not in the index; see `outbox doctor`', at: null }
+    return { who: `stuck: the row is not in the index; see ${inlineCommand('doctor')}`, at: null }
   return expiresAt === undefined
     ? { who: 'nothing to do; the row never expires', at: null }
     : { who: 'nothing to do; the row expires at', at: isoTime(expiresAt) }

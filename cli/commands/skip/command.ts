@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander'
 import type { Place } from '../../../lib/consumer/message/order.js'
-import { type AggregateName, aggregateArgument, tidy } from '../arguments.js'
+import { type AggregateName, aggregateArgument, stackArgument, tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
 import { consumerUsageError, withMaxRead, withOperateOptions } from '../options.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
@@ -15,7 +15,11 @@ export function skipCommand(terminal: Terminal, ended: (code: ExitCode) => void)
     .requiredOption('--to <version[.index]>', 'the event to continue with', placeArgument)
     .option('--back', 'move the position back, because the versions have started again')
     .option('--force', 'move although the command finds no sign of that event')
-    .option('--consumer-stack <name>', 'look for the consumer in this stack, instead of on the bus', tidy)
+    .option(
+      '--consumer-stack <name>',
+      'look for the consumer in this stack, instead of on the bus',
+      stackArgument,
+    )
     .option('--to-queue <url>', "the consumer's queue, if its function in that stack reads several", tidy)
     .option('--dry-run', 'show what would be skipped and change nothing')
     .option('--yes', 'do not ask for confirmation')

@@ -2,6 +2,7 @@
 
 import { missingBefore, type Place, type Position, placesAfter } from '../../../lib/consumer/message/order.js'
 import { CliError } from '../errors.js'
+import { inlineCommand } from '../printed-command.js'
 import { comparePlaces, compareTimes, livesOf, versionText } from '../shared/events/places.js'
 import type { KnownEvent } from './known-events.js'
 
@@ -24,7 +25,9 @@ export interface Plan {
 export function checkDirection(from: Position | undefined, to: Place, isBack: boolean): void {
   const isBelow = from !== undefined && comparePlaces(to, from) <= 0
   if (isBack && from === undefined)
-    throw new CliError('There is no position to move back. Check the type and the ID with `outbox history`')
+    throw new CliError(
+      `There is no position to move back. Check the type and the ID with ${inlineCommand('history <Type/id>')}`,
+    )
   if (isBack && !isBelow)
     throw new CliError(`Version ${versionText(to)} is ahead of that, so leave out --back`)
   if (isBack || skippedEvents(from, to).length > 0) return
@@ -40,7 +43,7 @@ export function planForward({ from, to, known, force }: Situation): Plan {
   if (from === undefined && !force && known.every(({ state }) => state === 'row'))
     throw new CliError(
       'The consumer has never seen this aggregate: it has no position, held event or dead letter. ' +
-        'Check the type and the ID with `outbox history`. If they are right, add --force',
+        `Check the type and the ID with ${inlineCommand('history <Type/id>')}. If they are right, add --force`,
     )
   const passed = ahead.filter(({ position }) => comparePlaces(position, to) < 0)
   const waiting = ahead.find(({ state }) => state === 'held' || state === 'gaveUp')
@@ -49,7 +52,7 @@ export function planForward({ from, to, known, force }: Situation): Plan {
   if (!force && !canCome.some(({ position }) => comparePlaces(position, to) === 0)) {
     const advice = waiting
       ? `Version ${fact(waiting)}: use --to ${versionText(waiting.position)}`
-      : 'See `outbox history`'
+      : `See ${inlineCommand('history <Type/id>')}`
     throw new CliError(
       `Found no event with version ${versionText(to)}. ${advice}. If it is still to come, add --force`,
     )

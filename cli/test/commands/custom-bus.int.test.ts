@@ -22,7 +22,7 @@ import { archivedLine } from '../../../lib/archive/archived-event.js'
 import { S3Archive } from '../../../lib/archive/s3-archive.js'
 import { DEFAULT_KEYS } from '../../../lib/environment.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
-import { runInShop } from '../../../test/support/cli/run-cli.js'
+import { runCli, runInShop } from '../../../test/support/cli/run-cli.js'
 import { editRow } from '../../../test/support/cloud/rows.js'
 import { thingHappened } from '../../../test/support/events.js'
 import { NO_PROGRESS } from '../../replay/replay-plan.js'
@@ -245,7 +245,7 @@ it('history finds an archived event in a small archive or with --since, and show
   const command = /`outbox (archive cat .*?)`/.exec(
     await run(`show ${event.eventId} --aggregate Thing/old`, 1),
   )
-  expect(await run(command?.[1] ?? '')).toContain(event.eventId)
+  expect((await runCli(command?.[1]?.split(' ') ?? [])).out).toContain(event.eventId)
   expect(await run(`show ${event.eventId}`, 1)).toContain(command?.[1])
   const replayed = await runInShop(cloud, ['replay', '--aggregate', 'Thing/old', '--yes'])
   expect(replayed.error).toContain('moved to the archive are left out. To include them, use --from both')

@@ -33,3 +33,13 @@ it.each([
   expect(code).toBe(2)
   expect(error).not.toContain('--local took')
 })
+
+it.each(['list', 'show', 'redrive', 'drop', 'skip', 'pause', 'resume', 'recover'])(
+  '%s refuses an empty --consumer-stack',
+  async (command) => {
+    expect(await runCli([command, '--consumer-stack', ''])).toMatchObject({
+      code: 2,
+      error: expect.stringMatching(/--consumer-stack.*Expected a stack's name/),
+    })
+  },
+)

@@ -289,5 +289,7 @@ it('the source changes', async () => {
 it('`resume` says that a deployment has ended the pause', async () => {
   await type('npx outbox pause --stack Shop')
   await deploy({ tag: 'bbb222' })
-  expect(await type('npx outbox resume --stack Shop')).toMatch(/the relay's mapping, .*`outbox verify`/)
+  expect(await type('npx outbox resume --stack Shop')).toMatch(
+    /the relay's mapping, .*`outbox verify --stack Shop/,
+  )
 })

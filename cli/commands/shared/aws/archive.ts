@@ -5,6 +5,7 @@ import { ReplayError } from '../../../replay/replay-plan.js'
 import type { SourceItem } from '../../../replay/source.js'
 import { CliError, isDenied } from '../../errors.js'
 import type { Feedback } from '../../operation.js'
+import { inlineCommand } from '../../printed-command.js'
 import { type AwsClients, withCallNames } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
 
@@ -25,7 +26,7 @@ export function archiveBucket({ name, environment }: OutboxResources, requested?
     `Outbox ${name} has no archive. Set \`archive: true\` on the TransactionalOutbox, ` +
       'or use --bucket <name> to read an archive that was switched off. ' +
       'Published events stay in the table until they expire: ' +
-      'replay those with `outbox replay --aggregate <Type/id>`, or add --from rows to scan the table for a time range',
+      `replay those with ${inlineCommand('replay --aggregate <Type/id>')}, or add --from rows to scan the table for a time range`,
   )
 }
 

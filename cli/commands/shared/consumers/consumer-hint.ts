@@ -1,3 +1,4 @@
+import { inlineCommand } from '../../printed-command.js'
 import { printable, shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
@@ -18,8 +19,8 @@ export async function consumerHints(clients: AwsClients, outbox: OutboxResources
   const flag = `--consumer ${only === undefined ? '<name>' : shellWord(only.name)}`
   return [
     printable(
-      `A consumer's dead letters are not in the outbox. List them with \`outbox list ${flag} --status dead\`, ` +
-        `and pass ${flag} to \`show\`, \`redrive\` or \`drop\`.${only === undefined ? ' `outbox status` names the consumers.' : ''}`,
+      `A consumer's dead letters are not in the outbox. List them with ${inlineCommand(`list ${flag} --status dead`)}, ` +
+        `and pass ${flag} to \`show\`, \`redrive\` or \`drop\`.${only === undefined ? ` ${inlineCommand('status')} names the consumers.` : ''}`,
     ),
   ]
 }
@@ -28,6 +29,6 @@ export async function consumerHints(clients: AwsClients, outbox: OutboxResources
 export function gapAdvice(consumer: string): string {
   return (
     'A GapNotFilled letter dies again while an earlier event is missing. Redrive that event, or if it will never come, ' +
-    `first run \`outbox skip <Type/id> --consumer ${shellWord(consumer)} --to <version>\`.`
+    `first run ${inlineCommand(`skip <Type/id> --consumer ${shellWord(consumer)} --to <version>`)}.`
   )
 }

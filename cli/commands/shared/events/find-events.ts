@@ -15,6 +15,7 @@ import { matchesFilters } from '../../../replay/filters.js'
 import type { AggregateName } from '../../arguments.js'
 import { errorLine } from '../../errors.js'
 import type { OperateOptions } from '../../options.js'
+import { inlineCommand } from '../../printed-command.js'
 import { plural } from '../../text.js'
 import { archiveBucket, archiveClient, explainArchiveError, hasArchive } from '../aws/archive.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -115,7 +116,7 @@ async function throughIndex(
   // With an archive, a published row stays in the index until it is archived.
   if (!hasArchive(outbox))
     gaps.add(
-      'Published events are missing, because the table has no sort key. Find them with `outbox list --status published --scan`.',
+      `Published events are missing, because the table has no sort key. Find them with ${inlineCommand('list --status published --scan')}.`,
     )
   const rows = selectRows(
     { owners: OWNERS, aggregate },
@@ -161,7 +162,8 @@ function statusOf(row: SelectedRow): Pick<FoundEvent, 'status' | 'note'> {
   const failure = errorCode && `${errorCode}, after ${plural(attempts, 'attempt')}`
   if (status === 'PUBLISHED') return { status: 'published', note: publishedAt && `at ${publishedAt}` }
   if (status === 'DEAD') return { status: 'dead', note: failure }
-  if (status !== 'PENDING') return { status: 'unknown', note: 'someone edited the row; see `outbox doctor`' }
+  if (status !== 'PENDING')
+    return { status: 'unknown', note: `someone edited the row; see ${inlineCommand('doctor')}` }
   if (ownerOf(row.shard) === OWNER.schedule) return { status: 'scheduled', note: dueAt && `for ${dueAt}` }
   return { status: ownerOf(row.shard) === OWNER.retry ? 'retrying' : 'pending', note: failure }
 }
@@ -180,7 +182,9 @@ export async function eventsInArchive(
   const events: FoundEvent[] = []
   const gaps = new Set<string>()
   const onUnread = (): void =>
-    void gaps.add('Parts of the archive are not readable as events. `outbox archive cat` names them.')
+    void gaps.add(
+      `Parts of the archive are not readable as events. ${inlineCommand('archive cat')} names them.`,
+    )
   const place = { bucket: archiveBucket(outbox), outboxName: outbox.name, onUnread }
   const client = archiveClient(clients)
   try {

@@ -2,6 +2,7 @@ import { DEAD_OWNERS } from '../../../../lib/store/layout.js'
 import { OutboxStore } from '../../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../../lib/store/owner-index.js'
 import type { DeadSelection } from '../../filter-options.js'
+import { eventIdWords, inlineCommand } from '../../printed-command.js'
 import { printable } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
@@ -52,7 +53,7 @@ export async function chooseDead(
 /** The output line for a requested ID that has no dead row. */
 export function missingLine(eventId: string): string {
   return printable(
-    `missing  ${eventId}  has no dead row: see \`outbox show\`, or \`outbox orphans list\` if the row was deleted`,
+    `missing  ${eventId}  has no dead row: see ${inlineCommand(`show ${eventIdWords(eventId)}`)}, or ${inlineCommand('orphans list')} if the row was deleted`,
   )
 }
 

@@ -96,7 +96,7 @@ it('stops the sweeper first and starts it last, and keeps its schedule and its c
 
   expect(await run('resume --yes')).not.toContain('outbox verify')
   expect(await states()).toEqual(['Enabled', 'ENABLED'])
-  expect(await run('resume --yes')).toMatch(/is already running.*`outbox verify`/s)
+  expect(await run('resume --yes')).toMatch(/is already running.*`outbox verify --stack Shop /s)
   expect(updates().join(' ')).toBe(
     'UpdateSchedule UpdateEventSourceMapping UpdateEventSourceMapping UpdateSchedule',
   )
@@ -141,8 +141,8 @@ it("pauses a consumer in another stack, but not its function's other queue or an
   await cloud.clock.advance('2m')
   expect(handled()).toHaveLength(1)
   expect(await run('status')).toMatch(/\nconsumer Mail +0 waiting.*\nconsumer Shipping +1 waiting, 0 dead/)
-  expect(await run('doctor', 1)).toContain('`outbox resume --consumer Shipping`')
-  expect(await run('resume --yes')).toContain('`outbox resume --consumer Shipping`')
+  expect(await run('doctor', 1)).toContain('`outbox resume --consumer Shipping --stack Shop ')
+  expect(await run('resume --yes')).toContain('`outbox resume --consumer Shipping --stack Shop ')
   expect(await json('resume --consumer Shipping --dry-run')).toMatchObject({ stillPaused: [] })
 
   const allow = deny('cloudwatch', 'GetMetricData')

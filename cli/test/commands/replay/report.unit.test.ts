@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { archiveLag, inboxNote } from '../../../commands/replay/preview.js'
-import { nothingFound, replayPrinter, resumeCommand } from '../../../commands/replay/report.js'
+import { nothingFound, replayPrinter, resumeHint } from '../../../commands/replay/report.js'
 
 const NOW = Date.parse('2026-11-30T12:00:00.000Z')
 const SINCE = '2026-11-30T09:00:00.000Z'
@@ -36,15 +36,9 @@ it.each([
   expect(nothingFound(plan, { unpublished })).toBe(line)
 })
 
-it('resumeCommand repeats the flags that locate the outbox', () => {
-  expect(resumeCommand('r1', { stack: 'Shop', region: 'eu-west-1', json: true })).toBe(
-    'outbox replay --resume r1 --stack Shop --region eu-west-1',
-  )
-  expect(resumeCommand('r1', { local: true, outbox: "it's" })).toBe(
-    "outbox replay --resume r1 --outbox 'it'\\''s' --local",
-  )
-  expect(resumeCommand('r1', { table: 't', sortKey: '' })).toBe(
-    "outbox replay --resume r1 --table t --sort-key ''",
+it('the hint to resume names the outbox, even with --json', () => {
+  expect(resumeHint('r1', { stack: 'Shop', region: 'eu-west-1', json: true })).toBe(
+    'Resume with: outbox replay --resume r1 --stack Shop --region eu-west-1',
   )
 })
 

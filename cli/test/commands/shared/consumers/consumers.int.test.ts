@@ -320,7 +320,9 @@ it('list names the existing consumers when --consumer matches none', async () =>
 it.each(['list --status dead', 'show 42', 'redrive 42 --yes', 'drop 42 --yes'])(
   '`%s` points to --consumer when the outbox has nothing',
   async (command) => {
-    expect((await outbox(command)).error).toContain('`outbox list --consumer <name> --status dead`')
+    expect((await outbox(command)).error).toContain(
+      '`outbox list --consumer <name> --status dead --stack Shop ',
+    )
   },
 )
 

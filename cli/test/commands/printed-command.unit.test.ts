@@ -1,0 +1,59 @@
+import { expect, it } from 'vitest'
+import type { ConsumerOptions } from '../../commands/options.js'
+import { eventIdWords, outboxCommand, withCommandTarget } from '../../commands/printed-command.js'
+import { outboxProgram } from '../../commands/run.js'
+
+const MAIL: ConsumerOptions = { local: true, consumer: 'Mail', consumerStack: 'Team', toQueue: 'mails' }
+
+/** Parses a command without running it. */
+async function parse(line: string): Promise<{ args?: string[] } & ConsumerOptions> {
+  const [, ...words] = line.split(' ')
+  const ignore = (): void => undefined
+  const program = await outboxProgram({ out: ignore, error: ignore }, ignore, words)
+  const command = program.commands.find((one) => one.name() === words[0])?.action(ignore)
+  await program.parseAsync(words, { from: 'user' })
+  return { args: command?.args, ...command?.opts() }
+}
+
+it.each<[string, ConsumerOptions, string]>([
+  ['doctor', { local: true, outbox: "it's" }, "doctor --outbox 'it'\\''s' --local"],
+  ['doctor', { table: 't', sortKey: '' }, "doctor --table t --sort-key ''"],
+  ['doctor', { local: '-out' }, 'doctor --local=-out'],
+  ['doctor', { endpointUrl: 'http://me:se@cret@localhost:1' }, 'doctor --endpoint-url http://localhost:1'],
+  ['resume --stack Inner', { stack: 'Shop', region: 'local' }, 'resume --stack Inner --region local'],
+  ["show 'it'\\''s  -- --stack a'", { stack: 'Shop' }, "show 'it'\\''s  -- --stack a' --stack Shop"],
+  ['resume --consumer Other', MAIL, 'resume --consumer Other --local'],
+  ['replay --resume r1', MAIL, 'replay --resume r1 --local'],
+  ['doctor', MAIL, 'doctor --consumer-stack Team --local'],
+])('prints %s for %j', (words, target, printed) => {
+  expect(outboxCommand(words, target)).toBe(`outbox ${printed}`)
+})
+
+it.each(['e1', '--all'])('the ID %s stays an argument beside --local', async (id) => {
+  const printed = outboxCommand(`redrive ${eventIdWords(id)}`, { local: true })
+  expect(await parse(printed)).toMatchObject({ args: [id], local: true })
+})
+
+it.each([
+  'list --consumer Mail --status dead',
+  'show e1 --consumer Mail',
+  'redrive --consumer Mail --all',
+  'drop e1 --consumer Mail',
+  'skip Order/1 --consumer Mail --to 2',
+  'pause --consumer Mail',
+  'resume --consumer Mail',
+  'replay --to Mail --since 1h',
+  'recover Mail',
+])('%s finds the consumer where the running command did', async (words) => {
+  expect(await parse(outboxCommand(words, MAIL))).toMatchObject({ consumerStack: 'Team', toQueue: 'mails' })
+})
+
+it('commands that run at the same time keep their own flags, and --json adds none', async () => {
+  const targets: ConsumerOptions[] = [{ stack: 'A' }, { stack: 'B' }, { stack: 'C', json: true }]
+  const printLater = (): Promise<string> => Promise.resolve('doctor').then((words) => outboxCommand(words))
+  expect(await Promise.all(targets.map((target) => withCommandTarget(target, printLater)))).toEqual([
+    'outbox doctor --stack A',
+    'outbox doctor --stack B',
+    'outbox doctor',
+  ])
+})
