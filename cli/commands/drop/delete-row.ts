@@ -4,6 +4,7 @@ import { systemClock } from '../../../lib/util/clock.js'
 import { errorLine, isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import type { OperateOptions } from '../options.js'
+import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
@@ -73,7 +74,7 @@ export async function deleteRow(
   } catch (error) {
     const reasons = error instanceof TransactionCanceledException ? error.CancellationReasons : undefined
     if (reasons?.some(({ Code }) => Code === 'ConditionalCheckFailed'))
-      return { row, outcome: 'skipped', why: 'its row has changed: see `outbox show`' }
+      return { row, outcome: 'skipped', why: `its row has changed: see ${inlineCommand('show <eventId>')}` }
     const grant = isDenied(error) ? ', with `outbox.grantDrop(role)`' : ''
     return { row, outcome: 'failed', why: `${errorLine(error, options)}${grant}` }
   }

@@ -4,6 +4,7 @@ import { transitionUpdate } from '../../../lib/store/transition-writes.js'
 import { DROP_SCHEDULED } from '../../../lib/store/transitions.js'
 import { errorLine } from '../errors.js'
 import type { Operation } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { WHILE_SCHEDULED } from '../shared/events/drop-records.js'
@@ -80,7 +81,7 @@ function refusal({ status, shard = '', publishedAt }: SelectedRow, region: strin
   const owner = status === 'PENDING' ? ownerOf(shard) : undefined
   if (owner === OWNER.retry)
     return 'a sweeper has already claimed it or will retry it, so it may have been sent'
-  if (owner !== OWNER.schedule) return 'it is not scheduled: see `outbox show`'
+  if (owner !== OWNER.schedule) return `it is not scheduled: see ${inlineCommand('show <eventId>')}`
   // A condition only sees this Region's replica, so it could not lose against a claim in another Region.
   const home = regionIn(shard)
   return home === undefined || home === region
@@ -96,5 +97,7 @@ async function whyLost(
 ): Promise<string | undefined> {
   const item = await readItem(clients, outbox, key)
   const row = item && selectedRow(key, item)
-  return row === undefined ? 'its row is gone: see `outbox history`' : refusal(row, await clients.region())
+  return row === undefined
+    ? `its row is gone: see ${inlineCommand('history <Type/id>')}`
+    : refusal(row, await clients.region())
 }

@@ -1,6 +1,7 @@
 import { InboxStore } from '../../../lib/consumer/inbox/inbox-store.js'
 import { eventOrder, type Position, placesAfter } from '../../../lib/consumer/message/order.js'
 import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
+import { outboxCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
@@ -48,7 +49,9 @@ export async function neededSkips(
         .map((to) => ({
           aggregate,
           when: from === undefined ? 'maybe' : eventOrder(from, first) === 'next' ? 'now' : 'later',
-          command: `outbox skip ${shellWord(aggregate)} --consumer ${shellWord(name)} --to ${versionText(to)}`,
+          command: outboxCommand(
+            `skip ${shellWord(aggregate)} --consumer ${shellWord(name)} --to ${versionText(to)}`,
+          ),
         })),
     )
   }
@@ -72,7 +75,7 @@ function runsOf(positions: readonly Position[]): { readonly first: Position; las
 const ADVICE: Readonly<Record<NeededSkip['when'], string>> = {
   now: 'now waits for a dropped event. Run',
   later: 'will wait for a dropped event. Once its earlier events are handled, run',
-  maybe: 'may now wait for a dropped event. If `outbox history` shows that, run',
+  maybe: 'may now wait for a dropped event. If its `history` shows that, run',
 }
 const MAX_LINES = 20
 

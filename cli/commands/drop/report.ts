@@ -1,5 +1,6 @@
 import { systemClock } from '../../../lib/util/clock.js'
 import type { Printer, Report } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import type { DropRecord, Records } from '../shared/events/drop-records.js'
 import { type ChosenDead, missingLine, previewLines } from '../shared/rows/dead-rows.js'
 import { rowLines, shownRow } from '../shared/rows/row-summary.js'
@@ -58,7 +59,7 @@ export const SCHEDULED_PRINTER: Printer<ChosenScheduled, Dropped> = {
 
 function notScheduledLine(eventId: string): string {
   return printable(
-    `missing  ${eventId}  was not found. It may already be sent or dropped: see \`outbox history <Type/id>\`. If that shows it as scheduled, name its aggregate with --aggregate`,
+    `missing  ${eventId}  was not found. It may already be sent or dropped: see ${inlineCommand('history <Type/id>')}. If that shows it as scheduled, name its aggregate with --aggregate`,
   )
 }
 
@@ -90,7 +91,7 @@ function resultReport(
     warnings:
       noticesError === null
         ? []
-        : [`Their notices may be left. Delete them with \`outbox orphans drop\`. ${noticesError}`],
+        : [`Their notices may be left. Delete them with ${inlineCommand('orphans drop')}. ${noticesError}`],
     isFailed: dropped < rows.length || missing.length > 0 || noticesError !== null,
   }
 }
@@ -101,8 +102,8 @@ function skipLine(consumer: string, outcomes: readonly DropOutcome[]): string {
   const [only, other] = new Set(dropped.map((one) => `${one.aggregateType}/${one.aggregateId}`))
   const aggregate = only === undefined || other !== undefined ? '<Type/id>' : shellWord(only)
   return printable(
-    `${consumer} waits for every version of its aggregates. If \`outbox history ${aggregate}\` shows a gap, run ` +
-      `\`outbox skip ${aggregate} --consumer ${shellWord(consumer)} --to <next version>\``,
+    `${consumer} waits for every version of its aggregates. If ${inlineCommand(`history ${aggregate}`)} shows a gap, run ` +
+      `${inlineCommand(`skip ${aggregate} --consumer ${shellWord(consumer)} --to <next version>`)}`,
   )
 }
 

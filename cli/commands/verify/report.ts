@@ -1,4 +1,5 @@
 import type { Printer, Report } from '../operation.js'
+import { outboxCommand } from '../printed-command.js'
 import { DOUBTS } from '../shared/deployment/expected-delivery.js'
 import { plural, printable, shellWord, textTable } from '../text.js'
 import { OLD_CODE, OTHER_READER } from './consumer-reconciler.js'
@@ -127,7 +128,7 @@ function earlierLines({ name, counts, unknown }: ConsumerResult, since: string, 
   return [
     mayRepeat
       ? `${name}: a replay of this range could repeat its unknown events. Narrow it with --type or --since.`
-      : `outbox replay --to ${shellWord(name)} --subscribed --since ${since} --until ${until}`,
+      : outboxCommand(`replay --to ${shellWord(name)} --subscribed --since ${since} --until ${until}`),
   ]
 }
 

@@ -5,6 +5,7 @@ import { DEAD_OWNERS, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import type { IndexEntry, OwnerIndex } from '../../../lib/store/owner-index.js'
 import { fenceTime, SHARD_NAMES, shardKey } from '../../../lib/store/row.js'
 import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
+import { inlineCommand } from '../printed-command.js'
 import { plural } from '../text.js'
 
 /** How long a row may wait, in milliseconds. A scheduled one needs a sweep, and those can be an hour apart. */
@@ -27,7 +28,7 @@ export async function findUnpublishedGaps(
   )
   return [...groupBy(overdue, readStatus)].map(
     ([status, { length }]) =>
-      `At least ${plural(length, 'overdue event')} that the outbox has not published: see \`outbox list --status ${status}\`.`,
+      `At least ${plural(length, 'overdue event')} that the outbox has not published: see ${inlineCommand(`list --status ${status}`)}.`,
   )
 }
 

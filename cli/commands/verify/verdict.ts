@@ -1,6 +1,7 @@
 // The judgement. An event is missing only if there is proof that the consumer wanted it, that its inbox would have
 // recorded it, and that it is not on its way. This file reads nothing, and knows no cause.
 
+import { inlineCommand } from '../printed-command.js'
 import { DOUBTS, type Expectation } from '../shared/deployment/expected-delivery.js'
 import type { SkipRecord } from '../shared/events/drop-records.js'
 import {
@@ -85,7 +86,7 @@ export function compareWithQueueDepth(outstanding: number, held: number, backlog
   if (isOnBus) return { doubt: 'its subscriber is stopped or behind, so the bus still has events for it' }
   const atLeast = outstanding - Math.max(0, queued - held) - undelivered
   if (atLeast > 0) return { atLeast }
-  const stuck = undelivered === 0 ? '' : `, and ${undelivered} undelivered for \`outbox recover\``
+  const stuck = undelivered === 0 ? '' : `, and ${undelivered} undelivered for ${inlineCommand('recover')}`
   return {
     doubt: `it ${isPaused ? 'is paused, and ' : ''}has ${plural(queued, 'message')} still to handle${stuck}`,
   }

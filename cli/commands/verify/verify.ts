@@ -5,6 +5,7 @@ import { metadataIn } from '../../../lib/event/detail.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Query } from '../operation.js'
+import { outboxCommand } from '../printed-command.js'
 import { mayBypassInbox } from '../shared/deployment/consumer.js'
 import { deploymentOf, once } from '../shared/deployment/deployment.js'
 import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
@@ -119,7 +120,9 @@ function otherReaderError({ checked: { consumer }, taken }: FinishedConsumer): s
   if (taken === undefined) return []
   // A wider replay could repeat what an earlier version handled without a record.
   const [since, until] = [taken.from, taken.to + 1].map((time) => new Date(time).toISOString())
-  const replay = `outbox replay --to ${shellWord(consumer.name)} --subscribed --since ${since} --until ${until}`
+  const replay = outboxCommand(
+    `replay --to ${shellWord(consumer.name)} --subscribed --since ${since} --until ${until}`,
+  )
   return [
     `Something besides \`createConsumer\` takes the messages of ${consumer.name}. Look for code around its handler, a filter on its mapping, or another reader of its queue. If it lost them, this sends all that the inbox lacks from that time, dead letters included: ${replay}`,
   ]
