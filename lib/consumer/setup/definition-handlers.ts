@@ -72,10 +72,10 @@ export interface ConsumerHandlerOptions<Effects extends ConsumerEffects = Consum
   /**
    * How many times a handler may run in one delivery. It runs again, with a new `tx`, if one of its conditions fails or
    * another transaction was writing the same item. That is not logged or counted as a failure. So do your reads inside
-   * the handler. It never runs again at once if it throws.
+   * the handler. It never runs again at once if it throws. This option needs `effects: 'transaction'`.
    * @default 1
    */
-  readonly attempts?: Effects extends 'transaction' ? number : "`attempts` needs effects: 'transaction'"
+  readonly attempts?: number
   /**
    * Reads and writes the inbox, and sends the transactions.
    * @default - a new client, configured by the environment, that tries again after 2 seconds of silence

@@ -1,6 +1,8 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, expectTypeOf, it } from 'vitest'
 import { createConsumer } from '../../../lib/consumer/create-consumer.js'
 import { type ConsumedEvent, on } from '../../../lib/consumer/message/subscription.js'
+import { type ConsumerHandlerOptions, defineConsumer } from '../../../lib/index.js'
+import { recordConsumer } from '../../../lib/testing/index.js'
 import { orderCancelled, orderPaid } from '../../support/events.js'
 import { thrownBy } from '../../support/thrown-by.js'
 
@@ -54,6 +56,15 @@ describe('the types of `hold`', () => {
       '`allEventsOf`',
     )
   })
+})
+
+it('one typed constant of options fits consumers with any `effects`', () => {
+  const mail = defineConsumer('Mail', { allEvents: true, effects: 'outside' })
+  const options: ConsumerHandlerOptions = { concurrency: 2 }
+  expect(recordConsumer(mail, { '*': () => undefined }, options).handler).toBeTypeOf('function')
+  type Shared = Omit<ConsumerHandlerOptions, 'outbox' | 'client'>
+  expectTypeOf<Shared>().toExtend<ConsumerHandlerOptions<'transaction'>>()
+  expectTypeOf<Shared>().toExtend<ConsumerHandlerOptions<'outside'>>()
 })
 
 it.each([
