@@ -30,8 +30,8 @@ export class PermanentError extends Error {
 
 /**
  * Throw this from a handler that knows how long to wait, such as from a `Retry-After` header. The next try waits
- * at least that long, but not beyond `giveUpAfter` or for more than 11 hours. For a consumer of the older form without
- * `retry`, this is an ordinary failure.
+ * at least that long, but not beyond `giveUpAfter` or for more than 11 hours. Jitter adds up to the same time again,
+ * and at most 15 minutes. For a consumer of the older form without `retry`, this is an ordinary failure.
  *
  *     throw new RetryLaterError('RateLimited', { seconds: 120 })
  */

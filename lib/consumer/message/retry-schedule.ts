@@ -14,6 +14,8 @@ export interface RetrySchedule extends QueueLimits {
   readonly giveUpSeconds: number
   readonly baseSeconds: number
   readonly capSeconds: number
+  /** The most that jitter adds to the wait of a RetryLaterError. @default 900 */
+  readonly maxJitterSeconds?: number
 }
 
 /** SQS refuses to hide a message beyond 12 hours after its receive, and some of that time has already passed. */
@@ -25,6 +27,7 @@ export const MAX_WAIT_SECONDS: number = 11 * 60 * 60
 const FAILING_SHARE = 0.5
 /** The same for a message that only had to wait. It gets longer, because nothing is known to be wrong with it. */
 const WAITING_SHARE = 0.9
+const MAX_JITTER_SECONDS = 15 * 60
 
 /** What became of a message's tries so far. Times are milliseconds since the epoch. */
 export interface Tried {
@@ -75,9 +78,24 @@ export function retryWait(
   // Failures alone never reach this cap. It keeps the wait short for a young message whose count rose for other reasons.
   const cap = Math.min(capSeconds, baseSeconds + 2 * current.secondsSinceFirstTry)
   const usual = backoff({ tries: current.number, base: baseSeconds, cap, random })
+  const longest = Math.min(secondsLeftToTry(schedule, current), MAX_WAIT_SECONDS)
+  const requested = isRetryLater(error) ? addJitter(schedule, error.seconds, longest, random) : 0
   // A RetryLaterError can only lengthen a wait, so that the tries always fit `maxReceiveCount`.
-  const wanted = isRetryLater(error) ? Math.max(usual, error.seconds) : usual
-  return Math.ceil(Math.min(wanted, secondsLeftToTry(schedule, current), MAX_WAIT_SECONDS))
+  return Math.ceil(Math.min(Math.max(usual, requested), longest))
+}
+
+/**
+ * Up to doubles a requested wait. Otherwise, events that hit a rate limit together would come back together. The jitter
+ * uses at most half of the spare time before `longest`, so it never turns the next try into the last one.
+ */
+function addJitter(
+  { maxJitterSeconds = MAX_JITTER_SECONDS }: RetrySchedule,
+  seconds: number,
+  longest: number,
+  random: () => number,
+): number {
+  const range = Math.min(seconds, maxJitterSeconds, (longest - seconds) / 2)
+  return seconds + Math.floor(Math.max(0, range) * random())
 }
 
 /** Time decides, because the receive count also rises while a message is held, throttled or behind another. */

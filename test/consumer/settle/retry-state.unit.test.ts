@@ -37,7 +37,7 @@ describe('an event that was held, and then fails', () => {
   })
 
   it('is tried again from its copy when another held event is checked, but not before its wait is over', async () => {
-    const { setup, runs } = await heldFor(20_000, [new RetryLaterError('Busy', { seconds: 25 })], 'a3')
+    const { setup, runs } = await heldFor(20_000, [new RetryLaterError('Busy', { seconds: 15 })], 'a3')
     await setup.advance(35)
     expect(runs().map(({ at }) => at - 20_000)).toEqual([0, 30])
   })

@@ -182,6 +182,19 @@ describe('a RetryLaterError', () => {
     expect(waits()).toEqual([wait])
   })
 
+  it.each([
+    ['up to twice the time', 60, {}, [60, 90, 119]],
+    ['at most 15 minutes more', 3600, {}, [3600, 4050, 4499]],
+    ['and leaves time for a last try', 60, { age: DAY - 100 }, [60, 70, 79]],
+    ['but not into the last second', 60, { age: DAY - 61 }, [60, 60, 60]],
+    ['but not beyond what SQS allows', 11 * 3600, {}, Array(3).fill(11 * 3600)],
+  ])('spreads the events that failed together, %s', async (_, seconds, receipt, expected) => {
+    const error = new RetryLaterError('RateLimited', { seconds })
+    for (const random of [0, 0.5, 0.9999])
+      await throwing(error, () => random)(receivedBatch([paid()], receipt))
+    expect(waits()).toEqual(expected)
+  })
+
   it('needs a number of seconds', () => {
     expect(() => new RetryLaterError('RateLimited', { seconds: Number('soon') })).toThrow('`seconds`')
   })
