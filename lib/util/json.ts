@@ -20,10 +20,3 @@ export function isPlainObject(value: unknown): value is Record<string, unknown> 
   if (prototype === null) return true
   return Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'hasOwnProperty')
 }
-
-/** Copies arrays and plain objects at any depth. Other objects are kept, because a copy would lose their private state. */
-export function copyPlain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(copyPlain)
-  if (!isPlainObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, copyPlain(member)]))
-}

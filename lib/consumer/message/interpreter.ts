@@ -1,4 +1,5 @@
 import { OutboxError } from '../../errors.js'
+import { copyOf } from '../../event/changes.js'
 import { type ContextSigner, signedText } from '../../event/context.js'
 import type { ConsumedDefinition } from '../../event/define-event.js'
 import { type ReadData, readPublishedData } from '../../event/published-data.js'
@@ -23,6 +24,8 @@ export type Task =
       readonly kind: 'handle'
       readonly metadata: Metadata
       readonly event: ConsumedEvent
+      /** Builds the event again as it was published, whatever a handler has done to `event`. */
+      readonly rebuildEvent: () => ConsumedEvent
       readonly handler: Subscription['handler']
       readonly guessedTransform?: boolean
     }
@@ -61,11 +64,20 @@ export class Interpreter {
     // Verify before the inbox records anything, so that a forged event never counts as handled.
     if (contextSigner !== undefined) await verifyContext(metadata, contextSigner)
     const subscription = this.#byType.get(metadata.eventType)
+    // Copied now, because `upcast` and the handler may change the message's objects.
+    const published = copyOf(message) as Message
+    const rebuildEvent = (): ConsumedEvent => buildFreshEvent(published, subscription?.definition)
     if (subscription === undefined) {
       if (onUnknown === 'ignore') return { kind: 'ignore', metadata, reason: 'unknown' }
       if (onUnknown === 'leaveForReplay') return { kind: 'ignore', metadata, reason: 'leftForReplay' }
       if (onUnknown === 'fail') throw this.#unknown(metadata)
-      return { kind: 'handle', metadata, event: eventOf(message, message.data), handler: onUnknown }
+      return {
+        kind: 'handle',
+        metadata,
+        event: eventOf(message, message.data),
+        rebuildEvent,
+        handler: onUnknown,
+      }
     }
     const { definition, handler } = subscription
     if (definition.aggregateType !== metadata.aggregateType)
@@ -81,6 +93,7 @@ export class Interpreter {
       kind: 'handle',
       metadata,
       event: eventOf(message, data),
+      rebuildEvent,
       handler,
       guessedTransform,
     }
@@ -102,6 +115,12 @@ function unknownTransform({ eventId, eventType }: Metadata): OutboxError {
     `The schema of event \`${eventType}\` has a transform, and the consumer cannot tell whether the writer has already run it. ${SET_TRANSFORMS}`,
     { path: 'transforms', eventId, eventType },
   )
+}
+
+/** Runs the schema again, because its result can contain objects that cannot be copied, such as a class's instances. */
+function buildFreshEvent(published: Message, definition: ConsumedDefinition | undefined): ConsumedEvent {
+  const message = copyOf(published) as Message
+  return eventOf(message, definition === undefined ? message.data : readData(definition, message).data)
 }
 
 /** Copies known fields only, so that a publisher cannot set the consumer's own fields, such as `order`. */

@@ -1,5 +1,13 @@
 import { describe, expect, it, vi } from 'vitest'
-import { createConsumer, defineConsumer, OutboxError, on, type Transaction } from '../../../lib/index.js'
+import { z } from 'zod'
+import {
+  createConsumer,
+  defineConsumer,
+  defineEvent,
+  OutboxError,
+  on,
+  type Transaction,
+} from '../../../lib/index.js'
 import { recordConsumer } from '../../../lib/testing/index.js'
 import { anythingGoes, orderPaid, payment } from '../../support/events.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -122,6 +130,53 @@ describe('`attempts` in recordConsumer', () => {
     await deliver(anythingGoes.create({ aggregateId: 'a', data: { lines: ['first', 'last'] } }))
     expect(writes).toMatchObject([{ Update: { Key: { pk: 'last' } } }])
   })
+
+  it('gives each run its own context and its own objects from the schema, and upcasts once for each', async () => {
+    const names = { aggregateType: 'Invoice' } as const
+    const written = defineEvent('Invoiced', { ...names, version: 1, schema: z.any() })
+    const read = defineEvent('Invoiced', {
+      ...names,
+      version: 2,
+      transforms: 'consumer',
+      schema: z.object({
+        due: z.coerce.date(),
+        link: z.string().transform((url) => new URL(url)),
+        total: z.number(),
+      }),
+      upcast: (data) => Object.assign(data as object, { total: (data as { total: number }).total * 100 }),
+    })
+    const seen: unknown[] = []
+    const { deliver, failNext } = recordConsumer(
+      defineConsumer('Reminders', { events: [read], effects: 'transaction' }),
+      {
+        Invoiced: ({ data: { due, link, total }, context }) => {
+          seen.push([due.getUTCDate(), link.pathname, total, { ...context }])
+          due.setUTCDate(15)
+          link.pathname = '/paid'
+          Object.assign(context, { tenant: 'other' })
+        },
+      },
+      options,
+    )
+    failNext(lost)
+    failNext(lost)
+    const data = { due: '2026-03-01', link: 'https://example.com/open', total: 2 }
+    await deliver(written.create({ aggregateId: 'a', data }))
+    expect(seen).toEqual(Array(3).fill([1, '/open', 200, {}]))
+  })
+})
+
+it('without `attempts`, a run that follows a race for the position gets the data as it arrived', async () => {
+  const { deliver, failNext, writes } = recordConsumer({
+    clock: new FakeClock(),
+    inbox: { effects: 'transaction' },
+    events: [on(anythingGoes, ({ data }, tx) => tx.update(add(data.lines.pop())))],
+  })
+  failNext(new OutboxError('CONDITION_FAILED', 'The position has moved', { action: 1 }))
+  await deliver(
+    anythingGoes.create({ aggregateId: 'a', aggregateVersion: 1, data: { lines: ['first', 'last'] } }),
+  )
+  expect(writes).toMatchObject([{ Update: { Key: { pk: 'last' } } }])
 })
 
 it.each([
