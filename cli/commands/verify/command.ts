@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
-import { tidy } from '../arguments.js'
+import { stackArgument, tidy } from '../arguments.js'
 import { refuseEmptyRange } from '../filter-options.js'
 import { runChange, runQuery } from '../frame.js'
 import { withOperateOptions } from '../options.js'
@@ -22,7 +22,7 @@ export function verifyCommand(terminal: Terminal, ended: (code: ExitCode) => voi
     )
     .option('--until <time>', 'events published before this time (default: now)', time)
     .option('--consumer <name>', 'only this consumer', tidy)
-    .option('--consumer-stack <name>', 'also look for consumers in this stack', tidy)
+    .option('--consumer-stack <name>', 'also look for consumers in this stack', stackArgument)
     .option('--resend', 'send each missing event to the consumer that missed it')
     .option('--dry-run', 'with --resend: show the plan and send nothing')
     .option('--yes', 'with --resend: do not ask for confirmation')
