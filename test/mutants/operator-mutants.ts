@@ -5,15 +5,15 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
     without: 'proof that the inbox would have recorded an event that `verify` calls missing',
     file: 'cli/commands/verify/verdict.ts',
-    text: 'whyInboxIsInconclusive(facts) ??',
+    text: 'if (inboxLimit !== undefined) return unknown(inboxLimit)',
     instead: '',
     killedBy: 'cli/test/commands/verify/verdict.unit.test.ts',
   },
   {
     without: "the wait for SQS's counts before `verify` calls an event missing",
     file: 'cli/commands/verify/consumer-reconciler.ts',
-    text: '<= now - MAX_TRANSIT_MS',
-    instead: '<= now',
+    text: 'startedAt - MAX_TRANSIT_MS',
+    instead: 'startedAt',
     killedBy: 'cli/test/commands/verify/consumer-reconciler.unit.test.ts',
   },
   {

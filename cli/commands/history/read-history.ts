@@ -28,7 +28,7 @@ import {
   versionText,
 } from '../shared/events/places.js'
 import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
-import { dropText, type Outcome } from '../shared/outcomes/outcome.js'
+import { describeDrop, type Outcome } from '../shared/outcomes/outcome.js'
 import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime } from '../text.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
@@ -60,7 +60,7 @@ export async function readHistory(
   )
   const { drops = [], skips = [] } = records ?? {}
   // Of several mentions of an event, the last one counts.
-  const mentions = [...leftovers(consumers, drops), ...archive.events, ...table.events]
+  const mentions = [...eventsWithoutRows(consumers, drops), ...archive.events, ...table.events]
   const distinct = [...new Map(mentions.map((event) => [event.eventId, event])).values()]
   const found = inHistoryOrder(distinct.filter((event) => isInRange(event, options)))
   if (found.length > options.limit)
@@ -72,14 +72,19 @@ export async function readHistory(
     await withDeployedPatterns(deployment, consumers, events, now),
     async (consumer) => {
       const { name } = consumer
-      const { outcomes, position, trail, unread } = await readOutcomes(clients, consumer, facts, options)
+      const { outcomes, position, positionHistory, unread } = await readOutcomes(
+        clients,
+        consumer,
+        facts,
+        options,
+      )
       for (const { part, error } of unread)
         gaps.add(
           `Cannot read the ${part === 'inbox' ? part : 'position'} of ${name}: ${whyUnseen(error, options)}.`,
         )
       return {
-        outcomes: outcomes.map((outcome) => shownOutcome(name, outcome)),
-        position: position && shownPosition(name, position, trail?.handled ?? []),
+        outcomes: outcomes.map((outcome) => toConsumerOutcome(name, outcome)),
+        position: position && shownPosition(name, position, positionHistory?.handled ?? []),
       }
     },
     { concurrency: CONCURRENT_CONSUMERS },
@@ -91,20 +96,20 @@ export async function readHistory(
     outbox: outbox.name,
     ...options.aggregate,
     events: events.map((event, place) =>
-      shown(
+      toHistoryEvent(
         event,
         restarts.has(event),
         answers.flatMap(({ outcomes }) => outcomes[place] ?? []),
       ),
     ),
     positions,
-    skips: skips.map(shownSkip).reverse(),
+    skips: skips.map(toHistorySkip).reverse(),
     complete: gaps.size === 0,
     gaps: [...gaps],
   }
 }
 
-/** Adds what it could not see to `gaps`. */
+/** Adds what cannot be read to `gaps`. */
 async function readConsumers(
   deployment: Deployment,
   options: AggregateSearch,
@@ -147,14 +152,17 @@ async function withDeployedPatterns(
   })
 }
 
-/** Dead letters and the records of drops outlive an event's row, so they may be all that tells of it. */
-function leftovers(consumers: readonly ConsumerEvidence[], drops: readonly DropRecord[]): FoundEvent[] {
+/** Dead letters and the records of drops outlive an event's row, so they may be its only trace. */
+function eventsWithoutRows(
+  consumers: readonly ConsumerEvidence[],
+  drops: readonly DropRecord[],
+): FoundEvent[] {
   const gone = { status: 'gone', note: 'its row was not found' } as const
   const ofDrops = drops.flatMap((drop): FoundEvent[] => {
     const { eventId, eventType, consumer } = drop
     if (eventId === null) return []
     const occurredAt = isoTime(eventTime(eventId) ?? Number.NaN)
-    const status = consumer === null ? ({ status: 'dropped', note: dropText(drop) } as const) : gone
+    const status = consumer === null ? ({ status: 'dropped', note: describeDrop(drop) } as const) : gone
     return [{ eventId, type: eventType ?? undefined, occurredAt, ...status }]
   })
   const ofLetters = consumers
@@ -183,7 +191,11 @@ export function expiryGaps(
   return [`Events up to version ${end} may be missing. ${why}`]
 }
 
-function shown(event: FoundEvent, startsAgain: boolean, consumers: readonly ConsumerOutcome[]): HistoryEvent {
+function toHistoryEvent(
+  event: FoundEvent,
+  startsAgain: boolean,
+  consumers: readonly ConsumerOutcome[],
+): HistoryEvent {
   const { eventId, type = null, occurredAt, status, note, detail, position } = event
   const id = metadataIn(detail)['correlationId']
   return {
@@ -200,7 +212,7 @@ function shown(event: FoundEvent, startsAgain: boolean, consumers: readonly Cons
   }
 }
 
-function shownOutcome(name: string, { kind, state, note }: Outcome): ConsumerOutcome {
+function toConsumerOutcome(name: string, { kind, state, note }: Outcome): ConsumerOutcome {
   return { name, state, ...(kind === 'ignored' && { isIgnored: true }), note }
 }
 
@@ -217,7 +229,7 @@ export function shownPosition(
   return { consumer, version, index, note }
 }
 
-function shownSkip({ consumer, skippedAt, skippedBy, to, isBack }: SkipRecord): HistorySkip {
+function toHistorySkip({ consumer, skippedAt, skippedBy, to, isBack }: SkipRecord): HistorySkip {
   const note = `${consumer} was moved ${isBack ? 'back' : 'on'} to version ${versionText(to)} at ${skippedAt} by ${skippedBy}.`
   return { consumer, skippedAt, skippedBy, to, isBack, note }
 }

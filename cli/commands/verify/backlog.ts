@@ -1,16 +1,44 @@
+// SQS cannot say which events a queue holds, and receiving them would use up their tries. So `verify` compares counts: if
+// 8 events are outstanding and 1 message waits, at least 7 events are lost.
+
 import type { Subscriber } from '../shared/aws/custom-bus.js'
 import { readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueUrl } from '../shared/aws/queues.js'
+import { plural } from '../text.js'
 import type { CheckedConsumer } from './checked-consumers.js'
 import type { VerifyContext } from './options.js'
-import type { Backlog } from './verdict.js'
+import type { UnknownReason } from './unknown-reasons.js'
 
 const MINUTE = 60_000
 /** How far CloudWatch's newest value can be behind. */
 const METRIC_LAG: number = 3 * MINUTE
 
+/** What is between the bus and the consumer's handler. */
+export interface Backlog {
+  /** Messages that wait, are in flight or are delayed. */
+  readonly queued: number
+  /** Messages that EventBridge could not deliver, and put into a dead-letter queue of its own. */
+  readonly undelivered: number
+  /** Whether a custom bus still has events for the consumer. The bus does not say how many. */
+  readonly isOnBus: boolean
+  readonly isPaused?: boolean
+}
+
+/** How many of the outstanding events are certainly lost. Each held event explains one of the queue's messages. */
+export function compareWithQueueDepth(outstanding: number, held: number, backlog: Backlog): number {
+  const { queued, undelivered, isOnBus } = backlog
+  return isOnBus ? 0 : Math.max(0, outstanding - Math.max(0, queued - held) - undelivered)
+}
+
+/** Says where the outstanding events may still be. */
+export function explainBacklog({ queued, undelivered, isOnBus, isPaused }: Backlog): UnknownReason {
+  if (isOnBus) return { code: 'subscriberBehind' }
+  if (undelivered > 0) return { code: 'undelivered', detail: plural(undelivered, 'message') }
+  return { code: isPaused ? 'paused' : 'queued', detail: `${plural(queued, 'message')} still to handle` }
+}
+
 /**
- * Counts in the order in which an event travels, so one that moves on meanwhile is still counted.
+ * Counts in the order in which an event travels, so an event that moves on meanwhile is still counted.
  *
  * @throws the SDK's error
  */

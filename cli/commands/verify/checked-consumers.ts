@@ -12,7 +12,7 @@ import type { VerifyContext, VerifyOptions } from './options.js'
 export interface CheckedConsumer {
   readonly subscription: Subscription
   readonly consumer: Consumer
-  /** Those that fill its queue from a custom bus. */
+  /** The subscribers that fill the consumer's queue from a custom bus. */
   readonly subscribers: readonly Subscriber[]
 }
 
@@ -28,7 +28,7 @@ export function describeFailure(error: unknown, options: VerifyOptions): string 
 
 /**
  * @param since the start of the range, in milliseconds since the epoch
- * @throws CliError when the outbox's own stack cannot be read, or `--consumer` names nobody; the SDK's error
+ * @throws CliError when the outbox's own stack cannot be read, or `--consumer` matches no consumer; the SDK's error
  */
 export async function findCheckedConsumers(
   { options, clock }: VerifyContext,

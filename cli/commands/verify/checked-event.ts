@@ -24,7 +24,7 @@ export function toCheckedEvent(row: PublishedEvent): CheckedEvent {
     mayBeForeign: row.mayBeForeign,
     status: 'published',
     position: positionIn(metadata),
-    // The judgement only asks whether the detail lacks its metadata.
+    // The verdict only asks whether the detail lacks its metadata.
     detail: metadata['eventId'] === undefined ? {} : undefined,
   }
 }
@@ -34,14 +34,14 @@ export function aggregateKey({ aggregateType, aggregateId }: Aggregate): string 
 }
 
 /** Oldest first. Writers' clocks differ, so the versions decide within an aggregate. */
-export function sortForSending<One extends { readonly event: CheckedEvent }>(some: readonly One[]): One[] {
+export function sortForSending<One extends { readonly event: CheckedEvent }>(items: readonly One[]): One[] {
   const histories = groupBy(
-    some.map(({ event }) => event),
+    items.map(({ event }) => event),
     aggregateKey,
   ).values()
   const ranks = new Map([...histories].flatMap(inHistoryOrder).map((event, rank) => [event, rank]))
   return sortWithinGroups(
-    [...some].sort((a, b) => compareTimes(a.event, b.event)),
+    [...items].sort((a, b) => compareTimes(a.event, b.event)),
     ({ event }) => aggregateKey(event),
     (a, b) => (ranks.get(a.event) ?? 0) - (ranks.get(b.event) ?? 0),
   )

@@ -1,200 +1,200 @@
-// One consumer's account: a count for each event that is decided, and a list of those that are still open.
+// Reconciles the published events with one consumer, in two phases.
+//
+// `addEvents` classifies each event once. Most verdicts are final, and are only counted. An event stays *open* if its
+// verdict can still change, above all if it is `outstanding`: expected, but without any trace at the consumer.
+//
+// `finish` polls for up to 90 seconds. Each round classifies the open events again, and compares the outstanding ones
+// with the consumer's backlog. Polling ends early when nothing is awaited, or when a loss is proven and the consumer has
+// stopped making progress. Outstanding events are then *missing* if the backlog is too small to contain them, and unknown
+// otherwise. They are also unknown if other code may have handled them without a record (`inbox-use.ts`).
 
 import type { Clock } from '../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { compareTimes } from '../shared/events/places.js'
-import type { Span } from '../shared/rows/retention-periods.js'
+import { type Backlog, compareWithQueueDepth, explainBacklog } from './backlog.js'
 import { sortForSending } from './checked-event.js'
 import type { ClassifiedEvent, ConsumerSnapshot, SubscribedEvent } from './consumer-snapshot.js'
 import type { InboxUse } from './inbox-use.js'
-import { type Backlog, compareWithQueueDepth, type Loss, wasDue } from './verdict.js'
-import { type ConsumerResult, type Counts, NO_EVENTS } from './verification.js'
+import { Tally } from './tally.js'
+import type { UnknownCode } from './unknown-reasons.js'
+import { wasDue } from './verdict.js'
 
-/** By this age, an event has crossed the bus and shows in SQS's counts. It is also the longest wait. Milliseconds. */
+/** By this age, an event has crossed the bus and shows in SQS's counts. Polling takes no longer either. */
 export const MAX_TRANSIT_MS: number = COUNT_LAG + 20_000
-const FIRST_PAUSE = 1_000
-const LONGEST_PAUSE = 15_000
+const FIRST_PAUSE_MS = 1_000
+const LONGEST_PAUSE_MS = 15_000
 
 /** The most open events to remember. */
 export const MAX_OPEN = 50_000
-const TOO_MANY = `one run follows up only the oldest ${MAX_OPEN} that are not handled`
-export const OLD_CODE =
-  'a version of its function recorded nothing, and may have handled them without `createConsumer`'
-export const OTHER_READER =
-  'messages left its queue without reaching `createConsumer`, so other code may have handled them'
-const ONLY_COPIES =
-  'it holds more events than its queue has messages, so some will run only if their gap is filled soon'
-
-/** Events per call, and calls at a time. */
 export const BATCH_SIZE = 100
 export const CONCURRENT_BATCHES = 8
-const MAX_NAMED = 20
 
-/** How an account reads its consumer. */
-export interface Reader {
-  readonly snapshot: () => Pick<ConsumerSnapshot, 'classify'>
+const TEMPORARY_REASONS: readonly UnknownCode[] = ['effectRunning', 'deadLettersUnread']
+
+type Snapshot = Pick<ConsumerSnapshot, 'classify'>
+
+export interface ConsumerReader {
+  readonly snapshot: () => Snapshot
   readonly backlog: () => Promise<Backlog>
   readonly inboxUse: Pick<InboxUse, 'addRecord' | 'recordingSince' | 'soleReaderSince'>
 }
 
-export interface ReconcileResult extends Omit<ConsumerResult, 'name' | 'error' | 'missing'> {
+interface Loss {
   readonly missing: readonly ClassifiedEvent[]
-  /** When the first and the last event that other code may have taken were published. */
-  readonly taken?: Span
+  /** The rest of `missing` may still be queued. */
+  readonly lostAtLeast: number
 }
 
-interface Weight {
-  readonly outstanding: number
-  readonly loss: Loss
-  /** Whether the queue is too short to have the held events. A held copy outlives its message. */
-  readonly lacksHeld: boolean
+export interface ReconcileResult extends Loss {
+  readonly tally: Tally
 }
 
-/** Its methods throw what the reader throws. */
+interface Round {
+  readonly startedAt: number
+  readonly backlog: Backlog
+}
+
+/** The methods throw what the reader throws. */
 export class ConsumerReconciler {
-  readonly #reader: Reader
-  readonly #firstLook: Pick<ConsumerSnapshot, 'classify'>
-  readonly #counts: Counts = { ...NO_EVENTS }
-  readonly #unknown: Map<string, { reason: string; events: number; eventIds: string[] }> = new Map()
+  readonly #reader: ConsumerReader
+  readonly #firstSnapshot: Snapshot
+  readonly #tally: Tally = new Tally()
   readonly #open: ClassifiedEvent[] = []
-  #withFormerEffects = 0
-  #taken?: Span
 
-  constructor(reader: Reader) {
+  constructor(reader: ConsumerReader) {
     this.#reader = reader
-    this.#firstLook = reader.snapshot()
+    this.#firstSnapshot = reader.snapshot()
   }
 
   async addEvents(events: readonly SubscribedEvent[]): Promise<void> {
-    await this.#classify(events, this.#firstLook)
+    await this.#classify(events, this.#firstSnapshot)
     // The margin saves a sort for each page.
     if (this.#open.length > MAX_OPEN * 1.2) this.#keepOldest()
   }
 
-  /** Looks at the open events again until each is handled or lost, or the time is up. */
   async finish(clock: Clock, onWait: (events: number) => void): Promise<ReconcileResult> {
-    const { inboxUse } = this.#reader
-    const deadline = clock.now() + MAX_TRANSIT_MS
     this.#keepOldest()
-    for (let pause = FIRST_PAUSE; this.#open.length > 0; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
-      const [before, startedAt] = [this.#awaited(), clock.now()]
-      const backlog = await this.#lookAgain()
-      // These doubts come last, because any other event's record can remove them.
-      await this.#doubtOlder((oldest) => inboxUse.recordingSince(oldest), OLD_CODE)
-      const { loss, outstanding } = this.#weigh(backlog, startedAt)
-      const awaited = this.#awaited()
-      // While the consumer still works some of them off, waiting makes the list more exact.
-      const isDecided = 'atLeast' in loss && outstanding === awaited && awaited === before
-      if (isDecided || awaited === 0 || startedAt >= deadline) {
-        // The metrics are approximate, so they may only withdraw a loss, and never fail a healthy consumer.
-        if ('atLeast' in loss)
-          await this.#doubtOlder((oldest) => inboxUse.soleReaderSince(oldest), OTHER_READER)
-        return this.#balance(this.#weigh(backlog, startedAt))
-      }
+    if (this.#open.length === 0) return { tally: this.#tally, missing: [], lostAtLeast: 0 }
+    const round = await this.#poll(clock, onWait)
+    // The metrics are approximate, so they may only withdraw a loss, and never fail a healthy consumer.
+    if (this.#findLoss(round).lostAtLeast > 0)
+      this.#markUnknownBefore(
+        await this.#reader.inboxUse.soleReaderSince(this.#oldestOutstanding()),
+        'otherReader',
+      )
+    return this.#conclude(round)
+  }
+
+  /** Returns the last round. */
+  async #poll(clock: Clock, onWait: (events: number) => void): Promise<Round> {
+    const deadline = clock.now() + MAX_TRANSIT_MS
+    for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
+      const awaitedBefore = this.#countAwaited()
+      const round = await this.#runRound(clock.now())
+      const awaited = this.#countAwaited()
+      // While the consumer still handles some of the events, or some are too new, waiting makes the list more exact.
+      const isStable = awaited === awaitedBefore && awaited === this.#countPastTransit('outstanding', round)
+      const isProven = isStable && this.#findLoss(round).lostAtLeast > 0
+      if (isProven || awaited === 0 || round.startedAt >= deadline) return round
       onWait(awaited)
       await clock.sleep(Math.max(0, Math.min(pause, deadline - clock.now())))
     }
-    return this.#balance({ loss: { atLeast: 0 }, lacksHeld: false })
   }
 
-  /** A handled event leaves the queue, and a redriven one enters it. So this counts before and after, and takes the higher. */
-  async #lookAgain(): Promise<Backlog> {
+  async #runRound(startedAt: number): Promise<Round> {
     const before = await this.#reader.backlog()
     await this.#classify(this.#open.splice(0), this.#reader.snapshot())
     const after = await this.#reader.backlog()
-    return { ...before, queued: Math.max(before.queued, after.queued) }
+    // This comes last, because any event's record can show that the function uses its inbox.
+    this.#markUnknownBefore(
+      await this.#reader.inboxUse.recordingSince(this.#oldestOutstanding()),
+      'noRecords',
+    )
+    // Meanwhile, a handled event may have left the queue, or a redriven one entered it. The higher count covers both.
+    return { startedAt, backlog: { ...before, queued: Math.max(before.queued, after.queued) } }
   }
 
-  async #classify(
-    events: readonly SubscribedEvent[],
-    look: Pick<ConsumerSnapshot, 'classify'>,
-  ): Promise<void> {
-    const judgeBatch = async (batch: SubscribedEvent[]): Promise<void> => {
-      for (const one of await look.classify(batch))
-        if (isOpen(one)) this.#open.push(one)
-        else this.#count(one)
+  async #classify(events: readonly SubscribedEvent[], snapshot: Snapshot): Promise<void> {
+    const classifyBatch = async (batch: SubscribedEvent[]): Promise<void> => {
+      for (const classified of await snapshot.classify(batch))
+        if (staysOpen(classified)) this.#open.push(classified)
+        else this.#count(classified)
     }
-    await mapConcurrently(chunk(events, BATCH_SIZE), judgeBatch, { concurrency: CONCURRENT_BATCHES })
+    await mapConcurrently(chunk(events, BATCH_SIZE), classifyBatch, { concurrency: CONCURRENT_BATCHES })
   }
 
-  /** Gives up on the outstanding events that were published before the inbox can be trusted. */
-  async #doubtOlder(trustedSince: (oldest: number) => Promise<number>, reason: string): Promise<void> {
-    const isOutstanding = ({ verdict }: ClassifiedEvent): boolean => verdict.kind === 'outstanding'
-    const oldest = this.#open
-      .filter(isOutstanding)
-      .reduce((min, { event }) => Math.min(min, event.publishedAt), Number.POSITIVE_INFINITY)
-    const since = await trustedSince(oldest)
-    for (const one of this.#open.splice(0))
-      if (isOutstanding(one) && one.event.publishedAt < since) this.#doubt(one, reason)
-      else this.#open.push(one)
+  /** Counts cannot say which of the outstanding events are lost, so all of them are listed. */
+  #findLoss(round: Round): Loss {
+    const lostAtLeast = compareWithQueueDepth(
+      this.#countPastTransit('outstanding', round),
+      this.#countPastTransit('held', round),
+      round.backlog,
+    )
+    return { lostAtLeast, missing: lostAtLeast > 0 ? this.#open.filter(isOutstanding) : [] }
   }
 
-  /** Compares the open events with the backlog. The newest are left out, because SQS may not count them yet. */
-  #weigh(backlog: Backlog, now: number): Weight {
-    const settled = this.#open.filter(({ event }) => event.publishedAt <= now - MAX_TRANSIT_MS)
-    const outstanding = settled.filter(({ verdict }) => verdict.kind === 'outstanding').length
-    const held = settled.filter(({ verdict }) => verdict.kind === 'held').length
-    return {
-      outstanding,
-      loss: compareWithQueueDepth(outstanding, held, backlog),
-      lacksHeld: held > backlog.queued,
+  /** Gives each open event its final verdict. */
+  #conclude(round: Round): ReconcileResult {
+    const { missing, lostAtLeast } = this.#findLoss(round)
+    const lost = new Set(missing)
+    // A held copy outlives its message, for example after a purge.
+    const lacksHeldMessages = this.#countPastTransit('held', round) > round.backlog.queued
+    for (const open of this.#open) {
+      if (lost.has(open)) this.#tally.counts.missing += 1
+      else if (isOutstanding(open)) this.#tally.markUnknown(open.event, explainBacklog(round.backlog))
+      else if (open.verdict.kind === 'held' && lacksHeldMessages)
+        this.#tally.markUnknown(open.event, { code: 'heldWithoutMessage' })
+      else this.#count(open)
     }
+    return { tally: this.#tally, missing: sortForSending(missing), lostAtLeast }
   }
 
-  #awaited(): number {
-    return this.#open.filter(({ verdict }) => verdict.kind !== 'held').length
+  /** Closes the outstanding events that were published before this time. */
+  #markUnknownBefore(time: number, code: UnknownCode): void {
+    for (const open of this.#open.splice(0))
+      if (isOutstanding(open) && open.event.publishedAt < time) this.#tally.markUnknown(open.event, { code })
+      else this.#open.push(open)
   }
 
   #keepOldest(): void {
     this.#open.sort((a, b) => compareTimes(a.event, b.event))
-    for (const one of this.#open.splice(MAX_OPEN)) this.#count(one)
+    for (const surplus of this.#open.splice(MAX_OPEN))
+      if (isOutstanding(surplus)) this.#tally.markUnknown(surplus.event, { code: 'tooMany' })
+      else this.#count(surplus)
   }
 
-  #balance({ loss, lacksHeld }: Omit<Weight, 'outstanding'>): ReconcileResult {
-    const missing: ClassifiedEvent[] = []
-    for (const one of this.#open) {
-      const { kind } = one.verdict
-      if (kind === 'held' && lacksHeld) this.#doubt(one, ONLY_COPIES)
-      else if (kind !== 'outstanding') this.#count(one)
-      else if ('doubt' in loss) this.#doubt(one, loss.doubt)
-      else missing.push(one)
-    }
-    return {
-      counts: { ...this.#counts, missing: missing.length },
-      missing: sortForSending(missing),
-      lostAtLeast: 'doubt' in loss ? 0 : loss.atLeast,
-      unknown: [...this.#unknown.values()],
-      withFormerEffects: this.#withFormerEffects,
-      taken: this.#taken,
-    }
-  }
-
-  /** Ends the follow-up of an event. */
-  #count(one: ClassifiedEvent): void {
-    const { event, record, verdict } = one
+  #count({ event, record, verdict }: ClassifiedEvent): void {
     this.#reader.inboxUse.addRecord(event.publishedAt, record)
-    if (record.kind === 'handled' && record.isOfFormerEffects) this.#withFormerEffects += 1
-    if (verdict.kind === 'unknown') this.#doubt(one, verdict.reason)
-    else if (verdict.kind === 'outstanding') this.#doubt(one, TOO_MANY)
-    else this.#counts[verdict.kind] += 1
+    if (record.kind === 'handled' && record.isOfFormerEffects) this.#tally.withFormerEffects += 1
+    if (verdict.kind === 'unknown') this.#tally.markUnknown(event, verdict.reason)
+    else if (verdict.kind !== 'outstanding') this.#tally.counts[verdict.kind] += 1
   }
 
-  #doubt({ event }: ClassifiedEvent, reason: string): void {
-    this.#counts.unknown += 1
-    if (reason === OTHER_READER) {
-      const { from = event.publishedAt, to = event.publishedAt } = this.#taken ?? {}
-      this.#taken = { from: Math.min(from, event.publishedAt), to: Math.max(to, event.publishedAt) }
-    }
-    const group = this.#unknown.get(reason) ?? { reason, events: 0, eventIds: [] }
-    this.#unknown.set(reason, group)
-    group.events += 1
-    if (group.eventIds.length < MAX_NAMED) group.eventIds.push(event.eventId)
+  #oldestOutstanding(): number {
+    return this.#open
+      .filter(isOutstanding)
+      .reduce((oldest, { event }) => Math.min(oldest, event.publishedAt), Number.POSITIVE_INFINITY)
+  }
+
+  /** Leaves out the newest events, because SQS may not count their messages yet. */
+  #countPastTransit(kind: 'outstanding' | 'held', { startedAt }: Round): number {
+    const newest = startedAt - MAX_TRANSIT_MS
+    return this.#open.filter(({ event, verdict }) => verdict.kind === kind && event.publishedAt <= newest)
+      .length
+  }
+
+  #countAwaited(): number {
+    return this.#open.filter(({ verdict }) => verdict.kind !== 'held').length
   }
 }
 
+function isOutstanding({ verdict }: ClassifiedEvent): boolean {
+  return verdict.kind === 'outstanding'
+}
+
 /** A held event is accounted for, but stays open because it explains a message in the queue. */
-function isOpen({ expectation, verdict }: ClassifiedEvent): boolean {
-  if (verdict.kind === 'unknown') return verdict.mayChange === true
+function staysOpen({ expectation, verdict }: ClassifiedEvent): boolean {
+  if (verdict.kind === 'unknown') return TEMPORARY_REASONS.includes(verdict.reason.code)
   return verdict.kind === 'outstanding' || (verdict.kind === 'held' && wasDue(expectation))
 }

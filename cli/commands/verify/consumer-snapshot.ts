@@ -27,32 +27,30 @@ export interface ClassifiedEvent extends SubscribedEvent {
   readonly verdict: Verdict
 }
 
-type Mentions = (
+/** Looks up an event's dead letter, drop and skips. */
+type FindTraces = (
   event: CheckedEvent,
-) => Pick<VerdictFacts, 'consumer' | 'drops' | 'skips' | 'deadLetterRetentionSeconds'>
+) => Pick<VerdictFacts, 'letter' | 'drop' | 'skips' | 'deadLetterGap' | 'deadLetterRetentionSeconds'>
 
-/** The expectation has already decided whether the event is meant for the consumer. */
-const ANY_EVENT: readonly unknown[] = [{}]
-
-/** One look at a consumer. It reads the dead letters, drops and skips once, and only if the inbox lacks an event. */
+/** A snapshot reads the consumer's dead letters, drops and skips once, and only if the inbox lacks an event. */
 export class ConsumerSnapshot {
   readonly #context: VerifyContext
   readonly #consumer: CheckedConsumer['consumer']
-  readonly #mentions: () => Promise<Mentions>
+  readonly #traces: () => Promise<FindTraces>
 
   constructor(context: VerifyContext, { consumer }: CheckedConsumer, records: () => Promise<Records>) {
     this.#context = context
     this.#consumer = consumer
-    this.#mentions = once(() => this.#readMentions(records))
+    this.#traces = once(() => this.#readTraces(records))
   }
 
   /** Returns the events in the same order. @throws CliError, the SDK's error */
   async classify(batch: readonly SubscribedEvent[]): Promise<ClassifiedEvent[]> {
     const records = await this.#readInbox(batch)
-    const rest = await this.#explain(batch.filter((_, at) => records[at]?.kind !== 'handled'))
+    const unhandled = await this.#classifyUnhandled(batch.filter((_, at) => records[at]?.kind !== 'handled'))
     return batch.map(
       (one, at) =>
-        rest.get(one) ?? {
+        unhandled.get(one) ?? {
           event: one.event,
           expectation: one.expectation,
           record: records[at] as InboxRecord,
@@ -61,10 +59,12 @@ export class ConsumerSnapshot {
     )
   }
 
-  /** It reads the inbox again at the end, because an event can leave any of the other places for it meanwhile. */
-  async #explain(batch: readonly SubscribedEvent[]): Promise<Map<SubscribedEvent, ClassifiedEvent>> {
+  /** Reads the inbox again at the end, because a dead or held event may be handled meanwhile. */
+  async #classifyUnhandled(
+    batch: readonly SubscribedEvent[],
+  ): Promise<Map<SubscribedEvent, ClassifiedEvent>> {
     if (batch.length === 0) return new Map()
-    const mentionsOf = await this.#mentions()
+    const findTraces = await this.#traces()
     const progress = await this.#readProgress(batch.map(({ event }) => event))
     const records = await this.#readInbox(batch)
     const now = this.#context.clock.now()
@@ -72,7 +72,7 @@ export class ConsumerSnapshot {
       batch.map((one, at) => {
         const { event, expectation } = one
         const record = records[at] as InboxRecord
-        const facts = { ...mentionsOf(event), progress: progress.get(event) ?? { heldIds: [] }, now }
+        const facts = { ...findTraces(event), progress: progress.get(event), consumer: this.#consumer, now }
         return [
           one,
           { event, expectation, record, verdict: classifyEvent({ ...facts, event, expectation, record }) },
@@ -106,18 +106,18 @@ export class ConsumerSnapshot {
     )
   }
 
-  async #readMentions(readRecords: () => Promise<Records>): Promise<Mentions> {
+  async #readTraces(readRecords: () => Promise<Records>): Promise<FindTraces> {
     const { clients, options, clock } = this.#context
-    const { name, inbox, hasHold, deadLetterQueueUrl } = this.#consumer
+    const { name, deadLetterQueueUrl } = this.#consumer
     const source = new DeadLetters(clients, this.#consumer, options, clock)
     const survey = await source.survey().finally(() => source.close())
-    // Letters that are only out of sight leave a doubt. Any other gap means that a call failed.
+    // Letters that are only out of sight make events unknown. Any other gap means that a call failed.
     const failure = survey.unseen > 0 ? survey.bucketGap : survey.gaps[0]
-    if (failure !== undefined) throw new CliError(`its dead letters are unknown: ${failure}`)
+    if (failure !== undefined) throw new CliError(`cannot read the dead letters: ${failure}`)
     // The queue keeps a letter no longer than `keepDeadLettersFor`, which itself is not readable.
     const queue = await queueAttributes(clients, Promise.resolve(deadLetterQueueUrl))
     const deadLetterRetentionSeconds = Number(queue?.['MessageRetentionPeriod'] ?? 0)
-    // These come after the letters, so a letter that is dropped meanwhile is in one of them.
+    // Drops are read after the letters, so a letter that is dropped meanwhile is seen in one of the two.
     const records = await readRecords()
 
     const isOwn = ({ consumer }: { readonly consumer: string | null }): boolean => consumer === name
@@ -127,18 +127,10 @@ export class ConsumerSnapshot {
     )
     const drops = groupBy(records.drops.filter(isOwn), ({ eventId }) => eventId)
     const skips = groupBy(records.skips.filter(isOwn), aggregateKey)
-    const evidence = {
-      name,
-      inbox,
-      hasHold,
-      patterns: ANY_EVENT,
-      letterGaps: survey.gaps,
-      queued: 0,
-      undelivered: 0,
-    }
     return (event) => ({
-      consumer: { ...evidence, letters: letters.get(event.eventId) ?? [] },
-      drops: drops.get(event.eventId) ?? [],
+      letter: letters.get(event.eventId)?.at(-1),
+      drop: drops.get(event.eventId)?.[0],
+      deadLetterGap: survey.gaps[0],
       skips: skips.get(aggregateKey(event)) ?? [],
       deadLetterRetentionSeconds,
     })

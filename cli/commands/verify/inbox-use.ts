@@ -1,5 +1,11 @@
-// A missing record proves a loss only if the function writes records. A stack cannot show that: an app that keeps its own
-// queue changes the handler later, a rollback brings old code back, and a handler may not give `createConsumer` everything.
+// A missing inbox record proves a loss only if the function writes records. A stack cannot show that: an app that keeps
+// its own queue changes the handler later, a rollback brings old code back, and a handler may bypass `createConsumer`.
+//
+// So this file checks each deployed version of the function, from the newest back, and stops at the first suspect one.
+// Only events that were published after that version can be missing. A version is suspect in two cases:
+//
+// - It wrote no record, and its deployment or SQS's metrics suggest other code (`recordingSince`).
+// - It wrote records, but more messages left the queue than `createConsumer` reported (`soleReaderSince`).
 
 import type { StackDeployment } from '../shared/deployment/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
@@ -10,12 +16,12 @@ const FOREVER = Number.POSITIVE_INFINITY
 
 /** When one version of the function ran alone. */
 interface Version extends Span {
-  /** The publication of the newest event that it has recorded. */
+  /** When the newest event that this version recorded was published. */
   lastRecorded?: number
 }
 
-interface Signs {
-  /** Whether the function's deployment gives reason for doubt. */
+interface BypassEvidence {
+  /** Whether the function's deployment suggests code other than `createConsumer`. */
   readonly mayBypass: boolean
   readonly readQueueMetrics: (span: Span) => Promise<QueueMetrics>
 }
@@ -24,18 +30,18 @@ interface Signs {
 export class InboxUse {
   /** Newest first. */
   readonly #versions: Version[]
-  readonly #signs: Signs
+  readonly #evidence: BypassEvidence
 
-  /** @param deployments those that changed the function, newest first */
-  constructor(deployments: readonly StackDeployment[], signs: Signs) {
-    this.#signs = signs
+  /** @param deployments the deployments that changed the function, newest first */
+  constructor(deployments: readonly StackDeployment[], evidence: BypassEvidence) {
+    this.#evidence = evidence
     this.#versions = deployments.map(({ endedAt = FOREVER }, at) => ({
       from: endedAt,
       to: deployments[at - 1]?.startedAt ?? FOREVER,
     }))
   }
 
-  /** A record speaks for a version only if its event was both published and handled under it. */
+  /** A record counts for a version only if its event was both published and handled under that version. */
   addRecord(publishedAt: number, record: InboxRecord): void {
     if (record.kind !== 'handled') return
     const handledBy = record.before ?? Date.parse(record.at ?? '')
@@ -49,7 +55,7 @@ export class InboxUse {
    * @param oldest the earliest publication that matters
    */
   recordingSince(oldest: number): Promise<number> {
-    const { mayBypass, readQueueMetrics } = this.#signs
+    const { mayBypass, readQueueMetrics } = this.#evidence
     // SQS's metrics can be minutes late, so they don't clear a function that its deployment already puts in doubt.
     return this.#trustedSince(
       oldest,
@@ -62,17 +68,17 @@ export class InboxUse {
   soleReaderSince(oldest: number): Promise<number> {
     return this.#trustedSince(oldest, async ({ from, to, lastRecorded }) => {
       if (lastRecorded === undefined) return false
-      // This span has a record. If it has no report, the metrics are switched off, and show nothing.
-      const found = await this.#signs.readQueueMetrics({ from: Math.min(from, lastRecorded), to })
+      // This span has a record. So if it has no report, the metrics are switched off.
+      const found = await this.#evidence.readQueueMetrics({ from: Math.min(from, lastRecorded), to })
       return found.hasReports && found.hasUnreported
     })
   }
 
-  /** An event can wait in the queue, so every version since its publication must be free of doubt. */
-  async #trustedSince(oldest: number, isInDoubt: (version: Version) => Promise<boolean>): Promise<number> {
+  /** An event can wait in the queue, so no version since its publication may be suspect. */
+  async #trustedSince(oldest: number, isSuspect: (version: Version) => Promise<boolean>): Promise<number> {
     let since = FOREVER
     for (const version of this.#versions) {
-      if (since <= oldest || (await isInDoubt({ ...version, from: Math.max(version.from, oldest) }))) break
+      if (since <= oldest || (await isSuspect({ ...version, from: Math.max(version.from, oldest) }))) break
       since = version.from
     }
     return since

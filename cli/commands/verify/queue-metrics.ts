@@ -1,4 +1,7 @@
-// `createConsumer` reports every message in a metric. So if one leaves the queue without a report, other code took it.
+// Detects other code that takes a consumer's messages.
+//
+// `createConsumer` reports every message in a metric, and SQS counts every receive and deletion. This file matches the two
+// minute by minute. If both receives and deletions are left over, some messages never reached `createConsumer`.
 
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { type Datapoint, ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'

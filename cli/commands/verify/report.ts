@@ -1,11 +1,10 @@
 import type { Printer, Report } from '../operation.js'
-import { outboxCommand } from '../printed-command.js'
-import { DOUBTS } from '../shared/deployment/expected-delivery.js'
-import { plural, printable, shellWord, textTable } from '../text.js'
-import { OLD_CODE, OTHER_READER } from './consumer-reconciler.js'
+import { plural, printable, textTable } from '../text.js'
+import { replayCommand } from './consumer-result.js'
+import type { ReconciledConsumer } from './reconciler.js'
 import type { Resent } from './resend.js'
 import type { ConsumerResult, Counts, Verification } from './verification.js'
-import type { Findings, Missed } from './verify.js'
+import type { Findings } from './verify.js'
 
 /** The text lists this many missing events of each consumer. */
 const MAX_LISTED = 50
@@ -124,11 +123,13 @@ function unknownLines({ name, unknown }: ConsumerResult): string[] {
 /** The replay takes the whole range, so it also sends the events that were handled without a record in this inbox. */
 function earlierLines({ name, counts, unknown }: ConsumerResult, since: string, until: string): string[] {
   if (counts.earlier === 0) return []
-  const mayRepeat = unknown.some(({ reason }) => [DOUBTS.inbox, OLD_CODE, OTHER_READER].includes(reason))
+  const mayRepeat = unknown.some(
+    ({ code }) => code === 'inboxChanged' || code === 'noRecords' || code === 'otherReader',
+  )
   return [
     mayRepeat
       ? `${name}: a replay of this range could repeat its unknown events. Narrow it with --type or --since.`
-      : outboxCommand(`replay --to ${shellWord(name)} --subscribed --since ${since} --until ${until}`),
+      : replayCommand(name, { from: Date.parse(since), to: Date.parse(until) - 1 }),
   ]
 }
 
@@ -148,17 +149,19 @@ const RECORDS_ONLY: string =
   'Only the inbox was checked. If you have restored it from a backup, an effect such as an email can happen again.'
 
 const NO_RECORDS: string =
-  '  WARNING: its inbox has no event of this range. If its function does not use `createConsumer`, it may have handled them all, and this repeats their effects.'
+  '  WARNING: the inbox has no event of this range. If the function does not use `createConsumer`, it may have handled them all, and this repeats their effects.'
 
-function planLines({ checked: { consumer }, events, hasRecords }: Missed): string[] {
-  const late = events.filter(({ verdict }) => verdict.kind === 'outstanding' && verdict.isOvertaken).length
+function planLines({ consumer, missing, tally }: ReconciledConsumer): string[] {
+  const late = missing.filter(({ verdict }) => verdict.kind === 'outstanding' && verdict.isOvertaken).length
   return [
-    `This sends ${plural(events.length, 'event')} to the queue of ${consumer.name}, oldest first.`,
-    ...(hasRecords ? [] : [NO_RECORDS]),
+    `This sends ${plural(missing.length, 'event')} to the queue of ${consumer.name}, oldest first.`,
+    ...(tally.counts.handled > 0 ? [] : [NO_RECORDS]),
     ...(late === 0
       ? []
-      : [`  It has moved past ${late} of them, so its handler gets those with the order \`old\`.`]),
-    ...(consumer.isFifo ? ['  It may have handled later events of the same aggregates already.'] : []),
+      : [`  The consumer has moved past ${late} of them, so its handler gets those with the order \`old\`.`]),
+    ...(consumer.isFifo
+      ? ['  The consumer may have handled later events of the same aggregates already.']
+      : []),
   ]
 }
 

@@ -1,4 +1,4 @@
-// Sends the missing events to the consumers that missed them. It keeps no position: the next run finds what is left.
+// Sends the missing events to the consumers that missed them. A resend stores no position: the next run finds what is left.
 
 import { SQSClient } from '@aws-sdk/client-sqs'
 import { uuidv7 } from 'uuidv7'
@@ -27,8 +27,10 @@ import { describeFailure } from './checked-consumers.js'
 import { BATCH_SIZE } from './consumer-reconciler.js'
 import { ConsumerSnapshot } from './consumer-snapshot.js'
 import type { VerifyContext } from './options.js'
+import type { ReconciledConsumer } from './reconciler.js'
+import { describeReason } from './unknown-reasons.js'
 import type { Verification } from './verification.js'
-import { type Findings, type Missed, verify } from './verify.js'
+import { type Findings, verify } from './verify.js'
 
 /** Events per second, as for a replay. */
 const RATE = 100
@@ -36,14 +38,14 @@ const RATE = 100
 /** What happened to one consumer's missing events. */
 export interface Resent {
   readonly consumer: string
-  /** The ID of its record, which `outbox replay --history` lists. Null if it did not begin. */
+  /** The ID of the resend's record, which `outbox replay --history` lists. Null if nothing began. */
   readonly id: string | null
   readonly state: ReplayState
   readonly sent: number
   readonly failed: number
   /** Events that arrived or were dropped after the check, or whose row is gone. */
   readonly leftOut: number
-  /** Why it stopped. */
+  /** Why the resend stopped. */
   readonly reason: string | null
 }
 
@@ -60,14 +62,14 @@ export function resend(context: VerifyContext): Operation<Findings, Resent[]> {
 
 class Resend {
   readonly #context: VerifyContext
-  readonly #missed: Missed
+  readonly #missed: ReconciledConsumer
   readonly #feedback: Feedback
   readonly #records: ReplayRecords
   readonly #failed: FailedEvent[] = []
   #record?: ReplayRecord
   #leftOut = 0
 
-  constructor(context: VerifyContext, missed: Missed, feedback: Feedback) {
+  constructor(context: VerifyContext, missed: ReconciledConsumer, feedback: Feedback) {
     const { tableName, keys, name: outboxName } = context.outbox
     this.#context = context
     this.#missed = missed
@@ -75,7 +77,7 @@ class Resend {
     this.#records = new ReplayRecords({ client: context.clients.documents, tableName, keys, outboxName })
   }
 
-  /** It never throws, so one consumer's failure does not hold up the others. */
+  /** Never throws, so one consumer's failure does not hold up the others. */
   async run(range: Pick<Verification, 'since' | 'until'>): Promise<Resent> {
     if (this.#feedback.isInterrupted()) return this.#result('interrupted')
     try {
@@ -93,7 +95,7 @@ class Resend {
   /** The record comes first, so nothing is sent without one. */
   async #begin({ since, until }: Pick<Verification, 'since' | 'until'>): Promise<ReplayRecord> {
     const { clients, outbox, clock } = this.#context
-    const { consumer, subscription } = this.#missed.checked
+    const { consumer, subscription } = this.#missed
     const now = new Date(clock.now()).toISOString()
     const record: ReplayRecord = {
       id: uuidv7(),
@@ -122,10 +124,7 @@ class Resend {
   /** The events are not marked as a replay, because this is their first delivery. A consumer may ignore replays. */
   async #send({ id, plan: { eventBusArn } }: ReplayRecord): ReturnType<ReplayRun['run']> {
     const { clients, clock } = this.#context
-    const {
-      checked: { consumer },
-      events,
-    } = this.#missed
+    const { consumer, missing } = this.#missed
     const { note, progress, isInterrupted } = this.#feedback
     const queue = await describeQueue(clients, consumer.queueUrl)
     // The run retries only the failed entries. The SDK would send accepted ones again too.
@@ -135,7 +134,7 @@ class Resend {
       if (this.#failed.length < MAX_FAILED_NAMED) this.#failed.push(failed)
     }
     const run = new ReplayRun({
-      source: { read: () => this.#stillMissing() },
+      source: { read: () => this.#readStillMissing() },
       filters: {},
       target: queueTarget({ client, ...queue, eventBusArn, resendId: id }),
       pace: new PublishPace(clock, RATE),
@@ -146,7 +145,7 @@ class Resend {
       skipFailing: true,
       isInterrupted,
       checkpoint: (done) => {
-        progress(() => `Sent ${done.sent} of ${events.length} to ${consumer.name}`)
+        progress(() => `Sent ${done.sent} of ${missing.length} to ${consumer.name}`)
         return this.#save({ progress: done })
       },
       onFailed,
@@ -158,13 +157,13 @@ class Resend {
   }
 
   /** The user may have thought about the plan for a while. So each event is classified again, and its row is read last. */
-  async *#stillMissing(): AsyncGenerator<SourceItem, void, undefined> {
+  async *#readStillMissing(): AsyncGenerator<SourceItem, void, undefined> {
     const { clients, outbox } = this.#context
-    const look = new ConsumerSnapshot(this.#context, this.#missed.checked, () =>
+    const snapshot = new ConsumerSnapshot(this.#context, this.#missed, () =>
       readOrScanRecords(clients, outbox),
     )
-    for (const batch of chunk(this.#missed.events, BATCH_SIZE)) {
-      const classified = await look.classify(batch)
+    for (const batch of chunk(this.#missed.missing, BATCH_SIZE)) {
+      const classified = await snapshot.classify(batch)
       const keys = classified.map(({ event }) => rowKey(event, outbox.keys))
       const rows = await getItems(
         clients,
@@ -174,7 +173,9 @@ class Resend {
       for (const [at, { event, record, verdict }] of classified.entries()) {
         // Leaving out an event that may still be missing would be a false success, and could break the order.
         if (verdict.kind === 'unknown' && record.kind === 'absent')
-          throw new CliError(`cannot tell any more whether ${event.eventId} is missing: ${verdict.reason}`)
+          throw new CliError(
+            `cannot tell any more whether ${event.eventId} is missing: ${describeReason(verdict.reason)}`,
+          )
         if (verdict.kind === 'outstanding' && keys[at] && rows[at])
           yield rowItem(keys[at], rows[at], event.eventId)
         else this.#leftOut += 1
@@ -192,7 +193,7 @@ class Resend {
   #result(state: ReplayState, reason?: string): Resent {
     const { sent, failed, malformed, unpublished } = this.#record?.progress ?? NO_PROGRESS
     return {
-      consumer: this.#missed.checked.consumer.name,
+      consumer: this.#missed.consumer.name,
       id: this.#record?.id ?? null,
       state,
       sent,

@@ -1,93 +1,74 @@
-// The judgement. An event is missing only if there is proof that the consumer wanted it, that its inbox would have
-// recorded it, and that it is not on its way. This file reads nothing, and knows no cause.
+// Classifies one event for one consumer. This file reads nothing.
+//
+// An event is accounted for if the consumer has a trace of it, an operator skipped it, or the consumer has no handler
+// for it. Without a trace, the event is `outstanding`, but only if its delivery was expected and a trace would still
+// exist. Everything else is `unknown`. `backlog.ts` then decides whether outstanding events are queued or lost.
 
-import { inlineCommand } from '../printed-command.js'
-import { DOUBTS, type Expectation } from '../shared/deployment/expected-delivery.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
+import type { Expectation } from '../shared/deployment/expected-delivery.js'
 import type { SkipRecord } from '../shared/events/drop-records.js'
-import {
-  checkSkips,
-  classifyOutcome,
-  type Facts,
-  whyInboxIsInconclusive,
-} from '../shared/outcomes/outcome.js'
-import { ageText, plural } from '../text.js'
+import { type ArrivalFacts, findArrival, hasPassed } from '../shared/outcomes/arrival.js'
+import type { Progress } from '../shared/outcomes/evidence.js'
+import { checkSkips, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
+import { ageText } from '../text.js'
 import type { CheckedEvent } from './checked-event.js'
+import type { UnknownCode, UnknownReason } from './unknown-reasons.js'
 import type { Counts } from './verification.js'
 
 export type Verdict =
   | { readonly kind: Exclude<keyof Counts, 'missing' | 'unknown'> }
-  /** With `mayChange`, it is worth another look in a moment. */
-  | { readonly kind: 'unknown'; readonly reason: string; readonly mayChange?: boolean }
-  /** It is owed, and nothing accounts for it. So it is lost or on its way, which `compareWithQueueDepth` decides. */
+  | { readonly kind: 'unknown'; readonly reason: UnknownReason }
+  /** The event is lost, or on its way. With `isOvertaken`, an ordered consumer has already moved past it. */
   | { readonly kind: 'outstanding'; readonly isOvertaken: boolean }
 
-export interface VerdictFacts extends Omit<Facts, 'trail'> {
+export interface VerdictFacts extends Omit<ArrivalFacts, 'isHeld'> {
   readonly event: Omit<CheckedEvent, 'type' | 'aggregateType' | 'aggregateId'>
-  /** What the consumer's deployments say about it. */
+  readonly consumer: Pick<Consumer, 'inbox'>
+  /** What the consumer's deployments say about the event. */
   readonly expectation: Exclude<Expectation, { kind: 'unwanted' }>
+  /** Only for an ordered consumer, and an event that has a version. */
+  readonly progress?: Progress
   /** This consumer's skips of the event's aggregate. */
   readonly skips: readonly SkipRecord[]
+  /** Why some dead letters could not be seen. */
+  readonly deadLetterGap?: string
   /** How long the consumer is sure to keep a dead letter. */
   readonly deadLetterRetentionSeconds: number
 }
 
 export function classifyEvent(facts: VerdictFacts): Verdict {
-  const { expectation, consumer } = facts
-  const { kind, state, note } = classifyOutcome({ ...facts, trail: { handled: [] } })
-  if (kind === 'handled' || kind === 'held' || kind === 'dead' || kind === 'dropped') return { kind }
-  if (kind === 'started') return { kind: 'unknown', reason: note, mayChange: state === 'waiting' }
+  const { event, expectation, progress, deadLetterGap, deadLetterRetentionSeconds, now } = facts
+  const isOvertaken = progress !== undefined && hasPassed(progress, event.position)
+  const isStillToCome = progress !== undefined && !isOvertaken
+
+  const arrival = findArrival({ ...facts, isHeld: isStillToCome && progress.heldIds.includes(event.eventId) })
+  if (arrival?.kind === 'running') return unknown('effectRunning')
+  if (arrival?.kind === 'unfinished') return unknown('effectUnfinished')
+  if (arrival !== undefined) return { kind: arrival.kind }
 
   const { isSkipped, isBeforeRestart } = checkSkips(facts)
   if (isSkipped) return { kind: 'skipped' }
-  // An ordered consumer needs even an event that it has no handler for, or the later ones wait for ever.
-  const isAwaited = kind === 'ahead' && wasDue(expectation) && !isBeforeRestart
-  if (expectation.kind === 'no-handler' && !isAwaited) return { kind: 'noHandler' }
+  // An ordered consumer needs even an event that it has no handler for, or the later events wait for ever.
+  const blocksLaterEvents = isStillToCome && wasDue(expectation) && !isBeforeRestart
+  if (expectation.kind === 'no-handler' && !blocksLaterEvents) return { kind: 'noHandler' }
 
-  const doubt =
-    whyInboxIsInconclusive(facts) ?? (expectation.kind === 'maybe' ? DOUBTS[expectation.reason] : undefined)
-  if (doubt !== undefined) return { kind: 'unknown', reason: doubt }
-  if (facts.event.mayBeForeign) return { kind: 'unknown', reason: "another Region's inbox may have them" }
+  const inboxLimit = whyInboxIsInconclusive(facts)
+  if (inboxLimit !== undefined) return unknown(inboxLimit)
+  if (expectation.kind === 'maybe') return unknown(expectation.reason)
+  if (event.mayBeForeign) return unknown('otherRegion')
   if (expectation.kind === 'earlier') return { kind: 'earlier' }
-  if (isBeforeRestart) return { kind: 'unknown', reason: "the aggregate's versions have started again since" }
-  if (facts.now - facts.event.publishedAt >= facts.deadLetterRetentionSeconds * 1_000)
-    return {
-      kind: 'unknown',
-      reason: `its dead letters may expire after ${ageText(facts.deadLetterRetentionSeconds)}`,
-    }
-  const [gap] = consumer.letterGaps
-  if (gap !== undefined)
-    return { kind: 'unknown', reason: `it may have more dead letters: ${gap}`, mayChange: true }
-  return { kind: 'outstanding', isOvertaken: kind === 'passed' }
+  if (isBeforeRestart) return unknown('versionsRestarted')
+  if (now - event.publishedAt >= deadLetterRetentionSeconds * 1_000)
+    return unknown('deadLettersExpired', `after ${ageText(deadLetterRetentionSeconds)}`)
+  if (deadLetterGap !== undefined) return unknown('deadLettersUnread', deadLetterGap)
+  return { kind: 'outstanding', isOvertaken }
+}
+
+function unknown(code: UnknownCode, detail?: string): Verdict {
+  return { kind: 'unknown', reason: { code, detail } }
 }
 
 /** Whether the event should have reached the consumer's queue. */
 export function wasDue(expectation: Expectation): boolean {
   return expectation.kind === 'expected' || (expectation.kind === 'no-handler' && expectation.wasDue)
-}
-
-/** What is between the bus and the consumer's handler. */
-export interface Backlog {
-  /** Messages that wait, are in flight or are delayed. */
-  readonly queued: number
-  readonly undelivered: number
-  /** Whether a custom bus has more for it. The bus does not say how many. */
-  readonly isOnBus: boolean
-  readonly isPaused?: boolean
-}
-
-export type Loss = { readonly atLeast: number } | { readonly doubt: string }
-
-/**
- * SQS cannot say which events it holds, so this goes by counts: if 8 are outstanding and 1 message waits, at least 7
- * are lost. Each held event explains one of the queue's messages.
- */
-export function compareWithQueueDepth(outstanding: number, held: number, backlog: Backlog): Loss {
-  const { queued, undelivered, isOnBus, isPaused } = backlog
-  if (isOnBus) return { doubt: 'its subscriber is stopped or behind, so the bus still has events for it' }
-  const atLeast = outstanding - Math.max(0, queued - held) - undelivered
-  if (atLeast > 0) return { atLeast }
-  const stuck = undelivered === 0 ? '' : `, and ${undelivered} undelivered for ${inlineCommand('recover')}`
-  return {
-    doubt: `it ${isPaused ? 'is paused, and ' : ''}has ${plural(queued, 'message')} still to handle${stuck}`,
-  }
 }

@@ -1,5 +1,7 @@
 // The answer of `outbox verify`, as `--json` prints it. It has no payloads, and its times are ISO 8601 in UTC.
 
+import type { UnknownCode } from './unknown-reasons.js'
+
 export interface Verification {
   readonly outbox: string
   readonly since: string
@@ -10,14 +12,14 @@ export interface Verification {
   readonly missing: number
   /** Whether everything was checked, and every event is accounted for. */
   readonly complete: boolean
-  /** Where it looked for consumers. */
+  /** The stacks that were searched for consumers. */
   readonly stacks: readonly string[]
   readonly consumers: readonly ConsumerResult[]
-  /** The events that no consumer wanted. It is empty unless all consumers were checked. */
+  /** The events that no consumer wanted. Empty unless all consumers were checked. */
   readonly unwanted: readonly UnwantedType[]
-  /** What there is no way to check. */
+  /** What could not be checked. */
   readonly gaps: readonly string[]
-  /** What made the check fail, and how to fix that. It includes each consumer's `error`. */
+  /** What made the check fail, and how to fix that. Includes each consumer's `error`. */
   readonly errors: readonly string[]
 }
 
@@ -37,15 +39,15 @@ export type Counts = Record<keyof typeof NO_EVENTS, number>
 
 export interface ConsumerResult {
   readonly name: string
-  /** Why it was not checked. All counts are 0 then. */
+  /** Why the consumer was not checked. All counts are 0 then. */
   readonly error: string | null
   readonly counts: Counts
   /** Oldest first, and an aggregate's events in the order of their versions. */
   readonly missing: readonly MissingEvent[]
-  /** The rest of `missing` may still be in its queues. */
+  /** The rest of `missing` may still be queued. */
   readonly lostAtLeast: number
   readonly unknown: readonly UnknownEvents[]
-  /** How many it handled before its `effects` changed. It would run them again. */
+  /** How many events the consumer handled before its `effects` changed. A replay would run them again. */
   readonly withFormerEffects: number
 }
 
@@ -59,6 +61,7 @@ export interface MissingEvent {
 }
 
 export interface UnknownEvents {
+  readonly code: UnknownCode
   readonly reason: string
   readonly events: number
   /** The first few. */

@@ -1,5 +1,9 @@
-// Decides whether a consumer should have an event. That takes proof that its deployed subscription wanted the event,
-// and that today's inbox would have recorded it. All times are milliseconds since the epoch.
+// Decides whether an event should have reached a consumer.
+//
+// A consumer's deployments divide time into periods, each with its patterns and its handled types. A delivery is
+// expected if both today's period and the period of the event's publication match the event and have a handler for it,
+// and if the consumer has kept its inbox since. If only today's period wants the event, the event is `earlier`. If the
+// deployments prove neither, the answer is `maybe`, with a reason. All times are milliseconds since the epoch.
 
 import { type Match, type MatchedEvent, matchPatterns } from '../aws/pattern-match.js'
 import { some } from '../aws/pattern-operators.js'
@@ -9,54 +13,46 @@ import type { StackDeployment } from './stack-history.js'
 /** What a consumer was subscribed to, from one deployment to the next. */
 export interface Period {
   readonly from: number
-  /** Of the enabled rules and subscribers that a stack has deployed on the outbox's bus. */
+  /** The patterns of the enabled rules and subscribers that a stack has deployed on the outbox's bus. */
   readonly patterns: readonly unknown[]
-  /** Of those that may fill its queue too: they are disabled, on another bus, or in no stack that could be read. */
+  /** The patterns of other rules that target the queue: disabled, on another bus, or in no stack that could be read. */
   readonly unprovenPatterns: readonly unknown[]
   /** Absent if the deployment does not say which types have a handler. */
   readonly handles?: (type: string) => boolean
-  /** Its deployment has not ended, and may still be rolled back. */
+  /** The period's deployment has not ended, and may still be rolled back. */
   readonly isDeploying?: boolean
-  /** The end of its deployment. Until then, the period before it may still have applied. @default - `from` */
+  /** When that deployment ended. Until then, the previous period may still have applied. @default - `from` */
   readonly settledAt?: number
-  /** What its inbox's records belonged to. */
+  /** The consumer's name and inbox table, which together locate its records. */
   readonly name?: string
   readonly inboxTable?: string
-  /** Whether another target took this event before its deployment, and does not today. */
+  /** Whether another target took this event before this period, and does not today. */
   readonly isHandedOver?: (event: MatchedEvent) => boolean
 }
 
 /** A consumer as it was deployed. Its `patterns` are today's, proven or not. */
 export interface Subscription extends ConsumerRoute {
   readonly stack: string
-  /** Newest first. They go on through a rename or a move. */
+  /** Newest first. The periods continue through a rename or a move. */
   readonly periods: readonly Period[]
   /** The outbox's sources, newest first. */
   readonly sources: readonly { readonly from: number; readonly source: string }[]
-  /** Since when it has had today's name, queue and inbox table. */
+  /** Since when the consumer has had today's name, queue and inbox table. */
   readonly sameInboxSince: number
-  /** Those that changed its function, newest first. They include the ones that were rolled back. */
+  /** The deployments that changed the function, newest first, including those that were rolled back. */
   readonly functionDeployments: readonly StackDeployment[]
-  /** The shortest time for which its inbox has kept a record since the start of the range, in seconds. */
+  /** The shortest time for which the inbox has kept a record since the start of the range, in seconds. */
   readonly shortestMemory?: number
 }
 
-export const DOUBTS = {
-  filter: 'its filter may exclude them',
-  rule: "the stacks that were read have no enabled rule for them on the outbox's bus",
-  handlers: 'its deployment did not say which types have a handler, which takes a definition and release 0.5',
-  inbox: 'it had another name, queue or inbox then',
-  source: "it listens to another of the outbox's sources, so deploy its stack",
-  deploying: 'its stack is still being deployed',
-} as const
-
-export type Doubt = keyof typeof DOUBTS
+export type UnprovenReason =
+  'filterUnclear' | 'noDeployedRule' | 'handlersUnknown' | 'inboxChanged' | 'formerSource' | 'deploying'
 
 export type Expectation =
   | { readonly kind: 'expected' }
-  /** It wants the event today, but had no subscription or no handler for it then. */
+  /** The consumer wants the event today, but had no subscription or no handler when the event was published. */
   | { readonly kind: 'earlier' }
-  | { readonly kind: 'maybe'; readonly reason: Doubt }
+  | { readonly kind: 'maybe'; readonly reason: UnprovenReason }
   /** With `wasDue`, the event should still have arrived, and an ordered consumer waits for it. */
   | { readonly kind: 'no-handler'; readonly wasDue: boolean }
   | { readonly kind: 'unwanted' }
@@ -70,38 +66,48 @@ export function expectedDelivery(
   const { type = '' } = event
   const [today] = periods
   const then = periods.find(({ from }) => from <= publishedAt)
-  const forms = formsOf(event, sources)
-  const now = wantedIn(today, forms)
-  if (now === 'no') return ofUnmatched(subscription, event)
-  const before =
-    then === today && forms.length === 1 ? now : wantedIn(then, formsOf(event, sources, publishedAt))
-  const doubt =
-    (publishedAt < sameInboxSince ? 'inbox' : undefined) ??
+  const variants = withRenamedSource(event, sources)
+  const matchToday = matchPeriod(today, variants)
+  if (matchToday === 'no')
+    return listensToFormerSource(subscription, event)
+      ? { kind: 'maybe', reason: 'formerSource' }
+      : { kind: 'unwanted' }
+
+  const isUnchanged = then === today && variants.length === 1
+  const matchThen = isUnchanged
+    ? matchToday
+    : matchPeriod(then, withRenamedSource(event, sources, publishedAt))
+  const reason =
+    (publishedAt < sameInboxSince ? 'inboxChanged' : undefined) ??
     (then?.isDeploying ? 'deploying' : undefined) ??
-    [now, before].find((wanted) => wanted === 'filter' || wanted === 'rule')
-  const [has, had] = [today?.handles?.(type), then?.handles?.(type)]
-  if (has === false) return { kind: 'no-handler', wasDue: before === 'yes' && doubt === undefined }
-  if (before === 'no' || had === false || wasAnothers(subscription, forms, publishedAt))
+    [matchToday, matchThen].find((match) => match !== 'yes' && match !== 'no')
+  const [hasHandler, hadHandler] = [today?.handles?.(type), then?.handles?.(type)]
+  if (hasHandler === false) return { kind: 'no-handler', wasDue: matchThen === 'yes' && reason === undefined }
+  if (matchThen === 'no' || hadHandler === false || isDuringHandover(subscription, variants, publishedAt))
     return { kind: 'earlier' }
-  if (doubt !== undefined) return { kind: 'maybe', reason: doubt }
-  return has && had ? { kind: 'expected' } : { kind: 'maybe', reason: 'handlers' }
+  if (reason !== undefined) return { kind: 'maybe', reason }
+  return hasHandler && hadHandler ? { kind: 'expected' } : { kind: 'maybe', reason: 'handlersUnknown' }
 }
 
-/** A consumer that was left on a former source gets nothing. But another outbox may have that source now. */
-function ofUnmatched({ periods: [today], sources }: Subscription, event: MatchedEvent): Expectation {
-  const isLeftBehind =
+/** A consumer that was left on a former source gets nothing. That proves no loss: another outbox may have that source now. */
+function listensToFormerSource({ periods: [today], sources }: Subscription, event: MatchedEvent): boolean {
+  return (
     sources.length > 1 &&
     sources.some(({ source }) => source === event.source) &&
-    sources.some(({ source }) => wantedIn(today, [{ ...event, source }]) !== 'no')
-  return isLeftBehind ? { kind: 'maybe', reason: 'source' } : { kind: 'unwanted' }
+    sources.some(({ source }) => matchPeriod(today, [{ ...event, source }]) !== 'no')
+  )
 }
 
 /** While a deployment moves events to this consumer, their former target may still handle them. */
-function wasAnothers(subscription: Subscription, forms: readonly MatchedEvent[], at: number): boolean {
+function isDuringHandover(
+  subscription: Subscription,
+  variants: readonly MatchedEvent[],
+  at: number,
+): boolean {
   const [before, during] = periodsSince(subscription, at).reverse()
   if (during?.isHandedOver === undefined || during.from > at) return false
-  const isNew = wantedIn(before, forms) === 'no' || before?.handles?.(forms[0]?.type ?? '') === false
-  return isNew && forms.some(during.isHandedOver)
+  const isNew = matchPeriod(before, variants) === 'no' || before?.handles?.(variants[0]?.type ?? '') === false
+  return isNew && variants.some(during.isHandedOver)
 }
 
 /** The periods that may have applied at this time or later, newest first. */
@@ -112,21 +118,21 @@ export function periodsSince({ periods }: Subscription, at: number): Period[] {
 
 /** Whether today's patterns take the event. An ordered consumer also wants the types that have no handler. */
 export function wantsNow({ patterns, sources }: Subscription, event: MatchedEvent): Match {
-  return matchAny(patterns, formsOf(event, sources))
+  return matchAny(patterns, withRenamedSource(event, sources))
 }
 
-function wantedIn(
+function matchPeriod(
   period: Period | undefined,
-  forms: readonly MatchedEvent[],
-): 'yes' | 'no' | 'filter' | 'rule' {
+  variants: readonly MatchedEvent[],
+): 'yes' | 'no' | 'filterUnclear' | 'noDeployedRule' {
   if (period === undefined) return 'no'
-  const match = matchAny(period.patterns, forms)
-  if (match !== 'no') return match === 'yes' ? match : 'filter'
-  return matchAny(period.unprovenPatterns, forms) === 'no' ? 'no' : 'rule'
+  const match = matchAny(period.patterns, variants)
+  if (match !== 'no') return match === 'yes' ? match : 'filterUnclear'
+  return matchAny(period.unprovenPatterns, variants) === 'no' ? 'no' : 'noDeployedRule'
 }
 
-/** A row keeps the source that it was written under. A consumer that followed the outbox to a new one still wants it. */
-function formsOf(
+/** A row keeps the source that it was written under. If the outbox has renamed that source, both names count. */
+function withRenamedSource(
   event: MatchedEvent,
   sources: Subscription['sources'],
   at: number = Number.POSITIVE_INFINITY,
@@ -136,6 +142,6 @@ function formsOf(
   return isFormer ? [event, { ...event, source }] : [event]
 }
 
-function matchAny(patterns: readonly unknown[], forms: readonly MatchedEvent[]): Match {
-  return some(forms, (form) => matchPatterns(patterns, form))
+function matchAny(patterns: readonly unknown[], variants: readonly MatchedEvent[]): Match {
+  return some(variants, (variant) => matchPatterns(patterns, variant))
 }

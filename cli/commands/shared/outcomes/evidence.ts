@@ -1,4 +1,4 @@
-// Reads what a consumer can prove about events. It never receives from the consumer's own queue, because that would
+// Reads what a consumer can prove about events. Nothing here receives from the consumer's queue, because that would
 // use up tries.
 
 import {
@@ -24,21 +24,21 @@ export interface ConsumerEvidence {
   readonly name: string
   /** Tells two consumers of one name apart. */
   readonly queueArn?: string
-  /** Those of the rules and the subscriber that fill its queue. One that could not be read is undefined. */
+  /** The patterns of the rules and the subscriber that fill the queue. A pattern that could not be read is undefined. */
   readonly patterns: readonly unknown[]
-  /** Why nothing else is known about it. */
+  /** Why the consumer could not be read. */
   readonly error?: string
   readonly inbox?: InboxTable
-  /** The kind of its inbox, if its construct says so. */
+  /** The kind of inbox, if the construct declares it. */
   readonly effects?: string
   readonly hasHold?: boolean
-  /** It is another source's consumer, so its dead letters may be of that source's aggregates. */
+  /** The consumer belongs to another source, so its dead letters may be about that source's aggregates. */
   readonly isShared?: boolean
-  /** Its dead letters, or at least those of the events in question. */
+  /** The consumer's dead letters, at least for the events in question. */
   readonly letters: readonly ShownLetter[]
-  /** Why there may be more of those. */
+  /** Why there may be more dead letters. */
   readonly letterGaps: readonly string[]
-  /** About how many messages are in its queue, and in its undelivered queues. */
+  /** About how many messages are in the consumer's queue, and in its undelivered queues. */
   readonly queued: number
   readonly undelivered: number
 }
@@ -63,7 +63,7 @@ export function unreadConsumer(name: string, error: string, patterns: readonly u
   return { name, patterns, error, letters: [], letterGaps: [], queued: 0, undelivered: 0 }
 }
 
-/** It never throws. */
+/** Reads a consumer's settings, queue depths and dead letters. A failure is returned in `error`. */
 export async function readEvidence(
   deployment: Deployment,
   route: FoundRoute,
@@ -117,7 +117,7 @@ const RECORDED: readonly string[] = [
 
 /**
  * One record for each ID, in the same order. The events can be of any aggregates. A consumer's `effects` may have
- * changed, so either kind of record counts. It never throws.
+ * changed, so either kind of record counts. A failed read gives `unread` records.
  */
 export async function readInbox(
   clients: AwsClients,
@@ -130,13 +130,14 @@ export async function readInbox(
   try {
     // Today's kind comes first, so an event that was handled usually costs one read.
     for (const kind of effects === 'outside' ? ['outside', 'transaction'] : ['transaction', 'outside']) {
-      const [keyOf, recordOf] = kind === 'outside' ? [effectKey, effectRecord] : [inboxKey, transactionRecord]
+      const [toKey, parseRecord] =
+        kind === 'outside' ? [effectKey, parseEffectRecord] : [inboxKey, parseTransactionRecord]
       const ids = eventIds.filter((id) => records.get(id)?.kind !== 'handled')
-      const keys = ids.map((id) => keyOf(name, id, inbox.keys))
+      const keys = ids.map((id) => toKey(name, id, inbox.keys))
       const items = await getItems(clients, inbox, keys, RECORDED)
       const mark = effects === undefined || effects === kind ? {} : ({ isOfFormerEffects: true } as const)
       for (const [at, id] of ids.entries())
-        if (items[at]) records.set(id, { ...recordOf(items[at]), ...mark })
+        if (items[at]) records.set(id, { ...parseRecord(items[at]), ...mark })
     }
     return eventIds.map((id) => records.get(id) ?? { kind: 'absent' })
   } catch (error) {
@@ -146,12 +147,12 @@ export async function readInbox(
 
 type Item = Readonly<Record<string, unknown>>
 
-function transactionRecord(item: Item): InboxRecord {
+function parseTransactionRecord(item: Item): InboxRecord {
   const at = item[INBOX_ATTRIBUTE.handledAt]
   return { kind: 'handled', at: typeof at === 'string' ? at : undefined }
 }
 
-function effectRecord(item: Item): InboxRecord {
+function parseEffectRecord(item: Item): InboxRecord {
   const until = Number(item[INBOX_ATTRIBUTE.inProgressUntil]) || undefined
   return item[INBOX_ATTRIBUTE.effectStatus] === 'COMPLETED'
     ? { kind: 'handled', before: until }

@@ -6,15 +6,15 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { findHeld } from '../consumers/held-events.js'
 import { type Records, readRecords } from '../events/drop-records.js'
 import { type ConsumerEvidence, type InboxRecord, readInbox } from './evidence.js'
-import { classifyOutcome, type EventFacts, type Outcome, type Trail } from './outcome.js'
+import { classifyOutcome, type EventFacts, type Outcome, type PositionHistory } from './outcome.js'
 
 /** What is known of an aggregate, whichever consumer is asked. */
 export interface AggregateFacts {
   readonly aggregate: Aggregate
   readonly events: readonly EventFacts[]
-  /** Its drops and skips. Undefined if they could not be read. */
+  /** The aggregate's drops and skips. Undefined if they could not be read. */
   readonly records?: Records
-  /** Whether its versions have started again. */
+  /** Whether the aggregate's versions have started again. */
   readonly hasRestarted: boolean
   /** Milliseconds since the epoch. */
   readonly now: number
@@ -24,8 +24,8 @@ interface Outcomes {
   /** One for each event, in the same order. */
   readonly outcomes: readonly Outcome[]
   readonly position?: Position
-  readonly trail?: Trail
-  /** The outcomes do without these parts. */
+  readonly positionHistory?: PositionHistory
+  /** The parts that could not be read. */
   readonly unread: readonly Unread[]
 }
 
@@ -35,8 +35,8 @@ interface Unread {
 }
 
 /**
- * What a consumer did with an aggregate's events. It reads the inbox last, so an event that is handled meanwhile does
- * not look ignored. The position is read even without events, because it outlives them. It never throws.
+ * What a consumer did with an aggregate's events. The inbox is read last, so an event that is handled meanwhile does
+ * not look ignored. The position is read even without events, because it outlives them. Failures go into `unread`.
  */
 export async function readOutcomes(
   clients: AwsClients,
@@ -63,13 +63,13 @@ export async function readOutcomes(
 
   const handled = events.flatMap((event, at) => (inbox[at]?.kind === 'handled' ? (event.position ?? []) : []))
   const provesNothing = hasRestarted || unread.some(({ part }) => part === 'position')
-  const trail = provesNothing ? undefined : { skips: records?.skips, handled }
+  const positionHistory = provesNothing ? undefined : { skips: records?.skips, handled }
   const progress = { position, heldIds: held?.map(({ eventId }) => eventId) ?? [] }
-  const facts = { consumer, progress, drops: records?.drops ?? [], trail, now }
+  const facts = { consumer, progress, drops: records?.drops ?? [], positionHistory, now }
   const outcomes = events.map((event, at) =>
     classifyOutcome({ ...facts, event, record: inbox[at] as InboxRecord }),
   )
-  return { outcomes, position, trail, unread }
+  return { outcomes, position, positionHistory, unread }
 }
 
 /** The aggregate's drops and skips. @throws CliError, the SDK's error */

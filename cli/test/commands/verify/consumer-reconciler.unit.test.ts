@@ -1,12 +1,7 @@
 import { expect, it } from 'vitest'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
 import type { CheckedEvent } from '../../../commands/verify/checked-event.js'
-import {
-  ConsumerReconciler,
-  MAX_OPEN,
-  MAX_TRANSIT_MS,
-  OTHER_READER,
-} from '../../../commands/verify/consumer-reconciler.js'
+import { ConsumerReconciler, MAX_OPEN, MAX_TRANSIT_MS } from '../../../commands/verify/consumer-reconciler.js'
 import type { ClassifiedEvent, SubscribedEvent } from '../../../commands/verify/consumer-snapshot.js'
 
 const HOUR = 3_600_000
@@ -28,7 +23,7 @@ interface World {
   readonly soleReaderSince?: number
 }
 
-async function settle(
+async function reconcile(
   events: readonly SubscribedEvent[],
   { handledAfter = {}, queued = () => 0, soleReaderSince = 0 }: World = {},
 ) {
@@ -38,7 +33,7 @@ async function settle(
     elapsed() >= (handledAfter[one.event.eventId] ?? Number.POSITIVE_INFINITY)
       ? { ...one, record: { kind: 'handled' }, verdict: { kind: 'handled' } }
       : { ...one, record: { kind: 'absent' }, verdict: { kind: 'outstanding', isOvertaken: false } }
-  const account = new ConsumerReconciler({
+  const reconciler = new ConsumerReconciler({
     snapshot: () => ({ classify: async (batch) => batch.map(classified) }),
     backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false }),
     inboxUse: {
@@ -47,60 +42,73 @@ async function settle(
       soleReaderSince: async () => soleReaderSince,
     },
   })
-  await account.addEvents(events)
-  const balance = await account.finish(clock, () => undefined)
-  return { ...balance, missing: balance.missing.map(({ event }) => event.eventId), waited: elapsed() }
+  await reconciler.addEvents(events)
+  const { tally, missing, lostAtLeast } = await reconciler.finish(clock, () => undefined)
+  return {
+    counts: tally.counts,
+    unknown: [...tally.unknown.values()].map((group) => ({
+      ...group,
+      eventIds: group.examples.map(({ eventId }) => eventId),
+    })),
+    missing: missing.map(({ event }) => event.eventId),
+    lostAtLeast,
+    waited: elapsed(),
+  }
 }
 
 it('does not wait for an old loss, or for a new event that is handled', async () => {
-  expect(await settle([eventOf('old'), eventOf('new', 1)], { handledAfter: { new: 0 } })).toMatchObject({
+  expect(await reconcile([eventOf('old'), eventOf('new', 1)], { handledAfter: { new: 0 } })).toMatchObject({
     missing: ['old'],
     waited: 0,
   })
 })
 
 it('waits for a new event before it calls it missing', async () => {
-  expect(await settle([eventOf('a', 1)])).toMatchObject({ missing: ['a'], waited: MAX_TRANSIT_MS })
+  expect(await reconcile([eventOf('a', 1)])).toMatchObject({ missing: ['a'], waited: MAX_TRANSIT_MS })
 })
 
 it('stops waiting when the event arrives', async () => {
-  expect(await settle([eventOf('a', 1)], { handledAfter: { a: 3_000 } })).toMatchObject({
+  expect(await reconcile([eventOf('a', 1)], { handledAfter: { a: 3_000 } })).toMatchObject({
     counts: { handled: 1, missing: 0 },
     waited: 3_000,
   })
 })
 
 it("is not fooled by SQS's counts while they are a minute behind", async () => {
-  expect(await settle([eventOf('a', 1)], { queued: (elapsed) => Number(elapsed > 60_000) })).toMatchObject({
-    missing: [],
-    unknown: [{ events: 1, eventIds: ['a'] }],
-    waited: MAX_TRANSIT_MS,
-  })
+  expect(await reconcile([eventOf('a', 1)], { queued: (elapsed) => Number(elapsed > 60_000) })).toMatchObject(
+    {
+      missing: [],
+      unknown: [{ events: 1, eventIds: ['a'] }],
+      waited: MAX_TRANSIT_MS,
+    },
+  )
 })
 
-it('counts a message that enters the queue during a look', async () => {
+it('counts a message that enters the queue during a round', async () => {
   const counts = [0]
-  expect(await settle([eventOf('a')], { queued: () => counts.pop() ?? 1 })).toMatchObject({ missing: [] })
+  expect(await reconcile([eventOf('a')], { queued: () => counts.pop() ?? 1 })).toMatchObject({ missing: [] })
 })
 
 it('finds a loss in a quiet moment of a busy queue', async () => {
-  expect(await settle([eventOf('a')], { queued: (elapsed) => (elapsed === 7_000 ? 0 : 20) })).toMatchObject({
+  expect(
+    await reconcile([eventOf('a')], { queued: (elapsed) => (elapsed === 7_000 ? 0 : 20) }),
+  ).toMatchObject({
     missing: ['a'],
   })
 })
 
 it('withdraws the losses from the time of another reader, and counts the rest again', async () => {
   const [events, soleReaderSince] = [[eventOf('before', 3 * HOUR), eventOf('after')], START - 2 * HOUR]
-  expect(await settle(events, { soleReaderSince })).toMatchObject({
+  expect(await reconcile(events, { soleReaderSince })).toMatchObject({
     missing: ['after'],
-    unknown: [{ reason: OTHER_READER, eventIds: ['before'] }],
+    unknown: [{ code: 'otherReader', eventIds: ['before'] }],
   })
-  expect(await settle(events, { soleReaderSince, queued: () => 1 })).toMatchObject({ missing: [] })
+  expect(await reconcile(events, { soleReaderSince, queued: () => 1 })).toMatchObject({ missing: [] })
 })
 
 it('does not blame another reader for events that may still wait', async () => {
-  const { unknown } = await settle([eventOf('a')], { soleReaderSince: START, queued: () => 1 })
-  expect(unknown).toMatchObject([{ reason: expect.stringContaining('still to handle') }])
+  const { unknown } = await reconcile([eventOf('a')], { soleReaderSince: START, queued: () => 1 })
+  expect(unknown).toMatchObject([{ code: 'queued' }])
 })
 
 it("sorts by time, but by version if the writers' clocks disagree", async () => {
@@ -109,7 +117,7 @@ it("sorts by time, but by version if the writers' clocks disagree", async () => 
       aggregateId: 'one',
       position: { version: number, index: 0, count: 1 },
     })
-  expect((await settle([version(1, 1), eventOf('other', HOUR + 2), version(2, 3)])).missing).toEqual([
+  expect((await reconcile([version(1, 1), eventOf('other', HOUR + 2), version(2, 3)])).missing).toEqual([
     'v1',
     'other',
     'v2',
@@ -118,7 +126,7 @@ it("sorts by time, but by version if the writers' clocks disagree", async () => 
 
 it('remembers only the oldest of a huge loss, and counts the rest', async () => {
   const events = Array.from({ length: MAX_OPEN + 2 }, (_, number) => eventOf(`e${number}`, HOUR + number))
-  const { counts, unknown } = await settle(events)
+  const { counts, unknown } = await reconcile(events)
   expect(counts).toMatchObject({ missing: MAX_OPEN, unknown: 2 })
   expect(unknown).toMatchObject([{ eventIds: ['e1', 'e0'] }])
 })

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import type { SkipRecord } from '../../../commands/shared/events/drop-records.js'
-import { classifyEvent, compareWithQueueDepth, type VerdictFacts } from '../../../commands/verify/verdict.js'
+import { compareWithQueueDepth } from '../../../commands/verify/backlog.js'
+import { classifyEvent, type VerdictFacts } from '../../../commands/verify/verdict.js'
 
 const DAY = 86_400_000
 const NOW = 100 * DAY
@@ -21,29 +22,18 @@ const inbox = {
   ttlAttribute: 'ttl',
   ttlSeconds: 30 * 86_400,
 }
-const consumer = {
-  name: 'View',
-  inbox,
-  patterns: [{}],
-  letters: [],
-  letterGaps: [],
-  queued: 0,
-  undelivered: 0,
-}
+const consumer = { inbox }
 const LOST: VerdictFacts = {
   event,
   consumer,
   expectation: { kind: 'expected' },
   record: { kind: 'absent' },
-  progress: { heldIds: [] },
-  drops: [],
   skips: [],
   deadLetterRetentionSeconds: 14 * 86_400,
   now: NOW,
 }
 
 const ordered = (version: number) => ({
-  consumer: { ...consumer, hasHold: true },
   progress: { position: at(version), heldIds: [] },
 })
 const noHandler = { expectation: { kind: 'no-handler', wasDue: true } } as const
@@ -79,25 +69,30 @@ it.each<[string, Partial<VerdictFacts>, string]>([
     'it is older, but a replay made it a dead letter',
     {
       expectation: { kind: 'earlier' },
-      consumer: { ...consumer, letters: [{ eventId: 'e' } as ShownLetter] },
+      letter: { eventId: 'e' } as ShownLetter,
     },
     'dead',
   ],
-  ['the versions have started again since', { ...ordered(1), skips: [skip(9, 1, 1)] }, 'unknown'],
-  ['the consumer had another inbox', { expectation: { kind: 'maybe', reason: 'inbox' } }, 'unknown'],
-  ['there is no inbox', { consumer: { ...consumer, inbox: undefined } }, 'unknown'],
+  ['the versions have started again since', { ...ordered(1), skips: [skip(9, 1, 1)] }, 'versionsRestarted'],
+  [
+    'the consumer had another inbox',
+    { expectation: { kind: 'maybe', reason: 'inboxChanged' } },
+    'inboxChanged',
+  ],
+  ['there is no inbox', { consumer: { ...consumer, inbox: undefined } }, 'noInbox'],
   [
     'the inbox has forgotten it',
     { consumer: { ...consumer, inbox: { ...inbox, ttlSeconds: 86_400 } } },
-    'unknown',
+    'inboxExpired',
   ],
-  ['another Region may have published it', { event: { ...event, mayBeForeign: true } }, 'unknown'],
-  ['it is bare', { event: { ...event, detail: {} } }, 'unknown'],
-  ['its outside effect never finished', { record: { kind: 'started', until: 0 } }, 'unknown'],
-  ['its dead letter may have expired', { deadLetterRetentionSeconds: 86_400 }, 'unknown'],
-  ['a dead letter is out of sight', { consumer: { ...consumer, letterGaps: ['hidden'] } }, 'unknown'],
-])('judges an event if %s', (_, facts, kind) => {
-  expect(classifyEvent({ ...LOST, ...facts }).kind).toBe(kind)
+  ['another Region may have published it', { event: { ...event, mayBeForeign: true } }, 'otherRegion'],
+  ['it is bare', { event: { ...event, detail: {} } }, 'bareEvent'],
+  ['its outside effect never finished', { record: { kind: 'started', until: 0 } }, 'effectUnfinished'],
+  ['its dead letter may have expired', { deadLetterRetentionSeconds: 86_400 }, 'deadLettersExpired'],
+  ['a dead letter is out of sight', { deadLetterGap: 'hidden' }, 'deadLettersUnread'],
+])('classifies an event if %s', (_, facts, kind) => {
+  const verdict = classifyEvent({ ...LOST, ...facts })
+  expect(verdict.kind === 'unknown' ? verdict.reason.code : verdict.kind).toBe(kind)
 })
 
 it.each([
@@ -105,11 +100,11 @@ it.each([
   [0, { queued: 1 }, 7],
   [3, { queued: 4, undelivered: 2 }, 5],
   [3, { queued: 0 }, 8],
-  [0, { queued: 8 }, undefined],
-  [3, { undelivered: 8 }, undefined],
-  [0, { isOnBus: true }, undefined],
+  [0, { queued: 8 }, 0],
+  [3, { undelivered: 8 }, 0],
+  [0, { isOnBus: true }, 0],
 ])('with 8 outstanding, %i held and the backlog %j, proves a loss of %s', (held, backlog, atLeast) => {
   expect(compareWithQueueDepth(8, held, { queued: 0, undelivered: 0, isOnBus: false, ...backlog })).toEqual(
-    atLeast === undefined ? { doubt: expect.any(String) } : { atLeast },
+    atLeast,
   )
 })

@@ -68,13 +68,13 @@ async function setUp(shop: readonly Deployed[], other: readonly Deployed[] = [])
   const timeline = timelineOf(histories, { sweeperFunctionName: 'Sweeper', environment: {} })
   const subscription = subscriptionOf(timeline, { name: 'Mail', queueArn: QUEUE, stack: 'Shop' }, 250)
   if (subscription === undefined) throw new Error('no subscription')
-  const debts = (type: string, times: number[], more: object = {}): string[] =>
+  const expectations = (type: string, times: number[], more: object = {}): string[] =>
     times.map((at) =>
       Object.values(expectedDelivery(subscription, { source: 'shop', type, detail: {}, ...more }, at)).join(
         ' ',
       ),
     )
-  return { subscription, debts }
+  return { subscription, expectations }
 }
 
 const FIRST: Deployed = [100, [handler(['A']), rule(['A'])]]
@@ -82,32 +82,32 @@ const WITH_B = [handler(['A', 'B']), rule(['A', 'B'])]
 
 describe('a subscription counts', () => {
   it('from the end of its deployment if it is new, and from the start if it changed', async () => {
-    const { debts } = await setUp([FIRST, [200, WITH_B]])
-    expect(debts('A', [109, 110, 205])).toEqual(['earlier', 'expected', 'expected'])
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
-    expect(debts('C', [300])).toEqual(['unwanted'])
+    const { expectations } = await setUp([FIRST, [200, WITH_B]])
+    expect(expectations('A', [109, 110, 205])).toEqual(['earlier', 'expected', 'expected'])
+    expect(expectations('B', [199, 200])).toEqual(['earlier', 'expected'])
+    expect(expectations('C', [300])).toEqual(['unwanted'])
   })
 
   it("from the start of the parent's deployment in a nested stack", async () => {
     const nested = [resource('Other', 'AWS::CloudFormation::Stack')]
-    const { debts } = await setUp(
+    const { expectations } = await setUp(
       [
         [100, nested],
         [200, nested],
       ],
       [FIRST, [204, WITH_B]],
     )
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
+    expect(expectations('B', [199, 200])).toEqual(['earlier', 'expected'])
   })
 
   it('the same if the stack reports its progress in the middle of a deployment', async () => {
     const progress = { ...resource('Shop', ''), ResourceStatus: 'CREATE_IN_PROGRESS' }
-    const { debts } = await setUp([
+    const { expectations } = await setUp([
       [100, [handler(['A']), progress, rule(['A']), progress], 'CREATE_COMPLETE'],
       [200, [{ ...progress, ResourceStatus: 'UPDATE_IN_PROGRESS' }, ...WITH_B]],
     ])
-    expect(debts('A', [109, 110, 300])).toEqual(['earlier', 'expected', 'expected'])
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
+    expect(expectations('A', [109, 110, 300])).toEqual(['earlier', 'expected', 'expected'])
+    expect(expectations('B', [199, 200])).toEqual(['earlier', 'expected'])
   })
 
   const otherRule = (types: string[]) => rule(types, {}, { Targets: [{ Arn: 'other' }] }, 'OtherRule')
@@ -124,46 +124,49 @@ describe('a subscription counts', () => {
     ['loses its handler', otherHandler(['A']), 'earlier'],
     ['keeps the type', otherRule(['B']), 'expected'],
   ])('from the end only for a type that it takes over: another target %s', async (_, change, during) => {
-    const { debts } = await setUp([
+    const { expectations } = await setUp([
       [50, [otherRule(['A', 'B']), otherHandler(['A', 'B'])]],
       FIRST,
       [200, [...WITH_B, change]],
     ])
-    expect(debts('B', [205, 210])).toEqual([during, 'expected'])
-    expect(debts('A', [205])).toEqual(['expected'])
+    expect(expectations('B', [205, 210])).toEqual([during, 'expected'])
+    expect(expectations('A', [205])).toEqual(['expected'])
   })
 
   it("as a doubt if it was left on the outbox's former source", async () => {
-    const { debts } = await setUp([FIRST, [200, [sweeper('store')]]])
-    expect(debts('A', [250], { source: 'store' })).toEqual(['maybe source'])
-    expect(debts('B', [250], { source: 'store' })).toEqual(['unwanted'])
-    expect(debts('A', [250], { source: 'bank' })).toEqual(['unwanted'])
+    const { expectations } = await setUp([FIRST, [200, [sweeper('store')]]])
+    expect(expectations('A', [250], { source: 'store' })).toEqual(['maybe formerSource'])
+    expect(expectations('B', [250], { source: 'store' })).toEqual(['unwanted'])
+    expect(expectations('A', [250], { source: 'bank' })).toEqual(['unwanted'])
   })
 
   it('only for the types that it still has', async () => {
-    const { debts } = await setUp([[50, WITH_B], FIRST])
-    expect(debts('B', [70])).toEqual(['unwanted'])
+    const { expectations } = await setUp([[50, WITH_B], FIRST])
+    expect(expectations('B', [70])).toEqual(['unwanted'])
   })
 
   it('not at all if its deployment was rolled back', async () => {
-    const { debts } = await setUp([FIRST, [200, WITH_B, 'UPDATE_ROLLBACK_COMPLETE'], [300, WITH_B]])
-    expect(debts('B', [207, 250, 300])).toEqual(['earlier', 'earlier', 'expected'])
-    expect(debts('A', [207])).toEqual(['expected'])
+    const { expectations } = await setUp([FIRST, [200, WITH_B, 'UPDATE_ROLLBACK_COMPLETE'], [300, WITH_B]])
+    expect(expectations('B', [207, 250, 300])).toEqual(['earlier', 'earlier', 'expected'])
+    expect(expectations('A', [207])).toEqual(['expected'])
   })
 
   it('not yet while its deployment runs', async () => {
-    const { debts } = await setUp([FIRST, [200, WITH_B, 'UPDATE_COMPLETE_CLEANUP_IN_PROGRESS']])
-    expect([...debts('A', [150]), ...debts('B', [207])]).toEqual(['expected', 'maybe deploying'])
+    const { expectations } = await setUp([FIRST, [200, WITH_B, 'UPDATE_COMPLETE_CLEANUP_IN_PROGRESS']])
+    expect([...expectations('A', [150]), ...expectations('B', [207])]).toEqual([
+      'expected',
+      'maybe deploying',
+    ])
   })
 
   it.each([{ State: 'DISABLED' }, { EventBusName: 'far' }])('as new after a rule with %o', async (more) => {
-    const { debts } = await setUp([[50, [handler(['A']), rule(['A'], {}, more)]], FIRST])
-    expect(debts('A', [109, 110])).toEqual(['maybe rule', 'expected'])
+    const { expectations } = await setUp([[50, [handler(['A']), rule(['A'], {}, more)]], FIRST])
+    expect(expectations('A', [109, 110])).toEqual(['maybe noDeployedRule', 'expected'])
   })
 
   it('with a rule of another stack, while that exists', async () => {
     const own = rule(['B'], {}, {}, 'Own')
-    const { debts } = await setUp(
+    const { expectations } = await setUp(
       [[100, [handler('*'), rule(['A'])]]],
       [
         [200, [own]],
@@ -171,7 +174,7 @@ describe('a subscription counts', () => {
         [400, [own]],
       ],
     )
-    expect(debts('B', [150, 250, 350, 450])).toEqual(['earlier', 'expected', 'earlier', 'expected'])
+    expect(expectations('B', [150, 250, 350, 450])).toEqual(['earlier', 'expected', 'earlier', 'expected'])
   })
 
   it('through the replacement of its rule, and a move to a custom bus', async () => {
@@ -181,20 +184,20 @@ describe('a subscription counts', () => {
       FilterConfiguration: { Filters: [{ Scope: 'SYSTEM_METADATA', Pattern: '{"aws:DetailType":["A"]}' }] },
       InvokeConfiguration: { TargetArn: QUEUE },
     })
-    const { debts } = await setUp([
+    const { expectations } = await setUp([
       FIRST,
       [200, [replacement, deleted(rule([]))]],
       [300, [sweeper('shop', CUSTOM_BUS), subscriber, deleted(replacement)]],
     ])
-    expect(debts('A', [150, 250, 302, 350])).toEqual(['expected', 'expected', 'expected', 'expected'])
+    expect(expectations('A', [150, 250, 302, 350])).toEqual(['expected', 'expected', 'expected', 'expected'])
   })
 
   it("for the rows of the outbox's former source", async () => {
-    const { debts, subscription } = await setUp([
+    const { expectations, subscription } = await setUp([
       FIRST,
       [200, [sweeper('store'), rule(['A'], { source: ['store'] })]],
     ])
-    expect(debts('A', [150, 250])).toEqual(['expected', 'expected'])
+    expect(expectations('A', [150, 250])).toEqual(['expected', 'expected'])
     expect(['shop', 'store', 'bank'].map((source) => wantsNow(subscription, { source, type: 'A' }))).toEqual([
       'yes',
       'yes',
@@ -205,12 +208,12 @@ describe('a subscription counts', () => {
 
 describe('a handler', () => {
   it('is owed nothing from before it was added', async () => {
-    const { debts } = await setUp([
+    const { expectations } = await setUp([
       [100, [handler(['A']), rule(['A', 'B', 'C'])]],
       [200, [handler(['A', 'B'])]],
     ])
-    expect(debts('B', [199, 200])).toEqual(['earlier', 'expected'])
-    expect(debts('C', [50, 150])).toEqual(['no-handler false', 'no-handler true'])
+    expect(expectations('B', [199, 200])).toEqual(['earlier', 'expected'])
+    expect(expectations('C', [50, 150])).toEqual(['no-handler false', 'no-handler true'])
   })
 
   it('is not assumed, until the function or its keeper names it', async () => {
@@ -218,11 +221,11 @@ describe('a handler', () => {
       OUTBOX_KEEPER_QUEUE_NAME: 'mail',
       OUTBOX_SUBSCRIBED: subscribedText({ handledTypes: ['A'] }),
     })
-    const { debts } = await setUp([
+    const { expectations } = await setUp([
       [100, [handler(), rule(['A'])]],
       [200, [keeper]],
     ])
-    expect(debts('A', [150, 250])).toEqual(['maybe handlers', 'expected'])
+    expect(expectations('A', [150, 250])).toEqual(['maybe handlersUnknown', 'expected'])
   })
 })
 
@@ -232,14 +235,18 @@ describe('the inbox', () => {
     { OUTBOX_INBOX_TABLE_NAME: 'old' },
     { OUTBOX_INBOX_TABLE_NAME: undefined },
   ])('proves nothing until the end of the deployment after %o', async (former) => {
-    const { debts } = await setUp([FIRST, [200, [handler(['A'], former)]], [300, [handler(['A'])]]])
-    expect(debts('A', [150, 309, 310])).toEqual(['maybe inbox', 'maybe inbox', 'expected'])
+    const { expectations } = await setUp([FIRST, [200, [handler(['A'], former)]], [300, [handler(['A'])]]])
+    expect(expectations('A', [150, 309, 310])).toEqual([
+      'maybe inboxChanged',
+      'maybe inboxChanged',
+      'expected',
+    ])
   })
 
   it('proves nothing about a rename that was rolled back', async () => {
     const andBack = [handler(['A'], { OUTBOX_CONSUMER_NAME: 'Post' }), handler(['A'])]
-    const { debts } = await setUp([FIRST, [200, andBack, 'UPDATE_ROLLBACK_COMPLETE']])
-    expect(debts('A', [207, 210])).toEqual(['maybe inbox', 'expected'])
+    const { expectations } = await setUp([FIRST, [200, andBack, 'UPDATE_ROLLBACK_COMPLETE']])
+    expect(expectations('A', [207, 210])).toEqual(['maybe inboxChanged', 'expected'])
   })
 
   it('proves nothing from before a move to another stack', async () => {
@@ -247,14 +254,14 @@ describe('the inbox', () => {
       handler(['A'], { OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: 'old' }),
       rule(['A'], {}, { Targets: [{ Arn: 'old' }] }),
     ]
-    const { debts } = await setUp(
+    const { expectations } = await setUp(
       [
         [20, former],
         [50, former.map(deleted)],
       ],
       [FIRST],
     )
-    expect(debts('A', [40, 80, 110])).toEqual(['maybe inbox', 'earlier', 'expected'])
+    expect(expectations('A', [40, 80, 110])).toEqual(['maybe inboxChanged', 'earlier', 'expected'])
   })
 
   it('remembers only as long as its shortest setting in the range', async () => {
@@ -265,19 +272,19 @@ describe('the inbox', () => {
 })
 
 it.each([
-  [['5'], 5, 'maybe filter'],
-  [['5'], '5', 'maybe filter'],
+  [['5'], 5, 'maybe filterUnclear'],
+  [['5'], '5', 'maybe filterUnclear'],
   [['5'], 6, 'unwanted'],
-  [['true'], true, 'maybe filter'],
-  [[{ 'anything-but': '5' }], 5, 'maybe filter'],
+  [['true'], true, 'maybe filterUnclear'],
+  [[{ 'anything-but': '5' }], 5, 'maybe filterUnclear'],
   [[{ 'anything-but': ['5'] }], 6, 'expected'],
   [[{ numeric: ['>', '4'] }], 5, 'expected'],
   [[{ exists: 'false' }], 5, 'unwanted'],
   [[{ prefix: '5' }], '55', 'expected'],
   [['5', 6], 5, 'unwanted'],
 ])('allows for numbers that became text: %j with %j is %s', async (entries, n, expected) => {
-  const { debts } = await setUp([[100, [handler(['A']), rule(['A'], { detail: { n: entries } })]]])
-  expect(debts('A', [150], { detail: { n } })).toEqual([expected])
+  const { expectations } = await setUp([[100, [handler(['A']), rule(['A'], { detail: { n: entries } })]]])
+  expect(expectations('A', [150], { detail: { n } })).toEqual([expected])
 })
 
 it('takes no order and no number that became text for a manual change', async () => {

@@ -28,11 +28,11 @@ type Given = Partial<
   ConsumerEvidence & Omit<Facts, 'event' | 'consumer'> & { status: EventStatus; detail: unknown }
 >
 
-function judge({
+function classify({
   record = { kind: 'absent' },
   progress = { heldIds: [] },
   drops = [],
-  trail,
+  positionHistory,
   now = DAY,
   status = 'published',
   detail,
@@ -60,13 +60,13 @@ function judge({
     record,
     progress,
     drops,
-    trail,
+    positionHistory,
     now,
   })
 }
 
 function outcome(given: Given): string {
-  const { kind, state, note } = judge(given)
+  const { kind, state, note } = classify(given)
   return `${kind === 'ignored' ? kind : state}: ${note}`
 }
 
@@ -80,18 +80,18 @@ it.each<[string, Given, RegExp]>([
   [
     'mentions a dead copy of a handled event',
     { record: { kind: 'handled' }, letters },
-    /^handled.*a copy is a dead/,
+    /^handled.*A copy is a dead/,
   ],
   ["gives a dead letter's reason", { letters }, /^dead: AddressRejected, after 3 attempts$/],
   ['trusts a dead letter over the record of a failed drop', { letters, drops: dropsOf('Mail') }, /^dead/],
   ['says who dropped an event', { drops: dropsOf('Mail') }, /^dropped: at noon by ops$/],
   ["ignores another consumer's drop", { drops: dropsOf('Audit') }, /^notHandled/],
-  ['says what a held event waits for', { progress: heldAfter(3) }, /^waiting.*waits for version 4$/],
-  ['says that a held event is next', { progress: heldAfter(4) }, /^waiting.*runs at its next check$/],
+  ['says what a held event waits for', { progress: heldAfter(3) }, /^waiting.*waits for version 4\.$/],
+  ['says that a held event is next', { progress: heldAfter(4) }, /^waiting.*runs at its next check\.$/],
   [
     "says that a held event waits for its aggregate's first event",
     { progress: { heldIds: ['e'] } },
-    /^waiting.*first event$/,
+    /^waiting.*first event\.$/,
   ],
   ['trusts the inbox over a held copy', { progress: heldAfter(3), record: { kind: 'handled' } }, /^handled/],
   ['trusts a dead letter over a held copy', { progress: heldAfter(3), letters }, /^dead/],
@@ -127,11 +127,7 @@ it.each<[string, Given, RegExp]>([
     { queued: 2 },
     /^notHandled.*may be waiting.*2 messages/,
   ],
-  [
-    'points to the undelivered queue',
-    { undelivered: 1 },
-    /queue is empty; its undelivered queue has 1 message$/,
-  ],
+  ['points to the undelivered queue', { undelivered: 1 }, /The undelivered queue has 1 message\.$/],
   [
     'does not rule out a dead letter that it could not see',
     { letterGaps: ['denied'] },
@@ -140,13 +136,13 @@ it.each<[string, Given, RegExp]>([
   [
     'mentions a pattern that it cannot evaluate',
     { patterns: [{ detail: { n: [1] } }] },
-    /pattern may exclude it$/,
+    /pattern may exclude the event\.$/,
   ],
   ['shows a bare event as unknown', { detail: { total: 5 } }, /^unknown.*another ID/],
   [
     'shows an event as unknown if the consumer has no inbox',
     { inbox: undefined },
-    /^unknown: without an inbox/,
+    /^unknown: Mail has no inbox, so nothing records this event\. Nothing is queued for Mail\.$/,
   ],
   [
     'shows an event as unknown if the inbox cannot be read',
@@ -168,7 +164,7 @@ const skip = (consumer: string, from: number, to: number) =>
 const passed = (version: number, handled = [4], skips: SkipRecord[] = []): Given => ({
   hasHold: true,
   progress: { heldIds: [], position: at(version) },
-  trail: { skips, handled: handled.map(at) },
+  positionHistory: { skips, handled: handled.map(at) },
 })
 
 // biome-ignore format: one case per line is easier to scan
@@ -176,12 +172,12 @@ it.each<[string, Given, RegExp]>([
   ['is the position itself', passed(5, []), /^ignored: .*a replay reaches a handler/],
   ['lies between a handled event and the position', passed(7), /^ignored/],
   ['was not part of any skip', passed(9, [4], [skip('Mail', 6, 9), skip('Mail', 1, 5), skip('Audit', 4, 6)]), /^ignored/],
-  ['was skipped', passed(7, [4], [skip('Mail', 4, 6)]), /^notHandled: it was skipped at noon by ops/],
-  ['may be older than the consumer', passed(7, [6, 7]), /^notHandled: it was ignored, or the consumer started after it/],
-  ['may have been forgotten', { ...passed(7), now: 36 * DAY }, /^unknown: its inbox forgets/],
-  ['may have been skipped', { ...passed(7), trail: undefined }, /^notHandled: it is not in its inbox/],
-  ['may have been overtaken, without `hold`', { ...passed(7), hasHold: false }, /^notHandled: it is not in its inbox/],
-  ['comes after the position', passed(4), /^notHandled: it is not in its inbox/],
+  ['was skipped', passed(7, [4], [skip('Mail', 4, 6)]), /^notHandled: The event was skipped at noon by ops/],
+  ['may be older than the consumer', passed(7, [6, 7]), /^notHandled: The event was ignored, or the consumer started after it/],
+  ['may have been forgotten', { ...passed(7), now: 36 * DAY }, /^unknown: The inbox forgets/],
+  ['may have been skipped', { ...passed(7), positionHistory: undefined }, /^notHandled: The inbox has no record/],
+  ['may have been overtaken, without `hold`', { ...passed(7), hasHold: false }, /^notHandled: The inbox has no record/],
+  ['comes after the position', passed(4), /^notHandled: The inbox has no record/],
 ])('explains version 5 without a record, if it %s', (_, given, text) => {
   expect(outcome(given)).toMatch(text)
 })
@@ -191,7 +187,7 @@ it.each<[OutcomeKind, string, Given]>([
   ['ignored', 'its held copy has not expired yet', { ...passed(7), progress: heldAfter(7) }],
   ['held', 'the position is from before the versions started again', { hasHold: true, progress: heldAfter(7) }],
   ['skipped', 'a skip covers it', passed(7, [4], [skip('Mail', 4, 6)])],
-  ['passed', 'the skips cannot be read', { ...passed(7), trail: { handled: [at(4)] } }],
+  ['passed', 'the skips cannot be read', { ...passed(7), positionHistory: { handled: [at(4)] } }],
   ['passed', 'the inbox may have forgotten it', { ...passed(7), now: 36 * DAY }],
   ['ahead', 'the position is before it', passed(4)],
   ['ahead', 'an ordered consumer has no position', { ...passed(4), progress: { heldIds: [] } }],
@@ -199,5 +195,5 @@ it.each<[OutcomeKind, string, Given]>([
   ['unrecorded', 'the consumer does not wait for gaps', { ...passed(7), hasHold: false }],
   ['dropped', 'it was dropped after its effect began', { record: { kind: 'started', until: 0 }, drops: dropsOf('Mail') }],
 ])('calls version 5 %s if %s', (kind, _, given) => {
-  expect(judge(given).kind).toBe(kind)
+  expect(classify(given).kind).toBe(kind)
 })

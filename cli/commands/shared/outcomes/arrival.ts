@@ -1,0 +1,44 @@
+// Looks for direct evidence that an event has reached a consumer: an inbox record, a dead letter, the record of a drop,
+// or a held copy. `history`, `erase` and `verify` all begin here. This file reads nothing.
+
+import type { Place } from '../../../../lib/consumer/message/order.js'
+import type { ShownLetter } from '../consumers/letter.js'
+import type { DropRecord } from '../events/drop-records.js'
+import { comparePlaces } from '../events/places.js'
+import type { InboxRecord, Progress } from './evidence.js'
+
+/** What one consumer has stored about one event. */
+export interface ArrivalFacts {
+  readonly record: InboxRecord
+  readonly letter?: ShownLetter
+  readonly drop?: DropRecord
+  /** Whether the event has a held copy that the consumer has not moved past. */
+  readonly isHeld: boolean
+  /** Milliseconds since the epoch. */
+  readonly now: number
+}
+
+export type Arrival =
+  | Extract<InboxRecord, { kind: 'handled' }>
+  | { readonly kind: 'dead'; readonly letter: ShownLetter }
+  | { readonly kind: 'dropped'; readonly drop: DropRecord }
+  /** The handler has started an outside effect, and its invocation has not timed out yet. */
+  | { readonly kind: 'running' }
+  /** The handler started an outside effect, and its invocation has ended without a result. */
+  | { readonly kind: 'unfinished' }
+  | { readonly kind: 'held' }
+
+/** The strongest evidence wins, because an event can have several copies. */
+export function findArrival({ record, letter, drop, isHeld, now }: ArrivalFacts): Arrival | undefined {
+  if (record.kind === 'handled') return record
+  if (record.kind === 'started' && record.until > now) return { kind: 'running' }
+  if (letter !== undefined) return { kind: 'dead', letter }
+  if (drop !== undefined) return { kind: 'dropped', drop }
+  if (record.kind === 'started') return { kind: 'unfinished' }
+  return record.kind === 'absent' && isHeld ? { kind: 'held' } : undefined
+}
+
+/** Whether an ordered consumer's position is at this place in the aggregate, or after it. */
+export function hasPassed({ position }: Pick<Progress, 'position'>, place: Place | undefined): boolean {
+  return position !== undefined && place !== undefined && comparePlaces(position, place) >= 0
+}

@@ -1,0 +1,112 @@
+import { metadataIn } from '../../../lib/event/detail.js'
+import type { Feedback } from '../operation.js'
+import { mayBypassInbox } from '../shared/deployment/consumer.js'
+import { once } from '../shared/deployment/deployment.js'
+import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
+import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
+import type { PublishedEvent } from '../shared/rows/published-rows.js'
+import { plural } from '../text.js'
+import { readBacklog } from './backlog.js'
+import { type CheckedConsumer, describeFailure, type UncheckedConsumer } from './checked-consumers.js'
+import { toCheckedEvent } from './checked-event.js'
+import {
+  type ConsumerReader,
+  ConsumerReconciler,
+  MAX_TRANSIT_MS,
+  type ReconcileResult,
+} from './consumer-reconciler.js'
+import { ConsumerSnapshot, type SubscribedEvent } from './consumer-snapshot.js'
+import { InboxUse } from './inbox-use.js'
+import type { VerifyContext } from './options.js'
+import { readQueueMetrics } from './queue-metrics.js'
+import type { UnwantedType } from './verification.js'
+
+export type ReconciledConsumer = CheckedConsumer & ReconcileResult
+
+/** Passes each event to the reconciler of every consumer that subscribes to it. If one consumer fails, the others go on. */
+export class Reconciler {
+  events = 0
+  readonly unwanted: Map<string, UnwantedType> = new Map()
+  readonly failed: UncheckedConsumer[] = []
+  readonly #context: VerifyContext
+  readonly #reconcilers: Map<CheckedConsumer, ConsumerReconciler> = new Map()
+
+  constructor(context: VerifyContext, consumers: readonly CheckedConsumer[]) {
+    const { clients, outbox } = context
+    const read = (): Promise<Records> => readOrScanRecords(clients, outbox)
+    // Without a sort key, the drops take a scan, which costs too much to repeat for each snapshot.
+    const readRecords = outbox.keys.sortKey === undefined ? once(read) : read
+    this.#context = context
+    for (const checked of consumers)
+      this.#reconcilers.set(checked, new ConsumerReconciler(createReader(context, checked, readRecords)))
+  }
+
+  async addEvents(page: readonly PublishedEvent[]): Promise<void> {
+    const subscribed = new Map(
+      [...this.#reconcilers.keys()].map((checked) => [checked, [] as SubscribedEvent[]]),
+    )
+    for (const row of page) {
+      const content = { source: row.source, type: row.eventType, detail: row.detail }
+      const event = toCheckedEvent(row)
+      let hasHandler = false
+      for (const [{ subscription }, events] of subscribed) {
+        const expectation = expectedDelivery(subscription, content, event.publishedAt)
+        if (expectation.kind === 'unwanted') continue
+        events.push({ event, expectation })
+        hasHandler ||= expectation.kind !== 'no-handler'
+      }
+      if (!hasHandler) this.#countUnwanted(content.type, content.detail)
+    }
+    await this.#forEachConsumer((reconciler, checked) => reconciler.addEvents(subscribed.get(checked) ?? []))
+    this.events += page.length
+  }
+
+  finish({ progress }: Feedback): Promise<ReconciledConsumer[]> {
+    return this.#forEachConsumer(async (reconciler, checked) => {
+      const waiting = `Waiting up to ${MAX_TRANSIT_MS / 1_000} s for ${checked.consumer.name}`
+      const onWait = (events: number): void =>
+        progress(() => `${waiting} to handle ${plural(events, 'event')}`)
+      return { ...checked, ...(await reconciler.finish(this.#context.clock, onWait)) }
+    })
+  }
+
+  async #forEachConsumer<Result>(
+    step: (reconciler: ConsumerReconciler, checked: CheckedConsumer) => Promise<Result>,
+  ): Promise<Result[]> {
+    const results = [...this.#reconcilers].map(async ([checked, reconciler]): Promise<Result[]> => {
+      try {
+        return [await step(reconciler, checked)]
+      } catch (error) {
+        if (this.#reconcilers.delete(checked))
+          this.failed.push({
+            name: checked.consumer.name,
+            error: describeFailure(error, this.#context.options),
+          })
+        return []
+      }
+    })
+    return (await Promise.all(results)).flat()
+  }
+
+  #countUnwanted(type: string, detail: unknown): void {
+    const schemaVersion = Number(metadataIn(detail)['schemaVersion']) || null
+    const key = `${schemaVersion} ${type}`
+    this.unwanted.set(key, { type, schemaVersion, events: (this.unwanted.get(key)?.events ?? 0) + 1 })
+  }
+}
+
+function createReader(
+  context: VerifyContext,
+  checked: CheckedConsumer,
+  readRecords: () => Promise<Records>,
+): ConsumerReader {
+  const { consumer, subscription } = checked
+  return {
+    snapshot: () => new ConsumerSnapshot(context, checked, readRecords),
+    backlog: () => readBacklog(context, checked),
+    inboxUse: new InboxUse(subscription.functionDeployments, {
+      mayBypass: mayBypassInbox(consumer),
+      readQueueMetrics: (span) => readQueueMetrics(context, consumer, span),
+    }),
+  }
+}
