@@ -72,4 +72,15 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/personal-data.md',
     'docs/security.md#operators-of-many-consumers',
   ],
+  '0.5.0': [
+    'docs/decisions/0011-consumers.md',
+    'docs/guide/03-consume.md#change-a-shared-item',
+    'docs/guide/09-change.md',
+    'docs/guide/09-change.md#rename-a-consumer',
+    'docs/operations.md#replace-a-deleted-mapping',
+    'docs/replay.md#fill-a-consumer',
+    'docs/scaling.md#one-hot-item',
+    'docs/security.md#the-on-call-role',
+    'docs/verify.md',
+  ],
 }
