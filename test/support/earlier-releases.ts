@@ -36,20 +36,20 @@ export function checkOut(version: string, paths: readonly string[]): string {
 
 /** Loads a release's writer and consumer code. */
 export function releaseCode(version: string): Promise<typeof Package> {
-  return releaseModules(version, ['index'])
+  return releaseModules(version, ['lib/index'])
 }
 
 /** Loads a release's constructs. Their functions get today's bundles. */
 export function releaseConstructs(version: string): Promise<typeof Constructs> {
-  return releaseModules(version, ['cdk/index'])
+  return releaseModules(version, ['lib/cdk/index'])
 }
 
-/** Loads the exports of a release's modules. @param paths in `lib`, without an extension */
+/** Loads the exports of a release's modules. @param paths from the release's root, without an extension */
 export async function releaseModules<Module>(version: string, paths: readonly string[]): Promise<Module> {
-  const folder = checkOut(version, ['lib'])
+  const folder = checkOut(version, ['lib', ...paths.map((path) => path.replace(/\/.*/, ''))])
   try {
     const outfile = join(folder, 'index.mjs')
-    const contents = paths.map((path) => `export * from './lib/${path}.ts'`).join('\n')
+    const contents = paths.map((path) => `export * from './${path}.ts'`).join('\n')
     const stdin = { contents, resolveDir: folder }
     await build({ stdin, outfile, bundle: true, packages: 'external', format: 'esm', platform: 'node' })
     return await import(pathToFileURL(outfile).href)

@@ -44,7 +44,10 @@ import {
 const engine = setUpFormats()
 const first = await releaseCode('0.1.0')
 const second = await releaseCode('0.2.0')
-const third = await releaseModules<Release & Commands>('0.3.0', ['index', 'cli/drop/drop-records'])
+const third = await releaseModules<Release & Commands>('0.3.0', ['lib/index', 'lib/cli/drop/drop-records'])
+const MODULES = ['lib/index', 'cli/commands/shared/events/drop-records']
+const fourth = await releaseModules<Release & Commands>('0.4.0', MODULES)
+const fifth = await releaseModules<Release & Commands>('0.5.0', MODULES)
 /** Those before format 3. */
 const RELEASES = [
   ['0.1.0', first],
@@ -52,13 +55,15 @@ const RELEASES = [
 ] as const
 
 it.each([
-  [1, first, undefined],
-  [2, second, undefined],
-  [3, third, third],
-  [4, current, { putDropRecord, putSkipRecord }],
-])('the recording of format %i is what its release writes', async (format, release, commands) => {
-  // kept-letters.unit.test.ts checks the keeper.
-  const { kept: _, ...inTables } = recording(format)
+  [1, '0.1.0', first, undefined],
+  [2, '0.2.0', second, undefined],
+  [3, '0.3.0', third, third],
+  [4, '0.4.0', fourth, fourth],
+  [5, '0.5.0', fifth, fifth],
+  [5, "today's code", current, { putDropRecord, putSkipRecord }],
+])('the recording of format %i is what %s writes', async (format, _, release, commands) => {
+  // kept-letters.unit.test.ts checks the keeper, and replay-records.int.test.ts the replays.
+  const { kept: _kept, replays: _replays, ...inTables } = recording(format)
   const written = await record(engine, release, commands)
   const marks = format < 4 ? {} : await recordMarks(engine, release, written.rows)
   expect(masked({ ...written, ...marks })).toEqual(masked(inTables))
@@ -68,9 +73,13 @@ describe.each([
   { change: 'an upgrade from 0.1.0', format: 1, before: first, after: current },
   { change: 'an upgrade from 0.2.0', format: 2, before: second, after: current },
   { change: 'an upgrade from 0.3.0', format: 3, before: third, after: current },
-  { change: 'a rollback to 0.1.0', format: 4, before: current, after: first },
-  { change: 'a rollback to 0.2.0', format: 4, before: current, after: second },
-  { change: 'a rollback to 0.3.0', format: 4, before: current, after: third },
+  { change: 'an upgrade from 0.4.0', format: 4, before: fourth, after: current },
+  { change: 'an upgrade from 0.5.0', format: 5, before: fifth, after: current },
+  { change: 'a rollback to 0.1.0', format: 5, before: current, after: first },
+  { change: 'a rollback to 0.2.0', format: 5, before: current, after: second },
+  { change: 'a rollback to 0.3.0', format: 5, before: current, after: third },
+  { change: 'a rollback to 0.4.0', format: 5, before: current, after: fourth },
+  { change: 'a rollback to 0.5.0', format: 5, before: current, after: fifth },
 ])('after $change', ({ format, before, after }) => {
   it('a consumer continues an aggregate in order, and skips what it handled before', async () => {
     const [table, handled] = [await engine.table(), [] as string[]]
@@ -110,7 +119,7 @@ describe.each([
   })
 })
 
-describe.each([3, 4])("format %i's recording of a held event's copy", (format) => {
+describe.each([3, 4, 5])("format %i's recording of a held event's copy", (format) => {
   const { rows, holding = [] } = recording(format)
   const held = sqsEvent(
     holding.flatMap(({ obHeldBody }) => (obHeldBody ? [JSON.parse(String(obHeldBody))] : [])),

@@ -27,7 +27,10 @@ const MODULES = [
   'cli/erase/whose-letters',
 ]
 
-const released = await releaseModules<Released>('0.3.0', MODULES)
+const released = await releaseModules<Released>(
+  '0.3.0',
+  MODULES.map((path) => `lib/${path}`),
+)
 const ORDER_A = { aggregateType: 'Order', aggregateId: 'a' }
 
 function setUp(queued: Message[] = [], isFifo = true) {

@@ -42,6 +42,8 @@ export interface Recording {
   readonly recovered?: readonly Item[]
   /** Since format 4: a dead letter in the bucket. test/dead-letter has format 3's. */
   readonly kept?: { readonly key: string; readonly content: string }
+  /** Since format 5: each kind of record that `replay` and `verify --resend` wrote in a local cloud. */
+  readonly replays?: Readonly<Record<string, Item>>
 }
 
 export const NOW = 4_000_000_000_000
