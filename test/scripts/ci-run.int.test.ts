@@ -1,0 +1,75 @@
+// Runs a copy of .ci/run with stand-ins for the programs that it starts, to check which steps run and what it reports.
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { expect, it } from 'vitest'
+
+/** @param behaviour a line of shell that each stand-in runs, after it has logged its call */
+function runCi(args: readonly string[], behaviour = '') {
+  const cwd = mkdtempSync(join(tmpdir(), 'ci-run-'))
+  const [bin, log] = [join(cwd, 'node_modules/.bin'), join(cwd, 'calls')]
+  cpSync('.ci/run', join(cwd, '.ci/run'))
+  // The script checks that the second engine's tests exist.
+  for (const folder of ['test', 'local']) symlinkSync(resolve(folder), join(cwd, folder))
+  mkdirSync(bin, { recursive: true })
+  writeFileSync(log, '')
+  for (const name of ['npm', 'npx', 'tar', 'java', 'curl', 'chromium'])
+    writeFileSync(join(bin, name), `#!/bin/sh\necho "${name} $*" >>"${log}"\n${behaviour}\n`, { mode: 0o755 })
+  const env = { PATH: `${bin}:${process.env['PATH']}` }
+  const { status, stdout, stderr } = spawnSync('bash', ['.ci/run', ...args], { cwd, env, encoding: 'utf8' })
+  const summary = stdout.split('The run took')[1] ?? ''
+  const stepsThat = (result: string): string[] =>
+    summary.match(new RegExp(`\\S+(?= +${result} in +\\d+ min +\\d+ s)`, 'g')) ?? []
+  const calls = readFileSync(log, 'utf8').split('\n').slice(0, -1)
+  return { status, stdout, stderr, calls, passed: stepsThat('passed'), failed: stepsThat('FAILED') }
+}
+
+const STEPS: readonly string[] = runCi(['--help']).stdout.match(/(?<=^ {2})[a-z-]+(?= )/gm) ?? []
+
+it('runs and times every step without arguments', () => {
+  expect(STEPS).toContain('second-engine')
+  expect(runCi([])).toMatchObject({ status: 0, passed: expect.arrayContaining([...STEPS]), failed: [] })
+})
+
+it.each(STEPS)('runs the step %s by its name', (step) => {
+  expect(runCi([step])).toMatchObject({ status: 0, passed: expect.arrayContaining([step]) })
+})
+
+it('runs one shard after a synth, and nothing else', () => {
+  expect(runCi(['integration:2/4']).calls).toEqual([
+    'npm run --silent pretest',
+    'npm run test:integration -- --shard 2/4',
+  ])
+})
+
+it('continues after a step has failed in the foreground or background, and then fails', () => {
+  const { status, stdout, passed, failed } = runCi(
+    [],
+    'case "$*" in "run lint" | *"--orders 50") exit 1; esac',
+  )
+  expect({ status, failed }).toEqual({ status: 1, failed: ['lint', 'demo'] })
+  expect(passed).toContain('bench')
+  expect(stdout).toMatch(/0 passed, 2 failed\n$/)
+})
+
+it.each([
+  ['install', 1],
+  ['test', 1],
+  ['demo', 1],
+  ['integration', 0],
+])('if the step %s uses git, it exits with %i', (step, status) => {
+  expect(runCi([step], 'git --version').status).toBe(status)
+})
+
+it.each([
+  [['tests'], 'There is no step called `tests`'],
+  [[''], 'There is no step called ``'],
+  [['integration:5/4'], 'Expected a shard from 1/N to N/N, got `5/4`'],
+  [['integration:0/4'], 'got `0/4`'],
+  [['lint', 'site'], 'Expected at most one step, got 2'],
+])('refuses %j, and lists the steps', (args, message) => {
+  const { status, stderr, calls } = runCi(args)
+  expect({ status, calls }).toEqual({ status: 2, calls: [] })
+  for (const text of [message, ...STEPS]) expect(stderr).toContain(text)
+})
