@@ -5,7 +5,7 @@ const LONG = [
   'test/mutants/mutants.int.test.ts',
   'test/docs/getting-started.int.test.ts',
   'test/scripts/chaos.int.test.ts',
-  'test/consumer/retry.int.test.ts',
+  'test/consumer/settle/retry.int.test.ts',
   'test/operations/procedures.int.test.ts',
   'cli/test/commands/accept/accept.local.int.test.ts',
   'test/migration/from-a-dual-write.int.test.ts',
