@@ -7,7 +7,7 @@ import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig 
 import { goOffline, LOOPBACK_ONLY } from './scripts/offline/environment.js'
 import { LongestFirst } from './test/support/runner/longest-first.js'
 import { progress } from './test/support/runner/progress.js'
-import { needsOwnProcess, testFiles } from './test/support/runner/test-files.js'
+import { needsGit, needsOwnProcess, testFiles } from './test/support/runner/test-files.js'
 
 const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
@@ -44,6 +44,11 @@ const V8_FLAGS = [
 /** The CDK would record a stack trace for each resource, which takes a tenth of a synth and which no test reads. */
 const CDK_CONTEXT = { 'aws:cdk:disable-creation-stack-traces': true }
 
+/** Nothing runs the apps of a unit test, so they need no copies of the functions' code. */
+const WITHOUT_ASSETS = {
+  CDK_CONTEXT_JSON: JSON.stringify({ ...CDK_CONTEXT, 'aws:cdk:disable-asset-staging': true }),
+}
+
 /** Tests that only synthesise. */
 const CONSTRUCTS = [
   'test/cdk/**/*.unit.test.ts',
@@ -58,9 +63,12 @@ const SIMULATIONS = [
   'test/model/{runs,mutations}.unit.test.ts',
 ]
 
-const ISOLATED = testFiles(source('.')).filter(
-  (path) => path.endsWith('.unit.test.ts') && needsOwnProcess(source(path)),
-)
+const UNIT_TESTS = testFiles(source('.')).filter((path) => path.endsWith('.unit.test.ts'))
+
+const ISOLATED = UNIT_TESTS.filter((path) => needsOwnProcess(source(path)))
+
+/** `npm test` must pass without git, so these run with the integration tests. */
+const WITH_GIT = UNIT_TESTS.filter((path) => needsGit(source(path)))
 
 /** The one run in the local cloud that is part of `npm test`. */
 const END_TO_END = 'test/examples/minimal.int.test.ts'
@@ -142,13 +150,17 @@ const config: ViteUserConfig = defineConfig({
     projects: [
       unitTests('unit', {
         include: ['test/**/*.unit.test.ts', '{cli,local}/test/**/*.unit.test.ts'],
-        exclude: [...CONSTRUCTS, ...ISOLATED, ...SIMULATIONS],
+        exclude: [...CONSTRUCTS, ...ISOLATED, ...SIMULATIONS, ...WITH_GIT],
       }),
-      unitTests('unit-isolated', { include: ISOLATED, exclude: SIMULATIONS, isolate: true }),
+      unitTests('unit-isolated', {
+        include: ISOLATED,
+        exclude: [...SIMULATIONS, ...WITH_GIT],
+        isolate: true,
+      }),
       unitTests('constructs', {
         include: CONSTRUCTS,
-        // Nothing runs these apps, so they need no copies of the functions' code.
-        env: { CDK_CONTEXT_JSON: JSON.stringify({ ...CDK_CONTEXT, 'aws:cdk:disable-asset-staging': true }) },
+        exclude: WITH_GIT,
+        env: WITHOUT_ASSETS,
       }),
       unitTests('end-to-end', { include: [END_TO_END], ...LONG_TIMEOUTS }),
       integrationTests('integration-guarantees', ['test/guarantees/**/*.int.test.ts']),
@@ -161,6 +173,7 @@ const config: ViteUserConfig = defineConfig({
       // These tests mock modules, which would affect other files in the same process. So they get their own project.
       integrationTests('integration-interleaving', ['test/interleaving/**/*.int.test.ts']),
       integrationTests('integration-simulations', SIMULATIONS, { isolate: true }),
+      integrationTests('integration-git', WITH_GIT, { isolate: true, env: WITHOUT_ASSETS, setupFiles: [] }),
     ],
   },
 })

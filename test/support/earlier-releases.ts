@@ -22,14 +22,22 @@ export function recorded(version: string, file: string): string {
 
 /**
  * Copies a release's files from the repository's history into a new folder, and returns the folder. The caller deletes
- * it. A shallow clone lacks the commit: run `git fetch --unshallow`.
+ * it.
  */
 export function checkOut(version: string, paths: readonly string[]): string {
   // Inside the project, so that the code finds its dependencies.
   mkdirSync(join(ROOT, 'build'), { recursive: true })
   const folder = mkdtempSync(join(ROOT, `build/release-${version}-`))
   const commit = recorded(version, 'commit.txt').trim()
-  execFileSync('git', ['archive', '--output', join(folder, 'files.tar'), commit, ...paths], { cwd: ROOT })
+  try {
+    execFileSync('git', ['archive', '--output', join(folder, 'files.tar'), commit, ...paths], { cwd: ROOT })
+  } catch (cause) {
+    rmSync(folder, { recursive: true })
+    throw new Error(
+      `Could not read release ${version} from the history. This test needs git and a full clone: in a shallow one, run \`git fetch --unshallow\``,
+      { cause },
+    )
+  }
   execFileSync('tar', ['-xf', 'files.tar'], { cwd: folder })
   return folder
 }

@@ -18,3 +18,10 @@ export function needsOwnProcess(file: string): boolean {
   const leavesMock = /(?<!setUpSqs\()mockClient\([A-Z]/.test(code) && !code.includes('.restore()')
   return leavesMock || /vi\.(mock|resetModules)\(/.test(code)
 }
+
+/** Whether a test runs git, or loads an earlier release's code from the history. A ZIP of the repository has neither. */
+export function needsGit(file: string): boolean {
+  const code = readFileSync(file, 'utf8')
+  const [, imported = ''] = /\{([^}]+)\} from '.+\/earlier-releases\.js'/.exec(code) ?? []
+  return /\b(checkOut|release[A-Z])/.test(imported) || code.includes("('git',")
+}
