@@ -1,3 +1,4 @@
+import { inlineCommand } from '../printed-command.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DoctorContext } from './context.js'
 
@@ -47,7 +48,9 @@ export const problem = (what: string, mend: string): Answer => ({ result: 'probl
 
 export const unknown = (what: string, mend?: string): Answer => ({ result: 'unknown', what, mend })
 
-export const SEND_MISSED = 'then find and send what it missed with `outbox verify --resend`'
+export function sendMissedAdvice(): string {
+  return `then find and send what it missed with ${inlineCommand('verify --resend')}`
+}
 
 /** The fix for a resource that was changed or deleted by hand. */
 export function undoManualChange({ stack }: OutboxResources): string {

@@ -19,8 +19,7 @@ import { readBacklog } from '../shared/rows/read-backlog.js'
 
 /** The checks' input. Data that several checks need is read only once. */
 export interface DoctorContext extends Deployment {
-  /** The stacks that the user named. */
-  readonly options: Pick<ConsumerOptions, 'stack' | 'consumerStack'>
+  readonly options: ConsumerOptions
   readonly region: string
   readonly clock: Clock
   readonly backlog: () => Promise<Pick<Backlog, 'pending' | 'oldestPending' | 'dead' | 'noticesWaiting'>>

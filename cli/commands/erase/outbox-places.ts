@@ -7,6 +7,7 @@ import { ATTRIBUTE, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import type { StoredRow } from '../../../lib/store/outbox-store.js'
 import { dueBy, keyAttributes, rowKey } from '../../../lib/store/row.js'
 import { groupBy } from '../../../lib/util/collections.js'
+import { inlineCommand } from '../printed-command.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import { browseQueue, MAX_BROWSED_MESSAGES } from '../shared/aws/browse-queue.js'
 import { requireResource } from '../shared/aws/find-outbox.js'
@@ -22,14 +23,14 @@ const BEING_COPIED =
   'the sweeper may be copying them to the archive or into a notice. That can take about an hour. Then run it again'
 
 /** Without a sort key only the index finds rows, and nothing records whether every published row got there. */
-const NOT_INDEXED =
+const explainNotIndexed = (): string =>
   'The table has no sort key, so events that were published before the archive was switched on cannot be found. ' +
-  'They expire by TTL. Look for them with `outbox list --status published --scan`.'
+  `They expire by TTL. Look for them with ${inlineCommand('list --status published --scan')}.`
 
 /** Erases only the rows that `find` saw, and none that was published since: the consumers were not checked for it. */
 export function tablePlace(erasure: Erasure): Place {
   const { clients, outbox, aggregate, options, notes } = erasure
-  const unindexed = outbox.keys.sortKey === undefined && hasArchive(outbox) ? [NOT_INDEXED] : []
+  const unindexed = outbox.keys.sortKey === undefined && hasArchive(outbox) ? [explainNotIndexed()] : []
   const read = async (): Promise<FoundEvents> => {
     const { events, gaps } = await eventsInTable(clients, outbox, {
       aggregate,

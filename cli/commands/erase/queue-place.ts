@@ -3,6 +3,7 @@
 import { metadataIn } from '../../../lib/event/detail.js'
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
@@ -203,7 +204,7 @@ function findingOf(
   const gaps: string[] = []
   if (awaited.length > 0)
     gaps.push(
-      `${awaited.join(' and ')} may still reach the handler. \`outbox history\` shows why. Run it again once each is handled or dead, or the queue is empty`,
+      `${awaited.join(' and ')} may still reach the handler. ${inlineCommand(options.json ? 'history' : 'history <Type/id>')} shows why. Run it again once each is handled or dead, or the queue is empty`,
     )
   if (unsure.length > 0 && options.undelivered !== true) {
     const end = unsure.reduce((last, { publishedAt }) => Math.max(last, publishedAt), 0) + lifetime

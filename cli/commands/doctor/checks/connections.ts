@@ -12,10 +12,10 @@ import { type Consumer, whyUnseen } from '../../shared/deployment/consumer.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { readBusRules } from '../../shared/deployment/listeners.js'
 import { consumerRulesIn } from '../../shared/deployment/stack-consumers.js'
-import { type Answer, type Check, problem, SEND_MISSED, unknown, warning } from '../check.js'
+import { type Answer, type Check, problem, sendMissedAdvice, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
-const REPAIR = `${SEND_MISSED}; docs/operations.md#reconnect-a-consumer`
+const reconnectAdvice = (): string => `${sendMissedAdvice()}; docs/operations.md#reconnect-a-consumer`
 
 /** Reports nothing while all are connected, or if the check `consumers` cannot list them. */
 export const connections: Check = {
@@ -42,7 +42,7 @@ async function ofRule(rule: Rule, busArn: string, context: DoctorContext): Promi
     return [
       problem(
         `The rule ${rule.Name} on ${busName(busArn)} has lost its target ${CONSUMER_TARGET_ID}, the queue of ${name}`,
-        `add it again as the template has it, ${REPAIR}`,
+        `add it again as the template has it, ${reconnectAdvice()}`,
       ),
     ]
   return rule.State === 'DISABLED' ? ofDisabledRule(name, queueArn, busArn, rule, context) : []
@@ -61,7 +61,7 @@ async function ofDisabledRule(
   if (filling.some(({ isEnabled }) => isEnabled)) return []
   const disabled = [...filling.map((rule) => rule.name), Name].join(', ')
   const what = `No enabled rule on ${busName(busArn)} sends events to ${name}. Disabled: ${disabled}`
-  const mend = `enable its rule, or repair your own if the app passes one as \`rule\`, ${REPAIR}`
+  const mend = `enable its rule, or repair your own if the app passes one as \`rule\`, ${reconnectAdvice()}`
   const { read } = await context.consumers()
   const consumer = read.find(({ status }) => status.queue === queueName(queueArn))?.consumer ?? undefined
   if (consumer?.expectsNoRule === true)
@@ -130,7 +130,7 @@ async function deletedIn(stack: StackContents, context: DoctorContext): Promise<
       answers.push(
         problem(
           `The consumer's rule ${name} on ${bus} was deleted`,
-          `create it again as the template of ${stack.name} has it, ${REPAIR}`,
+          `create it again as the template of ${stack.name} has it, ${reconnectAdvice()}`,
         ),
       )
   if (custom !== undefined) {
@@ -138,7 +138,9 @@ async function deletedIn(stack: StackContents, context: DoctorContext): Promise<
     const { all, inStack } = await context.subscribers()
     for (const arn of stack.physicalIds('AWS::EventsV2::Subscriber'))
       if (!inStack.includes(arn) && !all.some((subscriber) => subscriber.arn === arn))
-        answers.push(problem(`The subscriber ${arn} was deleted`, `replace it in ${stack.name}, ${REPAIR}`))
+        answers.push(
+          problem(`The subscriber ${arn} was deleted`, `replace it in ${stack.name}, ${reconnectAdvice()}`),
+        )
   }
   return answers
 }

@@ -1,4 +1,5 @@
 import { CONSUMER_METRIC } from '../../../../lib/telemetry/names.js'
+import { inlineCommand } from '../../printed-command.js'
 import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
 import {
   type Datapoint,
@@ -6,6 +7,7 @@ import {
   ownMetric,
   queueMetric,
   readMetrics,
+  sumValues,
 } from '../../shared/aws/metrics.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { gapAdvice } from '../../shared/consumers/consumer-hint.js'
@@ -67,21 +69,21 @@ export function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer
     findings.push(
       problem(
         `${name} has ${isDeadLowerBound ? 'at least ' : ''}${plural(dead, 'dead letter')}`,
-        `\`outbox list ${flag} --status dead\`, fix the cause, then \`outbox redrive ${flag} --all\`${hasHold ? `. ${gapAdvice(name)}` : ''}`,
+        `${inlineCommand(`list ${flag} --status dead`)}, fix the cause, then ${inlineCommand(`redrive ${flag} --all`)}${hasHold ? `. ${gapAdvice(name)}` : ''}`,
       ),
     )
   if (isClassic && undelivered !== null && undelivered > 0)
     findings.push(
       problem(
         `EventBridge could not deliver ${plural(undelivered, 'event')} to ${name}`,
-        `fix the cause, then \`outbox recover ${shellWord(name)}\`, before they expire; docs/operations.md#consumer-undelivered`,
+        `fix the cause, then ${inlineCommand(`recover ${shellWord(name)}`)}, before they expire; docs/operations.md#consumer-undelivered`,
       ),
     )
   if (mapping === 'Disabled')
     findings.push(
       problem(
         `${name} is stopped, because its event source mapping is disabled`,
-        `\`outbox resume ${flag}\`, before the waiting messages expire`,
+        `${inlineCommand(`resume ${flag}`)}, before the waiting messages expire`,
       ),
     )
   if (mapping === 'absent')
@@ -105,7 +107,7 @@ export async function backlogOf(
   try {
     const recent = await recentMetrics(consumer, context)
     const [age, gap] = [highest([...recent.retried, ...recent.oldest]), highest(recent.gap)]
-    const [crashes, throttles] = [total(recent.crashes), total(recent.throttles)]
+    const [crashes, throttles] = [sumValues(recent.crashes), sumValues(recent.throttles)]
     // The last sign chooses the runbook's section, because it can explain those before it.
     const signs = [
       { isSeen: age > LONG_WAIT, text: `one had waited for ${ageText(age)}`, runbook: RUNBOOK.failing },
@@ -132,8 +134,8 @@ export async function backlogOf(
 }
 
 function unstickAdvice(name: string): string {
-  const skip = `outbox skip <Type/id> --consumer ${shellWord(name)} --to <version>`
-  return `search its handler's log for "stuck", and run \`outbox history <Type/id>\`. If the missing event will never come, run \`${skip}\``
+  const skip = inlineCommand(`skip <Type/id> --consumer ${shellWord(name)} --to <version>`)
+  return `search its handler's log for "stuck", and run ${inlineCommand('history <Type/id>')}. If the missing event will never come, run ${skip}`
 }
 
 /** SQS's own age leaves out a message that has been received three times, so it takes several metrics. */
@@ -153,8 +155,4 @@ function recentMetrics(
 
 function highest(points: readonly Datapoint[]): number {
   return Math.round(Math.max(0, ...points.map(({ value }) => value)))
-}
-
-function total(points: readonly Datapoint[]): number {
-  return points.reduce((sum, { value }) => sum + value, 0)
 }

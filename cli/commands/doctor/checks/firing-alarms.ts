@@ -1,6 +1,7 @@
 // Most alarms send you to `doctor`, so it starts with them. Each is a warning, because an alarm outlasts its cause.
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { outboxCommand } from '../../printed-command.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { type Check, warning } from '../check.js'
 
@@ -19,9 +20,16 @@ export const firingAlarms: Check = {
     })
     return firing.map(({ name, description }) => {
       const [meaning] = description.split(/ Run `| \S*docs\/operations\.md#/)
-      const commands = description.match(/`(npx outbox (?!doctor)|aws logs tail )[^`]+`/g) ?? []
+      const quoted = description.match(/`(npx outbox (?!doctor)|aws logs tail )[^`]+`/g) ?? []
+      const commands = options.json ? quoted : quoted.map(retargetCommand)
       const runbook = `follow ${description.slice(description.lastIndexOf('docs/'))}`
       return warning(`${name} is firing. ${meaning}`, [...commands, runbook].join(', then '))
     })
   },
+}
+
+/** An alarm's command ends with `--stack`, which can be a placeholder, and lacks flags such as `--region`. */
+function retargetCommand(quoted: string): string {
+  const words = /^`npx outbox (.+?) --stack /.exec(quoted)?.[1]
+  return words === undefined ? quoted : `\`npx ${outboxCommand(words)}\``
 }

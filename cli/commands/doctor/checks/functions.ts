@@ -1,6 +1,6 @@
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { functionVariable } from '../../shared/aws/find-outbox.js'
-import { functionMetric, readMetrics } from '../../shared/aws/metrics.js'
+import { functionMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
 import type { OutboxFunctions } from '../../shared/deployment/deployment.js'
 import { ageText } from '../../text.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
@@ -80,9 +80,7 @@ export const sweepSchedule: Check = {
     // A data point's time is rounded down to the minute.
     if (interval !== undefined && silence > (LEFT_OUT + 1) * interval)
       return problem(`None for ${age}. Before that, there was one every ${ageText(interval / 1_000)}`, fix)
-    const count = sweeps
-      .filter(({ at }) => at >= now - LOOK_BACK * MINUTE * 1_000)
-      .reduce((sum, sweep) => sum + sweep.value, 0)
+    const count = sumValues(sweeps.filter(({ at }) => at >= now - LOOK_BACK * MINUTE * 1_000))
     return ok(count === 0 ? `the last ${age} ago` : `${count} in the last ${LOOK_BACK} minutes`)
   },
 }

@@ -1,6 +1,7 @@
 import { PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError } from '../../errors.js'
+import { inlineCommand } from '../../printed-command.js'
 import { COUNT_LAG } from '../../shared/aws/unseen-messages.js'
 import { type Consumer, whyUnseen } from '../../shared/deployment/consumer.js'
 import { type ConsumerRoute, subscribedRoutes } from '../../shared/deployment/routes.js'
@@ -83,7 +84,7 @@ async function stillListening(
       answers.push(
         problem(
           `${name} still listens to the former source ${address}, so it gets no new events`,
-          `deploy it with today's source, then run \`outbox verify --consumer ${shellWord(name)} --since ${new Date(leftAt).toISOString()}\` to see what it missed. ` +
+          `deploy it with today's source, then run ${inlineCommand(`verify --consumer ${shellWord(name)} --since ${new Date(leftAt).toISOString()}`)} to see what it missed. ` +
             `If it is meant to listen to another outbox, ignore this until ${dayText(leftAt + RECENT)}`,
         ),
       )

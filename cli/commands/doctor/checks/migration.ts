@@ -3,6 +3,7 @@ import type { Rule } from '@aws-sdk/client-eventbridge'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
+import { inlineCommand } from '../../printed-command.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import type { Deployment } from '../../shared/deployment/deployment.js'
@@ -37,7 +38,7 @@ export const classicRules: Check = {
     const undelivered = await checkUndelivered(
       context,
       moved.map(({ rule, undeliveredArn }) => ({ owner: `Rule ${rule}`, arn: async () => undeliveredArn })),
-      "before you remove `migration`, run `outbox recover <consumer>`, then move what is left to the consumer's queue",
+      `before you remove \`migration\`, run ${inlineCommand('recover <consumer>')}, then move what is left to the consumer's queue`,
     )
     const findings = [
       ...left.map(

@@ -2,10 +2,11 @@
 
 import { isNarrower, subscribedBy } from '../../../../lib/subscribed-variable.js'
 import { CliError } from '../../errors.js'
+import { inlineCommand } from '../../printed-command.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { readSubscriptions } from '../../shared/deployment/subscriptions.js'
 import { shellWord } from '../../text.js'
-import { type Answer, type Check, SEND_MISSED, undoManualChange, unknown, warning } from '../check.js'
+import { type Answer, type Check, sendMissedAdvice, undoManualChange, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 /** Reports nothing while all patterns are right, or if the check `consumers` cannot list them. */
@@ -25,7 +26,7 @@ export const patterns: Check = {
         answers.push(
           warning(
             `The function of ${name} expects events that its live pattern leaves out`,
-            `run \`cdk deploy\`, because \`cdk watch\` and --hotswap update only the function. Then \`outbox verify --consumer ${shellWord(name)}\` shows what it missed`,
+            `run \`cdk deploy\`, because \`cdk watch\` and --hotswap update only the function. Then ${inlineCommand(`verify --consumer ${shellWord(name)}`)} shows what it missed`,
           ),
         )
     }
@@ -42,7 +43,7 @@ async function againstStacks(context: DoctorContext): Promise<{ answers: Answer[
     const answers = edited.map(({ id, stack, consumer }) =>
       warning(
         `The live pattern of ${consumer.name} is not the one that ${stack} deployed for ${id}`,
-        `${undoManualChange({ ...outbox, stack })}; ${SEND_MISSED}`,
+        `${undoManualChange({ ...outbox, stack })}; ${sendMissedAdvice()}`,
       ),
     )
     return {

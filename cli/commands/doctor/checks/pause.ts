@@ -1,11 +1,12 @@
 import { isDenied } from '../../errors.js'
+import { inlineCommand, outboxCommand } from '../../printed-command.js'
 import { type Check, problem } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 /** Reports nothing while the sweeper's schedule is enabled. `relay mapping` and `consumers` report stopped mappings. */
 export const pausedDelivery: Check = {
   name: 'pause',
-  run: async ({ outbox, mapping, sweepSchedule }) => {
+  run: async ({ outbox, options, mapping, sweepSchedule }) => {
     const isRelayStopped = await mapping().then(
       (found) => found === undefined || found.State === 'Disabled',
       () => false,
@@ -16,12 +17,14 @@ export const pausedDelivery: Check = {
     })
     if (schedule?.State !== 'DISABLED') return []
     const since = schedule.LastModificationDate?.toISOString() ?? 'an unknown time'
-    const resume = `\`outbox resume --stack ${outbox.stack} --outbox ${outbox.name}\``
+    // This command names its outbox in JSON too.
+    const target = { ...(options.json ? {} : options), stack: outbox.stack, outbox: outbox.name }
+    const resume = `\`${outboxCommand('resume', target)}\``
     return isRelayStopped
       ? problem(`Delivery has been paused since ${since}: events wait in the table`, resume)
       : problem(
           `Delivery has been half paused since ${since}: the sweeper's schedule is disabled, so nothing is retried`,
-          `${resume}, or finish the pause with \`outbox pause\``,
+          `${resume}, or finish the pause with ${inlineCommand('pause')}`,
         )
   },
 }

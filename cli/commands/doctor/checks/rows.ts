@@ -3,6 +3,7 @@ import { findStrays } from '../../../../lib/store/backlog.js'
 import { OWNER } from '../../../../lib/store/layout.js'
 import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
 import { groupBy } from '../../../../lib/util/collections.js'
+import { inlineCommand } from '../../printed-command.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
 import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem } from '../check.js'
@@ -35,7 +36,7 @@ export const foreignRegions: Check = {
           `Rows wait for Regions where this table has no replica: ${stranded.map(([named, rows]) => `${rows.length} for ${named}`).join(', ')}`,
           `if a writer's client uses another Region's endpoint, set its Region to ${region}. After that, ` +
             'or if the replica is lost, ' +
-            `run ${stranded.map(([named]) => `\`outbox takeover --from ${shellWord(named)}\``).join(', ')}`,
+            `run ${stranded.map(([named]) => inlineCommand(`takeover --from ${shellWord(named)}`)).join(', ')}`,
         )
   },
 }
@@ -75,7 +76,7 @@ export const oldPending: Check = {
       ? ok(`${pending}, none older than ${ageText(LATE)}`)
       : problem(
           `${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`,
-          'docs/operations.md#oldest-pending-age; `outbox list --status pending`',
+          `docs/operations.md#oldest-pending-age; ${inlineCommand('list --status pending')}`,
         )
   },
 }
@@ -88,7 +89,7 @@ export const deadLetters: Check = {
     const owed = noticesWaiting === 0 ? '' : `, ${noticesWaiting} without a notice yet`
     return problem(
       `${dead} ${dead === 1 ? 'event is' : 'events are'} dead${owed}`,
-      '`outbox list --status dead`, fix the cause, then `outbox redrive`',
+      `${inlineCommand('list --status dead')}, fix the cause, then ${inlineCommand('redrive')}`,
     )
   },
 }
@@ -101,6 +102,6 @@ async function noticesWithoutRows({ clients, outbox }: DoctorContext): Promise<A
   if (count === 0) return ok('none')
   return problem(
     `No row is dead, but the dead-letter queue holds ${plural(count, 'message')}`,
-    '`outbox orphans list` shows those whose row was deleted; docs/operations.md#dead-letters',
+    `${inlineCommand('orphans list')} shows those whose row was deleted; docs/operations.md#dead-letters`,
   )
 }

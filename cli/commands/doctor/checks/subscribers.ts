@@ -1,11 +1,20 @@
 // Checks that events get from a custom bus to its consumers. These checks report nothing if there is no custom bus.
 
 import { isDenied } from '../../errors.js'
+import { inlineCommand } from '../../printed-command.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { queueDepth, queueUrl } from '../../shared/aws/queues.js'
 import { plural } from '../../text.js'
-import { type Answer, type Check, ok, problem, SEND_MISSED, undoManualChange, unknown } from '../check.js'
+import {
+  type Answer,
+  type Check,
+  ok,
+  problem,
+  sendMissedAdvice,
+  undoManualChange,
+  unknown,
+} from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 export const subscriberStates: Check = {
@@ -24,7 +33,7 @@ export const subscriberStates: Check = {
         .map((arn) =>
           problem(
             `The subscriber ${arn} was deleted, so its consumer gets no events`,
-            `${undoManualChange(context.outbox)}; ${SEND_MISSED}`,
+            `${undoManualChange(context.outbox)}; ${sendMissedAdvice()}`,
           ),
         ),
       ...onBus.filter(({ state }) => state !== 'RUNNING').map((one) => notRunning(one, isOurs(one))),
@@ -58,7 +67,7 @@ export const undeliveredEvents: Check = {
         owner: subscriber.name,
         arn: async () => (await context.subscriberDetails(subscriber)).undeliveredArn,
       }))
-    return checkUndelivered(context, queues, 'fix the cause, then run `outbox recover <consumer>`')
+    return checkUndelivered(context, queues, `fix the cause, then run ${inlineCommand('recover <consumer>')}`)
   },
 }
 

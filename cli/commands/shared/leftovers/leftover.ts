@@ -1,4 +1,5 @@
 import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
+import { inlineCommand } from '../../printed-command.js'
 import { shellWord } from '../../text.js'
 
 /**
@@ -70,5 +71,5 @@ export function recoverWords(leftover: Leftover, flags: readonly string[]): stri
 export function recoverText(leftover: Leftover, flags: readonly string[] = []): string {
   const consumer = leftover.consumer === undefined ? '<consumer>' : shellWord(leftover.consumer)
   const rest = ['--from', leftover.name, ...flags].map(shellWord).join(' ')
-  return `\`outbox recover ${goesToConsumer(leftover) ? `${consumer} ` : ''}${rest}\``
+  return inlineCommand(`recover ${goesToConsumer(leftover) ? `${consumer} ` : ''}${rest}`)
 }

@@ -1,3 +1,4 @@
+import { inlineCommand } from '../../printed-command.js'
 import { plural } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
@@ -23,5 +24,5 @@ export async function leftBehindText(
   }
   if (counts.length === 0) return undefined
   const total = counts.reduce((sum, count) => sum + count)
-  return `${plural(total, 'event')} in ${plural(counts.length, 'place')} that nothing reads. Run \`outbox doctor\``
+  return `${plural(total, 'event')} in ${plural(counts.length, 'place')} that nothing reads. Run ${inlineCommand('doctor')}`
 }

@@ -32,6 +32,7 @@ const bus = cloud.physicalId('Shop/Outbox/EventBus')
 
 function mask(text: string): string {
   return masked(text, {
+    [folder]: '<folder>',
     [outboxName]: '<outbox>',
     [tableName]: '<table>',
     [mappingId]: '<mapping>',
@@ -181,13 +182,13 @@ it('finds manual changes, and says how to fix each', async () => {
     'problem  relay-failure queue  The stream mapping discarded records: 1 message',
     '→ the sweeper delivers their events, so purge the queue afterwards; docs/operations.md#relay-failures',
     "problem  rows' Regions  Rows wait for Regions where this table has no replica: 1 for eu-west-1",
-    "→ if a writer's client uses another Region's endpoint, set its Region to us-east-1. After that, or if the replica is lost, run `outbox takeover --from eu-west-1`",
+    "→ if a writer's client uses another Region's endpoint, set its Region to us-east-1. After that, or if the replica is lost, run `outbox takeover --from eu-west-1 --local <folder>`",
     'problem  stray rows  An invalid owner, shard or due time hides 1 row from the sweeper: event-3 of Thing/3',
     '→ set obShard to R#us-east-1#00 and obDue to a time such as <time>#0badcafe, so that the sweeper finds them',
     'problem  pending events  1 waits, the oldest for 1 h <age>',
-    '→ docs/operations.md#oldest-pending-age; `outbox list --status pending`',
+    '→ docs/operations.md#oldest-pending-age; `outbox list --status pending --local <folder>`',
     'problem  dead letters  1 event is dead, 1 without a notice yet',
-    '→ `outbox list --status dead`, fix the cause, then `outbox redrive`',
+    '→ `outbox list --status dead --local <folder>`, fix the cause, then `outbox redrive --local <folder>`',
     'warning  alarms  The outbox: alarms notify nobody',
     '→ set `monitoring: { topic }` on the outbox',
     '12 ok, 12 problems, 1 unknown, 1 warning',

@@ -18,7 +18,11 @@ async function countAfterScan(scanned: object[] | Error) {
   table.on(QueryCommand).resolves({})
   if (scanned instanceof Error) table.on(ScanCommand).rejects(scanned)
   else table.on(ScanCommand).resolves({ Items: scanned })
-  const index = new OwnerIndex(documents, { tableName: 'table', keys: { partitionKey: 'pk', sortKey: 'sk' } })
+  const index = new OwnerIndex(documents, {
+    tableName: 'table',
+    ttlAttribute: 'ttl',
+    keys: { partitionKey: 'pk', sortKey: 'sk' },
+  })
   const { pending } = await readBacklog(index, REGION)
   return { pending, queries: table.commandCalls(QueryCommand).length }
 }
