@@ -5,7 +5,7 @@ import type { ConsumedDefinition } from '../event/define-event.js'
 import { systemClock } from '../util/clock.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import { ConsumerReport } from './consumer-report.js'
-import type { Tries } from './inbox/tries.js'
+import type { RetryStateStore } from './inbox/retry-state-store.js'
 import { type QueueOf, sqsQueues } from './message/consumer-queue.js'
 import type { LambdaContext } from './message/delivery.js'
 import { BatchFailer } from './message/fail-batch.js'
@@ -25,7 +25,7 @@ const DEFAULT_CONCURRENCY = 10
 
 /** The parts that depend on the kind of inbox. Those that are loaded on demand come later. */
 type OwnParts = Omit<ConsumerParts, 'report' | 'retry' | 'batchFailer' | 'outsideEffects'> & {
-  readonly tries?: Tries
+  readonly stateStore?: RetryStateStore
   readonly loadOutsideEffects?: () => Promise<ConsumerParts['outsideEffects']>
 }
 
@@ -68,12 +68,12 @@ export function consumerHandler(
   const name = consumerName(options, process.env)
   const retry = retrySettings(process.env)
   const queueOf = sqsQueues()
-  const { tries, ...own } = partsOf(name, queueOf)
+  const { stateStore, ...own } = partsOf(name, queueOf)
   const parts = {
     ...own,
     retry: retry && {
       ...retry,
-      tries,
+      stateStore,
       queue: queueOf(retry),
       isOwnQueue: (arn: string) => arn === retry.queueArn,
     },

@@ -82,7 +82,7 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   {
     without: 'giving up on a crashing FIFO event before its followers',
     file: 'lib/consumer/settle/retries.ts',
-    text: 'isFifo(received.record) && isFirst && mustMakeWay(schedule, current)',
+    text: 'isFifo(received.record) && isFirst && mustUnblockGroup(schedule, current)',
     instead: 'false',
     killedBy: 'test/consumer/settle/retry.unit.test.ts',
   },
@@ -137,7 +137,7 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   },
   {
     without: "withdrawing a held event's copy before it becomes a dead letter",
-    file: 'lib/consumer/settle/exits.ts',
+    file: 'lib/consumer/settle/queue-actions.ts',
     text: 'if (copies && metadata) await',
     instead: 'if (copies && metadata && false) await',
     killedBy: 'test/consumer/settle/drain.int.test.ts',
@@ -166,7 +166,7 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   {
     without: 'failing a message whose position keeps changing',
     file: 'lib/consumer/inbox/transactional-inbox.ts',
-    text: 'throw handled.error',
+    text: 'throw result.error',
     instead: "return { kind: 'duplicate' }",
     killedBy: 'test/consumer/message/order.int.test.ts',
   },

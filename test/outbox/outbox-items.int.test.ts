@@ -8,7 +8,7 @@ import { ReplayRecords } from '../../cli/replay/replay-records.js'
 import { EffectRecords } from '../../lib/consumer/inbox/effect-records.js'
 import { HeldCopies } from '../../lib/consumer/inbox/held-copies.js'
 import { InboxStore } from '../../lib/consumer/inbox/inbox-store.js'
-import { Tries } from '../../lib/consumer/inbox/tries.js'
+import { RetryStateStore } from '../../lib/consumer/inbox/retry-state-store.js'
 import { isOutboxKey, Outbox, withoutOutboxItems } from '../../lib/index.js'
 import * as layout from '../../lib/store/layout.js'
 import { systemClock } from '../../lib/util/clock.js'
@@ -65,11 +65,11 @@ async function setUp(name: keyof typeof LAYOUTS = 'default keys', more: Partial<
   const deadlines = { expiryTimestamp: 4e9, inProgressExpiryTimestamp: 4e12 }
   await new EffectRecords(client as never, 'mailer', inbox).begin(event.eventId, 'token', deadlines)
   const parts = { client, consumer: 'mailer', table: inbox, store, clock: systemClock, random: Math.random }
-  await new Tries(parts).write(event.eventId, { lateTries: 1 })
+  await new RetryStateStore(parts).write(event.eventId, { lateTries: 1 })
   const copies = new HeldCopies(parts)
-  await copies.keep(metadata, { body: '{}' } as never, 1, { atLeast: 4e12, atMost: 4e12 })
+  await copies.save(metadata, { body: '{}' } as never, 1, { atLeast: 4e12, atMost: 4e12 })
   const withdrawn = { ...(metadata as object), aggregateVersion: 3 } as never
-  await copies.keep(withdrawn, { body: '{}' } as never, 1, { atLeast: 4e12, atMost: 4e12 })
+  await copies.save(withdrawn, { body: '{}' } as never, 1, { atLeast: 4e12, atMost: 4e12 })
   await copies.withdraw(withdrawn)
   return table
 }

@@ -54,7 +54,7 @@ export class EffectRecords {
     { expiryTimestamp, inProgressExpiryTimestamp }: Deadlines,
   ): Promise<{ readonly isBegun: boolean; readonly existing?: EffectRecord }> {
     const { keys, ttlAttribute } = this.#table
-    const { TableName, Key } = this.#address(eventId)
+    const { TableName, Key } = this.#locateRecord(eventId)
     const attributes = {
       [STATUS]: 'INPROGRESS',
       [ttlAttribute]: expiryTimestamp,
@@ -88,14 +88,14 @@ export class EffectRecords {
       return { isBegun: true }
     } catch (error) {
       if (!isConditionFailure(error)) throw error
-      return { isBegun: false, existing: this.#recordOf((error as ConditionalCheckFailedException).Item) }
+      return { isBegun: false, existing: this.#parseRecord((error as ConditionalCheckFailedException).Item) }
     }
   }
 
   async complete(eventId: string, { expiryTimestamp }: Deadlines): Promise<void> {
     await this.#client.send(
       new UpdateItemCommand({
-        ...this.#address(eventId),
+        ...this.#locateRecord(eventId),
         UpdateExpression: 'SET #status = :completed, #ttl = :ttl REMOVE #token',
         ExpressionAttributeNames: { '#status': STATUS, '#ttl': this.#table.ttlAttribute, '#token': TOKEN },
         ExpressionAttributeValues: marshall({ ':completed': 'COMPLETED', ':ttl': expiryTimestamp }),
@@ -107,11 +107,11 @@ export class EffectRecords {
    * Deletes the record of a failed effect, so that the next delivery can try again. If this request arrives late, the
    * token stops it from deleting that delivery's record.
    */
-  async forget(eventId: string, token: string): Promise<void> {
+  async deleteInProgress(eventId: string, token: string): Promise<void> {
     try {
       await this.#client.send(
         new DeleteItemCommand({
-          ...this.#address(eventId),
+          ...this.#locateRecord(eventId),
           ConditionExpression: '#token = :token',
           ExpressionAttributeNames: { '#token': TOKEN },
           ExpressionAttributeValues: marshall({ ':token': token }),
@@ -124,17 +124,17 @@ export class EffectRecords {
 
   async read(eventId: string): Promise<EffectRecord | undefined> {
     const { Item } = await this.#client.send(
-      new GetItemCommand({ ...this.#address(eventId), ConsistentRead: true }),
+      new GetItemCommand({ ...this.#locateRecord(eventId), ConsistentRead: true }),
     )
-    return this.#recordOf(Item)
+    return this.#parseRecord(Item)
   }
 
-  #address(eventId: string): { TableName: string; Key: Item } {
+  #locateRecord(eventId: string): { TableName: string; Key: Item } {
     const { tableName, keys } = this.#table
     return { TableName: tableName, Key: marshall(effectKey(this.#consumer, eventId, keys)) }
   }
 
-  #recordOf(item: Item | undefined): EffectRecord | undefined {
+  #parseRecord(item: Item | undefined): EffectRecord | undefined {
     if (item === undefined) return undefined
     const values = unmarshall(item)
     return {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { type Metadata, type QueueRecord, readMessage } from '../message/message.js'
 import { eventOrder, type Place, type Position, placesAfter, positionOf } from '../message/order.js'
-import { type InboxAccess, putUntil } from './inbox-access.js'
+import { type InboxAccess, putWithTtl } from './inbox-access.js'
 import { type Aggregate, inboxKey } from './inbox-store.js'
 
 /** A held message, as the inbox table has it. */
@@ -46,7 +46,7 @@ export class HeldCopies {
     this.#access = access
   }
 
-  async keep(
+  async save(
     metadata: Metadata,
     { body, messageId }: QueueRecord,
     attempt: number,
@@ -68,7 +68,7 @@ export class HeldCopies {
   }
 
   /** Returns the copy that follows a position, or the aggregate's stored position if none is given. */
-  async next(aggregate: Metadata, after?: Position): Promise<HeldCopy | undefined> {
+  async readNext(aggregate: Metadata, after?: Position): Promise<HeldCopy | undefined> {
     const position = after ?? (await this.#access.store.position(aggregate))
     const copy = position && (await this.#read(aggregate, placesAfter(position)))
     // While the rest of a transaction is missing, an event of the following transaction can be at one of these places.
@@ -89,7 +89,7 @@ export class HeldCopies {
     const { clock, store } = this.#access
     const keys = places.map((place) => heldKey(this.#access, aggregate, place))
     // TTL deletes days late, so the time is checked here.
-    const item = (await store.items(keys)).find(
+    const item = (await store.readItems(keys)).find(
       (found) => Number(found?.[HELD_ATTRIBUTE.validUntil]) > clock.now(),
     )
     if (item === undefined) return undefined
@@ -103,7 +103,7 @@ export class HeldCopies {
   }
 
   #put(aggregate: Metadata, place: Place, expiresAt: number, attributes: object): Promise<void> {
-    return putUntil(this.#access, { ...heldKey(this.#access, aggregate, place), ...attributes }, expiresAt)
+    return putWithTtl(this.#access, { ...heldKey(this.#access, aggregate, place), ...attributes }, expiresAt)
   }
 }
 

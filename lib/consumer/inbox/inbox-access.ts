@@ -12,7 +12,7 @@ export interface InboxAccess extends Pick<CommitOptions, 'clock' | 'random'> {
 }
 
 /** Stores an item that expires. It uses a transaction, because a consumer's role may be allowed nothing else. */
-export function putUntil(access: InboxAccess, item: object, expiresAt: number): Promise<void> {
+export function putWithTtl(access: InboxAccess, item: object, expiresAt: number): Promise<void> {
   const { table } = access
   const tx = new Transaction(table.tableName)
   tx.put({ Item: { ...item, [table.ttlAttribute]: Math.ceil(expiresAt / 1000) } })

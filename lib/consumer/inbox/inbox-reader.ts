@@ -12,23 +12,23 @@ interface Table {
 }
 
 /** What one call returned, by partition key. No two of an inbox's items have the same one. */
-interface Answer {
+interface BatchResult {
   readonly items: ReadonlyMap<unknown, Item>
   /** The keys that DynamoDB skipped. */
-  readonly unread: ReadonlySet<unknown>
+  readonly unprocessed: ReadonlySet<unknown>
 }
 
 interface SharedCall {
   /** The keys of each read that has joined. */
   readonly reads: (readonly Key[])[]
-  readonly answer: Promise<Answer | undefined>
+  readonly result: Promise<BatchResult | undefined>
 }
 
 /**
  * How many turns of the promise queue a call waits for another read. The messages of a batch are only a few turns
  * apart. A timer or `nextTick` would never fire in a test that uses fake timers.
  */
-const TURNS_TO_JOIN = 25
+const MICROTASKS_TO_JOIN = 25
 
 /**
  * Reads an inbox's items consistently, to see what other workers have committed.
@@ -41,7 +41,7 @@ export class InboxReader {
   readonly #client: DynamoDBDocumentClient
   readonly #table: Table
   /** The call that reads can still join. */
-  #open: SharedCall | undefined
+  #openCall: SharedCall | undefined
 
   constructor(client: DynamoDBDocumentClient, table: Table) {
     this.#client = client
@@ -54,58 +54,61 @@ export class InboxReader {
    * @throws the SDK's error, or UnprocessedKeys if DynamoDB skips a key, because guessing would be unsafe
    */
   async read(keys: readonly Key[]): Promise<(Item | undefined)[]> {
-    const ids = keys.map((key) => this.#idOf(key))
-    const covers = ({ unread }: Answer): boolean => !ids.some((id) => unread.has(id))
-    const shared = await this.#join(keys)
+    const ids = keys.map((key) => this.#getPartitionKey(key))
+    const covers = ({ unprocessed }: BatchResult): boolean => !ids.some((id) => unprocessed.has(id))
+    const shared = await this.#joinSharedCall(keys)
     if (shared !== undefined && covers(shared)) return ids.map((id) => shared.items.get(id))
-    const { items, unread } = await this.#send(keys)
-    if (unread.size > 0)
+    const { items, unprocessed } = await this.#send(keys)
+    if (unprocessed.size > 0)
       throw Object.assign(new Error('DynamoDB did not read all requested inbox keys'), {
         name: 'UnprocessedKeys',
       })
     return ids.map((id) => items.get(id))
   }
 
-  #join(keys: readonly Key[]): Promise<Answer | undefined> {
-    if (this.#open !== undefined && this.#open.reads.flat().length + keys.length <= BATCH_GET_MAX_KEYS) {
-      this.#open.reads.push(keys)
+  #joinSharedCall(keys: readonly Key[]): Promise<BatchResult | undefined> {
+    if (
+      this.#openCall !== undefined &&
+      this.#openCall.reads.flat().length + keys.length <= BATCH_GET_MAX_KEYS
+    ) {
+      this.#openCall.reads.push(keys)
     } else {
       const reads = [keys]
-      this.#open = { reads, answer: this.#share(reads) }
+      this.#openCall = { reads, result: this.#sendShared(reads) }
     }
-    return this.#open.answer
+    return this.#openCall.result
   }
 
   /** Returns undefined if no other read joined, or if the call failed. A lasting error shows in each read's own call. */
-  async #share(reads: SharedCall['reads']): Promise<Answer | undefined> {
-    await untilSteady(reads)
-    if (this.#open?.reads === reads) this.#open = undefined
+  async #sendShared(reads: SharedCall['reads']): Promise<BatchResult | undefined> {
+    await waitUntilStable(reads)
+    if (this.#openCall?.reads === reads) this.#openCall = undefined
     return reads.length === 1 ? undefined : this.#send(reads.flat()).catch(() => undefined)
   }
 
-  async #send(keys: readonly Key[]): Promise<Answer> {
+  async #send(keys: readonly Key[]): Promise<BatchResult> {
     const { tableName } = this.#table
     // DynamoDB rejects a call that has a key twice.
-    const Keys = [...new Map(keys.map((key) => [this.#idOf(key), key])).values()]
+    const Keys = [...new Map(keys.map((key) => [this.#getPartitionKey(key), key])).values()]
     const { Responses, UnprocessedKeys } = await this.#client.send(
       new BatchGetCommand({ RequestItems: { [tableName]: { ConsistentRead: true, Keys } } }),
     )
     return {
-      items: new Map(Responses?.[tableName]?.map((item) => [this.#idOf(item), item])),
-      unread: new Set(UnprocessedKeys?.[tableName]?.Keys?.map((key) => this.#idOf(key))),
+      items: new Map(Responses?.[tableName]?.map((item) => [this.#getPartitionKey(item), item])),
+      unprocessed: new Set(UnprocessedKeys?.[tableName]?.Keys?.map((key) => this.#getPartitionKey(key))),
     }
   }
 
-  #idOf(item: Item): unknown {
+  #getPartitionKey(item: Item): unknown {
     return item[this.#table.keys.partitionKey]
   }
 }
 
 /** Resolves when the list has stopped growing. It never waits for I/O. */
-async function untilSteady(list: readonly unknown[]): Promise<void> {
+async function waitUntilStable(list: readonly unknown[]): Promise<void> {
   let length: number
   do {
     length = list.length
-    for (let turn = 0; turn < TURNS_TO_JOIN; turn += 1) await Promise.resolve()
+    for (let tick = 0; tick < MICROTASKS_TO_JOIN; tick += 1) await Promise.resolve()
   } while (list.length > length)
 }

@@ -17,7 +17,7 @@ export interface InboxTable {
 }
 
 /** What the inbox has stored about an event and its aggregate. */
-export interface Remembered {
+export interface InboxState {
   readonly isHandled: boolean
   readonly highest?: Position
   /** When `highest` last changed, in milliseconds since the epoch. Only recorded with `hold`. */
@@ -52,7 +52,7 @@ export class InboxStore {
   }
 
   /** Reads an event's record, and the position of `aggregate` if one is given. @throws as `InboxReader` does */
-  async read(eventId: string, aggregate?: Aggregate): Promise<Remembered> {
+  async read(eventId: string, aggregate?: Aggregate): Promise<InboxState> {
     const { keys } = this.#table
     const tracked = aggregate === undefined ? [] : [orderKey(this.#consumer, aggregate, keys)]
     const wanted = [inboxKey(this.#consumer, eventId, keys), ...tracked]
@@ -68,12 +68,12 @@ export class InboxStore {
   }
 
   /** Reads the consumer's other items, such as its tries and held copies. @throws as `InboxReader` does */
-  items(keys: readonly Record<string, string>[]): Promise<(Item | undefined)[]> {
+  readItems(keys: readonly Record<string, string>[]): Promise<(Item | undefined)[]> {
     return this.#reader.read(keys)
   }
 
   /** When the consumer last began to handle events without storing positions. @throws as `InboxReader` does */
-  async unorderedAt(): Promise<number | undefined> {
+  async readUnorderedAt(): Promise<number | undefined> {
     const [item] = await this.#reader.read([this.#unorderedKey()])
     return readTime(item, INBOX_ATTRIBUTE.unorderedAt)
   }
@@ -88,7 +88,7 @@ export class InboxStore {
   }
 
   #unorderedKey(): Record<string, string> {
-    return withSort(`${ORDER_PREFIX}${this.#consumer}#`, 'ORDER', this.#table.keys)
+    return buildKey(`${ORDER_PREFIX}${this.#consumer}#`, 'ORDER', this.#table.keys)
   }
 
   /** The highest position that was handled for an aggregate. @throws as `InboxReader` does */
@@ -185,7 +185,7 @@ export const INBOX_ATTRIBUTE = {
 
 /** The key of a handled event's record. The partition key includes the event ID, so that no partition gets hot. */
 export function inboxKey(consumer: string, eventId: string, keys: KeyNames): Record<string, string> {
-  return withSort(`${INBOX_PREFIX}${consumer}#${eventId}`, 'INBOX', keys)
+  return buildKey(`${INBOX_PREFIX}${consumer}#${eventId}`, 'INBOX', keys)
 }
 
 /** The key of an outside effect's record. It differs from `inboxKey`, in case a consumer changes its `effects`. */
@@ -200,14 +200,14 @@ export function orderKey(consumer: string, aggregate: Aggregate, keys: KeyNames)
   const key = prefix + id
   // Hash a key that is too long. The same aggregate ID can still fit in an outbox row, whose prefix is shorter.
   const fits = Buffer.byteLength(key) <= PARTITION_KEY_MAX_BYTES
-  return withSort(
+  return buildKey(
     fits ? key : `${prefix}sha256:${createHash('sha256').update(id).digest('hex')}`,
     'ORDER',
     keys,
   )
 }
 
-function withSort(
+function buildKey(
   partition: string,
   sort: string,
   { partitionKey, sortKey }: KeyNames,

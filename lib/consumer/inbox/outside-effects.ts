@@ -103,6 +103,6 @@ class InboxPersistence extends BasePersistenceLayer {
   }
 
   protected override _deleteRecord(record: IdempotencyRecord): Promise<void> {
-    return this.#records.forget(record.idempotencyKey, this.#token)
+    return this.#records.deleteInProgress(record.idempotencyKey, this.#token)
   }
 }

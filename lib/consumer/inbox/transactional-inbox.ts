@@ -17,8 +17,8 @@ import {
   type Start,
 } from '../message/order.js'
 import type { Transact } from './effect-transactions.js'
-import type { InboxStore, Remembered } from './inbox-store.js'
-import { Lines, Turn } from './turns.js'
+import type { InboxState, InboxStore } from './inbox-store.js'
+import { CommitLock, ItemLocks } from './item-locks.js'
 
 export interface TransactionalInboxOptions {
   readonly store: InboxStore
@@ -37,13 +37,13 @@ export interface TransactionalInboxOptions {
 }
 
 /** The invocation that an event is part of, and the signal that aborts when the event's time is up. */
-interface Running {
+interface RunContext {
   readonly invocation: Invocation
   readonly signal: AbortSignal
 }
 
-/** `overtaken`: another worker has moved the aggregate's position. `lost`: a conflict, or the effect's own condition. */
-type Race = { readonly kind: 'overtaken' | 'lost'; readonly error: unknown }
+/** `positionMoved`: another worker has moved the aggregate's position. `writeConflict`: a conflict, or the effect's own condition. */
+type LostRace = { readonly kind: 'positionMoved' | 'writeConflict'; readonly error: unknown }
 
 /** Runs the handler. A transactional inbox passes the transaction and the event's order. */
 export type Effect = (tx?: Transaction, order?: EventOrder) => unknown
@@ -56,7 +56,7 @@ export type Handled =
   | { readonly kind: 'early'; readonly missing: readonly string[]; readonly movedAt?: number }
 
 /** Where an event stands. It has no `position` and no `order` if it has no version, or if the inbox keeps none. */
-interface Standing extends Remembered {
+interface EventStatus extends InboxState {
   readonly position?: Position
   readonly order?: EventOrder
   /** The events that it must wait for. */
@@ -64,11 +64,11 @@ interface Standing extends Remembered {
 }
 
 /** Workers compete to move a busy aggregate's position. In each round, one of them succeeds. */
-const MAX_TRIES = 10
-const BASE_DELAY = 25
-const MAX_DELAY = 1_000
+const MAX_POSITION_TRIES = 10
+const BASE_DELAY_MS = 25
+const MAX_DELAY_MS = 1_000
 /** The waits between an effect's attempts stay short, because other events may be waiting for their turn. */
-const MAX_ATTEMPT_DELAY = 100
+const MAX_ATTEMPT_DELAY_MS = 100
 
 /**
  * Runs an effect once per event. The effect's writes, the record that the event was handled, and the aggregate's
@@ -76,10 +76,10 @@ const MAX_ATTEMPT_DELAY = 100
  */
 export class TransactionalInbox {
   readonly #options: TransactionalInboxOptions
-  readonly #lines = new WeakMap<Invocation, Lines>()
+  readonly #itemLocks = new WeakMap<Invocation, ItemLocks>()
   /** The key names of all tables whose keys have shown in a commit. */
   readonly #keys: Map<string, readonly string[]>
-  #saidUnordered = false
+  #hasRecordedUnordered = false
 
   constructor(options: TransactionalInboxOptions) {
     this.#options = options
@@ -94,31 +94,31 @@ export class TransactionalInbox {
    * @throws any error from the effect or the transaction (OutboxError or the SDK's). Nothing was written, unless only
    * the response was lost. The next delivery detects that case.
    */
-  async handle(metadata: Metadata, effect: Effect, running?: Running): Promise<Handled> {
-    const turn = running && this.#turnIn(running)
+  async handle(metadata: Metadata, effect: Effect, context?: RunContext): Promise<Handled> {
+    const lock = context && this.#createLock(context)
     let handled: Handled | undefined
     try {
-      handled = await this.#commit(metadata, effect, turn)
+      handled = await this.#runWithRetries(metadata, effect, lock)
       return handled
     } finally {
-      turn?.end(handled?.kind === 'handled')
+      lock?.release(handled?.kind === 'handled')
     }
   }
 
-  #turnIn({ invocation, signal }: Running): Turn {
-    const lines = this.#lines.get(invocation) ?? new Lines(() => invocation.timeForHandlers())
-    this.#lines.set(invocation, lines)
-    return new Turn(lines, signal)
+  #createLock({ invocation, signal }: RunContext): CommitLock {
+    const itemLocks = this.#itemLocks.get(invocation) ?? new ItemLocks(() => invocation.timeForHandlers())
+    this.#itemLocks.set(invocation, itemLocks)
+    return new CommitLock(itemLocks, signal)
   }
 
   /** Moves the aggregate's position past an event without recording it, so that a replay can still handle it. */
-  pass(metadata: Metadata): Promise<Handled> {
-    return this.#commit(metadata, undefined)
+  advancePast(metadata: Metadata): Promise<Handled> {
+    return this.#runWithRetries(metadata, undefined)
   }
 
   /** Whether the effect would run now: the event is neither handled nor early. @throws the SDK's error */
   async isDue(metadata: Metadata): Promise<boolean> {
-    const { isHandled, missing } = await this.#read(metadata)
+    const { isHandled, missing } = await this.#readStatus(metadata)
     return !isHandled && missing.length === 0
   }
 
@@ -128,13 +128,13 @@ export class TransactionalInbox {
    *
    * @throws the SDK's error, or OutboxError
    */
-  async keepFirst(metadata: Metadata): Promise<void> {
+  async reserveStart(metadata: Metadata): Promise<void> {
     const { store, transact, clock, holdFrom } = this.#options
     if (holdFrom?.kind !== 'here' || metadata.eventIndex > 0) return
-    const standing = await this.#read(metadata)
-    const { isHandled, highest, position, order } = standing
+    const status = await this.#readStatus(metadata)
+    const { isHandled, highest, position, order } = status
     if (isHandled || position === undefined || order === 'old') return
-    if (order !== 'first' && !(await this.#isOutOfDate(standing))) return
+    if (order !== 'first' && !(await this.#isOutOfDate(status))) return
     const marks = { startedAt: clock.now(), mark: order === 'first' ? 'unstarted' : undefined } as const
     const put = store.moveTo(positionBefore(position), metadata, highest, undefined, marks)
     await transact(async (tx) => void tx.put(put)).catch((error) => {
@@ -143,102 +143,102 @@ export class TransactionalInbox {
     })
   }
 
-  async #read(metadata: Metadata): Promise<Standing> {
+  async #readStatus(metadata: Metadata): Promise<EventStatus> {
     const { store, keepsPositions, holdFrom } = this.#options
     const position = keepsPositions ? positionOf(metadata) : undefined
-    const remembered = await store.read(metadata.eventId, position && metadata)
-    const { isHandled, highest, mark } = remembered
-    if (position === undefined || isHandled) return { ...remembered, missing: [] }
+    const stored = await store.read(metadata.eventId, position && metadata)
+    const { isHandled, highest, mark } = stored
+    if (position === undefined || isHandled) return { ...stored, missing: [] }
     // An earlier event can still start the aggregate, as long as none is handled.
     const from = mark === 'unstarted' && eventOrder(highest, position) !== 'gap' ? undefined : highest
     let missing = holdFrom === undefined ? [] : missingBefore(from, position, holdFrom)
-    if (missing.length > 0 && holdFrom?.kind === 'here' && (await this.#isOutOfDate(remembered)))
+    if (missing.length > 0 && holdFrom?.kind === 'here' && (await this.#isOutOfDate(stored)))
       missing = missingBefore(undefined, position, holdFrom)
-    return { ...remembered, position, order: eventOrder(from, position), missing }
+    return { ...stored, position, order: eventOrder(from, position), missing }
   }
 
   /** Whether the consumer may have passed over the events after this position, at a time when it did not wait for them. */
-  async #isOutOfDate({ highest, mark, storedAt = 0 }: Remembered): Promise<boolean> {
+  async #isOutOfDate({ highest, mark, storedAt = 0 }: InboxState): Promise<boolean> {
     if (highest === undefined) return false
-    return mark === 'unheld' || storedAt < ((await this.#options.store.unorderedAt()) ?? 0)
+    return mark === 'unheld' || storedAt < ((await this.#options.store.readUnorderedAt()) ?? 0)
   }
 
   /** Once per process. If it fails, the next event tries again, and this one is handled all the same. */
   async #recordUnordered(): Promise<void> {
     const { store, transact, clock, keepsPositions, isDeployed } = this.#options
-    if (keepsPositions || !isDeployed || this.#saidUnordered) return
-    this.#saidUnordered = true
+    if (keepsPositions || !isDeployed || this.#hasRecordedUnordered) return
+    this.#hasRecordedUnordered = true
     await transact(async (tx) => void tx.put(store.recordUnordered(clock.now()))).catch(() => {
-      this.#saidUnordered = false
+      this.#hasRecordedUnordered = false
     })
   }
 
-  async #commit(metadata: Metadata, effect: Effect | undefined, turn?: Turn): Promise<Handled> {
+  async #runWithRetries(metadata: Metadata, effect: Effect | undefined, lock?: CommitLock): Promise<Handled> {
     const { clock, random } = this.#options
     if (metadata.aggregateVersion !== undefined) await this.#recordUnordered()
-    const limits = { overtaken: MAX_TRIES, lost: this.attempts }
-    const races = { overtaken: 0, lost: 0 }
+    const limits = { positionMoved: MAX_POSITION_TRIES, writeConflict: this.attempts }
+    const races = { positionMoved: 0, writeConflict: 0 }
     const wait = (tries: number, cap: number) =>
-      clock.sleep(backoff({ tries, base: BASE_DELAY, cap, random }))
+      clock.sleep(backoff({ tries, base: BASE_DELAY_MS, cap, random }))
     for (;;) {
-      const handled = await this.#try(metadata, effect, turn)
-      if (!('error' in handled)) return handled
-      races[handled.kind] += 1
-      if (races[handled.kind] >= limits[handled.kind]) throw handled.error
-      if (handled.kind === 'overtaken') {
-        turn?.end()
-        await wait(races.overtaken, MAX_DELAY)
+      const result = await this.#runOnce(metadata, effect, lock)
+      if (!('error' in result)) return result
+      races[result.kind] += 1
+      if (races[result.kind] >= limits[result.kind]) throw result.error
+      if (result.kind === 'positionMoved') {
+        lock?.release()
+        await wait(races.positionMoved, MAX_DELAY_MS)
       } else {
         // The first race is usually lost to a neighbour, which has finished. Later ones are lost to other invocations.
-        if (races.lost > 1) await wait(races.lost - 1, MAX_ATTEMPT_DELAY)
-        turn?.keepForRerun()
+        if (races.writeConflict > 1) await wait(races.writeConflict - 1, MAX_ATTEMPT_DELAY_MS)
+        lock?.keepForRerun()
       }
     }
   }
 
-  async #try(
+  async #runOnce(
     metadata: Metadata,
     effect: Effect | undefined,
-    turn: Turn | undefined,
-  ): Promise<Handled | Race> {
+    lock: CommitLock | undefined,
+  ): Promise<Handled | LostRace> {
     const { store, transact, clock, holdFrom } = this.#options
-    const { isHandled, highest, movedAt, position, order, missing } = await this.#read(metadata)
+    const { isHandled, highest, movedAt, position, order, missing } = await this.#readStatus(metadata)
     if (isHandled) return { kind: 'duplicate' }
     if (missing.length > 0) return { kind: 'early', missing, movedAt }
     // The inbox's own actions come first. DynamoDB reports failed conditions by position, so a duplicate is easy to tell
     // from the handler's own conditions.
-    const actions: { readonly put: PutAction; readonly ifFailed: 'duplicate' | 'overtaken' }[] = []
+    const actions: { readonly put: PutAction; readonly ifFailed: 'duplicate' | 'positionMoved' }[] = []
     if (effect !== undefined)
       actions.push({ put: store.recordHandled(metadata, clock.now()), ifFailed: 'duplicate' })
     if (position !== undefined && order !== 'old')
-      actions.push({ put: this.#move(position, metadata, highest), ifFailed: 'overtaken' })
+      actions.push({ put: this.#buildPositionWrite(position, metadata, highest), ifFailed: 'positionMoved' })
     if (actions.length === 0) return { kind: 'handled', order }
     // A failed condition is identified by its index, but a transaction that the effect runs itself has the same
     // indexes. This flag shows that the error comes from our commit.
-    let isOurs = false
+    let hasEffectReturned = false
     try {
       await transact(async (tx) => {
         for (const { put } of actions) tx.put(put)
         handlerCommits().set(tx, {
           inboxActions: actions.length,
-          beforeSend: (table) => turn?.take(tx.actions, keyNamesOfTables(tx.actions, table, this.#keys)),
+          beforeSend: (table) => lock?.acquire(tx.actions, keyNamesOfTables(tx.actions, table, this.#keys)),
         })
         await effect?.(tx, order)
-        isOurs = true
+        hasEffectReturned = true
       })
       return { kind: 'handled', order, breaksHold: holdFrom !== undefined && order === 'old' }
     } catch (error) {
-      if (!isOurs) throw error
+      if (!hasEffectReturned) throw error
       const failed = isOutboxError(error, 'CONDITION_FAILED') ? error.details.action : undefined
       const kind = actions[failed ?? -1]?.ifFailed
       if (kind === 'duplicate') return { kind }
-      if (kind === 'overtaken') return { kind, error }
-      if (wasOvertaken(error)) return { kind: 'lost', error }
+      if (kind === 'positionMoved') return { kind, error }
+      if (wasOvertaken(error)) return { kind: 'writeConflict', error }
       throw error
     }
   }
 
-  #move(position: Position, metadata: Metadata, highest: Position | undefined): PutAction {
+  #buildPositionWrite(position: Position, metadata: Metadata, highest: Position | undefined): PutAction {
     const { store, clock, holdFrom } = this.#options
     if (holdFrom === undefined)
       return store.moveTo(position, metadata, highest, undefined, { mark: 'unheld' })

@@ -30,7 +30,7 @@ const WAITING_SHARE = 0.9
 const MAX_JITTER_SECONDS = 15 * 60
 
 /** What became of a message's tries so far. Times are milliseconds since the epoch. */
-export interface Tried {
+export interface RetryState {
   /** Only counted with `hold`. */
   readonly failures?: number
   readonly firstFailedAt?: number
@@ -41,7 +41,7 @@ export interface Tried {
 }
 
 /** Adds a failure, which also shows that the last try was no crash. */
-export function withFailure({ failures = 0, firstFailedAt }: Tried, now: number): Tried {
+export function addFailure({ failures = 0, firstFailedAt }: RetryState, now: number): RetryState {
   return { failures: failures + 1, firstFailedAt: firstFailedAt ?? now }
 }
 
@@ -53,10 +53,13 @@ export interface Try extends Receipt {
 }
 
 /** Without a record of its failures, each receive of a message counts as a try. */
-export function tryOf(receipt: Receipt, recorded?: { readonly tried: Tried; readonly now: number }): Try {
+export function describeTry(
+  receipt: Receipt,
+  recorded?: { readonly state: RetryState; readonly now: number },
+): Try {
   if (recorded === undefined)
     return { ...receipt, number: receipt.attempt, secondsSinceFirstTry: receipt.secondsSinceFirstReceive }
-  const { failures = 0, firstFailedAt = recorded.now } = recorded.tried
+  const { failures = 0, firstFailedAt = recorded.now } = recorded.state
   const secondsSinceFirstTry = Math.max(0, recorded.now - firstFailedAt) / 1000
   return { ...receipt, number: failures + 1, secondsSinceFirstTry }
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../../util/clock.js'
 import type { About, ConsumerReport } from '../consumer-report.js'
 import type { Invocation } from '../message/invocation.js'
 import { type ReceivedMessage, receiptOf } from '../message/message.js'
-import { type Tried, type Try, tryOf } from '../message/retry-schedule.js'
+import { describeTry, type RetryState, type Try } from '../message/retry-schedule.js'
 import type { ConsumedEvent } from '../message/subscription.js'
 
 export interface Failure {
@@ -13,7 +13,7 @@ export interface Failure {
 }
 
 /** A message that `waits` must be listed in the response. A `dead` one must not, so that Lambda deletes it. */
-export type Fate = 'waits' | 'dead'
+export type Disposition = 'waits' | 'dead'
 
 export interface Services {
   readonly report: ConsumerReport
@@ -29,16 +29,16 @@ export interface Attempt {
   readonly about: About
   readonly current: Try
   /** Only set if failures are counted. Without `hold`, nearly every receive is a try. */
-  readonly counted?: Tried
+  readonly countedState?: RetryState
   /** Decided before the handler runs, so that what the handler is told comes true. Only set with `retry`. */
   readonly isLastTry?: boolean
   /** Why the message must not run. */
   readonly problem?: Failure
 }
 
-export function attemptOf(received: ReceivedMessage, invocation: Invocation, now: number): Attempt {
+export function createAttempt(received: ReceivedMessage, invocation: Invocation, now: number): Attempt {
   const { record, message } = received
-  const current = tryOf(receiptOf(record, now))
+  const current = describeTry(receiptOf(record, now))
   const { messageId, body } = record
   const about = { messageId, body, metadata: message?.metadata, attempt: current.attempt }
   return { received, invocation, about, current }

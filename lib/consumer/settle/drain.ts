@@ -23,12 +23,12 @@ interface DrainParts extends Services {
 export async function drain(aggregate: Metadata, parts: DrainParts): Promise<string[]> {
   const { copies, report, invocation, retries } = parts
   const mustWait = (copy: HeldCopy): Promise<boolean> | undefined =>
-    retries && invocation.beforeResponse(() => retries.copyMustWait(copy))
+    retries && invocation.beforeResponse(() => retries.isCopyBackingOff(copy))
   const handled: string[] = []
   let position: Position | undefined
   try {
     while (invocation.hasTimeForEvent()) {
-      const copy = await invocation.beforeResponse(() => copies.next(aggregate, position))
+      const copy = await invocation.beforeResponse(() => copies.readNext(aggregate, position))
       if (copy === undefined || !invocation.hasTimeForEvent()) break
       // Only the first copy can have run before.
       if (position === undefined && (await mustWait(copy))) break
@@ -54,7 +54,7 @@ async function handleCopy(copy: HeldCopy, parts: DrainParts): Promise<Metadata |
   } catch (error) {
     report.copyNotHandled(error, { metadata, body: copy.body })
     await invocation.beforeResponse(async () => {
-      if (!(await parts.retries?.copyFailed(copy, error))) await copies.withdraw(metadata)
+      if (!(await parts.retries?.recordCopyFailure(copy, error))) await copies.withdraw(metadata)
     })
     return undefined
   }

@@ -18,7 +18,7 @@ export interface HoldSchedule {
 }
 
 /** What is known about a message that came too early. */
-export interface Waiting {
+export interface HoldState {
   readonly receipt: Receipt
   /** Infinity if the aggregate has no recorded move. */
   readonly secondsSinceMove: number
@@ -28,19 +28,15 @@ export interface Waiting {
 }
 
 /** Returns the seconds until the message is checked again, or undefined to give up. */
-export function holdWait(schedule: HoldSchedule, waiting: Waiting): number | undefined {
-  if (mustGiveUp(schedule, waiting)) return undefined
-  const usual = usualHoldWait(
-    schedule.retrySeconds,
-    waiting.receipt.secondsSinceFirstReceive,
-    waiting.hasRetry,
-  )
-  return Math.ceil(Math.min(Math.max(usual, stretchedWait(waiting)), MAX_WAIT_SECONDS))
+export function holdWait(schedule: HoldSchedule, state: HoldState): number | undefined {
+  if (mustGiveUp(schedule, state)) return undefined
+  const usual = usualHoldWait(schedule.retrySeconds, state.receipt.secondsSinceFirstReceive, state.hasRetry)
+  return Math.ceil(Math.min(Math.max(usual, computeStretchedWait(state)), MAX_WAIT_SECONDS))
 }
 
 function mustGiveUp(
   { deadlineSeconds }: HoldSchedule,
-  { receipt, secondsSinceMove, limits, hasRetry }: Waiting,
+  { receipt, secondsSinceMove, limits, hasRetry }: HoldState,
 ): boolean {
   const age = receipt.secondsSinceFirstReceive
   if (Math.min(age, secondsSinceMove) >= deadlineSeconds) return true
@@ -56,7 +52,7 @@ function mustGiveUp(
  * For example, a message is 1 hour old, can stay until it is 8, and has 3 receives left. The factor is 2, so it is
  * checked at 2, 4 and 8 hours.
  */
-function stretchedWait({ receipt, secondsSinceMove, limits }: Waiting): number {
+function computeStretchedWait({ receipt, secondsSinceMove, limits }: HoldState): number {
   const hasMoved = secondsSinceMove < receipt.secondsSinceFirstReceive
   if (!hasMoved || limits === undefined) return 0
   const age = Math.max(1, receipt.secondsSinceFirstReceive)
@@ -75,7 +71,7 @@ const MAX_GRACE_SECONDS = 15 * 60
  */
 export function copyValidity(
   { deadlineSeconds, retrySeconds }: HoldSchedule,
-  { receipt, limits }: Waiting,
+  { receipt, limits }: HoldState,
   waitSeconds: number,
   now: number,
 ): Validity {

@@ -2,9 +2,9 @@ import type { HeldCopies, Validity } from '../inbox/held-copies.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import type { ReceivedMessage } from '../message/message.js'
 import type { ConsumedEvent } from '../message/subscription.js'
-import type { Attempt, Fate, Services } from './attempt.js'
-import { exitsOf } from './exits.js'
-import { copyValidity, type HoldSchedule, holdWait, type Waiting } from './hold-schedule.js'
+import type { Attempt, Disposition, Services } from './attempt.js'
+import { copyValidity, type HoldSchedule, type HoldState, holdWait } from './hold-schedule.js'
+import { createQueueActions } from './queue-actions.js'
 import type { Retries } from './retries.js'
 
 /** An event whose aggregate still lacks earlier ones. */
@@ -27,38 +27,43 @@ export interface Hold extends HoldSchedule {
 type HoldParts = Services & { readonly retries?: Retries }
 
 /** Makes an early message wait and stores its copy, or gives up on the gap. */
-export async function holdBack(hold: Hold, attempt: Attempt, early: Early, parts: HoldParts): Promise<Fate> {
+export async function holdBack(
+  hold: Hold,
+  attempt: Attempt,
+  early: Early,
+  parts: HoldParts,
+): Promise<Disposition> {
   const { report, clock } = parts
   const { received, invocation, current, about } = attempt
   const { missing, movedAt, event } = early
-  const exits = exitsOf(hold.queue, clock, hold.copies)
-  const stoodStillSince = Math.max(current.firstReceivedAt, movedAt ?? 0)
-  report.waitingFor(missing, Math.max(0, clock.now() - stoodStillSince) / 1000, about)
+  const queueActions = createQueueActions(hold.queue, clock, hold.copies)
+  const stalledSince = Math.max(current.firstReceivedAt, movedAt ?? 0)
+  report.waitingFor(missing, Math.max(0, clock.now() - stalledSince) / 1000, about)
   try {
-    const waiting = await waitingOf(hold, attempt, parts, movedAt)
-    const wait = holdWait(hold, waiting) ?? (await waitForDrain(hold, attempt, waiting))
+    const state = await readHoldState(hold, attempt, parts, movedAt)
+    const wait = holdWait(hold, state) ?? (await extendWaitForDrain(hold, attempt, state))
     if (wait === undefined) {
-      await exits.deadLetter(attempt, 'GapNotFilled', missing)
+      await queueActions.deadLetter(attempt, 'GapNotFilled', missing)
       report.gapNotFilled(missing, about)
       return 'dead'
     }
-    const validity = copyValidity(hold, waiting, wait, clock.now())
-    await exits.postpone(attempt, wait)
+    const validity = copyValidity(hold, state, wait, clock.now())
+    await queueActions.postpone(attempt, wait)
     hold.onHeld?.(received, missing)
     report.held()
-    await keepCopy(hold, attempt, validity, parts)
+    await saveCopy(hold, attempt, validity, parts)
   } catch (error) {
     invocation.waitFor(report.failed(error, { ...about, event }))
   }
   return 'waits'
 }
 
-async function waitingOf(
+async function readHoldState(
   hold: Hold,
   { current: receipt, invocation, about }: Attempt,
   { report, clock, retries }: HoldParts,
   movedAt = Number.NEGATIVE_INFINITY,
-): Promise<Waiting> {
+): Promise<HoldState> {
   const secondsSinceMove = (clock.now() - movedAt) / 1000
   if (retries !== undefined) return { receipt, secondsSinceMove, limits: retries.schedule, hasRetry: true }
   // The limits only matter once a move has extended the deadline.
@@ -69,17 +74,17 @@ async function waitingOf(
 }
 
 /** An aggregate whose next event has a copy is about to advance, however long it has stood still. */
-async function waitForDrain(
+async function extendWaitForDrain(
   hold: Hold,
   { invocation, about: { metadata } }: Attempt,
-  waiting: Waiting,
+  state: HoldState,
 ): Promise<number | undefined> {
   const { copies } = hold
-  const next = copies && metadata && (await invocation.beforeResponse(() => copies.next(metadata)))
-  return next && holdWait(hold, { ...waiting, secondsSinceMove: 0 })
+  const next = copies && metadata && (await invocation.beforeResponse(() => copies.readNext(metadata)))
+  return next && holdWait(hold, { ...state, secondsSinceMove: 0 })
 }
 
-async function keepCopy(
+async function saveCopy(
   { copies }: Hold,
   attempt: Attempt,
   validity: Validity,
@@ -90,8 +95,8 @@ async function keepCopy(
   if (copies === undefined || message === undefined) return
   await invocation
     .beforeResponse(async () => {
-      await copies.keep(message.metadata, record, current.attempt, validity)
-      await retries?.forgive(attempt)
+      await copies.save(message.metadata, record, current.attempt, validity)
+      await retries?.resetFailures(attempt)
     })
     .catch((error) => report.copyFailed(error, about))
 }

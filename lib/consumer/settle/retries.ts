@@ -1,7 +1,7 @@
 import { isOutboxError } from '../../errors.js'
 import type { ConsumerReport } from '../consumer-report.js'
 import type { HeldCopy } from '../inbox/held-copies.js'
-import type { Tries } from '../inbox/tries.js'
+import type { RetryStateStore } from '../inbox/retry-state-store.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import { PermanentError, reasonOf } from '../message/handler-errors.js'
 import {
@@ -13,29 +13,29 @@ import {
   receiptOf,
 } from '../message/message.js'
 import {
+  addFailure,
+  describeTry,
   isLastReceive,
   isLastTry,
   type RetrySchedule,
+  type RetryState,
   retryWait,
   secondsLeftToTry,
-  type Tried,
   type Try,
-  tryOf,
-  withFailure,
 } from '../message/retry-schedule.js'
-import type { Attempt, Failure, Fate, Services } from './attempt.js'
-import type { Exits } from './exits.js'
+import type { Attempt, Disposition, Failure, Services } from './attempt.js'
+import type { QueueActions } from './queue-actions.js'
 
 export interface Retry extends RetrySchedule {
   readonly queue: ConsumerQueue
   /** A function can have a second mapping. The schedule and the queue's URL don't apply to its messages. */
   readonly isOwnQueue: (queueArn: string) => boolean
   /** @default - each receive counts as a try, and a message that crashes the function uses them all up */
-  readonly tries?: Tries
+  readonly stateStore?: RetryStateStore
 }
 
 interface RetriesParts extends Services {
-  readonly exits: Exits
+  readonly queueActions: QueueActions
   /** True with `hold`, where most receives are only checks. */
   readonly countsFailures: boolean
   /** Whether the event's handler would run now. @default - it always would */
@@ -43,7 +43,7 @@ interface RetriesParts extends Services {
 }
 
 /** A FIFO message's neighbours in its batch. Both lists are empty in a standard queue. */
-export interface Neighbours {
+export interface GroupContext {
   readonly isFirst: boolean
   /** Handled, and not yet deleted. `begin` empties the list when it deletes them. */
   readonly finished: ReceivedMessage[]
@@ -55,14 +55,18 @@ const MAX_LATE_CRASHES = 5
 /** A FIFO batch has at most ten messages. Each of them may need a receive of its own. */
 const MAX_FOLLOWERS = 9
 /** More than half of the five tries that the construct allows by default. */
-const LATE_ATTEMPT = 3
+const WARN_FROM_ATTEMPT = 3
 
 /** Without `retry`, a failed message comes again after the queue's visibility timeout, until SQS moves it. */
-export function leaveToSqs(report: ConsumerReport, attempt: Attempt, { kind, error, event }: Failure): Fate {
+export function leaveToSqs(
+  report: ConsumerReport,
+  attempt: Attempt,
+  { kind, error, event }: Failure,
+): Disposition {
   const { invocation, about, received, current } = attempt
   invocation.waitFor(report[kind === 'refused' ? kind : 'failed'](error, { ...about, event }))
   // SQS counts each delivery as a try, and the consumer can neither undo that nor allow more.
-  if (kind === 'notStarted' && isFifo(received.record) && current.attempt >= LATE_ATTEMPT)
+  if (kind === 'notStarted' && isFifo(received.record) && current.attempt >= WARN_FROM_ATTEMPT)
     report.losingTries(about)
   return 'waits'
 }
@@ -78,36 +82,39 @@ export class Retries {
   }
 
   /** After `giveUpAfter`, a batch runs one event at a time, so that a crash counts only against its cause. */
-  runsAlone(record: QueueRecord): boolean {
-    return isLate(this.schedule, receiptOf(record, this.#parts.clock.now()))
+  mustRunAlone(record: QueueRecord): boolean {
+    return isPastDeadline(this.schedule, receiptOf(record, this.#parts.clock.now()))
   }
 
   /** Adds what is known of the message's earlier tries, and prepares for a crash. A first delivery costs no call. */
-  async begin(attempt: Attempt, neighbours: Neighbours): Promise<Attempt> {
-    const { tried, problem } = await this.#guard(attempt, neighbours)
-    const counted = this.#parts.countsFailures ? tried : undefined
-    const current = tryOf(attempt.current, counted && { tried: counted, now: this.#parts.clock.now() })
-    return { ...attempt, current, counted, problem, isLastTry: isLastTry(this.schedule, current) }
+  async begin(attempt: Attempt, groupContext: GroupContext): Promise<Attempt> {
+    const { state, problem } = await this.#prepareForCrash(attempt, groupContext)
+    const countedState = this.#parts.countsFailures ? state : undefined
+    const current = describeTry(
+      attempt.current,
+      countedState && { state: countedState, now: this.#parts.clock.now() },
+    )
+    return { ...attempt, current, countedState, problem, isLastTry: isLastTry(this.schedule, current) }
   }
 
   /**
    * A crash sends no response, so the whole batch would come again together, and crash again. So this tells SQS before
    * each further try what a failure would mean. If a call fails, the message runs without the guard.
    */
-  async #guard(
+  async #prepareForCrash(
     attempt: Attempt,
-    { isFirst, finished, followers }: Neighbours,
-  ): Promise<{ tried?: Tried; problem?: Failure }> {
+    { isFirst, finished, followers }: GroupContext,
+  ): Promise<{ state?: RetryState; problem?: Failure }> {
     const { received, invocation, current, about } = attempt
     const { report, random } = this.#parts
     const { schedule } = this
-    if (current.attempt === 1) return { tried: schedule.tries && {} }
-    if (isFifo(received.record) && isFirst && mustMakeWay(schedule, current)) return noTriesLeft()
+    if (current.attempt === 1) return { state: schedule.stateStore && {} }
+    if (isFifo(received.record) && isFirst && mustUnblockGroup(schedule, current)) return failWithoutRunning()
     if (!invocation.hasTimeForEvent()) return {}
-    const [isDue, tried] = await this.#look(attempt)
-    if (!isDue) return { tried }
-    const lateTries = (tried?.lateTries ?? 0) + 1
-    if (lateTries > MAX_LATE_CRASHES) return noTriesLeft()
+    const [isDue, state] = await this.#readInbox(attempt)
+    if (!isDue) return { state }
+    const lateTries = (state?.lateTries ?? 0) + 1
+    if (lateTries > MAX_LATE_CRASHES) return failWithoutRunning()
     report.tryingAgain(about)
     // The message stays hidden while the function can still run. The jitter separates it from the rest of its batch.
     const toTimeout = invocation.getRemainingTimeInMillis() / 1000
@@ -121,23 +128,23 @@ export class Retries {
       .beforeEvent(async (signal) => {
         await schedule.queue.prepareForCrash(plan, signal)
         finished.splice(0, plan.finished.length)
-        if (tried !== undefined && isLate(schedule, current))
-          await this.#write(received, { ...tried, lateTries })
+        if (state !== undefined && isPastDeadline(schedule, current))
+          await this.#saveState(received, { ...state, lateTries })
       })
       .catch((error) => report.unguarded(error, about))
-    return { tried }
+    return { state }
   }
 
   /** An event that only has to wait, or is a duplicate, needs no guard. It can still be refused, so its tries matter. */
-  async #look({
+  async #readInbox({
     received: { record, message },
     invocation,
-  }: Attempt): Promise<[isDue: boolean, tried?: Tried]> {
+  }: Attempt): Promise<[isDue: boolean, state?: RetryState]> {
     const { isDue, report } = this.#parts
     if (isDue === undefined || message === undefined) return [true]
     try {
       return await invocation.beforeEvent(() =>
-        Promise.all([isDue(message.metadata), this.schedule.tries?.read(record.messageId)]),
+        Promise.all([isDue(message.metadata), this.schedule.stateStore?.read(record.messageId)]),
       )
     } catch (error) {
       report.unguarded(error, { messageId: record.messageId, metadata: message.metadata })
@@ -146,31 +153,35 @@ export class Retries {
   }
 
   /** Postpones the message, with the later ones of its FIFO group, or makes it a dead letter. */
-  async fail(attempt: Attempt, failure: Failure, followers: readonly ReceivedMessage[]): Promise<Fate> {
-    const { report, random, exits } = this.#parts
+  async fail(
+    attempt: Attempt,
+    failure: Failure,
+    followers: readonly ReceivedMessage[],
+  ): Promise<Disposition> {
+    const { report, random, queueActions } = this.#parts
     const { kind, error, event } = failure
     let { current } = attempt
-    let next = nextTry(this.schedule, current, failure, isFifo(attempt.received.record), random)
-    const failures = attempt.counted && kind !== 'notStarted' ? current.number : undefined
+    let next = decideNextTry(this.schedule, current, failure, isFifo(attempt.received.record), random)
+    const failures = attempt.countedState && kind !== 'notStarted' ? current.number : undefined
     const about = { ...attempt.about, event, failures, isLastTry: next === 'never' }
     attempt.invocation.waitFor(report[kind === 'refused' ? kind : 'failed'](error, about))
     if (next === 'visibilityTimeout') return 'waits'
     try {
       if (next === 'never') {
-        await exits.deadLetter(attempt, reasonOf(error, about.body))
+        await queueActions.deadLetter(attempt, reasonOf(error, about.body))
         report.deadLetter(error, about)
         return 'dead'
       }
-      if (failures !== undefined && !(await this.#count(attempt))) {
+      if (failures !== undefined && !(await this.#recordFailure(attempt))) {
         // Otherwise each failure would look like the first: it would use up the receives, and raise no alarm.
-        current = tryOf(current)
+        current = describeTry(current)
         next = Math.max(
           next,
           retryWait(this.schedule, current, undefined, random) ?? this.schedule.capSeconds,
         )
       }
       // A FIFO group is blocked while any of its messages is hidden, so the followers need the same wait.
-      await exits.postpone(attempt, next, followers)
+      await queueActions.postpone(attempt, next, followers)
     } catch (sqsError) {
       report.queueFailed(sqsError, attempt.about)
     }
@@ -179,10 +190,10 @@ export class Retries {
   }
 
   /** Returns false if the inbox could not store the count. */
-  async #count({ received, invocation, about, counted = {} }: Attempt): Promise<boolean> {
+  async #recordFailure({ received, invocation, about, countedState = {} }: Attempt): Promise<boolean> {
     try {
       await invocation.beforeResponse(() =>
-        this.#write(received, withFailure(counted, this.#parts.clock.now())),
+        this.#saveState(received, addFailure(countedState, this.#parts.clock.now())),
       )
       return true
     } catch (error) {
@@ -192,35 +203,35 @@ export class Retries {
   }
 
   /** An event can fail before its turn, for example while its type is unknown. That must not keep its copy from running. */
-  async forgive({ received, counted }: Attempt): Promise<void> {
-    if (counted?.failures) await this.#write(received, {})
+  async resetFailures({ received, countedState }: Attempt): Promise<void> {
+    if (countedState?.failures) await this.#saveState(received, {})
   }
 
   /** Every held message of an aggregate starts a drain. They must not all try an event that has just failed. */
-  async copyMustWait({ messageId }: HeldCopy): Promise<boolean> {
-    const tried = messageId === undefined ? undefined : await this.schedule.tries?.read(messageId)
-    return tried?.failures !== undefined && (tried.copyDueAt ?? Infinity) > this.#parts.clock.now()
+  async isCopyBackingOff({ messageId }: HeldCopy): Promise<boolean> {
+    const state = messageId === undefined ? undefined : await this.schedule.stateStore?.read(messageId)
+    return state?.failures !== undefined && (state.copyDueAt ?? Infinity) > this.#parts.clock.now()
   }
 
   /** Counts the failure. Returns false if only the event's own message may try again: it alone can become a dead letter. */
-  async copyFailed({ messageId, attempt }: HeldCopy, error: unknown): Promise<boolean> {
-    const { tries } = this.schedule
-    if (tries === undefined || messageId === undefined) return false
+  async recordCopyFailure({ messageId, attempt }: HeldCopy, error: unknown): Promise<boolean> {
+    const { stateStore } = this.schedule
+    if (stateStore === undefined || messageId === undefined) return false
     const now = this.#parts.clock.now()
-    const tried = await tries.read(messageId)
+    const state = await stateStore.read(messageId)
     const receipt = { attempt, firstReceivedAt: now, secondsSinceFirstReceive: 0, secondsSinceSent: 0 }
-    const wait = retryWait(this.schedule, tryOf(receipt, { tried, now }), error, this.#parts.random)
-    await tries.write(messageId, { ...withFailure(tried, now), copyDueAt: wait && now + wait * 1000 })
+    const wait = retryWait(this.schedule, describeTry(receipt, { state, now }), error, this.#parts.random)
+    await stateStore.write(messageId, { ...addFailure(state, now), copyDueAt: wait && now + wait * 1000 })
     return wait !== undefined
   }
 
-  async #write({ record }: ReceivedMessage, tried: Tried): Promise<void> {
-    await this.schedule.tries?.write(record.messageId, tried)
+  async #saveState({ record }: ReceivedMessage, state: RetryState): Promise<void> {
+    await this.schedule.stateStore?.write(record.messageId, state)
   }
 }
 
 /** A number is in seconds. */
-function nextTry(
+function decideNextTry(
   schedule: RetrySchedule,
   current: Try,
   { kind, error }: Failure,
@@ -243,14 +254,14 @@ function nextTry(
  *
  * This holds at one count only. At a later one, the first message may be a follower that has not run yet.
  */
-function mustMakeWay(retry: RetrySchedule, receipt: Receipt): boolean {
-  return receipt.attempt === retry.maxReceiveCount - MAX_FOLLOWERS && isLate(retry, receipt)
+function mustUnblockGroup(retry: RetrySchedule, receipt: Receipt): boolean {
+  return receipt.attempt === retry.maxReceiveCount - MAX_FOLLOWERS && isPastDeadline(retry, receipt)
 }
 
-function isLate(retry: RetrySchedule, receipt: Receipt): boolean {
-  return receipt.attempt > 1 && secondsLeftToTry(retry, tryOf(receipt)) <= 0
+function isPastDeadline(retry: RetrySchedule, receipt: Receipt): boolean {
+  return receipt.attempt > 1 && secondsLeftToTry(retry, describeTry(receipt)) <= 0
 }
 
-function noTriesLeft(): { problem: Failure } {
+function failWithoutRunning(): { problem: Failure } {
   return { problem: { kind: 'failed', error: new PermanentError('NoTriesLeft') } }
 }

@@ -6,14 +6,18 @@ import type { ReceivedMessage } from '../message/message.js'
 import type { Attempt } from './attempt.js'
 
 /** The two ways out for a message that was not handled. If a call fails, it throws, and the message stays in its queue. */
-export interface Exits {
+export interface QueueActions {
   /** Makes the message and its FIFO followers come again after that many seconds. */
   postpone(attempt: Attempt, seconds: number, followers?: readonly ReceivedMessage[]): Promise<void>
   /** @param missing the events that a held message has waited for */
   deadLetter(attempt: Attempt, reason: string, missing?: readonly string[]): Promise<void>
 }
 
-export function exitsOf(queue: ConsumerQueue, clock: Clock, copies: HeldCopies | undefined): Exits {
+export function createQueueActions(
+  queue: ConsumerQueue,
+  clock: Clock,
+  copies: HeldCopies | undefined,
+): QueueActions {
   return {
     async postpone({ received, invocation }, seconds, followers = []) {
       // Wait for every call, even if one fails. Lambda would freeze the others, and send them much later.

@@ -1,5 +1,5 @@
-import type { Tried } from '../message/retry-schedule.js'
-import { type InboxAccess, putUntil } from './inbox-access.js'
+import type { RetryState } from '../message/retry-schedule.js'
+import { type InboxAccess, putWithTtl } from './inbox-access.js'
 import { inboxKey } from './inbox-store.js'
 
 /** No message stays in SQS for longer. */
@@ -9,15 +9,15 @@ const TTL_SECONDS = 14 * 24 * 60 * 60
  * Records a message's tries in the inbox's table. SQS's own count cannot show them, because it also rises while a
  * message only waits. A redriven event has a new message ID, so it starts again. All methods throw the SDK's errors.
  */
-export class Tries {
+export class RetryStateStore {
   readonly #access: InboxAccess
 
   constructor(access: InboxAccess) {
     this.#access = access
   }
 
-  async read(messageId: string): Promise<Tried> {
-    const [item] = await this.#access.store.items([this.#key(messageId)])
+  async read(messageId: string): Promise<RetryState> {
+    const [item] = await this.#access.store.readItems([this.#key(messageId)])
     const number = (name: string): number | undefined => Number(item?.[name]) || undefined
     return {
       failures: number('obFailures'),
@@ -27,7 +27,7 @@ export class Tries {
     }
   }
 
-  write(messageId: string, { failures, firstFailedAt, copyDueAt, lateTries }: Tried): Promise<void> {
+  write(messageId: string, { failures, firstFailedAt, copyDueAt, lateTries }: RetryState): Promise<void> {
     const item = {
       ...this.#key(messageId),
       outboxItem: 'tries',
@@ -35,7 +35,7 @@ export class Tries {
       ...(copyDueAt && { obCopyDueAt: copyDueAt }),
       ...(lateTries && { obLateTries: lateTries }),
     }
-    return putUntil(this.#access, item, this.#access.clock.now() + TTL_SECONDS * 1000)
+    return putWithTtl(this.#access, item, this.#access.clock.now() + TTL_SECONDS * 1000)
   }
 
   #key(messageId: string): Record<string, string> {
