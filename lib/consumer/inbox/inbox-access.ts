@@ -3,7 +3,7 @@ import { type CommitOptions, commit } from '../../outbox/commit.js'
 import { Transaction } from '../../outbox/transaction.js'
 import type { InboxStore, InboxTable } from './inbox-store.js'
 
-/** A consumer has one of these. Its inbox, tries and held copies use it, so their reads can share a call. */
+/** Shared by a consumer's inbox, retry state and held copies, so that their reads can share a call. */
 export interface InboxAccess extends Pick<CommitOptions, 'clock' | 'random'> {
   readonly client: DynamoDBDocumentClient
   readonly consumer: string
@@ -11,7 +11,7 @@ export interface InboxAccess extends Pick<CommitOptions, 'clock' | 'random'> {
   readonly store: InboxStore
 }
 
-/** Stores an item that expires. It uses a transaction, because a consumer's role may be allowed nothing else. */
+/** Stores an item that expires. The write is a transaction, because a consumer's role may be allowed nothing else. */
 export function putWithTtl(access: InboxAccess, item: object, expiresAt: number): Promise<void> {
   const { table } = access
   const tx = new Transaction(table.tableName)

@@ -25,7 +25,7 @@ interface SharedCall {
 }
 
 /**
- * How many turns of the promise queue a call waits for another read. The messages of a batch are only a few turns
+ * How many microtasks a call waits for another read. The messages of a batch are only a few microtasks
  * apart. A timer or `nextTick` would never fire in a test that uses fake timers.
  */
 const MICROTASKS_TO_JOIN = 25
@@ -33,7 +33,7 @@ const MICROTASKS_TO_JOIN = 25
 /**
  * Reads an inbox's items consistently, to see what other workers have committed.
  *
- * Reads that start together share one BatchGetItem. It is sent after the last of them has started, and nothing is
+ * Reads that start together share one BatchGetItem. The call is sent after the last read has started, and nothing is
  * cached, so no read is staler than its own call would be. A read that gets no full answer from the shared call makes
  * its own. So neither one bad key nor one throttled partition fails the other messages.
  */

@@ -19,16 +19,17 @@ export interface InboxTable {
 /** What the inbox has stored about an event and its aggregate. */
 export interface InboxState {
   readonly isHandled: boolean
+  /** The highest position that the consumer has handled for the aggregate. */
   readonly highest?: Position
   /** When `highest` last changed, in milliseconds since the epoch. Only recorded with `hold`. */
   readonly movedAt?: number
-  /** When a consumer with `hold` stored `highest`, if that is known. It includes an aggregate's start, which is no move. */
+  /** When a consumer with `hold` stored `highest`, if that is known. Unlike `movedAt`, a first event sets this too. */
   readonly storedAt?: number
   readonly mark?: PositionMark
 }
 
 /**
- * - `unheld`: a consumer without `hold` stored the position. It may never have received the events that follow.
+ * - `unheld`: a consumer without `hold` stored the position, and may never have received the events that follow.
  * - `unstarted`: nothing is handled yet. The position is just before an event that has failed.
  */
 export type PositionMark = 'unheld' | 'unstarted'
@@ -67,7 +68,7 @@ export class InboxStore {
     }
   }
 
-  /** Reads the consumer's other items, such as its tries and held copies. @throws as `InboxReader` does */
+  /** Reads the consumer's other items, such as retry state and held copies. @throws as `InboxReader` does */
   readItems(keys: readonly Record<string, string>[]): Promise<(Item | undefined)[]> {
     return this.#reader.read(keys)
   }
@@ -78,7 +79,7 @@ export class InboxStore {
     return readTime(item, INBOX_ATTRIBUTE.unorderedAt)
   }
 
-  /** Builds the write that says so. All positions that are stored by now are then out of date. */
+  /** Builds the write which records that the consumer has stopped storing positions. All stored positions are then stale. */
   recordUnordered(now: number): PutAction {
     const at = { [INBOX_ATTRIBUTE.unorderedAt]: new Date(now).toISOString() }
     return {

@@ -1,45 +1,54 @@
-// DynamoDB cancels a transaction if another one is using one of its items. Turns keep a batch from doing that to itself.
-// They only save time: the conditions keep the data right. The reasons are in docs/decisions/0011-consumers.md.
+// In-memory locks that keep the commits of one batch from conflicting. DynamoDB cancels a transaction if another one is
+// using one of its items, so ten parallel events that update one counter would cancel each other.
+//
+// Each item has a first-in, first-out queue of commits. A commit enters the queues of all its items in one synchronous
+// step. It therefore only waits for earlier commits, and cannot deadlock. Handlers still run in parallel, because the
+// items are only known once a handler has returned.
+//
+// Every lock is a lease: a timer releases it, so that a call that hangs cannot block the batch. Releasing early is safe.
+// The locks only save retries, and the transactions' conditions keep the data correct.
+// The reasons are in docs/decisions/0011-consumers.md.
 
 import { identityOf, type KeysOfTables } from '../../outbox/preflight.js'
 import type { TransactItem } from '../../outbox/transaction.js'
 
 /**
- * How many milliseconds an invocation waits in all for turns that fail or hang. A turn gets half of what is left. At
- * first, that covers a commit's retries, but not a call that hangs.
+ * The total time that an invocation waits for lock holders that fail or hang. Each lease gets half of the remaining
+ * budget. At first, that covers a commit's retries, but not a call that hangs.
  */
 const WAIT_BUDGET_MS = 2_000
-/** Turns also get shorter as the invocation's time runs out, so that the last commit in line is still sent. */
+/** Leases also get shorter as the invocation's time runs out, so that the last waiting commit is still sent. */
 const SHARE_OF_TIME_LEFT = 1 / 4
-/** How long others wait for a handler that runs again, in milliseconds. That is enough for a few reads. */
+/** How long a lock is kept while its handler runs again. That is enough for a few reads. */
 const MAX_RERUN_MS = 250
-/** One slow run may be bad luck. But if all are slow, waiting for each would add up. */
+/** After this many slow reruns, no rerun keeps its lock. One may be bad luck, but waiting for all would add up. */
 const MAX_SLOW_RERUNS = 3
 
-/** A commit's place in the lines of all its items. */
+/** The lock on all items of one commit. */
 interface HeldLock {
   readonly items: readonly string[]
   readonly release: (hasCommitted?: boolean) => void
 }
 
-/** The lines in which the commits of one invocation wait, one for each item. */
+/** The locks of one invocation, with a queue for each DynamoDB item. */
 export class ItemLocks {
+  /** How many reruns have taken longer than `MAX_RERUN_MS`. */
   slowReruns = 0
   #waitBudgetMs = WAIT_BUDGET_MS
   readonly #timeLeft: () => number
-  /** For each item, resolves when the last commit in its line has left. */
+  /** For each item, a promise that resolves when the last commit in the queue releases its lock. */
   readonly #queueTails = new Map<string, Promise<void>>()
 
-  /** @param timeLeft returns milliseconds */
+  /** @param timeLeft returns the milliseconds that the invocation has left for handlers */
   constructor(timeLeft: () => number) {
     this.#timeLeft = timeLeft
   }
 
   /**
-   * Resolves when it is this commit's turn. A commit joins all its lines at once, so it only waits for earlier
-   * commits, and there is no deadlock.
+   * Waits until all earlier commits have released these items, and starts the lease.
    *
-   * @throws the signal's reason if it had to wait, and the message was given back meanwhile
+   * @param onReleased also called when the lease expires
+   * @throws the signal's reason if the event ran out of time while the commit waited
    */
   async acquire(items: readonly string[], signal: AbortSignal, onReleased: () => void): Promise<HeldLock> {
     const predecessors = items.flatMap((item) => this.#queueTails.get(item) ?? [])
@@ -64,6 +73,7 @@ export class ItemLocks {
     const release = (hasCommitted = false): void => {
       clearTimeout(timer)
       const hasWaiters = items.some((item) => this.#queueTails.get(item) !== released)
+      // Only wasted waiting counts, so a long queue of successful commits never exhausts the budget.
       if (hasWaiters && !hasCommitted) this.#waitBudgetMs -= performance.now() - start
       dequeue()
     }
@@ -73,7 +83,7 @@ export class ItemLocks {
   }
 }
 
-/** One event's turn. It begins when the handler has returned, and lasts through the retries of its commit. */
+/** One event's lock. It is acquired when the handler has returned, and held through the retries of the commit. */
 export class CommitLock {
   readonly #itemLocks: ItemLocks
   readonly #signal: AbortSignal
@@ -86,11 +96,11 @@ export class CommitLock {
     this.#signal = signal
   }
 
-  /** Call it each time before the actions are sent. @throws as `Lines.join` does */
+  /** Locks the actions' items. Call this before each send. @throws as `ItemLocks.acquire` does */
   async acquire(actions: readonly TransactItem[], keys: KeysOfTables): Promise<void> {
     clearTimeout(this.#rerunTimer)
-    // A Put does not say which attributes are its key. If nothing else does, it is sent at once, because most Puts have
-    // an item of their own. Those that must be sent again share one line for their table.
+    // A Put does not say which attributes are its key. If the table's key names are unknown, the first send takes no
+    // lock for a Put, because most Puts have an item of their own. Puts that are sent again share one lock per table.
     const items = actions.flatMap(
       (action) => identityOf(action, keys) ?? (this.#hasSent ? action.Put?.TableName : undefined) ?? [],
     )
@@ -102,7 +112,7 @@ export class CommitLock {
     })
   }
 
-  /** Keeps the turn while the handler runs again. Otherwise the next commit would change what it has just read. */
+  /** Keeps the lock while the handler runs again. Otherwise the next commit would change what the handler reads. */
   keepForRerun(): void {
     if (this.#itemLocks.slowReruns >= MAX_SLOW_RERUNS) this.release()
     if (this.#held === undefined) return

@@ -6,8 +6,9 @@ import { inboxKey } from './inbox-store.js'
 const TTL_SECONDS = 14 * 24 * 60 * 60
 
 /**
- * Records a message's tries in the inbox's table. SQS's own count cannot show them, because it also rises while a
- * message only waits. A redriven event has a new message ID, so it starts again. All methods throw the SDK's errors.
+ * Stores each message's retry state in the inbox's table. SQS's receive count cannot replace that state, because the count
+ * also rises while a message only waits. A redriven event has a new message ID, and so starts with an empty state.
+ * All methods throw the SDK's errors.
  */
 export class RetryStateStore {
   readonly #access: InboxAccess

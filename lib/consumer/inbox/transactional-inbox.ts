@@ -1,3 +1,14 @@
+// The idempotent consumer, with optimistic locking. Each run of an event has three steps:
+//
+// 1. Read the event's inbox record and its aggregate's position (the highest version and index handled). Stop if the
+//    event is a duplicate, or if the consumer has `hold` and earlier events are missing.
+// 2. Run the effect (the user's handler), which adds its writes to a transaction.
+// 3. Commit those writes with two conditional puts: the inbox record must not exist, and the position must be unchanged.
+//
+// If the record's condition fails, another worker has handled the event. If the position's condition fails, the run
+// starts again, because the event's order may have changed. After a conflict, or if one of the effect's own conditions
+// fails, the run only starts again as often as `attempts` allows.
+
 import { isOutboxError } from '../../errors.js'
 import { handlerCommits } from '../../outbox/commit.js'
 import { keyNamesOfTables } from '../../outbox/preflight.js'
@@ -28,7 +39,7 @@ export interface TransactionalInboxOptions {
   readonly random: () => number
   /** If false, no aggregate's position is read or written, and the effect gets no `order`. `holdFrom` needs true. */
   readonly keepsPositions: boolean
-  /** If true, an inbox without positions records that, in case it has stored some before. @default false */
+  /** If true, an inbox that keeps no positions marks those of earlier deployments as stale. @default false */
   readonly isDeployed?: boolean
   /** Holds an event back while earlier ones are missing. @default - every event is handled when it arrives */
   readonly holdFrom?: Start
@@ -42,7 +53,10 @@ interface RunContext {
   readonly signal: AbortSignal
 }
 
-/** `positionMoved`: another worker has moved the aggregate's position. `writeConflict`: a conflict, or the effect's own condition. */
+/**
+ * - `positionMoved`: another worker has moved the aggregate's position.
+ * - `writeConflict`: another transaction was writing an item, or one of the effect's own conditions failed.
+ */
 type LostRace = { readonly kind: 'positionMoved' | 'writeConflict'; readonly error: unknown }
 
 /** Runs the handler. A transactional inbox passes the transaction and the event's order. */
@@ -55,11 +69,11 @@ export type Handled =
   /** `missing` is human-readable text. `movedAt` is when the aggregate last advanced, if that is known. */
   | { readonly kind: 'early'; readonly missing: readonly string[]; readonly movedAt?: number }
 
-/** Where an event stands. It has no `position` and no `order` if it has no version, or if the inbox keeps none. */
+/** `position` and `order` are absent if the event has no version, or if the inbox keeps no positions. */
 interface EventStatus extends InboxState {
   readonly position?: Position
   readonly order?: EventOrder
-  /** The events that it must wait for. */
+  /** The earlier events that this event must wait for. */
   readonly missing: readonly string[]
 }
 
@@ -67,7 +81,7 @@ interface EventStatus extends InboxState {
 const MAX_POSITION_TRIES = 10
 const BASE_DELAY_MS = 25
 const MAX_DELAY_MS = 1_000
-/** The waits between an effect's attempts stay short, because other events may be waiting for their turn. */
+/** The waits between an effect's attempts stay short, because other events may be waiting for the lock. */
 const MAX_ATTEMPT_DELAY_MS = 100
 
 /**
@@ -77,7 +91,7 @@ const MAX_ATTEMPT_DELAY_MS = 100
 export class TransactionalInbox {
   readonly #options: TransactionalInboxOptions
   readonly #itemLocks = new WeakMap<Invocation, ItemLocks>()
-  /** The key names of all tables whose keys have shown in a commit. */
+  /** The key names of all tables for which a commit has revealed them. */
   readonly #keys: Map<string, readonly string[]>
   #hasRecordedUnordered = false
 
@@ -123,8 +137,8 @@ export class TransactionalInbox {
   }
 
   /**
-   * For an event that has failed. If it would have started its aggregate, this stores the position just before it, so
-   * that later events wait instead of starting the aggregate themselves.
+   * Call this after an event has failed. If the event would have been its aggregate's first, this stores the position
+   * just before the event. Later events then wait, instead of starting the aggregate themselves.
    *
    * @throws the SDK's error, or OutboxError
    */
@@ -157,13 +171,13 @@ export class TransactionalInbox {
     return { ...stored, position, order: eventOrder(from, position), missing }
   }
 
-  /** Whether the consumer may have passed over the events after this position, at a time when it did not wait for them. */
+  /** Whether events after this position may have gone by while the consumer was deployed without `hold`. */
   async #isOutOfDate({ highest, mark, storedAt = 0 }: InboxState): Promise<boolean> {
     if (highest === undefined) return false
     return mark === 'unheld' || storedAt < ((await this.#options.store.readUnorderedAt()) ?? 0)
   }
 
-  /** Once per process. If it fails, the next event tries again, and this one is handled all the same. */
+  /** Marks stored positions as stale, once per process. A failed write does not fail the event: the next event retries it. */
   async #recordUnordered(): Promise<void> {
     const { store, transact, clock, keepsPositions, isDeployed } = this.#options
     if (keepsPositions || !isDeployed || this.#hasRecordedUnordered) return
@@ -189,7 +203,7 @@ export class TransactionalInbox {
         lock?.release()
         await wait(races.positionMoved, MAX_DELAY_MS)
       } else {
-        // The first race is usually lost to a neighbour, which has finished. Later ones are lost to other invocations.
+        // The first race is usually lost to a finished event of this batch. Later races are lost to other invocations.
         if (races.writeConflict > 1) await wait(races.writeConflict - 1, MAX_ATTEMPT_DELAY_MS)
         lock?.keepForRerun()
       }

@@ -29,12 +29,12 @@ const FAILING_SHARE = 0.5
 const WAITING_SHARE = 0.9
 const MAX_JITTER_SECONDS = 15 * 60
 
-/** What became of a message's tries so far. Times are milliseconds since the epoch. */
+/** A message's failures and crashes so far. Times are milliseconds since the epoch. */
 export interface RetryState {
   /** Only counted with `hold`. */
   readonly failures?: number
   readonly firstFailedAt?: number
-  /** When the held copy may run again. It is absent once the message itself has failed, which then has its own wait. */
+  /** When the held copy may run again. Absent once the message itself has failed, because only the message retries then. */
   readonly copyDueAt?: number
   /** The tries after `giveUpAfter` that have not ended, because the function crashed. */
   readonly lateTries?: number

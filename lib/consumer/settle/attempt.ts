@@ -28,9 +28,9 @@ export interface Attempt {
   /** What the log says about the message. */
   readonly about: About
   readonly current: Try
-  /** Only set if failures are counted. Without `hold`, nearly every receive is a try. */
+  /** The stored retry state, if failures are counted there. Without `hold`, SQS's receive count is used instead. */
   readonly countedState?: RetryState
-  /** Decided before the handler runs, so that what the handler is told comes true. Only set with `retry`. */
+  /** Decided before the handler runs, so that the handler's `isLastTry` matches what a failure does. Only set with `retry`. */
   readonly isLastTry?: boolean
   /** Why the message must not run. */
   readonly problem?: Failure

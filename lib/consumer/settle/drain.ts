@@ -16,9 +16,9 @@ interface DrainParts extends Services {
 
 /**
  * Handles the copies of an aggregate's held events in order, until one is missing or time runs short. Returns the IDs
- * of the events that it handled.
+ * of the events that were handled.
  *
- * It never throws. Every event still has its message, so a failure only means that the event waits for that.
+ * This function never throws. Every held event is still in the queue, so after a failure it waits for its next delivery.
  */
 export async function drain(aggregate: Metadata, parts: DrainParts): Promise<string[]> {
   const { copies, report, invocation, retries } = parts
@@ -43,7 +43,7 @@ export async function drain(aggregate: Metadata, parts: DrainParts): Promise<str
   return handled
 }
 
-/** Returns undefined if the event failed, or if another invocation was faster. That one then continues. */
+/** Returns undefined if the event failed, or if another invocation was faster. That invocation continues the drain. */
 async function handleCopy(copy: HeldCopy, parts: DrainParts): Promise<Metadata | undefined> {
   const { copies, report, invocation, handle } = parts
   const message = readMessage(copy.body)

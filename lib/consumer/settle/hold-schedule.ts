@@ -1,3 +1,7 @@
+// When to check a held message again, and when to give up. The deadline restarts whenever the aggregate's position
+// advances (a "move"), but the queue's retention and `maxReceiveCount` do not. So the waits grow to fit those limits, and
+// the consumer gives up before SQS would delete the message or move it to the dead-letter queue without a reason.
+
 import { usualHoldWait } from '../../limits.js'
 import type { Validity } from '../inbox/held-copies.js'
 import type { Receipt } from '../message/message.js'
@@ -22,7 +26,7 @@ export interface HoldState {
   readonly receipt: Receipt
   /** Infinity if the aggregate has no recorded move. */
   readonly secondsSinceMove: number
-  /** Undefined if SQS was not asked, or did not tell. */
+  /** Undefined if SQS was not asked, or did not answer. */
   readonly limits: QueueLimits | undefined
   readonly hasRetry: boolean
 }

@@ -1,3 +1,7 @@
+// Holds an event that arrived before earlier events of its aggregate. The message stays in SQS with a new visibility
+// timeout, and each redelivery checks the gap again. A copy goes into the inbox's table, so that drain.ts can run the
+// event as soon as the gap closes. If the gap outlasts the deadline (hold-schedule.ts), the message becomes a dead letter.
+
 import type { HeldCopies, Validity } from '../inbox/held-copies.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import type { ReceivedMessage } from '../message/message.js'
@@ -73,7 +77,7 @@ async function readHoldState(
   return { receipt, secondsSinceMove, limits, hasRetry: false }
 }
 
-/** An aggregate whose next event has a copy is about to advance, however long it has stood still. */
+/** Returns another wait after the deadline if the aggregate's next event has a copy, because a drain is about to run it. */
 async function extendWaitForDrain(
   hold: Hold,
   { invocation, about: { metadata } }: Attempt,

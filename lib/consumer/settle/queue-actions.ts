@@ -5,9 +5,9 @@ import { deadLetterAttributes } from '../message/dead-letter.js'
 import type { ReceivedMessage } from '../message/message.js'
 import type { Attempt } from './attempt.js'
 
-/** The two ways out for a message that was not handled. If a call fails, it throws, and the message stays in its queue. */
+/** What can be done with a message that was not handled. If a method throws, the message stays in its queue. */
 export interface QueueActions {
-  /** Makes the message and its FIFO followers come again after that many seconds. */
+  /** Sets the visibility timeout of the message, and of the later messages in its FIFO group. */
   postpone(attempt: Attempt, seconds: number, followers?: readonly ReceivedMessage[]): Promise<void>
   /** @param missing the events that a held message has waited for */
   deadLetter(attempt: Attempt, reason: string, missing?: readonly string[]): Promise<void>
@@ -27,7 +27,7 @@ export function createQueueActions(
       for (const result of results) if (result.status === 'rejected') throw result.reason
     },
     async deadLetter({ received, invocation, current: receipt, about: { metadata } }, reason, missing) {
-      // This comes first, and must succeed. Otherwise the copy could run after an operator has dropped the dead letter.
+      // The copy must be withdrawn first. Otherwise it could run after an operator has dropped the dead letter.
       if (copies && metadata) await invocation.beforeResponse(() => copies.withdraw(metadata))
       const attributes = deadLetterAttributes({ reason, missing, metadata, receipt, now: clock.now() })
       await invocation.beforeResponse((signal) => queue.sendDeadLetter(received, attributes, signal))

@@ -1,3 +1,16 @@
+// Retries a message after a failure or a crash. message/retry-schedule.ts calculates the waits.
+//
+// After a failure, `fail` sets the message's visibility timeout to the next backoff, or sends a dead letter. The backoff
+// normally follows SQS's receive count. With `hold`, most receives only check for a gap, so failures are counted in the
+// message's retry state, in the inbox's table.
+//
+// After a crash, such as running out of memory, none of our code runs. The whole batch would return together, and crash
+// again. So `begin` sets the backoff of a redelivered message before the handler runs, and jitter splits up the batch.
+// After `giveUpAfter`, messages run one at a time, and each try is counted in advance. A message that has crashed
+// `MAX_LATE_CRASHES` of those tries becomes a dead letter without running.
+//
+// In a FIFO queue, a message's "followers" are the later messages of its group in the batch. They wait with the message.
+
 import { isOutboxError } from '../../errors.js'
 import type { ConsumerReport } from '../consumer-report.js'
 import type { HeldCopy } from '../inbox/held-copies.js'
@@ -28,9 +41,9 @@ import type { QueueActions } from './queue-actions.js'
 
 export interface Retry extends RetrySchedule {
   readonly queue: ConsumerQueue
-  /** A function can have a second mapping. The schedule and the queue's URL don't apply to its messages. */
+  /** A function can have a second mapping. The schedule and the queue's URL don't apply to that mapping's messages. */
   readonly isOwnQueue: (queueArn: string) => boolean
-  /** @default - each receive counts as a try, and a message that crashes the function uses them all up */
+  /** @default - each receive counts as a try, and a message that crashes the function uses up all its receives */
   readonly stateStore?: RetryStateStore
 }
 
@@ -38,14 +51,14 @@ interface RetriesParts extends Services {
   readonly queueActions: QueueActions
   /** True with `hold`, where most receives are only checks. */
   readonly countsFailures: boolean
-  /** Whether the event's handler would run now. @default - it always would */
+  /** Whether the event's handler would run now. @default - always true */
   readonly isDue?: (metadata: Metadata) => Promise<boolean>
 }
 
-/** A FIFO message's neighbours in its batch. Both lists are empty in a standard queue. */
+/** The other messages of a FIFO message's group in the batch. Both lists are empty in a standard queue. */
 export interface GroupContext {
   readonly isFirst: boolean
-  /** Handled, and not yet deleted. `begin` empties the list when it deletes them. */
+  /** Earlier messages that are done, but still in the queue. `begin` deletes them, and empties this list. */
   readonly finished: ReceivedMessage[]
   readonly followers: readonly ReceivedMessage[]
 }
@@ -71,7 +84,7 @@ export function leaveToSqs(
   return 'waits'
 }
 
-/** Everything about failures and crashes. Only this class reads and writes a message's tries. */
+/** Only this class reads and writes a message's retry state. */
 export class Retries {
   readonly schedule: Retry
   readonly #parts: RetriesParts
@@ -81,12 +94,12 @@ export class Retries {
     this.#parts = parts
   }
 
-  /** After `giveUpAfter`, a batch runs one event at a time, so that a crash counts only against its cause. */
+  /** After `giveUpAfter`, a batch runs one event at a time, so that a crash counts only against the event that caused it. */
   mustRunAlone(record: QueueRecord): boolean {
     return isPastDeadline(this.schedule, receiptOf(record, this.#parts.clock.now()))
   }
 
-  /** Adds what is known of the message's earlier tries, and prepares for a crash. A first delivery costs no call. */
+  /** Adds the message's retry state to the attempt, and prepares for a crash. A first delivery costs no call. */
   async begin(attempt: Attempt, groupContext: GroupContext): Promise<Attempt> {
     const { state, problem } = await this.#prepareForCrash(attempt, groupContext)
     const countedState = this.#parts.countsFailures ? state : undefined
@@ -98,8 +111,8 @@ export class Retries {
   }
 
   /**
-   * A crash sends no response, so the whole batch would come again together, and crash again. So this tells SQS before
-   * each further try what a failure would mean. If a call fails, the message runs without the guard.
+   * Hides the message as if this try had already failed, and deletes the finished messages of its FIFO group. Returns a
+   * `problem` if the message has crashed too often to run again. If a call fails, the message still runs.
    */
   async #prepareForCrash(
     attempt: Attempt,
@@ -116,7 +129,7 @@ export class Retries {
     const lateTries = (state?.lateTries ?? 0) + 1
     if (lateTries > MAX_LATE_CRASHES) return failWithoutRunning()
     report.tryingAgain(about)
-    // The message stays hidden while the function can still run. The jitter separates it from the rest of its batch.
+    // The message stays hidden while the function can still run. The jitter separates the message from the rest of its batch.
     const toTimeout = invocation.getRemainingTimeInMillis() / 1000
     const wait = retryWait(schedule, current, undefined, random) ?? toTimeout * random()
     const plan = {
@@ -135,7 +148,7 @@ export class Retries {
     return { state }
   }
 
-  /** An event that only has to wait, or is a duplicate, needs no guard. It can still be refused, so its tries matter. */
+  /** An early or duplicate event is not due, so no handler can crash. Its state is still read, in case the event is refused. */
   async #readInbox({
     received: { record, message },
     invocation,
@@ -173,7 +186,7 @@ export class Retries {
         return 'dead'
       }
       if (failures !== undefined && !(await this.#recordFailure(attempt))) {
-        // Otherwise each failure would look like the first: it would use up the receives, and raise no alarm.
+        // Otherwise each failure would look like the first. The short waits would use up the receives, and raise no alarm.
         current = describeTry(current)
         next = Math.max(
           next,
@@ -202,18 +215,18 @@ export class Retries {
     }
   }
 
-  /** An event can fail before its turn, for example while its type is unknown. That must not keep its copy from running. */
+  /** An early event can fail, for example while its type is unknown. Once the event is held, that must not block its copy. */
   async resetFailures({ received, countedState }: Attempt): Promise<void> {
     if (countedState?.failures) await this.#saveState(received, {})
   }
 
-  /** Every held message of an aggregate starts a drain. They must not all try an event that has just failed. */
+  /** Every held message of an aggregate starts a drain. Those drains must not all retry an event that has just failed. */
   async isCopyBackingOff({ messageId }: HeldCopy): Promise<boolean> {
     const state = messageId === undefined ? undefined : await this.schedule.stateStore?.read(messageId)
     return state?.failures !== undefined && (state.copyDueAt ?? Infinity) > this.#parts.clock.now()
   }
 
-  /** Counts the failure. Returns false if only the event's own message may try again: it alone can become a dead letter. */
+  /** Returns false if the copy must not run again. The event is then left to its message, which can become a dead letter. */
   async recordCopyFailure({ messageId, attempt }: HeldCopy, error: unknown): Promise<boolean> {
     const { stateStore } = this.schedule
     if (stateStore === undefined || messageId === undefined) return false
@@ -230,7 +243,7 @@ export class Retries {
   }
 }
 
-/** A number is in seconds. */
+/** Returns the seconds to wait, `visibilityTimeout` to keep the queue's own wait, or `never` for a dead letter. */
 function decideNextTry(
   schedule: RetrySchedule,
   current: Try,
@@ -240,7 +253,7 @@ function decideNextTry(
 ): number | 'visibilityTimeout' | 'never' {
   if (kind === 'notStarted') {
     if (isLastReceive(schedule, current)) return 'never'
-    // It blocks its FIFO group. In a standard queue it blocks nothing, and a batch can have thousands like it.
+    // A hidden message blocks its FIFO group. In a standard queue it blocks nothing, and a batch could need thousands of calls.
     return fifo ? 0 : 'visibilityTimeout'
   }
   // An unknown type or version is worth retrying, because a rolling deployment causes those.
@@ -252,12 +265,13 @@ function decideNextTry(
  * Whether the first message of a FIFO group must become a dead letter without another try. Its followers are received
  * with it, so SQS would move them all. The construct allows so many receives that only crashes lead here.
  *
- * This holds at one count only. At a later one, the first message may be a follower that has not run yet.
+ * This is true at one receive count only. At a higher count, the first message may be a follower that has not run yet.
  */
 function mustUnblockGroup(retry: RetrySchedule, receipt: Receipt): boolean {
   return receipt.attempt === retry.maxReceiveCount - MAX_FOLLOWERS && isPastDeadline(retry, receipt)
 }
 
+/** Whether a redelivered message has passed `giveUpAfter`, or its share of the queue's retention. */
 function isPastDeadline(retry: RetrySchedule, receipt: Receipt): boolean {
   return receipt.attempt > 1 && secondsLeftToTry(retry, describeTry(receipt)) <= 0
 }

@@ -41,7 +41,7 @@ describe('events of a batch that read and change one item', () => {
     },
   )
 
-  it('all succeed with ten attempts if they are too slow to keep their turns', async () => {
+  it('all succeed with ten attempts if they are too slow to keep their locks', async () => {
     const slow: Handle = async (...given) => {
       await readAndChange(...given)
       await sleep(400)
@@ -50,7 +50,7 @@ describe('events of a batch that read and change one item', () => {
     expect(result).toMatchObject({ errors: [], counts: { total: 10 } })
   })
 
-  it('still take turns after one slow second run', async () => {
+  it('still keep their locks after one slow second run', async () => {
     let runs = 0
     const slowOnce: Handle = async (tx, index, read) => {
       await readAndChange(tx, index, read)
@@ -64,7 +64,7 @@ describe('events of a batch that read and change one item', () => {
       index === 1 && (await read('total')) > 0 ? sleep(60_000) : readAndChange(tx, index, read)
     const result = await runBatch(hanging, { attempts: 10 })
     expect(result).toMatchObject({ response: failures(1), counts: { total: 9 } })
-    // The turn itself would last a second.
+    // The lock's lease would last a second.
     expect(result.endedAt['total']).toBeLessThan(1_000)
   })
 })

@@ -23,7 +23,7 @@ describe.each([false, true])("a batch's commits, with an outbox: %s", (hasOutbox
       (tx, index) =>
         index === 0 ? tx.delete({ TableName, Key }) : tx.put({ TableName, Item: { index, ...Key } }),
     ],
-  ])('take turns if they %s one item', async (_, write) => {
+  ])('run one at a time if they %s one item', async (_, write) => {
     expect(await runBatch(write, { hasOutbox })).toMatchObject({ errors: [], sentAt: inTurn(10) })
   })
 
@@ -41,7 +41,7 @@ describe('commits that share an item', () => {
     expect([counts['total'], sentAt.length]).toEqual([10, 19])
   })
 
-  it('do not wait for each other in a circle', async () => {
+  it('do not deadlock', async () => {
     const result = await runBatch((tx, index) => {
       for (const item of [index % 3, (index + 1) % 3]) tx.update(add(`item ${item}`))
     })
@@ -89,7 +89,7 @@ describe('commits that share an item', () => {
     expect(endedAt['total']).toBeLessThanOrEqual(2_000 + COMMIT)
   })
 
-  it('still take turns after earlier commits on other items have hung', async () => {
+  it('still run one at a time after earlier commits on other items have hung', async () => {
     const { sentAt } = await runBatch(async (tx, index) => {
       if (index >= 7) await sleep(5_000)
       tx.update(add(index < 7 ? `hangs ${index}` : 'total'))
@@ -97,7 +97,7 @@ describe('commits that share an item', () => {
     expect(sentAt.slice(7)).toEqual(inTurn(3, 5_000))
   })
 
-  it('take turns for as long as their commits succeed', async () => {
+  it('run one at a time for as long as their commits succeed', async () => {
     const { sentAt } = await runBatch((tx) => tx.update(add('total')), { events: 300 })
     expect(sentAt).toEqual(inTurn(300))
   })
