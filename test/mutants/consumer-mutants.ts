@@ -40,7 +40,7 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   {
     without: 'stopping a FIFO group behind a message that waits',
     file: 'lib/consumer/consumer.ts',
-    text: 'if (followers.length > 0) break',
+    text: "if (result.disposition === 'waits') return summarizeGroup(results, followers)",
     instead: '',
     killedBy: 'test/consumer/settle/retry.unit.test.ts',
   },
