@@ -97,7 +97,7 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
   const printed = await run('history Thing/a', 'Operator')
   expect(printed.match(/(?<= {2}version )\d+/g)).toEqual(['46', '1', '2', '4'])
   expect(printed).toMatch(/The versions start again here.\n.* version 1 /)
-  expect(printed).toMatch(/Orders +waiting +it is held, and waits for version 3\n/)
+  expect(printed).toMatch(/Orders +waiting +The event is held, and waits for version 3\.\n/)
   expect(printed).toMatch(
     /on to version 44 at .*Skipper.*\n.*back to version 3 .*\nOrders has got as far as version 2\.\n$/,
   )
