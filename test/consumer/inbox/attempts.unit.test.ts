@@ -149,7 +149,8 @@ describe('`attempts` in recordConsumer', () => {
     const { deliver, failNext } = recordConsumer(
       defineConsumer('Reminders', { events: [read], effects: 'transaction' }),
       {
-        Invoiced: ({ data: { due, link, total }, context }) => {
+        Invoiced: ({ data: { due, link, total }, context }, tx) => {
+          tx.update(add('reminders'))
           seen.push([due.getUTCDate(), link.pathname, total, { ...context }])
           due.setUTCDate(15)
           link.pathname = '/paid'
