@@ -6,8 +6,8 @@
 //
 // After a crash, such as running out of memory, none of our code runs. The whole batch would return together, and crash
 // again. So `begin` sets the backoff of a redelivered message before the handler runs, and jitter splits up the batch.
-// After `giveUpAfter`, messages run one at a time, and each try is counted in advance. A message that has crashed
-// `MAX_LATE_CRASHES` of those tries becomes a dead letter without running.
+// After `giveUpAfter`, messages run one at a time, and a transactional inbox counts each try in advance. A message that
+// has crashed `MAX_LATE_CRASHES` of those tries becomes a dead letter without running.
 //
 // In a FIFO queue, a message's "followers" are the later messages of its group in the batch. They wait with the message.
 

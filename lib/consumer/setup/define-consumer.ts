@@ -10,6 +10,7 @@ import { isBetween, isObject } from '../../util/guards.js'
  *
  * - `transaction`: the handler writes to DynamoDB through `tx`. Its writes commit exactly once.
  * - `outside`: it sends an email or calls another service. That repeats only if the handler fails or crashes afterwards.
+ *   Make one call for each event, with an idempotency key that names the effect, such as `receipt-${eventId}`.
  * - `repeatable`: running it twice does no harm, so the consumer needs no inbox.
  */
 export type ConsumerEffects = 'transaction' | 'outside' | 'repeatable'
