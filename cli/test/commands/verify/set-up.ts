@@ -27,6 +27,7 @@ export interface Deployed extends Declared {
   /** Its construct and function keep this name. */
   readonly formerName?: string
   readonly isInTeam?: boolean
+  readonly hasOwnInbox?: boolean
   readonly fifo?: boolean
   readonly filter?: Record<string, unknown>
 }
@@ -61,7 +62,7 @@ function synth(
     const handler = addFunction(one.isInTeam ? team : shop, `${id}Handler`, code)
     handler.addEnvironment('DECLARED', JSON.stringify(one)).addEnvironment('EFFECTS', table.tableName)
     table.grantReadWriteData(handler)
-    const inbox = one.effects === 'repeatable' ? undefined : { table }
+    const inbox = one.effects === 'repeatable' || one.hasOwnInbox ? undefined : { table }
     const settings = { id, handler, inbox, fifo: one.fifo, filter: one.filter }
     const consumer = outbox.addConsumer(definitionOf(one), {
       ...settings,
