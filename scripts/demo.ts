@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { type DemoOptions, runDemo } from './demo/run-demo.js'
 import { goOffline } from './offline/environment.js'
@@ -31,11 +31,15 @@ try {
   process.exit(2)
 }
 
-// Synthesise after checking the flags, so that a typo fails fast. The synth's output is not part of the result.
-execFileSync(
-  process.execPath,
-  ['--import', 'tsx', 'scripts/synth.ts', '--context', `bus=${options.bus}`, '--output', options.assembly],
-  { stdio: ['ignore', process.stderr, process.stderr] },
-)
+// Synthesise after checking the flags, so that a typo fails fast.
+console.error('Building the example shop …')
+const flags = ['--only-errors', '--context', `bus=${options.bus}`, '--output', options.assembly]
+const build = spawnSync(process.execPath, ['--import', 'tsx', 'scripts/synth.ts', ...flags], {
+  stdio: 'inherit',
+})
+if (build.status !== 0) {
+  console.error(build.error?.message ?? 'The build failed. Fix the error above, and run the demo again.')
+  process.exit(1)
+}
 
 process.exitCode = (await runDemo(options)) ? 0 : 1

@@ -101,7 +101,7 @@ export function deadLetterText(body: string): string {
 }
 
 export function printTable(result: DemoResult): void {
-  console.log()
+  console.log("The demo also kept its own count, which includes audit's table:\n")
   for (const [name, meaning] of FIELDS)
     console.log(`  ${name.padEnd(13)}${String(result[name]).padStart(7)}   ${meaning}`)
   const { p50, p99 } = result.latencyMs
@@ -111,7 +111,6 @@ export function printTable(result: DemoResult): void {
   console.log(
     `  ${'p99'.padEnd(13)}${String(p99).padStart(7)}   ms from the commit to the consumer, before the outage`,
   )
-  console.log(`\n  ${result.lost === 0 ? 'Nothing is lost.' : `${result.lost} events are LOST.`}`)
 }
 
 /** Uses the nearest-rank method. Returns 0 for an empty list. */

@@ -1,6 +1,7 @@
 import { Ledger, LocalCloud } from 'serverless-outbox/local'
 import { systemClock } from '../../lib/util/clock.js'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
+import { conclude, findProblems } from './conclusion.js'
 import { BrokenEvent, runDeadLetter } from './dead-letter-stage.js'
 import { MessageCopies, runDuplicates, runRepeatedRequest, runRepeats } from './duplicate-stages.js'
 import { EventRecorder } from './event-recorder.js'
@@ -8,7 +9,7 @@ import { runFailingHandler } from './handler-stage.js'
 import { Operator, type OutboxOutputs } from './operator.js'
 import { OrdersClient } from './orders-client.js'
 import { runOutage, waitForBacklog } from './outage-stage.js'
-import { type DemoResult, deadLetterText, Progress, printTable } from './output.js'
+import { deadLetterText, Progress, printTable } from './output.js'
 import { runLoss, runVerify } from './verify-stage.js'
 
 export interface DemoOptions {
@@ -33,7 +34,7 @@ const BROKEN_EVENTS = 1
 /** True when nothing is lost, and a custom bus has delivered no duplicate. */
 export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Promise<boolean> {
   const progress = new Progress()
-  progress.begin(`Starting the local cloud from ${assembly}`)
+  progress.begin('Deploying it to the local cloud, an AWS emulator')
   const cloud = await LocalCloud.start({ assembly, authoriser: simulatedAuthoriser() })
   // The commands run in this process, and the cloud's time will be hours ahead.
   Object.assign(systemClock, { now: () => cloud.clock.now() })
@@ -99,11 +100,16 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
       ...mails,
       ...effects,
     })
-    if (!json) printTable(result)
     await runVerify(stage)
-    if (json) console.log(JSON.stringify(result))
-    const areMailsSent = mails.retried + mails.rejected === failing
-    return passed(result, orders) && areMailsSent && (bus === 'classic' || result.duplicates === 0)
+    const problems = findProblems(result, { orders, brokenEvents: BROKEN_EVENTS, failingMails: failing, bus })
+    if (json) {
+      progress.print(conclude(result, problems))
+      console.log(JSON.stringify(result))
+    } else {
+      printTable(result)
+      console.log(`\n${conclude(result, problems)}`)
+    }
+    return problems.length === 0
   } catch (error) {
     console.error(error instanceof Error ? error.message : error)
     return false
@@ -118,19 +124,4 @@ export async function runDemo({ orders, bus, assembly, json }: DemoOptions): Pro
 /** How many of the orders are placed while EventBridge is down. */
 function ordersDuringOutage(orders: number): number {
   return Math.min(MAX_DURING_OUTAGE, Math.ceil(orders / 5))
-}
-
-/** Each order has two events. Each event must arrive unchanged and take effect once, and no others may arrive. */
-function passed(result: DemoResult, orders: number): boolean {
-  return (
-    result.committed === 2 * orders &&
-    result.lost === 0 &&
-    result.phantom === 0 &&
-    result.altered === 0 &&
-    result.consumed === result.committed &&
-    result.shipped === orders &&
-    result.mailed === orders &&
-    result.deadLettered === BROKEN_EVENTS &&
-    result.redriven === BROKEN_EVENTS
-  )
 }

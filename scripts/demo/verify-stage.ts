@@ -20,10 +20,18 @@ export async function runLoss(stage: HandlerStage): Promise<void> {
   await cloud.clock.advance('1m')
 }
 
-/** @throws Error if an event is missing */
+/**
+ * Verifies the consumers that have an inbox. Audit has none, so the demo counts the events in audit's table instead.
+ * @throws Error unless `verify` accounts for every event
+ */
 export async function runVerify(stage: HandlerStage): Promise<void> {
   stage.progress.print(
-    '\nYou can check your own app in the same way. Audit has no inbox, so it can prove nothing:',
+    '\nDid anything get lost? `verify` compares the published events with each inbox, as it can in your app:',
   )
-  await showCommand(stage, ['verify'])
+  for (const consumer of ['shipping', 'notifications']) {
+    const text = await showCommand(stage, ['verify', '--consumer', consumer])
+    // The exit code is not enough, because it is also 0 if `verify` cannot tell.
+    if (!text.includes('Every published event is accounted for.'))
+      throw new Error(`Expected \`verify\` to account for every event of ${consumer}`)
+  }
 }
