@@ -23,6 +23,10 @@ export interface TransactionLimits {
   readonly hasRecord?: boolean
 }
 
+const KEY_FOR_EACH_PART: string =
+  '. Give each part its own idempotency key, or the later parts count as repeats and write nothing. ' +
+  'See docs/recipes/bulk-import.md'
+
 /**
  * Rejects a transaction that DynamoDB would reject as a whole, with an error that says how to fix it.
  * https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_TransactWriteItems.html
@@ -30,12 +34,13 @@ export interface TransactionLimits {
  * @throws OutboxError TOO_MANY_ITEMS, TRANSACTION_TOO_LARGE, DUPLICATE_KEY
  */
 export function assertTransactionFits(items: readonly TransactItem[], limits: TransactionLimits): void {
+  const keyAdvice = limits.hasRecord ? KEY_FOR_EACH_PART : ''
   if (items.length > TRANSACTION_MAX_ACTIONS)
     throw new OutboxError(
       'TOO_MANY_ITEMS',
       `The transaction has ${items.length} actions, including its events` +
         `${limits.hasRecord ? ' and the record of its idempotency key' : ''}; at most ${TRANSACTION_MAX_ACTIONS} ` +
-        'are allowed. Split the change, or publish fewer events',
+        `are allowed. Split the change, or publish fewer events${keyAdvice}`,
       { path: 'actions', actual: items.length, maximum: TRANSACTION_MAX_ACTIONS },
     )
 
@@ -59,7 +64,7 @@ export function assertTransactionFits(items: readonly TransactItem[], limits: Tr
   if (total > TRANSACTION_MAX_BYTES)
     throw new OutboxError(
       'TRANSACTION_TOO_LARGE',
-      `The items of the transaction have ${total} bytes together; at most ${TRANSACTION_MAX_BYTES} are allowed. Split the change`,
+      `The items of the transaction have ${total} bytes together; at most ${TRANSACTION_MAX_BYTES} are allowed. Split the change${keyAdvice}`,
       { path: 'actions', actual: total, maximum: TRANSACTION_MAX_BYTES },
     )
 }

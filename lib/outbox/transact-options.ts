@@ -29,7 +29,8 @@ export interface TransactOptions {
 export interface Idempotency {
   /**
    * The same for a request and its repeats. Include who is calling, as in `${tenant}:${userId}:${header}`, because anyone
-   * who sends the same key and input gets the stored result. One key is for one transaction. Only its hash is stored.
+   * who sends the same key and input gets the stored result. One key is for one transaction, so in a loop, add the
+   * part's number. Only the key's hash is stored.
    */
   readonly key: string
   /**
@@ -37,7 +38,11 @@ export interface Idempotency {
    * throws `IDEMPOTENCY_KEY_REUSED`. Inputs are compared as JSON, in any order of properties. Only a hash is stored.
    */
   readonly input: unknown
-  /** How long a repeat is recognised, from 1 second to a year. @default 86400 */
+  /**
+   * How long a repeat is recognised, from 1 second to a year. A later repeat commits again, so choose a time that
+   * outlasts the sender's retries. A webhook or a queue can repeat for days.
+   * @default 86400
+   */
   readonly ttlSeconds?: number | undefined
 }
 

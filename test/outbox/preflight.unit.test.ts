@@ -1,5 +1,6 @@
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
+import { recordOutbox } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
 import type { KeyNames } from '../../lib/environment.js'
 import { toAttributeValues } from '../../lib/outbox/preflight.js'
@@ -134,6 +135,23 @@ describe('the size of a transaction', () => {
       details: { actual: expect.any(Number), maximum: 4_194_304 },
     })
     expect(requests()).toHaveLength(1)
+  })
+
+  it.each([
+    ['TOO_MANY_ITEMS', 100, 1],
+    ['TRANSACTION_TOO_LARGE', 12, 380_000],
+  ])('with an idempotency key, %s says that each part needs its own', async (code, count, bytes) => {
+    const written = recordOutbox().outbox.transact(
+      (tx) => {
+        for (let index = 0; index < count; index += 1)
+          tx.put({ Item: { pk: 'a', sk: String(index), text: 'x'.repeat(bytes) } })
+      },
+      { idempotency: { key: 'import', input: 'file' } },
+    )
+    await expect(written).rejects.toMatchObject({
+      code,
+      message: expect.stringMatching(/Split the change.*Give each part its own idempotency key/),
+    })
   })
 
   it('may not exceed 100 actions, including its events', async () => {
