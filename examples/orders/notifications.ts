@@ -6,7 +6,7 @@ import * as z from 'zod'
 import { notifications } from './consumers.js'
 
 // Sends a thank-you email for each payment. The inbox records the event before and after sending, so the email is sent
-// once, unless the process crashes in between. The mail service gets the event's ID, so it can detect that duplicate.
+// once, unless a crash or an error comes in between. The mail service gets a key, so it can detect that duplicate.
 
 // Without time-outs, a call that gets no response hangs until the function's time is up.
 const requestHandler = { connectionTimeout: 10_000, socketTimeout: 2_000 }
@@ -18,7 +18,9 @@ const TableName = process.env['ADDRESS_TABLE_NAME'] ?? ''
 export const handler = createConsumer(notifications, {
   OrderPaid: async ({ eventId, aggregateId: orderId, data }) => {
     const to = await specialAddress(orderId)
-    const mail = { template: 'thank-you', orderId, to, total: data.total, idempotencyKey: eventId }
+    // The prefix keeps this email apart from any other that the same event causes.
+    const idempotencyKey = `thank-you-${eventId}`
+    const mail = { template: 'thank-you', orderId, to, total: data.total, idempotencyKey }
     await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(mail) }))
   },
 })

@@ -12,12 +12,13 @@ import { mail, shipping } from './guide-shop-events.js'
 
 export const CONSUME = 'docs/guide/03-consume.md'
 export const FAILURES = 'docs/guide/04-failures.md'
+const COOKBOOK = 'docs/cookbook.md'
 const DEPLOY = 'docs/guide/08-deploy.md'
 
 /** Inside the repository, so that the pages' imports resolve. */
 const FOLDER = resolve('build/guide-shop')
 
-/** Builds an app from the guide's own code: the consumer `Mail`, a service with a plain rule, and a `View`. */
+/** Builds an app from the docs' own code: the consumer `Mail`, a service with a plain rule, and a `View`. */
 export async function guideShop(mailUrl: string): Promise<App> {
   await writeSources(mailUrl)
   try {
@@ -58,8 +59,8 @@ async function writeSources(mailUrl: string): Promise<void> {
   }
   const definitions = `import { mail, shipping } from '../../test/docs/guide-shop-events.js'\n`
   const files = {
-    'subscribe.ts': block(CONSUME, 'function subscribe('),
-    'revenue.ts': block(CONSUME, 'REVENUE'),
+    'subscribe.ts': block(COOKBOOK, 'function subscribe('),
+    'revenue.ts': block(COOKBOOK, 'REVENUE'),
     'shipping.ts': definitions + block(CONSUME, 'createConsumer(shipping'),
     'mail.ts': `${definitions}const mailUrl = '${mailUrl}'\n${block(FAILURES, 'createConsumer(mail')}`,
     'view.ts': block(DEPLOY, 'class View'),

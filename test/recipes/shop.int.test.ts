@@ -172,7 +172,7 @@ describe('the email recipe', () => {
     expect(await deliver('Shop/Mailer', event)).toMatchObject({ kind: 'success' })
 
     const accepted = provider.accepted.splice(0)
-    expect(accepted[0]).toMatchObject({ key: event.eventId, body: { to: 'a@example.com' } })
+    expect(accepted[0]).toMatchObject({ key: `receipt-${event.eventId}`, body: { to: 'a@example.com' } })
     expect(accepted).toEqual(Array(count).fill(accepted[0]))
   })
 

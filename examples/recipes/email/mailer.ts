@@ -13,7 +13,7 @@ export const handler = createConsumer(
         headers: {
           Authorization: `Bearer ${EMAIL_API_KEY}`,
           'Content-Type': 'application/json',
-          'Idempotency-Key': eventId,
+          'Idempotency-Key': `receipt-${eventId}`,
         },
         // Use only the event, so that every retry sends the same request.
         body: JSON.stringify({

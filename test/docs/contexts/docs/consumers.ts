@@ -16,3 +16,4 @@ export const invoiceIssued = defineEvent('InvoiceIssued', {
 export declare const shippingFunction: LambdaFunction
 export declare const shippingTable: TableV2
 export declare const outbox: TransactionalOutbox
+export declare function sendReceipt(orderId: string, options: { idempotencyKey: string }): Promise<void>

@@ -12,3 +12,4 @@ export const orderPlaced = defineEvent('OrderPlaced', {
   aggregateType: 'Order',
   schema: z.object({ total: z.number() }),
 })
+export declare const webhook: { readonly id: string; readonly paymentId: string }
