@@ -7,7 +7,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { Construct, type IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
 import { parseSubscribed, type Subscribed, subscribedBy, subscribedText } from '../../subscribed-variable.js'
-import { logLevelWarnings } from '../function.js'
+import { functionOf, logLevelWarnings } from '../function.js'
 import { variableIfItFits } from '../limits/variables.js'
 import { finalNumber, finalProperty, lazySecondsText, member } from '../synth/final-values.js'
 import { seconds, type Warning } from '../synth/validation.js'
@@ -16,10 +16,12 @@ import { otherLanguageOf } from './queues.js'
 import type { TriesOptions } from './retry.js'
 import { consumerPattern, type Selection } from './rule.js'
 
-/** A consumer must be in its function's stack. In the outbox's stack, it goes inside the outbox. */
+/** A consumer must be in its function's stack, even if an alias is elsewhere. In the outbox's stack, it goes inside the outbox. */
 export function defaultScope(outbox: Construct, props: unknown): Construct {
   const handler = member(props, 'handler')
-  return Construct.isConstruct(handler) && Stack.of(handler) !== Stack.of(outbox) ? Stack.of(handler) : outbox
+  if (!Construct.isConstruct(handler)) return outbox
+  const stack = Stack.of(functionOf(handler) ?? handler)
+  return stack === Stack.of(outbox) ? outbox : stack
 }
 
 export function validateHandler(consumer: IConstruct, handlerFunction: LambdaFunction | undefined): string[] {

@@ -1,6 +1,7 @@
-import { App, Stack } from 'aws-cdk-lib'
+import { App, NestedStack, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus } from 'aws-cdk-lib/aws-events'
+import { Alias } from 'aws-cdk-lib/aws-lambda'
 import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
@@ -92,6 +93,18 @@ describe('a consumer in another stack', () => {
       expect(templates(false)).toEqual(templates(true))
     },
   )
+
+  it.each([
+    ['Shop', 'Shop/Outbox/Consumer'],
+    ['Shipping', 'Shipping/Consumer'],
+  ])('follows a function in %s, and not its alias in a nested stack', (name, path) => {
+    const { app, shop, outbox } = setUpShop()
+    const stack = name === 'Shop' ? shop : new Stack(app, name)
+    const version = handlerFunction(stack).currentVersion
+    const handler = new Alias(new NestedStack(stack, 'Releases'), 'Live', { aliasName: 'live', version })
+    expect(outbox.addConsumer('Consumer', { events: ['OrderPaid'], handler }).node.path).toBe(path)
+    expect(() => app.synth()).not.toThrow()
+  })
 
   it('can be created by addConsumer with `scope`', () => {
     const { app, outbox } = setUpShop()
