@@ -13,6 +13,9 @@ import { MAX_POLICY_CHARACTERS, Rights } from './rights.js'
 /** A role's default quota. https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html */
 const MAX_POLICIES = 20
 
+/** IAM answers a change to such a role with `UnmodifiableEntity`. */
+const IDENTITY_CENTER_PREFIX = 'AWSReservedSSO_'
+
 const PAGE = 'docs/security.md#the-on-call-role'
 const WILDCARDS = `The names of former resources, objects and log streams are not known at synth, and list actions support none. See ${PAGE}.`
 
@@ -118,6 +121,11 @@ function warningsOf(role: IRole, policies: readonly ManagedPolicy[]): Warning[] 
     warnings.push({
       id: 'onCallNotAttached',
       text: `This app may not change the role '${role.node.path}', so attach these managed policies yourself: ${policies.map(({ node }) => node.path).join(', ')}. See ${PAGE}.`,
+    })
+  if (attached > 0 && role.roleName.startsWith(IDENTITY_CENTER_PREFIX))
+    warnings.push({
+      id: 'onCallProtectedRole',
+      text: `The role '${role.node.path}' belongs to IAM Identity Center. IAM refuses to attach policies to such a role, so the deployment will roll back. Create a role that your people assume, and pass that one to \`grantOnCall\`. See ${PAGE}.`,
     })
   const count = Role.isRole(role) ? attached + lengthOf(role, 'managedPolicyArns') : policies.length
   if (count > MAX_POLICIES)

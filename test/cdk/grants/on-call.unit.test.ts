@@ -175,6 +175,16 @@ describe('synth warns', () => {
     expect(JSON.stringify(Template.fromStack(shop))).not.toContain('"on-call"')
   })
 
+  it.each([
+    [true, 'onCallProtectedRole'],
+    [false, 'onCallNotAttached'],
+  ])('about a role of Identity Center with mutable: %s', (mutable, warning) => {
+    const { shop, outbox } = setUp()
+    const arn = `arn:aws:iam::${env.account}:role/aws-reserved/sso.amazonaws.com/AWSReservedSSO_OnCall_0123456789abcdef`
+    outbox.grantOnCall(Role.fromRoleArn(shop, 'OnCall', arn, { mutable }))
+    expect(onCallWarnings(shop)).toEqual([warning])
+  })
+
   it("if the role's policies pass the quota, or an aspect overfills one", () => {
     const { shop, outbox } = setUp()
     const role = created(shop)
