@@ -11,11 +11,11 @@ const MAX_BYTES = 1_000
 
 /** The value has as many names as fit, separated by commas. A last entry such as `+3` counts the rest. */
 export function nameConsumerStacks(outbox: OperatedOutbox, sweeper: LambdaFunction): void {
-  const text = variableWithin(sweeper, ENVIRONMENT.consumerStacks, (room) => {
+  const text = variableWithin(sweeper, ENVIRONMENT.consumerStacks, () => {
     const names = consumerStacks(outbox).map(({ stackName }) => stackName)
     const cuts = names.map((_, at) => [...names.slice(0, at), `+${names.length - at}`]).reverse()
     const choices = [names, ...cuts].map((entries) => entries.join())
-    return (choices.find(({ length }) => length <= Math.min(room, MAX_BYTES)) ?? choices.at(-1)) || undefined
+    return choices.filter(({ length }) => length > 0 && length <= MAX_BYTES)
   })
   sweeper.addEnvironment(ENVIRONMENT.consumerStacks, text)
 }

@@ -27,21 +27,20 @@ const VARIABLES_SPARE_BYTES = 512
 
 const beingMeasured = new WeakSet<LambdaFunction>()
 
-/** The value of a variable that the function can do without: the first choice that surely fits, or none. */
-export function variableIfItFits(
+/** A variable whose value is chosen at synth. `choose` measures the other variables, and runs only if there are choices. */
+function chooseAtSynth(
   fn: LambdaFunction,
-  name: string,
-  ...choices: (() => string | undefined)[]
+  listChoices: () => readonly string[],
+  choose: (choices: readonly string[]) => string | undefined,
 ): string {
   return Lazy.uncachedString({
     produce: () => {
       // Measuring the function's variables resolves these too. Only one is long, and it must not displace the other.
-      const values = beingMeasured.has(fn) ? [] : choices.flatMap((produce) => produce() ?? [])
-      if (values.length === 0) return undefined
+      const choices = beingMeasured.has(fn) ? [] : listChoices()
+      if (choices.length === 0) return undefined
       beingMeasured.add(fn)
       try {
-        const room = VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES - mostVariableBytes(fn)
-        return values.find((value) => mostBytes(fn, { [name]: value }) <= room)
+        return choose(choices)
       } finally {
         beingMeasured.delete(fn)
       }
@@ -49,27 +48,33 @@ export function variableIfItFits(
   })
 }
 
+/** The value of a variable that the function can do without: the first choice that surely fits, or none. */
+export function variableIfItFits(
+  fn: LambdaFunction,
+  name: string,
+  ...choices: (() => string | undefined)[]
+): string {
+  const listChoices = (): string[] => choices.flatMap((produce) => produce() ?? [])
+  return chooseAtSynth(fn, listChoices, (values) => {
+    const room = VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES - mostVariableBytes(fn)
+    return values.find((value) => mostBytes(fn, { [name]: value }) <= room)
+  })
+}
+
 /**
  * The value of a variable that can be shortened. Unlike `variableIfItFits`, it goes by the likely size of the others, so
  * an imported name does not take all the room.
  *
- * @param produce gets the bytes that are left for the value
+ * @param listChoices the first one that fits is used, or else the last
  */
 export function variableWithin(
   fn: LambdaFunction,
   name: string,
-  produce: (room: number) => string | undefined,
+  listChoices: () => readonly string[],
 ): string {
-  return Lazy.uncachedString({
-    produce: () => {
-      if (beingMeasured.has(fn) || produce(VARIABLES_MAX_BYTES) === undefined) return undefined
-      beingMeasured.add(fn)
-      try {
-        return produce(VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES - likelyVariableBytes(fn) - name.length)
-      } finally {
-        beingMeasured.delete(fn)
-      }
-    },
+  return chooseAtSynth(fn, listChoices, (values) => {
+    const room = VARIABLES_MAX_BYTES - VARIABLES_SPARE_BYTES - likelyVariableBytes(fn) - name.length
+    return values.find(({ length }) => length <= room) ?? values.at(-1)
   })
 }
 
