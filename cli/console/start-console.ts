@@ -65,7 +65,7 @@ export async function startConsole(
       await watch.follow(found)
       const lanes = watch.state().outboxes.flatMap((outbox) => outbox.lanes)
       requests.splice(0, requests.length, ...(await findRequests(clients, cloud, onWarning)))
-      targets.splice(0, targets.length, ...invokeTargets(cloud, found, lanes))
+      targets.splice(0, targets.length, ...(await invokeTargets(clients, cloud, found, lanes)))
     }
     await follow()
     const deployments = { made: 0, followed: 0 }

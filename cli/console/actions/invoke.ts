@@ -1,5 +1,8 @@
+import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { ENVIRONMENT } from '../../../lib/environment.js'
 import { resourceName } from '../../../local/cloud/assembly/deployed-stack.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
+import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import { ActionRefused, type LaneState } from '../console-state.js'
 import { type AddressedRequest, isHttpRequest } from './sample-requests.js'
@@ -10,17 +13,27 @@ export type InvokeTarget = { readonly name: string } & (
   | { readonly functionName: string }
 )
 
-/** The app's function URLs, then its functions, with consumers last. The outboxes' own functions are left out. */
-export function invokeTargets(
+/**
+ * The app's function URLs, then its functions, with consumers last. The outboxes' own functions and the consumers'
+ * keepers are left out.
+ *
+ * @throws the SDK's error
+ */
+export async function invokeTargets(
+  { lambda }: Pick<AwsClients, 'lambda'>,
   cloud: Pick<LocalCloud, 'resources'>,
   outboxes: readonly OutboxResources[],
   lanes: readonly LaneState[],
-): readonly InvokeTarget[] {
+): Promise<readonly InvokeTarget[]> {
   const own = outboxes.flatMap((outbox) => [
     outbox.relayFunctionName,
     outbox.sweeperFunctionName,
     outbox.redriveFunctionName,
   ])
+  for (const { ref } of cloud.resources('AWS::Lambda::Function')) {
+    const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName: ref }))
+    if (Environment?.Variables?.[ENVIRONMENT.keeperQueueName] !== undefined) own.push(ref)
+  }
   const urls = cloud.resources('AWS::Lambda::Url')
   const functions = cloud.resources('AWS::Lambda::Function').filter(({ ref }) => !own.includes(ref))
   const rank = ({ name }: InvokeTarget): number =>

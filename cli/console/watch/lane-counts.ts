@@ -11,6 +11,8 @@ export class LaneCounts {
   readonly #lastTries = new LastTries()
   /** Events whose current attempt the consumer reported as failed. */
   readonly #failed = new Set<string>()
+  /** Events whose current attempt ended with the consumer sending them to the dead-letter queue. */
+  readonly #givenUp = new Set<string>()
 
   constructor(lane: Lane) {
     this.lane = lane
@@ -25,6 +27,7 @@ export class LaneCounts {
   taken(eventId: string, times: number): void {
     this.#unreceived.taken(eventId)
     this.#failed.delete(eventId)
+    this.#givenUp.delete(eventId)
     if (times >= (this.lane.queue?.maxReceiveCount ?? Number.POSITIVE_INFINITY)) this.#lastTries.add(eventId)
   }
 
@@ -33,6 +36,16 @@ export class LaneCounts {
     if (this.#failed.has(eventId)) return false
     if (this.lane.queue !== undefined) this.#failed.add(eventId)
     return true
+  }
+
+  /** The consumer itself sent the event to the dead-letter queue. */
+  giveUp(eventId: string): void {
+    add(this.#givenUp, eventId)
+    this.#lastTries.discount(eventId)
+  }
+
+  hasGivenUp(eventId: string): boolean {
+    return this.#givenUp.has(eventId)
   }
 
   done(eventId: string): void {
@@ -123,6 +136,12 @@ export class LastTries {
 
   delete(eventId: string): void {
     this.#events.delete(eventId)
+  }
+
+  /** This event is known to be a dead letter, so the queue's growth must not be blamed on another. */
+  discount(eventId: string): void {
+    this.#events.delete(eventId)
+    if (this.#depth !== null) this.#depth += 1
   }
 
   /**

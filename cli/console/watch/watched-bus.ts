@@ -174,6 +174,7 @@ export class WatchedBus {
   /** Handles an SQS call. Returns whether it concerned one of the bus's queues. */
   onCall(call: RecordedCall): boolean {
     const { operation, input, caller } = call
+    if (caller.kind === 'function' && operation === 'SendMessage') this.#onSentByFunction(call)
     const counts = this.#laneOf(String(input['QueueUrl']))
     if (counts?.lane.queue === undefined || operation === 'GetQueueAttributes') return false
     const { url, deadLetterUrl } = counts.lane.queue
@@ -187,12 +188,8 @@ export class WatchedBus {
   /** Rereads the queues that have changed. @throws the SDK's error */
   async refresh(): Promise<void> {
     await this.#depths.refresh()
-    const { journeys, cloud } = this.#options
     for (const counts of this.#lanes)
-      for (const eventId of counts.newlyDead(this.#depths)) {
-        journeys.add(eventId, cloud.clock.now(), `In the dead-letter queue of ${counts.lane.name}`, true)
-        journeys.of(eventId).givenUpBy.add(counts.lane.name)
-      }
+      for (const eventId of counts.newlyDead(this.#depths)) this.#showDeadLetter(eventId, counts)
   }
 
   lanes(): readonly LaneState[] {
@@ -227,13 +224,33 @@ export class WatchedBus {
     }
   }
 
+  /** A consumer with `retry` or `hold` sends its own dead letters. Lambda then deletes the message, as after a success. */
+  #onSentByFunction({ input, caller, errorCode }: RecordedCall): void {
+    const { ids, pathOf } = this.#options
+    const counts = this.#lanes.find(
+      ({ lane }) =>
+        lane.queue?.deadLetterUrl === input['QueueUrl'] && lane.consumer?.path === pathOf(caller.name),
+    )
+    const eventId = ids.inMessage(input['MessageBody'])
+    if (counts === undefined || eventId === undefined || errorCode !== undefined) return
+    counts.giveUp(eventId)
+    this.#showDeadLetter(eventId, counts)
+  }
+
+  #showDeadLetter(eventId: string, { lane }: LaneCounts): void {
+    const { journeys, cloud } = this.#options
+    journeys.add(eventId, cloud.clock.now(), `In the dead-letter queue of ${lane.name}`, true)
+    journeys.of(eventId).givenUpBy.add(lane.name)
+  }
+
   #onDone({ input, errorCode }: RecordedCall, counts: LaneCounts): void {
     const entries = input['Entries']
     if (errorCode !== undefined || !Array.isArray(entries)) return
     const { journeys, trail, cloud } = this.#options
     for (const { ReceiptHandle: receipt } of entries) {
-      counts.consumed += 1
       const eventId = trail.take(String(receipt)) ?? counts.takeUnseen()
+      if (eventId !== undefined && counts.hasGivenUp(eventId)) continue
+      counts.consumed += 1
       if (eventId === undefined) continue
       counts.done(eventId)
       journeys.add(eventId, cloud.clock.now(), `Handled by ${counts.lane.name}`)

@@ -12,7 +12,7 @@ import {
 import { GetQueueAttributesCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import type { LocalCloud, RecordedCall } from '../../../../local/cloud/index.js'
+import { jsonResponse, type LocalCloud, type RecordedCall } from '../../../../local/cloud/index.js'
 import type { AwsClients } from '../../../commands/shared/aws/clients.js'
 import { EventIds } from '../../../console/watch/event-ids.js'
 import { Journeys } from '../../../console/watch/journeys.js'
@@ -47,6 +47,7 @@ const customBus = {
 }
 
 const ids = new EventIds()
+const trail = new MessageTrail(ids, { onReceived: () => undefined })
 const journeys = new Journeys()
 const steps = (eventId: string) => journeys.find(eventId)?.steps.map(({ text }) => text)
 
@@ -71,7 +72,7 @@ async function busOf(
     functions: new FunctionCounts(),
     journeys,
     ids,
-    trail: new MessageTrail(ids, { onReceived: () => undefined }),
+    trail,
     pathOf: (id) => id,
   })
 }
@@ -130,6 +131,31 @@ it('shows why a consumer failed, and that it gave up on the event', async () => 
     { text: 'In the dead-letter queue of Invited', times: 1, isProblem: true },
   ])
   expect([...(journeys.find('failing')?.givenUpBy ?? [])]).toEqual(['Invited'])
+})
+
+it("shows the consumer's own dead letter as handled only after a redrive", async () => {
+  const bus = await busOf({ EventPattern: '{"detail-type":["Invited"]}' })
+  const MessageBody = '{"metadata":{"eventId":"refused"}}'
+  const call = (operation: string, queue: string, caller: object): void => {
+    const input = { QueueUrl: `url:${queue}`, MessageBody, Entries: [{ ReceiptHandle: 'receipt' }] }
+    bus.onCall({ operation, input, caller, at: new Date(0) } as unknown as RecordedCall)
+  }
+  const deliver = async (deadLetterSender: string): Promise<void> => {
+    const receive = { service: 'sqs', operation: 'ReceiveMessage', caller: { kind: 'service' }, input: {} }
+    const Messages = [{ ReceiptHandle: 'receipt', Body: MessageBody }]
+    await trail.interceptor(receive as never, async () => jsonResponse({ Messages }))
+    bus.onReceived('refused', `url:${QUEUE}`, 1)
+    call('SendMessage', DEAD, { kind: 'function', name: deadLetterSender })
+    call('DeleteMessageBatch', QUEUE, { kind: 'service' })
+  }
+  await deliver('Inviting')
+  expect(steps('refused')).toEqual(['Handed to Invited', 'In the dead-letter queue of Invited'])
+  expect([...journeys.of('refused').givenUpBy]).toEqual(['Invited'])
+  // Another consumer may share the dead-letter queue.
+  await deliver('Another')
+  expect(steps('refused')?.at(-1)).toBe('Handled by Invited')
+  expect([...journeys.of('refused').givenUpBy]).toEqual([])
+  expect(bus.lanes()).toMatchObject([{ consumer: { consumed: 1 } }])
 })
 
 it('shows a crash in the journeys of the events that the invocation had', async () => {
