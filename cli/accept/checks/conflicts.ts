@@ -1,28 +1,40 @@
-// Measures how many transactions DynamoDB cancels when several of them write one item at the same time.
+// Makes several transactions write one item at the same time. How many does DynamoDB cancel, and can those be sent again?
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/transaction-apis.html#transaction-conflict-handling
 
+import { randomUUID } from 'node:crypto'
 import {
   DynamoDBClient,
+  GetItemCommand,
   TransactionCanceledException,
   TransactWriteItemsCommand,
+  type TransactWriteItemsInput,
 } from '@aws-sdk/client-dynamodb'
 import type { Check, CheckContext } from '../check.js'
+import { poll } from './context.js'
 
 const AT_ONCE = [2, 4, 16]
 /** For each of those numbers. */
 const TRANSACTIONS = 32
 
-/** Like a consumer's commit, it adds a record of its own and updates a shared item. The SDK does not retry a conflict. */
-async function conflicts({ client, output }: CheckContext, id: string): Promise<boolean> {
+function toKey(name: string): Record<string, { S: string }> {
+  return { pk: { S: `CONFLICT#${name}` } }
+}
+
+/** Like a consumer's commit, the transaction adds a record of its own and updates a shared item. */
+function buildTransaction({ output }: CheckContext, id: string, sharedId: string): TransactWriteItemsInput {
   const TableName = output('FifoInbox')
-  const key = (name: string): Record<string, { S: string }> => ({ pk: { S: `CONFLICT#${name}` } })
   const add = { UpdateExpression: 'ADD writes :one', ExpressionAttributeValues: { ':one': { N: '1' } } }
   const TransactItems = [
-    { Put: { TableName, Item: key(id) } },
-    { Update: { TableName, Key: key('shared'), ...add } },
+    { Put: { TableName, Item: toKey(id) } },
+    { Update: { TableName, Key: toKey(sharedId), ...add } },
   ]
+  return { TransactItems, ClientRequestToken: randomUUID() }
+}
+
+/** Sends the transaction once. The SDK does not retry a conflict. */
+async function conflicts({ client }: CheckContext, transaction: TransactWriteItemsInput): Promise<boolean> {
   try {
-    await client(DynamoDBClient).send(new TransactWriteItemsCommand({ TransactItems }))
+    await client(DynamoDBClient).send(new TransactWriteItemsCommand(transaction))
     return false
   } catch (error) {
     const reasons = error instanceof TransactionCanceledException ? error.CancellationReasons : undefined
@@ -43,7 +55,9 @@ export const TRANSACTION_CONFLICTS: Check = {
     for (const length of AT_ONCE) {
       const rounds: number[] = []
       for (let round = 0; round < TRANSACTIONS / length; round += 1) {
-        const sent = Array.from({ length }, (_, place) => conflicts(context, `${length}-${round}-${place}`))
+        const sent = Array.from({ length }, (_, place) =>
+          conflicts(context, buildTransaction(context, `${length}-${round}-${place}`, 'shared')),
+        )
         rounds.push((await Promise.all(sent)).filter(Boolean).length)
       }
       const cancelled = rounds.reduce((sum, count) => sum + count)
@@ -54,5 +68,40 @@ export const TRANSACTION_CONFLICTS: Check = {
       )
     }
     return { actual, detail: lines.join(' ') }
+  },
+}
+
+export const TRANSACTION_TOKEN: Check = {
+  id: 'transaction-token',
+  kind: 'requirement',
+  assumption:
+    'If a conflict cancels a transaction, a retry with the same ClientRequestToken commits it once.',
+  dependents: ['lib/outbox/commit.ts'],
+  expected: `${TRANSACTIONS} of ${TRANSACTIONS} committed`,
+  run: async (context) => {
+    const all = Array.from({ length: TRANSACTIONS }, (_, place) =>
+      buildTransaction(context, `token-${place}`, 'token'),
+    )
+    const wasCancelled = await Promise.all(all.map((transaction) => conflicts(context, transaction)))
+    const cancelled = all.filter((_, place) => wasCancelled[place])
+    let detail =
+      cancelled.length === 0
+        ? 'None conflicted, so no token was used again.'
+        : `${cancelled.length} conflicted.`
+    try {
+      for (const transaction of cancelled)
+        await poll(
+          context,
+          { within: 5, every: 1 },
+          () => conflicts(context, transaction),
+          (again) => !again,
+        )
+    } catch (error) {
+      detail += ` A retry failed: ${String(error)}`
+    }
+    // DynamoDB could also take a retry for a duplicate, and report success without writing.
+    const input = { TableName: context.output('FifoInbox'), Key: toKey('token'), ConsistentRead: true }
+    const { Item } = await context.client(DynamoDBClient).send(new GetItemCommand(input))
+    return { actual: `${Item?.['writes']?.N ?? 0} of ${TRANSACTIONS} committed`, detail }
   },
 }

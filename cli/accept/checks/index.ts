@@ -1,7 +1,7 @@
 import type { Check } from '../check.js'
 import { ALARM_CHECKS } from './alarms.js'
 import { BUS_CHECKS } from './bus.js'
-import { TRANSACTION_CONFLICTS } from './conflicts.js'
+import { TRANSACTION_CONFLICTS, TRANSACTION_TOKEN } from './conflicts.js'
 import { CONSUMER_ALARM_CHECKS } from './consumer-alarms.js'
 import { CONSUMER_CHECKS } from './consumers.js'
 import { DELIVERY_CHECKS } from './delivery.js'
@@ -37,4 +37,5 @@ export const CHECKS: readonly Check[] = [
   STACK_EVENT_RULE,
   ...REDEPLOYMENT_CHECKS,
   TRANSACTION_CONFLICTS,
+  TRANSACTION_TOKEN,
 ]
