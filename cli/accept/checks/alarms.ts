@@ -4,6 +4,7 @@ import { CannotRun, type Check, type CheckContext } from '../check.js'
 import { isFiring, METRIC_DELAY, readAlarms, readMetric, stateOf } from './cloudwatch.js'
 import { poll } from './context.js'
 import { blockedMinute, failureMessage, relayCrash, strandedEvent } from './outages.js'
+import { waitForCount } from './queues.js'
 import { deadLetter } from './recovery.js'
 
 const DEPENDENTS = ['lib/cdk/monitoring/alarms.ts', 'docs/operations.md']
@@ -134,14 +135,14 @@ export const ALARM_CHECKS: readonly Check[] = [
       expected: 'ALARM',
       run: async (context) => {
         await cause(context)
-        const found = await poll(context, METRIC_DELAY, () => readAlarm(context, outbox, alarm), isFiring)
+        const read = (): Promise<MetricAlarm> => readAlarm(context, outbox, alarm)
+        const watching = await read()
         if (
-          !isFiring(found) &&
-          found.Namespace === 'AWS/SQS' &&
-          (await readMetric(context, found)).length === 0
+          watching.Namespace === 'AWS/SQS' &&
+          !(await waitForCount(context, () => readMetric(context, watching)))
         )
-          throw new CannotRun("The queue's metric has no data yet. SQS can take 15 minutes to report it.")
-        return stateOf(found, 'ALARM')
+          return 'SQS counted no message'
+        return stateOf(await poll(context, METRIC_DELAY, read, isFiring), 'ALARM')
       },
     }),
   ),

@@ -1,11 +1,12 @@
 // What a consumer's alarms assume about SQS's metrics, and about metric math.
 
 import type { MetricAlarm, MetricDataQuery } from '@aws-sdk/client-cloudwatch'
-import { ReceiveMessageCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
-import { CannotRun, type Check, type CheckContext } from '../check.js'
+import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
+import type { Check, CheckContext } from '../check.js'
 import { isFiring, METRIC_DELAY, readAlarms, readMetric, stateOf } from './cloudwatch.js'
 import { overtaking } from './consumers.js'
 import { poll, shared } from './context.js'
+import { receiveMessage, waitForCount, waitForMessage } from './queues.js'
 import { FAILURES } from './retries.js'
 
 const STALLED = ['lib/cdk/monitoring/stalled-alarm.ts', 'docs/operations.md']
@@ -14,17 +15,13 @@ const STALLED = ['lib/cdk/monitoring/stalled-alarm.ts', 'docs/operations.md']
 const stoppedQueue = shared(async (context): Promise<void> => {
   const sqs = context.client(SQSClient)
   const QueueUrl = context.output('StoppedQueue')
-  const receive = async (): Promise<number> => {
-    const input = { QueueUrl, VisibilityTimeout: 0, WaitTimeSeconds: 1 }
-    return (await sqs.send(new ReceiveMessageCommand(input))).Messages?.length ?? 0
-  }
-  const patience = { within: 60, every: 2 }
+  const receive = { QueueUrl, VisibilityTimeout: 0 }
   await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: 'becomes a dead letter' }))
-  if ((await poll(context, patience, receive, Boolean)) === 0) throw new CannotRun('The message never came.')
+  await waitForMessage(context, receive)
   // The queue allows one receive, so the next ones move the message.
   for (let tries = 0; tries < 3; tries += 1) {
     await context.clock.sleep(2000)
-    await receive()
+    await receiveMessage(context, receive)
   }
   await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: 'waits' }))
 })
@@ -47,13 +44,8 @@ function byMinute({ MetricStat, Period, ...query }: MetricDataQuery): MetricData
   return { ...query, MetricStat: MetricStat && { ...MetricStat, Period: 60 }, Period: Period && 60 }
 }
 
-/** Waits until SQS has counted something. A queue's first values can come later than the run ends. */
-async function counted(context: CheckContext, alarm: MetricAlarm, id: string): Promise<boolean> {
-  const read = (): Promise<number[]> => valuesOf(context, alarm, id)
-  const values = await poll(context, METRIC_DELAY, read, (found) => found.some(Boolean))
-  if (values.length === 0)
-    throw new CannotRun("The queue's metric has no data yet. SQS can take 15 minutes to report it.")
-  return values.some(Boolean)
+function isCounted(context: CheckContext, alarm: MetricAlarm, id: string): Promise<boolean> {
+  return waitForCount(context, () => valuesOf(context, alarm, id))
 }
 
 /** An alarm is evaluated every minute. */
@@ -71,7 +63,7 @@ function firingCheck(
     run: async (context) => {
       await stoppedQueue(context)
       const read = (): Promise<MetricAlarm> => alarmOf(context, output)
-      if (!(await counted(context, await read(), metric))) return 'SQS counted no message'
+      if (!(await isCounted(context, await read(), metric))) return 'SQS counted no message'
       return stateOf(await poll(context, EVALUATION, read, isFiring), 'ALARM')
     },
   }
@@ -101,7 +93,7 @@ export const CONSUMER_ALARM_CHECKS: readonly Check[] = [
     run: async (context) => {
       await stoppedQueue(context)
       const alarm = await alarmOf(context, 'StoppedStalled')
-      if (!(await counted(context, alarm, 'visible'))) return 'SQS counted no message'
+      if (!(await isCounted(context, alarm, 'visible'))) return 'SQS counted no message'
       const read = (): Promise<number[]> => readMetric(context, { Metrics: alarm.Metrics?.map(byMinute) })
       // The receives above also count as no progress, but only for a minute.
       const isStopped = (values: number[]): boolean => values.filter((value) => value === 1).length > 2
@@ -118,7 +110,7 @@ export const CONSUMER_ALARM_CHECKS: readonly Check[] = [
       await FAILURES.Standard(context)
       const read = (): Promise<MetricAlarm> => alarmOf(context, 'StandardStalled')
       for (const id of ['received', 'deleted'])
-        if (!(await counted(context, await read(), id))) return `no message counts as ${id}`
+        if (!(await isCounted(context, await read(), id))) return `no message counts as ${id}`
       return stateOf(await poll(context, EVALUATION, read, ({ StateValue }) => StateValue === 'OK'), 'OK')
     },
   },

@@ -34,7 +34,8 @@ interface Plan {
 
 /** The calculation is in docs/acceptance.md. */
 const MAX_COST = '1 USD'
-const CHECK_MINUTES = 15
+/** A check can wait 15 minutes for a queue's metric. It needs time to cause that metric, and for the alarm to react. */
+const CHECK_MINUTES = 30
 
 /** Shows the plan, asks, deploys, checks, reports and cleans up. */
 export async function accept(options: AcceptOptions, surroundings: Surroundings): Promise<ExitCode> {
