@@ -45,10 +45,11 @@ it.each<[string, string, Interceptor]>([
     }),
   )
   let cancelledToken: unknown
-  cloud.intercept(async (call, next) => {
+  cloud.intercept(async (call, next, ...rest) => {
     if (call.operation !== 'TransactWriteItems') return next()
     const token = call.input['ClientRequestToken']
-    if (cancelledToken !== undefined) return token === cancelledToken ? answerRetry(call, next) : next()
+    if (cancelledToken !== undefined)
+      return token === cancelledToken ? answerRetry(call, next, ...rest) : next()
     cancelledToken = token
     return CONFLICT
   })

@@ -7,21 +7,27 @@ import { CheckRun } from '../../../accept/checks/context.js'
 import { CHECKS } from '../../../accept/checks/index.js'
 
 it.each([
-  ['metric-purge', 15, 'same'],
-  ['metric-purge', 16, 'not run'],
-  ['alarm-consumer-stalled', 15, 'pass'],
-  ['alarm-consumer-stalled', 16, 'not run'],
-])('%s, with a metric that takes %i minutes, reports "%s"', async (id, minutes, verdict) => {
+  ['metric-purge', 1, 15, 'same'],
+  ['metric-purge', 1, 16, 'not run'],
+  ['alarm-consumer-stalled', 1, 15, 'pass'],
+  ['alarm-consumer-stalled', 1, 16, 'not run'],
+  ['alarm-consumer-new-dead-letters', 0, 1, 'fail'],
+  ['alarm-redrives-refused', 1, 15, 'pass'],
+])('%s, with a count of %i after %i minutes, reports "%s"', async (id, count, minutes, verdict) => {
   let now = 0
   const advance = async (milliseconds: number): Promise<void> => {
     now += milliseconds
   }
   const [sqs, cloudWatch] = [mockClient(SQSClient), mockClient(CloudWatchClient)]
   sqs.on(ReceiveMessageCommand).resolves({ Messages: [{ ReceiptHandle: 'receipt' }] })
-  cloudWatch.on(DescribeAlarmsCommand).resolves({ MetricAlarms: [{ StateValue: 'ALARM' }] })
+  cloudWatch
+    .on(DescribeAlarmsCommand)
+    .callsFake(() => ({
+      MetricAlarms: [{ Namespace: 'AWS/SQS', StateValue: now >= minutes * 60_000 ? 'ALARM' : 'OK' }],
+    }))
   cloudWatch
     .on(GetMetricDataCommand)
-    .callsFake(() => ({ MetricDataResults: [{ Values: now >= minutes * 60_000 ? [1] : [] }] }))
+    .callsFake(() => ({ MetricDataResults: [{ Values: now >= minutes * 60_000 ? [count] : [] }] }))
   const run = new CheckRun({
     settings: { region: 'us-east-1' },
     signal: new AbortController().signal,
@@ -32,6 +38,6 @@ it.each([
     sqs.restore()
     cloudWatch.restore()
   })
-  const context = run.context({ PurgedQueue: 'purged', StoppedQueue: 'stopped', StoppedStalled: 'stalled' })
+  const context = { ...run.context({}), output: (name: string) => name }
   expect(await runCheck(CHECKS.find((check) => check.id === id) as Check, context)).toMatchObject({ verdict })
 })

@@ -45,7 +45,6 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['metric-relay-errors', 'fail', 'no data'],
   ['alarm-consumer-stalled', 'fail', 'OK'],
   ['metric-consumer-gap', 'fail', 'not reported'],
-  ['alarm-consumer-new-dead-letters', 'fail', 'SQS counted no message'],
   ['metric-purge', 'differs', '2 of 3'],
   ['keeper-rule-broken', 'fail', 'lost target was not reported'],
   ['keeper-rule-intact', 'fail', 'disconnected'],
@@ -82,7 +81,6 @@ function sabotage(stack: Stack): void {
   ])
     resource(alarm).addPropertyOverride('MetricName', 'Misspelt')
   resource('Broken/Stopped/Alarms/ConsumerStalled').addPropertyOverride('Threshold', 3)
-  resource('Broken/Stopped/Queue').addPropertyOverride('RedrivePolicy.maxReceiveCount', 1000)
   // Like a schedule that keeps running although it is disabled.
   const { sweeperFunction: target } = at('Paused') as TransactionalOutbox
   functionSchedule(stack, 'Second', { description: 'Never paused', interval: Duration.minutes(1), target })

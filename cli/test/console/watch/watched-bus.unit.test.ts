@@ -143,7 +143,7 @@ it("shows the consumer's own dead letter as handled only after a redrive", async
   const deliver = async (deadLetterSender: string): Promise<void> => {
     const receive = { service: 'sqs', operation: 'ReceiveMessage', caller: { kind: 'service' }, input: {} }
     const Messages = [{ ReceiptHandle: 'receipt', Body: MessageBody }]
-    await trail.interceptor(receive as never, async () => jsonResponse({ Messages }))
+    await trail.interceptor(receive as never, async () => jsonResponse({ Messages }), undefined as never)
     bus.onReceived('refused', `url:${QUEUE}`, 1)
     call('SendMessage', DEAD, { kind: 'function', name: deadLetterSender })
     call('DeleteMessageBatch', QUEUE, { kind: 'service' })
