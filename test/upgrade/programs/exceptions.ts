@@ -168,4 +168,9 @@ export const EXCEPTIONS: readonly Exception[] = [
       ['event/published-data.transforms.unit', /(fee: 19\.99,\n.+\n.+\n.+)toBe\(0\)/, '$1toBe(1)'],
     ],
   },
+  {
+    why: 'Events that got a RetryLaterError all came back together. The wait now has jitter, and can be twice as long.',
+    releases: ['0.4.0', '0.5.0'],
+    edits: [['consumer/tries.unit', 'seconds: 25', 'seconds: 15']],
+  },
 ]
