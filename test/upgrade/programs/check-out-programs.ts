@@ -1,4 +1,12 @@
-import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  existsSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { checkOut } from '../../support/earlier-releases.js'
 import { EXCEPTIONS } from './exceptions.js'
@@ -27,6 +35,9 @@ export function checkOutPrograms(version: string): string {
   const { paths: _, ...compilerOptions } = released
   const include = ['examples', 'exports*.ts']
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include, exclude }))
+
+  // Some of the release's tests read a still earlier release from the history.
+  symlinkSync(new URL('../../../.git', import.meta.url), join(folder, '.git'))
 
   applyExceptions(version, folder)
   stopIdleSweeps(folder)
