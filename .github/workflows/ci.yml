@@ -54,6 +54,10 @@ jobs:
       matrix:
         # Where each range of `engines` begins, and what functions run on.
         node: [20.19.0, 22.12.0, 24]
+        include:
+          # Only npm is kept to the AWS SDK's releases that support Node 20. The other versions of Node run these steps.
+          - node: 20.19.0
+            flags: --skip git-pnpm,git-yarn1,git-yarn,pnp
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
@@ -62,5 +66,5 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
       - run: npm ci --no-audit --no-fund
-      - run: npm run try-package
+      - run: npm run try-package -- ${{ matrix.flags }}
       - run: npx vitest run --project 'unit*'

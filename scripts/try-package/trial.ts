@@ -3,6 +3,7 @@ import { copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { limitReleases } from './release-cutoff.js'
 
 /** The state that the steps share. */
 export interface Trial {
@@ -66,7 +67,14 @@ export async function runCommand(
     const { stdout } = await promisify(execFile)(command, [...args], {
       cwd,
       // Clears Node's settings, so that nothing from this repository leaks into the user's app.
-      env: { ...process.env, NODE_PATH: '', NODE_OPTIONS: '', CDK_VALIDATION: 'false', ...env },
+      env: {
+        ...process.env,
+        ...limitReleases(),
+        NODE_PATH: '',
+        NODE_OPTIONS: '',
+        CDK_VALIDATION: 'false',
+        ...env,
+      },
       maxBuffer: MAX_OUTPUT_BYTES,
     })
     return stdout.trim()
