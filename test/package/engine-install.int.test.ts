@@ -82,9 +82,11 @@ const lock = JSON.parse(readFileSync('package-lock.json', 'utf8'))
 const PINNED = optionalDependencies['@dynoxide/linux-x64']
 const VERSIONS = [PINNED, '1.99.0']
 
-/** Our manifest and lock, with the engines as the only dependencies. */
+/** Our manifest and lock, with the engines as the only dependencies. No stand-in could match a real engine's hash. */
 const manifest = { name, version, optionalDependencies }
-const engines = Object.entries(lock.packages).filter(([path]) => path.includes('/@dynoxide/'))
+const engines = Object.entries<object>(lock.packages)
+  .filter(([path]) => path.includes('/@dynoxide/'))
+  .map(([path, entry]) => [path, { ...entry, integrity: undefined }])
 const CLONE = {
   'package.json': JSON.stringify(manifest),
   'package-lock.json': JSON.stringify({
@@ -109,7 +111,7 @@ async function install(command: string[], cwd: string, system: string, registry:
   return binary?.startsWith(cwd) ? readFileSync(binary, 'utf8') : undefined
 }
 
-// Every other test runs on the real engine for Linux x64, and no stand-in could match its hash in the lock.
+// Every other test runs on the real engine for Linux x64.
 it.each(ENGINE_SYSTEMS.filter((system) => system !== 'linux-x64'))(
   'npm ci in a clone on %s installs only that engine, at the pinned version, and changes no file',
   async (system) => {
