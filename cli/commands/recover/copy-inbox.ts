@@ -1,18 +1,16 @@
 // Gives a consumer the records and positions that it had under its former name, or in its former table.
 
-import { PutCommand, type PutCommandInput, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { paginate } from '../../../lib/aws/paginate.js'
+import { PutCommand, type PutCommandInput } from '@aws-sdk/lib-dynamodb'
 import { INBOX_ATTRIBUTE } from '../../../lib/consumer/inbox/inbox-store.js'
 import { isConditionFailure } from '../../../lib/errors.js'
-import { INBOX_PREFIX, ORDER_PREFIX, RECOVERED_INBOX_ATTRIBUTES } from '../../../lib/store/layout.js'
-import type { IndexCursor } from '../../../lib/store/owner-index.js'
+import { INBOX_PREFIX, ORDER_PREFIX } from '../../../lib/store/layout.js'
 import { keyAttributes } from '../../../lib/store/row.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import type { Feedback } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
-import { projection } from '../shared/aws/get-items.js'
 import { takenOverKey } from '../shared/leftovers/contents.js'
 import { type Leftover, reportedUntil } from '../shared/leftovers/leftover.js'
+import { formerItems } from '../shared/outcomes/repeats.js'
 import type { Tally } from './tally.js'
 
 type Item = Record<string, unknown>
@@ -58,34 +56,6 @@ export async function copyInbox({ clients, leftover, now, tally, isInterrupted }
     [ttlAttribute]: Math.ceil(Math.max(now, reportedUntil(leftover)) / 1_000),
   }
   await clients.documents.send(new PutCommand({ TableName: tableName, Item }))
-}
-
-/** The projection leaves out the user's own attributes, and the payloads of held events. */
-export async function* formerItems(
-  { documents }: AwsClients,
-  { former: { tableName, keys, ttlAttribute } }: Inboxes,
-  name: string,
-): AsyncGenerator<Item[]> {
-  const attributes = [keys.partitionKey, ttlAttribute, ...RECOVERED_INBOX_ATTRIBUTES]
-  const { ProjectionExpression, ExpressionAttributeNames } = projection(attributes)
-  const pages = paginate('LastEvaluatedKey', (after?: IndexCursor) =>
-    documents.send(
-      new ScanCommand({
-        TableName: tableName,
-        Select: 'SPECIFIC_ATTRIBUTES',
-        ProjectionExpression,
-        FilterExpression: 'begins_with(#key, :records) OR begins_with(#key, :positions)',
-        ExpressionAttributeNames: { ...ExpressionAttributeNames, '#key': keys.partitionKey },
-        ExpressionAttributeValues: {
-          ':records': `${INBOX_PREFIX}${name}#`,
-          ':positions': `${ORDER_PREFIX}${name}#`,
-        },
-        ConsistentRead: true,
-        ExclusiveStartKey: after,
-      }),
-    ),
-  )
-  for await (const { Items = [] } of pages) yield Items
 }
 
 /** Undefined for a held copy, a count of tries and an unfinished effect: their message comes again anyway. */

@@ -20,7 +20,7 @@ import { LetterBucket } from '../shared/consumers/letter-bucket.js'
 import { groupOf, sendLetter } from '../shared/consumers/send-letter.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Leftover } from '../shared/leftovers/leftover.js'
-import type { FindRepeats } from './repeats.js'
+import type { FindRepeats } from '../shared/outcomes/repeats.js'
 import type { Tally } from './tally.js'
 
 export interface LetterMove extends Pick<Feedback, 'isInterrupted' | 'progress'> {

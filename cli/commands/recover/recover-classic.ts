@@ -7,9 +7,9 @@ import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import { deploymentOf } from '../shared/deployment/deployment.js'
 import { findConsumers, namedConsumer } from '../shared/deployment/find-consumers.js'
+import { repeatsFor } from '../shared/outcomes/repeats.js'
 import { moveFromQueue } from './move-letters.js'
 import type { Recovered, RecoverPlan, RecoverRun } from './recover.js'
-import { repeatsFor } from './repeats.js'
 import { Tally } from './tally.js'
 
 interface ClassicPlan extends RecoverPlan {

@@ -19,6 +19,7 @@ import {
   type LeftoverSearch,
 } from '../shared/leftovers/find-leftovers.js'
 import { goesToConsumer, isRecoverable, type Leftover, recoverText } from '../shared/leftovers/leftover.js'
+import { repeatsFor } from '../shared/outcomes/repeats.js'
 import { shellWord } from '../text.js'
 import { copyInbox } from './copy-inbox.js'
 import { moveFromBucket, moveFromQueue } from './move-letters.js'
@@ -26,7 +27,6 @@ import { type FormerRows, findRows, moveRows } from './move-rows.js'
 import type { RecoverOptions } from './options.js'
 import { waitForWorkers } from './paused-delivery.js'
 import { sendUndelivered } from './recover.js'
-import { repeatsFor } from './repeats.js'
 import { Tally } from './tally.js'
 
 interface LeftoverRun {

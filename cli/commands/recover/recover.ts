@@ -15,10 +15,10 @@ import { type ConsumerQueue, queueName } from '../shared/deployment/consumer-que
 import { deploymentOf } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
 import { subscribersOnBus } from '../shared/deployment/routes.js'
+import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
 import { plural } from '../text.js'
 import { EventFinder } from './event-finder.js'
 import type { RecoverOptions } from './options.js'
-import { type FindRepeats, repeatsFor } from './repeats.js'
 
 export interface RecoverRun {
   readonly clients: AwsClients

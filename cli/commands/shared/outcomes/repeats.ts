@@ -1,21 +1,25 @@
 // While a deployment renames a consumer, an event can be handled under the former name and also wait for the new one.
 // Until the former inbox is copied, only that inbox knows that the event is a duplicate.
 
-import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../lib/consumer/inbox/inbox-store.js'
-import { errorName, isNotFound } from '../../../lib/errors.js'
-import { systemClock } from '../../../lib/util/clock.js'
-import { CliError, errorLine, isDenied } from '../errors.js'
-import type { Feedback } from '../operation.js'
-import type { AwsClients } from '../shared/aws/clients.js'
-import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import type { Consumer } from '../shared/deployment/consumer.js'
-import { inspect } from '../shared/leftovers/contents.js'
-import { leftoverText } from '../shared/leftovers/describe.js'
-import { findLeftovers } from '../shared/leftovers/find-leftovers.js'
-import { type Leftover, recoverText, reportedUntil } from '../shared/leftovers/leftover.js'
-import { readInbox } from '../shared/outcomes/evidence.js'
-import { formerItems } from './copy-inbox.js'
-import type { RecoverOptions } from './options.js'
+import { ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { paginate } from '../../../../lib/aws/paginate.js'
+import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
+import { errorName, isNotFound } from '../../../../lib/errors.js'
+import { INBOX_PREFIX, ORDER_PREFIX, RECOVERED_INBOX_ATTRIBUTES } from '../../../../lib/store/layout.js'
+import type { IndexCursor } from '../../../../lib/store/owner-index.js'
+import { systemClock } from '../../../../lib/util/clock.js'
+import { CliError, errorLine, isDenied } from '../../errors.js'
+import type { Feedback } from '../../operation.js'
+import type { ConsumerOptions } from '../../options.js'
+import type { AwsClients } from '../aws/clients.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { projection } from '../aws/get-items.js'
+import type { Consumer } from '../deployment/consumer.js'
+import { readInbox } from './evidence.js'
+import { inspect } from '../leftovers/contents.js'
+import { leftoverText } from '../leftovers/describe.js'
+import { findLeftovers } from '../leftovers/find-leftovers.js'
+import { type Leftover, recoverText, reportedUntil } from '../leftovers/leftover.js'
 
 /** Finds the events that would take effect again. Returns, by event ID, why each must stay. @throws the SDK's error */
 export type FindRepeats = (eventIds: readonly string[]) => Promise<ReadonlyMap<string, string>>
@@ -26,7 +30,7 @@ const LOOK_BACK = 3_600_000
 interface Search {
   readonly clients: AwsClients
   readonly outbox: OutboxResources
-  readonly options: RecoverOptions
+  readonly options: ConsumerOptions
 }
 
 /** Another run would not help: a right is missing, or there is no such stack or resource. */
@@ -141,4 +145,32 @@ async function scanFormerInbox(
   }
   return (eventId) =>
     [inboxKey, effectKey].some((keyOf) => handled.has(keyOf(address, eventId, keys)[keys.partitionKey]))
+}
+
+/** The projection leaves out the user's own attributes, and the payloads of held events. */
+export async function* formerItems(
+  { documents }: AwsClients,
+  { former: { tableName, keys, ttlAttribute } }: NonNullable<Leftover['inboxes']>,
+  name: string,
+): AsyncGenerator<Record<string, unknown>[]> {
+  const attributes = [keys.partitionKey, ttlAttribute, ...RECOVERED_INBOX_ATTRIBUTES]
+  const { ProjectionExpression, ExpressionAttributeNames } = projection(attributes)
+  const pages = paginate('LastEvaluatedKey', (after?: IndexCursor) =>
+    documents.send(
+      new ScanCommand({
+        TableName: tableName,
+        Select: 'SPECIFIC_ATTRIBUTES',
+        ProjectionExpression,
+        FilterExpression: 'begins_with(#key, :records) OR begins_with(#key, :positions)',
+        ExpressionAttributeNames: { ...ExpressionAttributeNames, '#key': keys.partitionKey },
+        ExpressionAttributeValues: {
+          ':records': `${INBOX_PREFIX}${name}#`,
+          ':positions': `${ORDER_PREFIX}${name}#`,
+        },
+        ConsistentRead: true,
+        ExclusiveStartKey: after,
+      }),
+    ),
+  )
+  for await (const { Items = [] } of pages) yield Items
 }

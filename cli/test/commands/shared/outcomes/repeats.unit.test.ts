@@ -1,13 +1,13 @@
 import { BatchGetCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
-import { UNATTENDED } from '../../../commands/operation.js'
-import { repeatsFor, repeatsIn } from '../../../commands/recover/repeats.js'
-import { awsClients } from '../../../commands/shared/aws/clients.js'
-import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
-import type { Consumer } from '../../../commands/shared/deployment/consumer.js'
-import type { Leftover } from '../../../commands/shared/leftovers/leftover.js'
+import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../../../lib/consumer/inbox/inbox-store.js'
+import { UNATTENDED } from '../../../../commands/operation.js'
+import { awsClients } from '../../../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
+import type { Consumer } from '../../../../commands/shared/deployment/consumer.js'
+import type { Leftover } from '../../../../commands/shared/leftovers/leftover.js'
+import { repeatsFor, repeatsIn } from '../../../../commands/shared/outcomes/repeats.js'
 
 const keys = { partitionKey: 'pk' }
 const inbox = { tableName: 'inbox', keys, ttlAttribute: 'ttl', ttlSeconds: 60 }
