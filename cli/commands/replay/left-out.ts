@@ -1,4 +1,8 @@
-// Which events `--subscribed` leaves out, and how it tells the user. This file reads nothing.
+// Decides which events `replay --subscribed` leaves out. This file makes no calls.
+//
+// An event is left out if the inbox has a record of it, or an operator dropped or skipped it. A missing record is not
+// always proof that the event is new: the record may have expired, or be in a former inbox. In those cases the event
+// is left out too, with a warning, because an operator can send it later but cannot undo a repeated effect.
 
 import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import type { Position } from '../../../lib/consumer/message/order.js'
@@ -20,12 +24,13 @@ export interface Candidate extends EventFacts, Aggregate {
   readonly publishedAt: number
 }
 
-export interface Case {
+/** What is known about one event and the consumer that would get it. */
+export interface CandidateFacts {
   readonly event: Candidate
   readonly subscription: Subscription
   readonly consumer: Pick<Consumer, 'inbox' | 'effects'>
   readonly record: InboxRecord
-  /** Where an ordered consumer stands in the event's aggregate. */
+  /** An ordered consumer's position in the event's aggregate. */
   readonly position?: Position
   readonly isDropped: boolean
   /** This consumer's skips of the event's aggregate. */
@@ -33,8 +38,8 @@ export interface Case {
   readonly now: number
 }
 
-/** Undefined if the event is to be sent. That includes one that is queued, held or dead: the inbox skips a duplicate. */
-export function whyLeftOut(facts: Case): LeftOutReason | undefined {
+/** Undefined means that the event is sent. A queued, held or dead event is sent too, because the inbox skips duplicates. */
+export function whyLeftOut(facts: CandidateFacts): LeftOutReason | undefined {
   const { event, subscription, consumer, record, position } = facts
   if (record.kind === 'handled') return 'handled'
   if (facts.isDropped) return 'dropped'
@@ -43,26 +48,31 @@ export function whyLeftOut(facts: Case): LeftOutReason | undefined {
   if (wantsNow(subscription, event) !== 'yes') return 'maybeUnwanted'
 
   const expectation = expectedDelivery(subscription, event, event.publishedAt)
-  const isPassed = position && event.position && comparePlaces(position, event.position) >= 0
-  // An ordered consumer needs an event without a handler too. Only its position shows that it got it.
-  if (expectation.kind === 'no-handler') return isPassed ? 'handled' : undefined
-  // An event that never went to this inbox is new to it, however old it is.
+  const isConsumerPastEvent = position && event.position && comparePlaces(position, event.position) >= 0
+  // An ordered consumer also needs events that have no handler. Those move its position, but leave no record.
+  if (expectation.kind === 'no-handler') return isConsumerPastEvent ? 'handled' : undefined
+  // An event from before the subscription has no record that could have expired.
   if (expectation.kind === 'earlier' || consumer.inbox === undefined) return undefined
-  return mayRepeat(facts) ? 'maybeHandled' : undefined
+  return mayHaveBeenHandled(facts) ? 'maybeHandled' : undefined
 }
 
-/** A new name or table is the way to rebuild a view. It never undoes an outside effect. */
-function mayRepeat(facts: Case): boolean {
+/**
+ * Whether the consumer may have handled an event that today's inbox has no record of. A former inbox does not count
+ * with `effects: 'transaction'`, because a new name or table is how you rebuild a view.
+ */
+function mayHaveBeenHandled(facts: CandidateFacts): boolean {
   const { subscription, event, consumer } = facts
   const [today] = subscription.periods
-  const wasOtherInbox = periodsSince(subscription, event.publishedAt)
+  // One entry for each period, from today's back to the one in which the event was published.
+  const usedFormerInbox = periodsSince(subscription, event.publishedAt)
     .filter(({ name }) => name !== undefined)
     .map(({ name, inboxTable }) => name !== today?.name || inboxTable !== today?.inboxTable)
-  if (consumer.effects !== 'transaction' && wasOtherInbox.includes(true)) return true
-  return !wasOtherInbox.at(-1) && whyInboxIsInconclusive(facts) !== undefined
+  if (consumer.effects !== 'transaction' && usedFormerInbox.includes(true)) return true
+  const wentToTodaysInbox = !usedFormerInbox.at(-1)
+  return wentToTodaysInbox && whyInboxIsInconclusive(facts) !== undefined
 }
 
-const WORDS: Readonly<Record<LeftOutReason, string>> = {
+const REASON_LABELS: Readonly<Record<LeftOutReason, string>> = {
   unwanted: 'not subscribed to',
   handled: 'handled',
   dropped: 'dropped',
@@ -72,17 +82,17 @@ const WORDS: Readonly<Record<LeftOutReason, string>> = {
 }
 
 export function leftOutLines(leftOut: LeftOut = {}): string[] {
-  const parts = Object.entries(WORDS).flatMap(([reason, words]) => {
+  const parts = Object.entries(REASON_LABELS).flatMap(([reason, label]) => {
     const count = leftOut[reason as LeftOutReason]
-    return count === undefined ? [] : `${count} ${words}`
+    return count === undefined ? [] : `${count} ${label}`
   })
   return parts.length === 0 ? [] : [`Left out: ${parts.join(', ')}`]
 }
 
 /** Whether the consumer may still lack an event that it wants. */
-export function isInDoubt({ maybeHandled = 0, maybeUnwanted = 0 }: LeftOut = {}): boolean {
+export function hasUncertainEvents({ maybeHandled = 0, maybeUnwanted = 0 }: LeftOut = {}): boolean {
   return maybeHandled + maybeUnwanted > 0
 }
 
-export const DOUBT_WARNING =
+export const UNCERTAIN_WARNING =
   'Some events were left out without proof, so the consumer may still lack them. See docs/replay.md#fill-a-consumer'

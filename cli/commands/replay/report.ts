@@ -9,7 +9,7 @@ import { hasArchive } from '../shared/aws/archive.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { filterHints, unmatchedTypeHints } from '../shared/selection/no-match.js'
 import { printable, shellWord, textTable } from '../text.js'
-import { DOUBT_WARNING, isInDoubt, leftOutLines } from './left-out.js'
+import { hasUncertainEvents, leftOutLines, UNCERTAIN_WARNING } from './left-out.js'
 import type { ReplayOptions } from './options.js'
 import { planLines } from './preview.js'
 import type { PlannedReplay, Replayed, ReplayHistory } from './results.js'
@@ -77,7 +77,7 @@ function dryRunReport({ plan, source, tallied, unreadObjects }: PlannedReplay): 
     hints: leftOut ? [] : unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType)),
     warnings: [
       ...(isNothing ? [nothingFound(plan, tallied)] : []),
-      ...(isInDoubt(leftOut) ? [DOUBT_WARNING] : []),
+      ...(hasUncertainEvents(leftOut) ? [UNCERTAIN_WARNING] : []),
       'Nothing was sent.',
     ],
     isFailed: (isNothing && plan.filters.eventId !== undefined) || (malformed > 0 && !plan.skipMalformed),
@@ -94,7 +94,7 @@ function resultReport(
   const { sent, failed, denied = 0, leftOut } = progress
   const isNothing =
     state === 'done' && plan.from !== 'event-bridge' && sent + failed + denied === 0 && leftOut === undefined
-  if (isInDoubt(leftOut)) warnings.push(DOUBT_WARNING)
+  if (hasUncertainEvents(leftOut)) warnings.push(UNCERTAIN_WARNING)
   if (plan.subscribed && sent > 0) warnings.push(MAY_IGNORE)
   if (isNothing) warnings.push(nothingFound(plan, progress))
   // A replay that EventBridge has ended cannot be resumed.

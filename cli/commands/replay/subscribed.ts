@@ -106,8 +106,8 @@ export class SubscribedSource implements ReplaySource {
     // A `passed` item stands for a long stretch, after which the run must be able to stop.
     for await (const item of this.#options.source.read(after))
       if (batch.push(item) === BATCH_GET_MAX_KEYS || item.kind === 'passed')
-        yield* await this.#marked(batch.splice(0))
-    yield* await this.#marked(batch)
+        yield* await this.#markLeftOut(batch.splice(0))
+    yield* await this.#markLeftOut(batch)
   }
 
   /** An operator can drop or skip an event while a replay runs. */
@@ -142,14 +142,14 @@ export class SubscribedSource implements ReplaySource {
     }
   }
 
-  async #marked(items: readonly SourceItem[]): Promise<SourceItem[]> {
+  async #markLeftOut(items: readonly SourceItem[]): Promise<SourceItem[]> {
     const { filters, subscription } = this.#options
     const wanted = items
       .flatMap((item) =>
-        item.kind === 'event' && matchesFilters(item.event, filters) ? candidateOf(item.event) : [],
+        item.kind === 'event' && matchesFilters(item.event, filters) ? toCandidate(item.event) : [],
       )
       .filter((event) => wantsNow(subscription, event) !== 'no')
-    const reasons = await this.#judge(wanted, await this.#currentDecisions())
+    const reasons = await this.#classify(wanted, await this.#currentDecisions())
     return items.map((item) => {
       if (item.kind !== 'event') return item
       return {
@@ -159,7 +159,7 @@ export class SubscribedSource implements ReplaySource {
     })
   }
 
-  async #judge(
+  async #classify(
     events: readonly Candidate[],
     { droppedIds, skips }: Decisions,
   ): Promise<Map<string, LeftOutReason | undefined>> {
@@ -204,7 +204,7 @@ export class SubscribedSource implements ReplaySource {
   }
 }
 
-function candidateOf(event: ReplayedEvent): Candidate {
+function toCandidate(event: ReplayedEvent): Candidate {
   const detail = parseJson(event.detail)
   return {
     ...event,

@@ -1,12 +1,16 @@
 import { expect, it } from 'vitest'
-import { type Case, whyLeftOut } from '../../../commands/replay/left-out.js'
+import { type CandidateFacts, whyLeftOut } from '../../../commands/replay/left-out.js'
 
 const DAY = 86_400_000
 const NOW = 100 * DAY
 const patterns = [{ 'detail-type': ['Placed'] }]
 const period = { from: 10 * DAY, patterns, unprovenPatterns: [], handles: () => true, name: 'Mail' }
 
-function judge({ event, subscription, ...rest }: { [Name in keyof Case]?: Partial<Case[Name]> }) {
+function classify({
+  event,
+  subscription,
+  ...rest
+}: { [Name in keyof CandidateFacts]?: Partial<CandidateFacts[Name]> }) {
   return whyLeftOut({
     event: {
       type: 'Placed',
@@ -39,7 +43,7 @@ function judge({ event, subscription, ...rest }: { [Name in keyof Case]?: Partia
     skips: [],
     now: NOW,
     ...rest,
-  } as Case)
+  } as CandidateFacts)
 }
 
 const old = { publishedAt: 20 * DAY }
@@ -49,7 +53,7 @@ const changed = (today: object) => ({
 })
 const renamed = changed({ name: 'Post' })
 
-it.each<[string, Parameters<typeof judge>[0]]>([
+it.each<[string, Parameters<typeof classify>[0]]>([
   ['that its inbox would remember', {}],
   ['from before the consumer, however old', { event: { publishedAt: DAY } }],
   ['from before its new name, however old', { event: old, subscription: renamed }],
@@ -69,19 +73,19 @@ it.each<[string, Parameters<typeof judge>[0]]>([
   ],
   ['to a consumer without an inbox', { event: old, consumer: {} }],
 ])('sends an unrecorded event %s', (_, facts) => {
-  expect(judge(facts)).toBeUndefined()
+  expect(classify(facts)).toBeUndefined()
 })
 
-it.each<[string, Parameters<typeof judge>[0]]>([
+it.each<[string, Parameters<typeof classify>[0]]>([
   ['that its inbox may have forgotten', { event: old }],
   ['that its inbox may have forgotten, although its queue is new', { event: old, subscription: changed({}) }],
   ['without metadata', { event: { detail: {} } }],
   ['whose outside effect began', { record: { kind: 'started', until: 0 } }],
 ])('does not risk repeating an event %s', (_, facts) => {
-  expect(judge(facts)).toBe('maybeHandled')
+  expect(classify(facts)).toBe('maybeHandled')
 })
 
 it('does not guess what a filter does', () => {
   const subscription = { patterns: [{ detail: { data: { n: [{ numeric: ['>', 1] }] } } }] }
-  expect(judge({ subscription })).toBe('maybeUnwanted')
+  expect(classify({ subscription })).toBe('maybeUnwanted')
 })
