@@ -18,11 +18,15 @@ export const OUTBOX_PROPS: ChaosStack['props'] = {
   archive: true,
 }
 
+export function deployedConsumers(shapes: Shapes): ConsumerName[] {
+  return CONSUMERS.filter((name) => shapes[name].isRemoved !== true)
+}
+
 /** The consumers that get a new queue, and so a new rule or subscriber. */
 export function newlyConnected(before: Shapes, after: Shapes): ConsumerName[] {
-  return CONSUMERS.filter((name) => {
+  return deployedConsumers(after).filter((name) => {
     const [was, is] = [before[name], after[name]]
-    return is.isRemoved !== true && (was.isRemoved === true || was.id !== is.id || was.fifo !== is.fifo)
+    return was.isRemoved === true || was.id !== is.id || was.fifo !== is.fifo
   })
 }
 

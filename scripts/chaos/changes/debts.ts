@@ -1,5 +1,5 @@
-import { CONSUMERS, type ConsumerName } from '../protocol.js'
-import type { Shapes } from './consumers.js'
+import type { ConsumerName } from '../protocol.js'
+import { deployedConsumers, type Shapes } from './consumers.js'
 
 /**
  * Knows which consumers must handle an event: all that are deployed when it is committed or published. A new subscriber
@@ -11,11 +11,11 @@ export class Debts {
 
   /** A consumer that is being removed is no longer owed new events. */
   deploying(shapes: Shapes): void {
-    this.#subscribed = this.#subscribed.filter((name) => shapes[name].isRemoved !== true)
+    this.#subscribed = deployedConsumers(shapes).filter((name) => this.#subscribed.includes(name))
   }
 
   deployed(shapes: Shapes): void {
-    this.#subscribed = CONSUMERS.filter((name) => shapes[name].isRemoved !== true)
+    this.#subscribed = deployedConsumers(shapes)
   }
 
   /** Call it when the event is committed, and when it is published. */

@@ -6,7 +6,7 @@ import { effectsOf, pathsOf } from '../consumers.js'
 import { committedEvents, eventIdOf } from '../parse-calls.js'
 import { byConsumer, CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 import type { Effects, Place, Waiting } from './checks.js'
-import type { Shapes } from './consumers.js'
+import { deployedConsumers, type Shapes } from './consumers.js'
 import { Debts } from './debts.js'
 
 /** An event's arrival in a queue or a bucket. */
@@ -73,7 +73,7 @@ export class Tracker {
     for (const [ref, resource] of this.#resources)
       this.#resources.set(ref, { ...resource, place: { kind: 'leftover', resource: nameOf(ref) } })
     const running = ['AWS::SQS::Queue', 'AWS::S3::Bucket'].flatMap((type) => this.#cloud.resources(type))
-    for (const consumer of CONSUMERS.filter((name) => shapes[name].isRemoved !== true)) {
+    for (const consumer of deployedConsumers(shapes)) {
       const { id = consumer, consumerName = consumer } = shapes[consumer]
       const deadLetters = this.#cloud.physicalId(pathsOf(consumer, id).deadLetterQueue)
       for (const [child, kind] of Object.entries(KINDS)) {
