@@ -37,6 +37,7 @@ interface ClientSettings {
   readonly requestHandler: Partial<ConnectionSettings['requestHandler']>
   readonly region?: string
   readonly endpoint?: string
+  readonly useQueueUrlAsEndpoint?: false
   readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
 }
 
@@ -60,13 +61,15 @@ export interface AwsClients {
 }
 
 export function awsClients(
-  { region, endpointUrl, credentials }: AwsPlace,
+  { region, endpointUrl, credentials, hasSqsEndpoint }: AwsPlace,
   limits: TimeLimits = TIME_LIMITS,
 ): AwsClients {
   const settings: ClientSettings = {
     ...(region === undefined ? {} : { region }),
     ...(endpointUrl === undefined ? {} : { endpoint: endpointUrl }),
     ...(credentials === undefined ? {} : { credentials, ...LOCAL_SETTINGS }),
+    // The SDK prefers the host in a queue's URL to an endpoint from a variable or the profile.
+    ...(hasSqsEndpoint ? { useQueueUrlAsEndpoint: false } : {}),
     ...connectionSettings(limits),
   }
   const dynamodb = withCallNames(new DynamoDBClient(settings))
@@ -155,15 +158,28 @@ interface AwsPlace {
   readonly region?: string
   /** The address of a local cloud, which replaces all AWS endpoints. */
   readonly endpointUrl?: string
+  /** Whether a variable or the profile sets an endpoint for SQS. */
+  readonly hasSqsEndpoint?: boolean
   readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
 }
 
 /** @throws CliError when no local cloud is running for the `--local` folder, or the endpoint is malformed */
 export async function awsPlace({ local, region, endpointUrl }: OperateOptions): Promise<AwsPlace> {
   if (local === undefined && !endpointUrl) assertEndpointVariable()
-  if (local === undefined) return { region, endpointUrl: endpointUrl || undefined }
+  if (local === undefined)
+    return { region, endpointUrl: endpointUrl || undefined, hasSqsEndpoint: await isSqsEndpointConfigured() }
   const folder = localFolder(local)
   const running = await readRunningCloud(folder)
   if (running === undefined) throw new CliError(noCloud(folder))
   return { region: running.region, endpointUrl: running.endpoint, credentials: running.credentials }
+}
+
+/** Asks the SDK, which knows all the variables and profile settings. This client never connects. */
+async function isSqsEndpointConfigured(): Promise<boolean> {
+  const client = new SQSClient({ defaultsMode: 'standard' })
+  try {
+    return Boolean(await client.config.serviceConfiguredEndpoint?.())
+  } finally {
+    client.destroy()
+  }
 }

@@ -7,13 +7,13 @@ import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
 import { ListEventBusesCommand, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { ListFunctionsCommand } from '@aws-sdk/client-lambda'
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
-import { ListQueuesCommand } from '@aws-sdk/client-sqs'
+import { GetQueueAttributesCommand, ListQueuesCommand } from '@aws-sdk/client-sqs'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
 import { timeLimits } from '../../../../../lib/aws/function-clients.js'
 import { systemClock } from '../../../../../lib/util/clock.js'
 import { errorLine } from '../../../../commands/errors.js'
 import { archiveClient } from '../../../../commands/shared/aws/archive.js'
-import { type AwsClients, awsClients } from '../../../../commands/shared/aws/clients.js'
+import { type AwsClients, awsClients, awsPlace } from '../../../../commands/shared/aws/clients.js'
 
 const PLACE = { region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } }
 
@@ -161,4 +161,23 @@ it('leaves a throttled write to its caller', async () => {
   const { clients, seen } = await setUpThrottled(1)
   await expect(clients.events.send(new PutEventsCommand({ Entries: [] }))).rejects.toThrow('Rate exceeded')
   expect(seen.calls).toBe(1)
+})
+
+it.each([
+  ['AWS_ENDPOINT_URL', 'endpoint'],
+  ['AWS_ENDPOINT_URL_SQS', 'endpoint'],
+  ['UNRELATED', 'queue'],
+])('with %s set, a call to a queue goes to the host of the %s', async (variable, expected) => {
+  const reached: string[] = []
+  const serveAs = (name: string): Promise<string> =>
+    serve((_, response) => {
+      reached.push(name)
+      response.end('{}')
+    })
+  vi.stubEnv('AWS_ENDPOINT_URL', undefined)
+  vi.stubEnv(variable, await serveAs('endpoint'))
+  const clients = awsClients({ ...(await awsPlace({})), ...PLACE })
+  onTestFinished(clients.close)
+  await clients.sqs.send(new GetQueueAttributesCommand({ QueueUrl: `${await serveAs('queue')}/1/mails` }))
+  expect(reached).toEqual([expected])
 })
