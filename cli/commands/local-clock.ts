@@ -2,17 +2,31 @@
 
 import { shiftSystemClock } from '../../lib/util/clock.js'
 import { LOOPBACK, localFolder, readRunningCloud } from './running-cloud.js'
+import { ageText } from './text.js'
+import { isAge } from './time-argument.js'
 
 const TIMEOUT = 5_000
+
+const TIME_FLAGS: readonly string[] = ['--since', '--until', '--archive-since']
 
 /**
  * Runs the command by the clock of the local cloud that `--local`, `--endpoint-url` or AWS_ENDPOINT_URL names. It looks for
  * the flags itself, because parsing the command line already turns `--since 1h` into a time.
  */
-export async function withLocalClock<T>(args: readonly string[], command: () => Promise<T>): Promise<T> {
+export async function withLocalClock<T>(
+  args: readonly string[],
+  note: (line: string) => void,
+  command: () => Promise<T>,
+): Promise<T> {
   const endpoint = await localEndpoint(args)
   if (endpoint === undefined) return command()
-  shiftSystemClock(await leadOf(endpoint))
+  const lead = await leadOf(endpoint)
+  shiftSystemClock(lead)
+  if (lead >= 1_000 && TIME_FLAGS.some((flag) => isAge(flagValue(flag, args) ?? '')))
+    note(
+      `The local cloud's clock is ${ageText(Math.round(lead / 1_000))} ahead, and ages count from its time. ` +
+        "An event that was created by this machine's clock looks that much older.",
+    )
   try {
     return await command()
   } finally {

@@ -34,7 +34,7 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
   }
   const program = await outboxProgram(output, ended, args)
   try {
-    await withLocalClock(args, () => program.parseAsync([...args], { from: 'user' }))
+    await withLocalClock(args, output.error, () => program.parseAsync([...args], { from: 'user' }))
     return code
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_CODE.done : EXIT_CODE.usage

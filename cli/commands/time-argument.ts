@@ -15,11 +15,20 @@ export function timeArgument(now: () => number): (text: string) => string {
   let start: number | undefined
   return (typed) => {
     start ??= now()
-    const text = tidy(typed).replace(/\s+/g, ' ')
+    const text = tidyTime(typed)
     const date = new Date(timeOf(text) ?? start - ageOf(text))
     if (!(date.getTime() >= 0)) throw new InvalidArgumentError(FORMS)
     return date.toISOString()
   }
+}
+
+/** Whether the value counts back from now, as `2h` does. */
+export function isAge(typed: string): boolean {
+  return !Number.isNaN(ageOf(tidyTime(typed)))
+}
+
+function tidyTime(typed: string): string {
+  return tidy(typed).replace(/\s+/g, ' ')
 }
 
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(?:(:\d\d)(?:[.,](\d{1,9}))?)? ?(.*))?$/i

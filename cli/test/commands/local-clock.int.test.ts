@@ -47,3 +47,15 @@ it.each([
   vi.stubEnv(name, value)
   expect(await daysAhead('verify')).toBe(0)
 })
+
+it.each([
+  [['replay', '--since', '1h'], 1],
+  [['replay', '--since=2h', '--until=1h'], 1],
+  [['erase', '--archive-since', '90d'], 1],
+  [['replay', '--since', '2026-11-30'], 0],
+  [['status'], 0],
+])("%j prints %i lines about the cloud's clock", async (args, count) => {
+  const lines: string[] = []
+  await run([...args, '--help'], { out: () => undefined, error: (line) => void lines.push(line) })
+  expect(lines).toEqual(Array(count).fill(expect.stringContaining("The local cloud's clock is")))
+})
