@@ -30,7 +30,9 @@ const count = Number(countText)
 const letters = new MemoryLetters(place === 'queue' ? count : 0, place === 'bucket' ? count : 0, BODY_BYTES)
 for (const { prototype } of [S3Client, SQSClient]) Object.assign(prototype, { send: letters.send })
 
-const clients = awsClients({ region: 'us-east-1' })
+const clients = { ...awsClients({ region: 'us-east-1' }), caller: async (): Promise<string> => 'operator' }
+// The table only gets the record of a redrive, whose calls are not counted.
+Object.assign(clients.documents, { send: async () => ({}) })
 const consumer = {
   name: 'Mail',
   queueUrl: 'live',

@@ -185,15 +185,14 @@ const SILENT_FOR = 60_000
 /** Marks the record of `verify --resend`. No event has this context, so a release that resumes it sends nothing. */
 export const RESEND_FILTER = { context: { command: 'verify --resend' } } as const
 
-/** @throws ReplayError when the replay is done, is running elsewhere, or is a resend */
+/** Marks the record of a consumer's redrive in the same way. */
+export const REDRIVE_FILTER = { context: { command: 'redrive --consumer' } } as const
+
+/** @throws ReplayError when the replay is done, or is running elsewhere */
 export function assertResumable(
-  { id, state, updatedAt, by, resumedBy = by, plan }: ReplayRecord,
+  { id, state, updatedAt, by, resumedBy = by }: ReplayRecord,
   now: number,
 ): void {
-  if (plan.filters.context?.['command'] === RESEND_FILTER.context.command)
-    throw new ReplayError(
-      `${id} is not a replay. To send what is still missing, run \`outbox verify --resend\` again`,
-    )
   if (state === 'done')
     throw new ReplayError(
       `Replay ${id} finished at ${updatedAt}. To send its events again, start a new replay`,

@@ -32,7 +32,9 @@ const outbox = {
 afterEach(() => void vi.restoreAllMocks())
 
 function setUp(letters: MemoryLetters, maxRead?: number) {
-  const clients = awsClients({ region: 'us-east-1' })
+  const clients = { ...awsClients({ region: 'us-east-1' }), caller: async (): Promise<string> => 'operator' }
+  // The table only gets the record of a redrive, whose calls are not counted.
+  Object.assign(clients.documents, { send: async () => ({}) })
   Object.assign(letters, { calls: 0, downloads: 0 })
   Object.assign(clients.sqs, { send: letters.send })
   vi.spyOn(S3Client.prototype, 'send').mockImplementation(letters.send as never)

@@ -1,7 +1,10 @@
 // Format 5 adds the records of `replay --subscribed` and `verify --resend`. Its recording has the older kinds too.
+import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
+import { assertIsReplay } from '../../cli/commands/replay/replay.js'
 import type * as Filters from '../../cli/replay/filters.js'
 import * as current from '../../cli/replay/replay-records.js'
+import { dead, setUpDeadLetters } from '../../cli/test/commands/shared/consumers/set-up.js'
 import { archived } from '../support/archive/objects.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import { releaseModules } from '../support/earlier-releases.js'
@@ -12,7 +15,7 @@ type Release = typeof current
 const engine = setUpFormats()
 const MODULES = ['cli/replay/replay-records', 'cli/replay/filters']
 const fourth = await releaseModules<Release & typeof Filters>('0.4.0', MODULES)
-const fifth = await releaseModules<Release>('0.5.0', MODULES)
+const fifth = await releaseModules<Release & typeof Filters>('0.5.0', MODULES)
 const { replays = {} } = recording(5)
 
 function openRecords(release: Release, table: EngineTable, kind: string): current.ReplayRecords {
@@ -58,10 +61,21 @@ it('a replay with --subscribed names its consumer today, and none that 0.4.0 cou
 
 it('a resend is not resumed today, and matches no event of its range in 0.4.0', async () => {
   const record = await read(current, 'resendRunning')
-  expect(() => current.assertResumable(record, NOW)).toThrow('is not a replay')
+  expect(() => assertIsReplay(record)).toThrow('is not a replay')
 
   const { filters } = (await read(fourth, 'resendRunning')).plan
   const event = archived('in-range', { occurredAt: filters.since })
   expect(fourth.matchesFilters(event, { ...filters, context: undefined })).toBe(true)
   expect(fourth.matchesFilters(event, filters)).toBe(false)
+})
+
+it("earlier releases list a consumer's redrive, and would send no event if they resumed it", async () => {
+  const { redrive, table: mocked, outbox } = setUpDeadLetters([dead('a1')])
+  await redrive()
+  const table = await tableWith(engine, [mocked.commandCalls(PutCommand)[0]?.args[0].input.Item])
+  for (const release of [fourth, fifth]) {
+    const { records } = await new release.ReplayRecords({ ...table, outboxName: outbox.name }).latest(1)
+    expect(records).toMatchObject([{ by: 'arn:me', plan: { consumer: { name: 'Mail' } } }])
+    expect(release.matchesFilters(archived('any'), records[0]?.plan.filters ?? {})).toBe(false)
+  }
 })

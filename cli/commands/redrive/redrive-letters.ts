@@ -18,6 +18,7 @@ import { explainLetters } from '../shared/selection/explain-letters.js'
 import { ageText, plural } from '../text.js'
 import { ofEarlierLives } from './earlier-lives.js'
 import type { RedriveOptions } from './options.js'
+import { RedriveRecorder } from './redrive-record.js'
 
 interface RedrivePlan extends ChosenLetters {
   /** Whether events that the inbox may have forgotten are sent too. */
@@ -55,10 +56,14 @@ export function redriveLetters(
       return { consumer: consumer.name, ids, survey, plan, lookedAt, includesOld }
     },
     explain: ({ survey }) => explainLetters(consumer.name, survey, ids, options),
-    apply: async ({ survey, plan, includesOld }, { isInterrupted, progress }) => {
+    apply: async ({ survey, plan, includesOld }, feedback) => {
+      const { isInterrupted, progress } = feedback
+      const recorder = new RedriveRecorder({ source, outbox, options, feedback })
+      if (plan.chosen.length > 0) await recorder.start()
       const sent = new Set<string>()
-      const removal = new Removal(source, {
+      const removal: Removal = new Removal(source, {
         first: async (letter, body, attributes) => {
+          await recorder.checkpoint(removal)
           await sendLetter(clients, consumer, letter, { body, attributes })
           sent.add(letter.bodyHash)
         },
@@ -81,6 +86,7 @@ export function redriveLetters(
         },
         options,
       )
+      await recorder.finish(removal, last)
       const outOfOrder = consumer.isFifo ? behindNewer([...removal.removed.values()]) : undefined
       return { plan: last, removal, outOfOrder }
     },

@@ -4,7 +4,7 @@ import { ENVIRONMENT } from '../../../lib/environment.js'
 import type { Clock } from '../../../lib/util/clock.js'
 import { matchesFilters } from '../../replay/filters.js'
 import { NO_PROGRESS, ReplayError, type ReplayPlan, type ReplayRecord } from '../../replay/replay-plan.js'
-import { assertResumable, ReplayRecords } from '../../replay/replay-records.js'
+import { assertResumable, REDRIVE_FILTER, RESEND_FILTER, ReplayRecords } from '../../replay/replay-records.js'
 import { type ReplaySource, tally } from '../../replay/source.js'
 import { CliError } from '../errors.js'
 import { filtersOf } from '../filter-options.js'
@@ -22,6 +22,7 @@ import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { ConsumerQueue } from '../shared/deployment/consumer-queue.js'
 import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
+import { shellWord } from '../text.js'
 import { readIndexReach } from './index-reach.js'
 import type { ReplayOptions } from './options.js'
 import { busArn, onCurrentBus, planOf, resumedPlan, sourceOf } from './plan.js'
@@ -243,6 +244,20 @@ async function resumedRecord(records: ReplayRecords, id: string, now: number): P
     throw new CliError(
       `There is no replay ${id} of this outbox: ${inlineCommand('replay --history')} lists them`,
     )
+  assertIsReplay(record)
   assertResumable(record, now)
   return record
+}
+
+/** @throws CliError for the record of a resend or a redrive, which keeps no position to resume from */
+export function assertIsReplay({ id, plan: { filters, consumer } }: ReplayRecord): void {
+  const command = filters.context?.['command']
+  if (command === RESEND_FILTER.context.command)
+    throw new CliError(
+      `${id} is not a replay. To send what is still missing, run ${inlineCommand('verify --resend')} again`,
+    )
+  if (command !== REDRIVE_FILTER.context.command || consumer === undefined) return
+  const stack = consumer.stack === '' ? '' : ` --consumer-stack ${shellWord(consumer.stack)}`
+  const list = inlineCommand(`list --status dead --consumer ${shellWord(consumer.name)}${stack}`)
+  throw new CliError(`${id} is not a replay. To see what is left to redrive, run ${list}`)
 }

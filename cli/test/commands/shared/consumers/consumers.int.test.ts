@@ -257,6 +257,7 @@ describe('with a FIFO consumer that has `retry` and is in another stack', () => 
       code: 0,
       out: '13 redriven, 0 skipped, 0 failed, 0 missing\n',
     })
+    expect((await json('replay --history')).replays).toMatchObject([{ to: 'Mail', state: 'done', sent: 13 }])
     await cloud.quiet()
     expect(received('Post/MailHandler')).toEqual([oldest, oldest, ...later].map(({ body }) => `${body} {}`))
     await expect(s3.send(new GetObjectCommand({ Bucket, Key }))).rejects.toMatchObject({ name: 'NoSuchKey' })

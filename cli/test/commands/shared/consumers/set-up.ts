@@ -98,6 +98,7 @@ export function setUpDeadLetters(
   const keep = (message: Message) => objects.set(keptKey(keptLetter(message)), keptText(keptLetter(message)))
   kept.forEach(keep)
   const sent: string[] = []
+  const notes: string[] = []
   const hooks = {
     onSend: (_id: string): unknown => undefined,
     onReceive: (): unknown => undefined,
@@ -163,7 +164,11 @@ export function setUpDeadLetters(
     ask?: () => Promise<string>,
   ) => {
     const lines: string[] = []
-    const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
+    const terminal = {
+      out: (line: string) => void lines.push(line),
+      error: (line: string) => void notes.push(line),
+      ask,
+    }
     const yes = ask === undefined ? true : undefined
     const flags: RedriveOptions = { rate: 1_000, yes, ...options }
     const code = await runChange(
@@ -192,6 +197,7 @@ export function setUpDeadLetters(
     redrive,
     drop,
     sent,
+    notes,
     stillDead,
     hooks,
     lagCount,
