@@ -106,7 +106,7 @@ async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedba
     subscribed &&
     to &&
     consumer &&
-    (await readRecipient(deployment, { ...to, ...consumer }, filters, clock.now()))
+    (await readRecipient(deployment, { ...to, ...consumer }, filters, clock.now(), feedback))
   const source =
     all && recipient ? new SubscribedSource({ source: all, deployment, filters, clock, ...recipient }) : all
   const warnings = [...(hasUnindexed ? [UNINDEXED_WARNING] : []), ...(recipient?.warnings ?? [])]

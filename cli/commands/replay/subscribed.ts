@@ -12,6 +12,7 @@ import type { LeftOutReason } from '../../replay/replay-plan.js'
 import type { ReplayedEvent } from '../../replay/replayed-event.js'
 import type { ReplaySource, SourceItem } from '../../replay/source.js'
 import { CliError } from '../errors.js'
+import type { Feedback } from '../operation.js'
 import { getItems } from '../shared/aws/get-items.js'
 import { type Consumer, mayBypassInbox } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
@@ -23,11 +24,13 @@ import { positionIn } from '../shared/events/places.js'
 import { type InboxRecord, readInbox } from '../shared/outcomes/evidence.js'
 import { readOtherRegions } from '../shared/rows/published-rows.js'
 import { isoTime } from '../text.js'
+import { type FindFormerlyHandled, openFormerInboxes } from './former-inboxes.js'
 import { type Candidate, whyLeftOut } from './left-out.js'
 
 export interface Recipient {
   readonly subscription: Subscription
   readonly consumer: Consumer
+  readonly findFormerlyHandled?: FindFormerlyHandled
   /** Why an event could still take effect a second time. */
   readonly warnings: readonly string[]
 }
@@ -38,6 +41,7 @@ export async function readRecipient(
   { name, stack, queueUrl }: { readonly name: string; readonly stack: string; readonly queueUrl: string },
   filters: ReplayFilters,
   now: number,
+  feedback: Feedback,
 ): Promise<Recipient> {
   const since = filters.since === undefined ? 0 : Date.parse(filters.since)
   const search = { now, since, consumer: name, consumerStack: stack || undefined }
@@ -70,7 +74,11 @@ export async function readRecipient(
     warnings.push(`its inbox has forgotten what a replay sent it before ${isoTime(now - ttlSeconds * 1_000)}`)
   for (const region of await readOtherRegions(deployment))
     warnings.push(`its inbox in ${region} is not checked`)
-  return { subscription, consumer: { ...consumer, inbox: { ...inbox, ttlSeconds } }, warnings }
+  const recipient = { subscription, consumer: { ...consumer, inbox: { ...inbox, ttlSeconds } }, warnings }
+  return {
+    ...recipient,
+    findFormerlyHandled: await openFormerInboxes(deployment, recipient, since, feedback),
+  }
 }
 
 interface SubscribedOptions extends Recipient {
@@ -143,13 +151,16 @@ export class SubscribedSource implements ReplaySource {
   }
 
   async #markLeftOut(items: readonly SourceItem[]): Promise<SourceItem[]> {
-    const { filters, subscription } = this.#options
+    const { filters, subscription, findFormerlyHandled } = this.#options
     const wanted = items
       .flatMap((item) =>
         item.kind === 'event' && matchesFilters(item.event, filters) ? toCandidate(item.event) : [],
       )
       .filter((event) => wantsNow(subscription, event) !== 'no')
     const reasons = await this.#classify(wanted, await this.#currentDecisions())
+    const toSend = wanted.filter(({ eventId }) => reasons.get(eventId) === undefined)
+    for (const { eventId } of (await findFormerlyHandled?.(toSend)) ?? [])
+      reasons.set(eventId, 'maybeHandled')
     return items.map((item) => {
       if (item.kind !== 'event') return item
       return {

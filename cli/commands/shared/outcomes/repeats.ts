@@ -15,22 +15,26 @@ import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { projection } from '../aws/get-items.js'
 import type { Consumer } from '../deployment/consumer.js'
-import { readInbox } from './evidence.js'
 import { inspect } from '../leftovers/contents.js'
 import { leftoverText } from '../leftovers/describe.js'
 import { findLeftovers } from '../leftovers/find-leftovers.js'
 import { type Leftover, recoverText, reportedUntil } from '../leftovers/leftover.js'
+import { readInbox } from './evidence.js'
 
 /** Finds the events that would take effect again. Returns, by event ID, why each must stay. @throws the SDK's error */
 export type FindRepeats = (eventIds: readonly string[]) => Promise<ReadonlyMap<string, string>>
 
-/** A scan keeps only what was handled since this long before the deployment, so that it fits into memory. Milliseconds. */
+/** A scan keeps only what was handled from this long before `since`, so that it fits into memory. Milliseconds. */
 const LOOK_BACK = 3_600_000
 
 interface Search {
   readonly clients: AwsClients
   readonly outbox: OutboxResources
   readonly options: ConsumerOptions
+  /** No event is older than this. Milliseconds since the epoch. @default - when the former inbox was replaced */
+  readonly since?: number
+  /** Called if a former inbox was deleted, has expired, or may not be read. */
+  readonly onUnreadable?: () => void
 }
 
 /** Another run would not help: a right is missing, or there is no such stack or resource. */
@@ -55,6 +59,7 @@ export async function repeatsFor(
 ): Promise<FindRepeats> {
   const onError = (error: unknown): Leftover[] => {
     if (!isLasting(error)) throw error
+    search.onUnreadable?.()
     feedback.note(
       `Cannot look for a former inbox, so if you have renamed the consumer, an event may take effect again: ${errorLine(error, search.options)}`,
     )
@@ -80,19 +85,22 @@ async function uncopiedInboxes(
   const { leftovers, unread } = await findLeftovers({ ...search, routes: [], consumers: [consumer], now })
   for (const { error } of unread) onError(error)
   const uncopied: Leftover[] = []
-  for (const leftover of leftovers.filter((one) => one.kind === 'inbox' && now < reportedUntil(one))) {
-    const contents = await inspect(search.clients, search.outbox, leftover, now)
-    if (typeof contents === 'object' && contents.count !== 0) uncopied.push(leftover)
+  for (const leftover of leftovers.filter((one) => one.kind === 'inbox')) {
+    const contents =
+      now < reportedUntil(leftover) ? await inspect(search.clients, search.outbox, leftover, now) : 'expired'
+    if (typeof contents !== 'object') search.onUnreadable?.()
+    else if (contents.count !== 0) uncopied.push(leftover)
   }
   return uncopied
 }
 
 /** An event that today's inbox has too is harmless, because the consumer skips it. */
 export function repeatsIn(
-  { clients, options }: Omit<Search, 'outbox'>,
+  search: Omit<Search, 'outbox'>,
   leftover: Leftover,
   feedback: Feedback,
 ): FindRepeats {
+  const { clients, options } = search
   const { address, consumer = '', inboxes } = leftover
   const why =
     `only ${leftoverText(leftover)} knows that it was handled, so it would take effect again. First run ${recoverText(leftover)}. ` +
@@ -104,7 +112,7 @@ export function repeatsIn(
     const [first] = records
     if (first?.kind !== 'unread') return eventIds.filter((_, at) => records[at]?.kind === 'handled')
     if (!isDenied(first.cause)) throw first.cause
-    scanned = await scanFormerInbox(clients, leftover, feedback)
+    scanned = await scanFormerInbox(search, leftover, feedback)
     return eventIds.filter(scanned)
   }
   return async (eventIds) => {
@@ -120,15 +128,15 @@ type WasHandled = (eventId: string) => boolean
 
 /** The grants allow reading by key only under today's name, but `grantRecover` allows a scan. */
 async function scanFormerInbox(
-  clients: AwsClients,
+  { clients, since, onUnreadable }: Omit<Search, 'outbox'>,
   leftover: Leftover,
   { note, isInterrupted }: Feedback,
 ): Promise<WasHandled> {
   const { address, inboxes } = leftover
   if (inboxes === undefined) return () => false
-  const { keys, ttlAttribute } = inboxes.former
+  const { keys, ttlAttribute, ttlSeconds } = inboxes.former
   // An outside effect's record has no time but its expiry.
-  const earliestExpiry = (reportedUntil(leftover) - LOOK_BACK) / 1_000
+  const earliestExpiry = ((since ?? leftover.leftAt) - LOOK_BACK) / 1_000 + ttlSeconds
   const handled = new Set<unknown>()
   note(`Scanning ${leftoverText(leftover)} for events that were already handled`)
   try {
@@ -141,6 +149,7 @@ async function scanFormerInbox(
     }
   } catch (error) {
     if (!isDenied(error)) throw error
+    onUnreadable?.()
     note('That needs `grantRecover`. An event that came while the consumer was renamed may take effect again')
   }
   return (eventId) =>

@@ -1,6 +1,7 @@
+import { DeleteTableCommand } from '@aws-sdk/client-dynamodb'
 import { DisableRuleCommand, EnableRuleCommand } from '@aws-sdk/client-eventbridge'
-import { GetCommand } from '@aws-sdk/lib-dynamodb'
-import { AwsError } from 'serverless-outbox/local'
+import { GetCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { AwsError, type ResourceChange } from 'serverless-outbox/local'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { OwnerIndex } from '../../../../lib/store/owner-index.js'
 import { orderEvent } from '../verify/definitions.js'
@@ -11,7 +12,7 @@ const MAIL: Deployed = { name: 'Mail', types: ['Sent'], effects: 'outside', fifo
 const CACHE: Deployed = { name: 'Cache', types: ['Seen'], effects: 'repeatable' }
 const VIEW: Deployed = { name: 'View', types: ['Placed'], order: 'fromFirst' }
 
-const { cloud, documents, events, assembly, cli, must, publish, purge, effects } = await setUp(
+const { cloud, documents, events, assembly, cli, must, commit, publish, purge, effects } = await setUp(
   { archive: true },
   [BIG, MAIL, CACHE],
 )
@@ -136,4 +137,32 @@ it('fills a new view in order, and counts the records of former `effects`', asyn
   expect([await effects('View', 'v'), await effects('View', 's')]).toEqual([[1, 3], [2]])
   expect(await fill('View', '--since', since)).toMatchObject({ sent: 0 })
   expect(await fill('Big', '--since', since)).toMatchObject({ sent: 0, leftOut: { handled: 4 } })
+})
+
+it('does not repeat the outside effects of a consumer whose first deployment was rolled back', async () => {
+  const since = now()
+  await publish(placed('Billed', 'before', 1))
+  const bill: Deployed = { name: 'Bill', types: ['Billed'], effects: 'outside', hasOwnInbox: true }
+  const next = assembly([{ ...BIG, effects: 'outside' }, MAIL, CACHE, VIEW, bill])
+  const awaited = new Set(['AWS::Events::Rule', 'AWS::SQS::QueuePolicy', 'AWS::Lambda::EventSourceMapping'])
+  let TableName = ''
+  const failOnceBillRuns = async ({ logicalId, physicalId, type, action }: ResourceChange): Promise<void> => {
+    if (action !== 'created' || /DeadLetter|Undelivered/.test(logicalId)) return
+    if (type === 'AWS::DynamoDB::Table' || type === 'AWS::DynamoDB::GlobalTable') TableName = physicalId
+    if (!awaited.delete(type) || awaited.size > 0) return
+    await commit(placed('Billed', 'during', 1))
+    const inbox = async (): Promise<string> =>
+      JSON.stringify(await documents.send(new ScanCommand({ TableName })))
+    await vi.waitFor(async () => expect(await inbox()).toContain('COMPLETED'), 60_000)
+    throw new Error('Another resource failed')
+  }
+  await expect(cloud.deploy(next, { onChange: failOnceBillRuns })).rejects.toThrow('Another resource failed')
+  cloud.clock.jump('2h')
+  await cloud.deploy(next)
+  await cloud.clock.advance('1m')
+
+  expect(await fill('Bill', '--since', since)).toMatchObject({ sent: 1, leftOut: { maybeHandled: 1 } })
+  await documents.send(new DeleteTableCommand({ TableName }))
+  expect(await fill('Bill', '--since', since)).toMatchObject({ sent: 0, leftOut: { maybeHandled: 1 } })
+  expect([await effects('Bill', 'before'), await effects('Bill', 'during')]).toEqual([[1], [1]])
 })
