@@ -75,8 +75,8 @@ export function outboxCommand(
 }
 
 /** `outboxCommand` in backticks, for use in a sentence. */
-export function inlineCommand(words: string): string {
-  return `\`${outboxCommand(words)}\``
+export function inlineCommand(words: string, target?: ConsumerOptions): string {
+  return `\`${outboxCommand(words, target)}\``
 }
 
 /** An event's ID as the last of a command's words. Without the two dashes, the ID `--all` would select every event. */

@@ -2,6 +2,7 @@ import { Command, Option } from 'commander'
 import { selectionError, withDeadSelection } from '../filter-options.js'
 import { runChange, runQuery } from '../frame.js'
 import { consumerUsageError, withConsumerOptions, withOperateOptions } from '../options.js'
+import { inlineCommand } from '../printed-command.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import type { DropOptions } from './options.js'
 
@@ -43,7 +44,7 @@ export function dropCommand(terminal: Terminal, ended: (code: ExitCode) => void)
 function usageError(eventIds: readonly string[], options: DropOptions): string | undefined {
   if (options.scheduled === true)
     return eventIds.length === 0
-      ? '--scheduled needs event IDs: find them with `outbox list --status scheduled`'
+      ? `--scheduled needs event IDs: find them with ${inlineCommand('list --status scheduled', options)}`
       : undefined
   if (options.history !== true) return selectionError(eventIds, options)
   return eventIds.length > 0 ? '--history cannot be combined with event IDs' : undefined

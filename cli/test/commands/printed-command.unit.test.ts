@@ -1,3 +1,6 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import type { ConsumerOptions } from '../../commands/options.js'
 import { eventIdWords, outboxCommand, withCommandTarget } from '../../commands/printed-command.js'
@@ -5,10 +8,11 @@ import { outboxProgram } from '../../commands/run.js'
 
 const MAIL: ConsumerOptions = { local: true, consumer: 'Mail', consumerStack: 'Team', toQueue: 'mails' }
 
+const ignore = (): void => undefined
+
 /** Parses a command without running it. */
 async function parse(line: string): Promise<{ args?: string[] } & ConsumerOptions> {
   const [, ...words] = line.split(' ')
-  const ignore = (): void => undefined
   const program = await outboxProgram({ out: ignore, error: ignore }, ignore, words)
   const command = program.commands.find((one) => one.name() === words[0])?.action(ignore)
   await program.parseAsync(words, { from: 'user' })
@@ -56,4 +60,28 @@ it('commands that run at the same time keep their own flags, and --json adds non
     'outbox doctor --stack B',
     'outbox doctor',
   ])
+})
+
+it.each(['commands', 'replay'])('no message in cli/%s writes a command by hand', async (name) => {
+  const { commands } = await outboxProgram({ out: ignore, error: ignore }, ignore, [])
+  const names = commands
+    .map((command) => command.name())
+    .filter((one) => !['accept', 'contracts', 'local'].includes(one))
+  const handWritten = new RegExp(`\\boutbox (${names.join('|')})\\b|\`outbox \\$`)
+  const folder = fileURLToPath(new URL(`../../${name}`, import.meta.url))
+  // Help texts and usage errors come before an outbox is chosen.
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
+    (file) => file.endsWith('.ts') && !/(command|options)\.ts$/.test(file),
+  )
+  const found = files.flatMap((file) =>
+    readFileSync(join(folder, file), 'utf8')
+      .split('\n')
+      .filter((line) => handWritten.test(line) && !/^\s*(\/\/|\/?\*)/.test(line))
+      .map((line) => `${file}: ${line.trim()}`),
+  )
+  expect(found, 'Use outboxCommand or inlineCommand').toEqual([])
+})
+
+it('replay tidies a pasted name in --to', async () => {
+  expect(await parse('outbox replay --to "Mail",')).toMatchObject({ to: 'Mail' })
 })

@@ -56,6 +56,7 @@ function mask({ out, error }: Pick<CliResult, 'out' | 'error'>): string {
     ...Object.fromEntries(names),
     [outboxName]: '<outbox>',
     [tableName]: '<table>',
+    [folder]: '<folder>',
   })
 }
 
@@ -239,7 +240,7 @@ describe('outbox show', () => {
         'type  ThingHappened from shop',
         'aggregate  Thing/bad-1',
         'status  DEAD, in D#us-east-1#<shard>',
-        'next  you: fix the cause, then run outbox redrive <bad1>',
+        'next  you: fix the cause, then run outbox redrive <bad1> --local <folder>',
         'written  <time> (<age> ago)',
         'attempts  1',
         'first failed  <time>',
@@ -341,7 +342,7 @@ describe('outbox redrive', () => {
     expect(ran.code).toBe(1)
     expect(mask({ out: ran.out, error: '' })).toBe(
       [
-        'missing  <done>  has no dead row: see `outbox show`, or `outbox orphans list` if the row was deleted',
+        'missing  <done>  has no dead row: see `outbox show <done> --local <folder>`, or `outbox orphans list --local <folder>` if the row was deleted',
         '1 redriven, 0 skipped, 0 failed, 1 missing',
         '1 notice deleted from the dead-letter queue',
         '',

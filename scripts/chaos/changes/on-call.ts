@@ -6,7 +6,7 @@ import {
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
 import type { Diagnosis } from '../../../cli/commands/doctor/doctor.js'
-import { DOUBTS } from '../../../cli/commands/shared/deployment/expected-delivery.js'
+import { describeReason } from '../../../cli/commands/verify/unknown-reasons.js'
 import { hasSubscribers, setConnected } from '../connection.js'
 import { pathsOf } from '../consumers.js'
 import type { ConsumerName } from '../protocol.js'
@@ -31,8 +31,12 @@ export interface Window {
  * definition it cannot tell, so the operator replays what came after the deployment, which no other code has handled.
  */
 export function replaysAfter(printed: readonly string[], consumerName: string, { ended }: Window): string[] {
-  const replays = printed.flatMap((line) => /^ +outbox (replay .*)$/.exec(line)?.[1] ?? [])
-  if (replays.length > 0 || !printed.some((line) => line.includes(DOUBTS.handlers))) return replays
+  const replays = printed.flatMap((line) => /^ +(outbox replay .*)$/.exec(line)?.[1] ?? [])
+  if (
+    replays.length > 0 ||
+    !printed.some((line) => line.includes(describeReason({ code: 'handlersUnknown' })))
+  )
+    return replays
   return [`replay --to ${consumerName} --subscribed --since ${ended}`]
 }
 
@@ -143,7 +147,9 @@ export class OnCall {
   /** Returns what the command printed. */
   async #fix(command: string): Promise<readonly string[]> {
     const { code, lines } = await runOutbox(this.#cloud, `${command} --yes`)
-    this.#fixed(`outbox ${command}${code === 0 ? '' : `, which exits ${code}: ${lines.at(-1)}`}`)
+    this.#fixed(
+      `outbox ${command.replace(/^outbox /, '')}${code === 0 ? '' : `, which exits ${code}: ${lines.at(-1)}`}`,
+    )
     return lines
   }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { DOUBTS } from '../../../../cli/commands/shared/deployment/expected-delivery.js'
 import { verifyReport } from '../../../../cli/commands/verify/report.js'
+import { describeReason } from '../../../../cli/commands/verify/unknown-reasons.js'
 import { NO_EVENTS } from '../../../../cli/commands/verify/verification.js'
 import { replaysAfter, type Window } from '../../../../scripts/chaos/changes/on-call.js'
 
@@ -8,14 +8,14 @@ const WINDOW: Window = { began: '2026-01-01T09:00:00.000Z', ended: '2026-01-01T0
 const NOW = '2026-01-01T09:03:00.000Z'
 
 /** Lets `verify` print its report, and returns the replays that the operator then runs. */
-function replaysFor(earlier: number, ...reasons: string[]): string[] {
+function replaysFor(earlier: number, ...reasons: ('handlersUnknown' | 'inboxChanged')[]): string[] {
   const consumer = {
     name: 'Fifo',
     error: null,
     counts: { ...NO_EVENTS, earlier, unknown: reasons.length },
     missing: [],
     lostAtLeast: 0,
-    unknown: reasons.map((reason) => ({ reason, events: 1, eventIds: ['e1'] })),
+    unknown: reasons.map((code) => ({ code, reason: describeReason({ code }), events: 1, eventIds: ['e1'] })),
     withFormerEffects: 0,
   }
   const verification = {
@@ -36,14 +36,18 @@ function replaysFor(earlier: number, ...reasons: string[]): string[] {
 
 describe('after `verify --resend`, the operator', () => {
   it('runs the replay that it prints for earlier events', () => {
-    expect(replaysFor(1)).toEqual([`replay --to Fifo --subscribed --since ${WINDOW.began} --until ${NOW}`])
+    expect(replaysFor(1)).toEqual([
+      `outbox replay --to Fifo --subscribed --since ${WINDOW.began} --until ${NOW}`,
+    ])
   })
 
   it('replays from the end of the deployment if the consumer has no definition', () => {
-    expect(replaysFor(0, DOUBTS.handlers)).toEqual([`replay --to Fifo --subscribed --since ${WINDOW.ended}`])
+    expect(replaysFor(0, 'handlersUnknown')).toEqual([
+      `replay --to Fifo --subscribed --since ${WINDOW.ended}`,
+    ])
   })
 
   it('replays nothing that a former inbox may have handled', () => {
-    expect(replaysFor(1, DOUBTS.inbox)).toEqual([])
+    expect(replaysFor(1, 'inboxChanged')).toEqual([])
   })
 })
