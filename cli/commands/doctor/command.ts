@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { tidy } from '../arguments.js'
+import { stackArgument } from '../arguments.js'
 import { runQuery } from '../frame.js'
 import { type ConsumerOptions, withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
@@ -9,7 +9,11 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
   return withOperateOptions(
     new Command('doctor')
       .description('Checks an outbox for problems and explains how to fix them. Changes nothing.')
-      .option('--consumer-stack <name>', 'also search this stack for what its deployments left behind', tidy),
+      .option(
+        '--consumer-stack <name>',
+        'also search this stack for what its deployments left behind',
+        stackArgument,
+      ),
   ).action(async (options: ConsumerOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/with-outbox.js')

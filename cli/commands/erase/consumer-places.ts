@@ -10,7 +10,7 @@ import { removeInRounds } from '../shared/consumers/rounds.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
-import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { explainUnsearched, findConsumers } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
@@ -59,7 +59,9 @@ export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Prom
 }
 
 async function fullRoutes(erasure: Erasure, deployment: Deployment): Promise<FoundConsumers<FullRoute>> {
-  const { routes, unread } = await findConsumers(deployment)
+  const { routes, unread, unsearched } = await findConsumers(deployment, erasure.options)
+  for (const failure of unsearched)
+    erasure.notes.notChecked.push(explainUnsearched(failure, erasure.options, 'consumer.grantErase'))
   await noteOtherTargets(erasure, deployment, routes)
   const read = (route: ConsumerRoute): Promise<FullRoute> => withOtherRules(deployment, route)
   return { routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }), unread }

@@ -32,6 +32,7 @@ function statusLines(status: Status): string[] {
     ['iterator age', status.iteratorAge === null ? 'none in 15 min' : ageText(status.iteratorAge)],
     ...(status.customBus === undefined ? [] : customBusRows(status.customBus)),
     ...consumerRows(status),
+    ...(status.notSearched ?? []).map(({ place, why }) => ['not searched', `${place}: ${why}`] as const),
     ...(status.leftBehind === undefined ? [] : [['left behind', status.leftBehind] as const]),
     ['table', `${table.name} ${table.status}: ${table.items} items, ${table.bytes} bytes`],
     ['index', `${table.indexItems} items, ${table.indexBytes} bytes`],

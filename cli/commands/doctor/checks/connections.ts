@@ -7,11 +7,12 @@ import { parseJson } from '../../../../lib/util/json.js'
 import { hasStalledAlarm } from '../../shared/aws/alarms.js'
 import { busName, outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { matchPatterns } from '../../shared/aws/pattern-match.js'
-import { type StackContents, stackOf } from '../../shared/aws/stack-contents.js'
-import { type Consumer, whyUnseen } from '../../shared/deployment/consumer.js'
+import type { StackContents } from '../../shared/aws/stack-contents.js'
+import type { Consumer } from '../../shared/deployment/consumer.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
+import { explainUnsearched, findConsumers } from '../../shared/deployment/find-consumers.js'
 import { readBusRules } from '../../shared/deployment/listeners.js'
-import { consumerRulesIn } from '../../shared/deployment/stack-consumers.js'
+import { listConsumerConstructs } from '../../shared/deployment/stack-constructs.js'
 import { type Answer, type Check, problem, sendMissedAdvice, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
@@ -26,7 +27,7 @@ export const connections: Check = {
     const answers: Answer[] = []
     if (classic !== undefined)
       for (const rule of await context.rules()) answers.push(...(await ofRule(rule, classic, context)))
-    return [...answers, ...(await deleted(context))]
+    return [...answers, ...(await findDeletedRoutes(context))]
   },
 }
 
@@ -83,60 +84,42 @@ async function declaresItsRule({ deadLetterQueueUrl }: Consumer, context: Doctor
 }
 
 /** The bus no longer knows a deleted rule or subscriber, but its stack does. */
-async function deleted(context: DoctorContext): Promise<Answer[]> {
-  const { clients, outbox, options } = context
-  const answers: Answer[] = []
-  const seen = new Set<string>()
-  const search = async (name: string | undefined): Promise<void> => {
-    if (name === undefined || seen.has(name)) return
-    const top = await context.stack(name)
-    for (const stack of [top, ...(await top.nested()).stacks].filter((one) => !seen.has(one.name))) {
-      seen.add(stack.name)
-      answers.push(...(await deletedIn(stack, context)))
-    }
-  }
-  const unread = (place: string) => (error: unknown) =>
-    answers.push(unknown(`Cannot look for deleted rules in ${place}: ${whyUnseen(error, options)}`))
-  for (const name of new Set([outbox.stack, options.stack, options.consumerStack]))
-    await search(name).catch(unread(`stack ${name}`))
-  for (const alarm of await alarmsOfMissingConsumers(context))
-    await stackOf(clients, alarm)
-      .then(search)
-      .catch(unread(`the stack of ${alarm}`))
-  return answers
-}
-
-/** They lead to the stacks that the user has not named. The check `alarms` says why they cannot be read. */
-async function alarmsOfMissingConsumers(context: DoctorContext): Promise<string[]> {
+async function findDeletedRoutes(context: DoctorContext): Promise<Answer[]> {
   const { outbox, options } = context
-  const buses = outboxBuses(outbox).migration === undefined ? 1 : 2
-  const found = (await context.consumers()).routes.filter(({ patterns }) => patterns.length >= buses)
-  const alarms = await context.alarms().catch(() => undefined)
-  const stacks = [outbox.stack, options.stack].flatMap((stack) => stack ?? [])
-  return (
-    alarms?.ofOtherQueues(
-      found.map(({ queueArn }) => queueName(queueArn)),
-      stacks,
-    ) ?? []
-  )
+  const { stacks, constructs, unsearched } = await findConsumers(context, options)
+  const ownRoutes = constructs.flatMap(({ ruleName, subscriberArn }) => [ruleName, subscriberArn])
+  const answers: Answer[] = []
+  for (const { name, contents } of stacks) {
+    // In a stack that the user asked about, a deleted route is a problem whichever outbox it served.
+    const isAskedFor = [outbox.stack, options.stack, options.consumerStack].includes(name)
+    for (const stack of contents)
+      answers.push(...(await checkStack(stack, (id) => isAskedFor || ownRoutes.includes(id), context)))
+  }
+  const notSearched = unsearched.map((failure) => explainUnsearched(failure, options))
+  return [...answers, ...notSearched.map(({ place, why }) => unknown(`Cannot look for ${place}: ${why}`))]
 }
 
-async function deletedIn(stack: StackContents, context: DoctorContext): Promise<Answer[]> {
-  const { custom } = outboxBuses(context.outbox)
+/** @param isWanted chooses rules by their name, and subscribers by their ARN */
+async function checkStack(
+  stack: StackContents,
+  isWanted: (id: string) => boolean,
+  context: DoctorContext,
+): Promise<Answer[]> {
+  const { classic = '', custom } = outboxBuses(context.outbox)
   const answers: Answer[] = []
   const rules = await context.rules()
-  for (const { name, bus } of consumerRulesIn(stack, context.outbox))
-    if (!rules.some(({ Name }) => Name === name))
+  for (const { ruleName } of listConsumerConstructs(stack, context.outbox))
+    if (ruleName !== undefined && isWanted(ruleName) && !rules.some(({ Name }) => Name === ruleName))
       answers.push(
         problem(
-          `The consumer's rule ${name} on ${bus} was deleted`,
+          `The consumer's rule ${ruleName} on ${busName(classic)} was deleted`,
           `create it again as the template of ${stack.name} has it, ${reconnectAdvice()}`,
         ),
       )
   if (custom !== undefined) {
     // The check `subscribers` reports those of the outbox's stack.
     const { all, inStack } = await context.subscribers()
-    for (const arn of stack.physicalIds('AWS::EventsV2::Subscriber'))
+    for (const arn of stack.physicalIds('AWS::EventsV2::Subscriber').filter(isWanted))
       if (!inStack.includes(arn) && !all.some((subscriber) => subscriber.arn === arn))
         answers.push(
           problem(`The subscriber ${arn} was deleted`, `replace it in ${stack.name}, ${reconnectAdvice()}`),

@@ -11,11 +11,15 @@ import {
 } from '../../shared/aws/metrics.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { gapAdvice } from '../../shared/consumers/consumer-hint.js'
-import { type ConsumerStatus, readConsumers } from '../../shared/consumers/consumer-status.js'
+import {
+  type ConsumerStatus,
+  type ReadConsumer,
+  readConsumers,
+} from '../../shared/consumers/consumer-status.js'
 import { whyUnseen } from '../../shared/deployment/consumer.js'
 import { findConsumers } from '../../shared/deployment/find-consumers.js'
 import { ageText, plural, shellWord } from '../../text.js'
-import { type Answer, type Check, ok, problem, unknown, warning } from '../check.js'
+import { type Answer, type Check, ok, problem, sendMissedAdvice, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 const RUNBOOK = {
@@ -29,15 +33,16 @@ export const consumerMessages: Check = {
   name: 'consumers',
   run: async (context) => {
     const { outbox } = context
-    let consumers: ConsumerStatus[]
+    let read: readonly ReadConsumer[]
     try {
-      consumers = (await context.consumers()).read.map(({ status }) => status)
+      read = (await context.consumers()).read
     } catch (error) {
       return unknown(`Cannot list them: ${whyUnseen(error, { stack: outbox.stack }, 'outbox.grantOperate')}`)
     }
     // With a custom bus, the checks `undelivered events` and `migration` report undelivered events.
     const isClassic = outboxBuses(outbox).custom === undefined
-    const findings = consumers.flatMap((consumer) => findingsOf(consumer, isClassic))
+    const consumers = read.map(({ status }) => status)
+    const findings = read.flatMap(({ status, missingPart }) => findingsOf(status, isClassic, missingPart))
     if (findings.length === 0 && consumers.length > 0)
       findings.push(ok(`${consumers.map(({ name }) => name).join(', ')}: no dead letters`))
     for (const consumer of consumers) findings.push(...(await backlogOf(consumer, context)))
@@ -52,16 +57,18 @@ export const consumerMessages: Check = {
 
 /** These may get their events from another outbox, so their trouble is only a warning for this one. */
 async function ofUnsubscribed(context: DoctorContext): Promise<Answer[]> {
-  const routes = (await findConsumers(context)).routes.filter(({ link }) => link !== 'subscribed')
+  const routes = (await findConsumers(context, context.options)).routes.filter(
+    ({ link }) => link !== 'subscribed',
+  )
   const read = await readConsumers(context, { routes, unread: [] }, context.options)
-  return read.flatMap(({ status }) => {
-    const findings = findingsOf(status, true)
+  return read.flatMap(({ status, missingPart }) => {
+    const findings = findingsOf(status, true, missingPart)
     if (findings.length === 0) return ok(`${status.name}: no dead letters`)
     return findings.map((one) => (one.result === 'problem' ? warning(one.what, one.mend ?? '') : one))
   })
 }
 
-export function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer[] {
+export function findingsOf(consumer: ConsumerStatus, isClassic: boolean, missingPart?: string): Answer[] {
   const { name, dead, isDeadLowerBound, undelivered, mapping, hasHold, error } = consumer
   const flag = `--consumer ${shellWord(name)}`
   const findings: Answer[] = []
@@ -86,9 +93,17 @@ export function findingsOf(consumer: ConsumerStatus, isClassic: boolean): Answer
         `${inlineCommand(`resume ${flag}`)}, before the waiting messages expire`,
       ),
     )
+  if (missingPart !== undefined)
+    findings.push(
+      problem(
+        `${name} is broken. ${missingPart}`,
+        `restore it as its stack's template has it, ${sendMissedAdvice()}; docs/operations.md#undo-a-manual-change`,
+      ),
+    )
   if (mapping === 'absent')
     findings.push(problem(`${name} is stopped, because its event source mapping is gone`, REPLACE_MAPPING))
-  else if (error !== null) findings.push(unknown(`Cannot check ${name}: ${error}`))
+  else if (error !== null && missingPart === undefined)
+    findings.push(unknown(`Cannot check ${name}: ${error}`))
   return findings
 }
 

@@ -23,7 +23,7 @@ export const otherRules: Check = {
     const consumers = await context.consumers().catch(() => undefined)
     // After `migration: 'publish'`, the check `migration` reports the rules that are left.
     if (classic === undefined || migration === 'publish' || consumers === undefined) return []
-    const { routes } = await findConsumers(context)
+    const { routes } = await findConsumers(context, context.options)
     const rules = (await rulesBeside(context, routes)).filter(({ isEnabled }) => isEnabled)
     const findings = rules.flatMap(({ name, targets = [] }) =>
       targets.map(({ Arn = '' }) => ofRule(name, Arn)),

@@ -4,6 +4,7 @@ import { isNarrower, subscribedBy } from '../../../../lib/subscribed-variable.js
 import { CliError } from '../../errors.js'
 import { inlineCommand } from '../../printed-command.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
+import { findConsumers } from '../../shared/deployment/find-consumers.js'
 import { readSubscriptions } from '../../shared/deployment/subscriptions.js'
 import { shellWord } from '../../text.js'
 import { type Answer, type Check, sendMissedAdvice, undoManualChange, unknown, warning } from '../check.js'
@@ -40,6 +41,9 @@ async function againstStacks(context: DoctorContext): Promise<{ answers: Answer[
   try {
     const search = { now, since: now, consumerStack: options.consumerStack, reach: 'usual' } as const
     const { edited, unread } = await readSubscriptions(context, search)
+    // The check `connections` reports the stacks that cannot be searched.
+    const { unsearched } = await findConsumers(context, options)
+    const unreported = unread.filter(({ name }) => !unsearched.some(({ place }) => place === name))
     const answers = edited.map(({ id, stack, consumer }) =>
       warning(
         `The live pattern of ${consumer.name} is not the one that ${stack} deployed for ${id}`,
@@ -47,7 +51,7 @@ async function againstStacks(context: DoctorContext): Promise<{ answers: Answer[
       ),
     )
     return {
-      answers: [...answers, ...unread.map(({ error }) => unknown(error.message))],
+      answers: [...answers, ...unreported.map(({ error }) => unknown(error.message))],
       editedQueues: edited.map(({ consumer }) => consumer.queueArn),
     }
   } catch (error) {

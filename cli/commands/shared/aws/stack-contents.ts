@@ -5,7 +5,7 @@ import {
 } from '@aws-sdk/client-cloudformation'
 import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
 import { paginate } from '../../../../lib/aws/paginate.js'
-import { isNotFound } from '../../../../lib/errors.js'
+import { errorName, isNotFound } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { isDenied } from '../../errors.js'
 import type { AwsClients } from './clients.js'
@@ -109,17 +109,22 @@ function isConfiguration(answer: FunctionConfiguration | Error | undefined): ans
 }
 
 /**
- * The name of the stack that has this resource.
+ * The ID of the stack that has this resource.
  * https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_DescribeStackResources.html
  *
  * @throws the SDK's error
  */
-export async function stackOf(
+export async function findOwningStack(
   { cloudFormation }: AwsClients,
   PhysicalResourceId: string,
 ): Promise<string | undefined> {
   const { StackResources = [] } = await cloudFormation.send(
     new DescribeStackResourcesCommand({ PhysicalResourceId }),
   )
-  return StackResources[0]?.StackName
+  return StackResources[0]?.StackId ?? StackResources[0]?.StackName
+}
+
+/** CloudFormation has no error of its own for a stack that does not exist. */
+export function isNoStack(error: unknown): boolean {
+  return errorName(error) === 'ValidationError'
 }

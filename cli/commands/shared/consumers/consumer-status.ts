@@ -1,10 +1,12 @@
+import { errorName } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
-import { type Consumer, NoMapping, whyUnseen } from '../deployment/consumer.js'
+import { type Consumer, MissingPart, NoMapping, whyUnseen } from '../deployment/consumer.js'
+import { queueName } from '../deployment/consumer-queue.js'
 import type { Deployment } from '../deployment/deployment.js'
-import { findConsumers } from '../deployment/find-consumers.js'
+import { explainUnsearched, findConsumers, type NotSearched } from '../deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../deployment/routes.js'
 
 /** A consumer's message counts, which include messages in flight. Null means unknown. */
@@ -31,6 +33,8 @@ export interface ConsumerStatuses {
   /** Null if the consumers could not be listed. */
   readonly consumers: readonly ConsumerStatus[] | null
   readonly consumersError: string | null
+  /** Where more consumers could be. Absent if everything was searched. */
+  readonly notSearched?: readonly NotSearched[]
 }
 
 const UNKNOWN = {
@@ -52,8 +56,14 @@ export async function consumerStatuses(
   options: OperateOptions,
 ): Promise<ConsumerStatuses> {
   try {
-    const read = await readConsumers(deployment, await findConsumers(deployment), options)
-    return { consumers: read.map(({ status }) => status), consumersError: null }
+    const found = await findConsumers(deployment, options)
+    const read = await readConsumers(deployment, found, options)
+    const notSearched = found.unsearched.map((failure) => explainUnsearched(failure, options))
+    return {
+      consumers: read.map(({ status }) => status),
+      consumersError: null,
+      ...(notSearched.length > 0 && { notSearched }),
+    }
   } catch (error) {
     return { consumers: null, consumersError: whyUnseen(error, options, 'outbox.grantOperate') }
   }
@@ -63,6 +73,8 @@ export interface ReadConsumer {
   readonly status: ConsumerStatus
   /** Null if it could not be read. Its status says why. */
   readonly consumer: Consumer | null
+  /** Says which part of the consumer no longer exists, if any. */
+  readonly missingPart?: string
 }
 
 /** It never throws. */
@@ -86,21 +98,19 @@ async function readConsumer(
   const { clients } = deployment
   let error: string | null = null
   let hasMapping = true
+  let missingPart: string | undefined
   const orNull = <T>(reading: Promise<T>): Promise<T | null> =>
     reading.catch((cause: unknown) => {
       if (cause instanceof NoMapping) hasMapping = false
+      if (cause instanceof MissingPart) missingPart ??= cause.message
       error ??= whyUnseen(cause, options)
       return null
     })
-  const depth = async (url: Promise<string>): Promise<number | null> => {
-    const count = await orNull(queueDepth(clients, url))
-    if (count === null) error ??= 'one of its queues was deleted'
-    return count
-  }
+  const depth = (queue: string): Promise<number | null> => orNull(countMessages(clients, queue))
   const consumer = await orNull(deployment.consumer(route))
-  const waiting = await depth(queueUrl(clients, route.queueArn))
-  const undelivered = await Promise.all(route.undeliveredArns.map((arn) => depth(queueUrl(clients, arn))))
-  const queued = consumer && (await depth(Promise.resolve(consumer.deadLetterQueueUrl)))
+  const waiting = await depth(route.queueArn)
+  const undelivered = await Promise.all(route.undeliveredArns.map(depth))
+  const queued = consumer && (await depth(consumer.deadLetterQueueUrl))
   const kept = consumer?.bucket === undefined ? 0 : await orNull(countKept(clients, consumer.bucket))
   const status = {
     name: route.name,
@@ -114,7 +124,17 @@ async function readConsumer(
     undelivered: undelivered.reduce((sum, count) => (sum === null || count === null ? null : sum + count), 0),
     error,
   }
-  return { status, consumer }
+  return { status, consumer, missingPart }
+}
+
+/** @param queue its ARN or URL @throws MissingPart, the SDK's error */
+async function countMessages(clients: AwsClients, queue: string): Promise<number> {
+  const count = await queueDepth(
+    clients,
+    queue.startsWith('arn:') ? queueUrl(clients, queue) : Promise.resolve(queue),
+  )
+  if (count === null) throw new MissingPart(`The queue ${queueName(queue)} was deleted`)
+  return count
 }
 
 async function countKept(clients: AwsClients, bucket: string): Promise<number> {
@@ -123,6 +143,10 @@ async function countKept(clients: AwsClients, bucket: string): Promise<number> {
   const letters = new LetterBucket(clients, bucket)
   try {
     return (await letters.keys(MAX_COUNTED_OBJECTS)).length
+  } catch (error) {
+    throw errorName(error) === 'NoSuchBucket'
+      ? new MissingPart(`The dead-letter bucket ${bucket} was deleted`)
+      : error
   } finally {
     letters.close()
   }

@@ -1,7 +1,9 @@
 import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { QueueDoesNotExist } from '@aws-sdk/client-sqs'
 import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { isNotFound } from '../../../../lib/errors.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { CliError, deniedAction, deniedKey, errorLine, isDenied } from '../../errors.js'
 import type { OperateOptions } from '../../options.js'
@@ -57,6 +59,9 @@ export function mayBypassInbox({
 /** Lambda lists no mapping for a consumer's queue. */
 export class NoMapping extends CliError {}
 
+/** AWS has answered that a part of the consumer no longer exists. */
+export class MissingPart extends CliError {}
+
 type Handler = Omit<Consumer, 'name' | 'queueUrl' | 'deadLetterQueueUrl' | 'isFifo' | 'receives'>
 
 /** Follows a consumer's queue to its dead-letter queue and its function. @throws CliError, the SDK's error */
@@ -66,17 +71,21 @@ export async function describeConsumer(
 ): Promise<Consumer> {
   const url = queueUrl(clients, queueArn)
   const attributes = await queueAttributes(clients, url)
-  if (attributes === undefined) throw new CliError(`The queue of ${name} was deleted: ${queueArn}`)
+  if (attributes === undefined) throw new MissingPart(`The queue of ${name} was deleted: ${queueArn}`)
   const policy = parseJson(attributes['RedrivePolicy'])
   const { deadLetterTargetArn: deadLetterArn, maxReceiveCount } = isPlainObject(policy) ? policy : {}
   if (typeof deadLetterArn !== 'string')
-    throw new CliError(
+    throw new MissingPart(
       `The queue of ${name} has no dead-letter queue: restore the redrive policy of ${queueArn}`,
     )
   return {
     name,
     queueUrl: await url,
-    deadLetterQueueUrl: await queueUrl(clients, deadLetterArn),
+    deadLetterQueueUrl: await queueUrl(clients, deadLetterArn).catch((error: unknown) => {
+      throw error instanceof QueueDoesNotExist
+        ? new MissingPart(`The dead-letter queue of ${name} was deleted: ${deadLetterArn}`)
+        : error
+    }),
     isFifo: queueArn.endsWith('.fifo'),
     receives: { count: Number(maxReceiveCount), seconds: Number(attributes['VisibilityTimeout']) },
     ...(await describeHandler(clients, name, queueArn)),
@@ -94,7 +103,14 @@ async function describeHandler(
       `No function of ${name} reads its queue, because its mapping is gone: ${REPLACE_MAPPING}`,
     )
   for (const { FunctionArn: FunctionName, State = 'unknown' } of mappings) {
-    const fn = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
+    const fn = await lambda
+      .send(new GetFunctionConfigurationCommand({ FunctionName }))
+      .catch((error: unknown) => {
+        // Another mapping may be left over from a function that was never the consumer's.
+        throw isNotFound(error) && mappings.length === 1
+          ? new MissingPart(`The function of ${name} was deleted: ${FunctionName}`)
+          : error
+      })
     // Lambda leaves out the variables if it cannot decrypt them for the caller.
     if (fn.Environment?.Error !== undefined)
       throw new CliError(`Cannot read the environment of ${name}'s function: allow kms:Decrypt on its key`)

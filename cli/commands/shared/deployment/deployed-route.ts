@@ -4,7 +4,6 @@ import { consumerIn } from '../../../../lib/deployed-names.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { busName } from '../aws/outbox-buses.js'
 import { UNTYPED } from '../aws/pattern-operators.js'
-import { asRulePattern } from './routes.js'
 
 export const RULE = 'AWS::Events::Rule'
 export const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
@@ -58,6 +57,18 @@ function ofSubscriber(subscriber: unknown): Parts {
         undeliveredArn: textAt(subscriber, 'OnFailureConfiguration', 'Arn'),
       },
     ],
+  }
+}
+
+/** A subscriber's filters, in the shape of a rule's pattern. */
+export function asRulePattern(systemFilter: string = '{}', dataFilter: string = '{}'): unknown {
+  const [system, data] = [parseJson(systemFilter), parseJson(dataFilter)]
+  if (!isPlainObject(system) || !isPlainObject(data)) return undefined
+  const { 'aws:Source': source, 'aws:DetailType': type } = system
+  return {
+    ...data,
+    ...(source === undefined ? {} : { source }),
+    ...(type === undefined ? {} : { 'detail-type': type }),
   }
 }
 

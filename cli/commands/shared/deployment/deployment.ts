@@ -11,6 +11,7 @@ import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aw
 import type { ScheduleSummary } from '@aws-sdk/client-scheduler'
 import { paginate } from '../../../../lib/aws/paginate.js'
 import { isNotFound } from '../../../../lib/errors.js'
+import { systemClock } from '../../../../lib/util/clock.js'
 import { CliError } from '../../errors.js'
 import { Alarms } from '../aws/alarms.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -18,9 +19,10 @@ import type { Subscriber, SubscriberDetails } from '../aws/custom-bus.js'
 import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
 import { findRelayMapping, type Mapping } from '../aws/mappings.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
-import { StackContents } from '../aws/stack-contents.js'
+import { findOwningStack, isNoStack, StackContents } from '../aws/stack-contents.js'
 import { findSweepSchedule } from '../aws/sweep-schedule.js'
 import { type Consumer, type ConsumerAddress, describeConsumer } from './consumer.js'
+import { readHistory, type StackHistory } from './stack-history.js'
 
 /**
  * Each part is read when it is first asked for, and only once. So a command needs only the rights for what it asks. It
@@ -40,6 +42,10 @@ export interface Deployment {
   /** The relay, sweeper and redrive functions, if they exist. @throws CliError without a stack */
   readonly functions: () => Promise<OutboxFunctions>
   readonly stack: (name: string) => Promise<StackContents>
+  /** The ID of the stack that has this resource, if there is one. */
+  readonly owningStack: (physicalId: string) => Promise<string | undefined>
+  /** What a stack's last few hundred events show. */
+  readonly latestHistory: (stack: string) => Promise<StackHistory>
   /** The rules of the classic bus. There are none without one, or if it was deleted. */
   readonly rules: () => Promise<readonly Rule[]>
   readonly targets: (rule: Rule) => Promise<readonly Target[]>
@@ -69,6 +75,14 @@ export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Depl
     sweepSchedule: once(() => findSweepSchedule(clients, outbox, stack)),
     functions: once(() => functionsOf(clients, outbox)),
     stack,
+    owningStack: onceEach((physicalId: string) =>
+      findOwningStack(clients, physicalId).catch((error: unknown): undefined => {
+        if (!isNoStack(error)) throw error
+      }),
+    ),
+    latestHistory: onceEach((name: string) =>
+      readHistory(clients, name, { now: systemClock.now(), reach: 'glance' }),
+    ),
     alarms: once(() => Alarms.read(clients)),
     rules: once(() => rulesOf(clients, bus())),
     // A rule has at most five targets, so there is one page.

@@ -1,74 +1,129 @@
-// How every command finds consumers: through the bus, and through the outbox's stack.
+// The search for consumers that every command uses. The bus leads to each consumer whose rule or subscriber works,
+// whatever its stack. For the others, `consumer-stacks.ts` finds the stacks that can have one, and
+// `unconnected-consumers.ts` decides which of their consumers are this outbox's.
 
 import { CliError, isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { shellWord } from '../../text.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
 import { queueUrl } from '../aws/queues.js'
 import { type Consumer, whyUnseen } from './consumer.js'
 import { type ConsumerQueue, describeQueue, queueName } from './consumer-queue.js'
+import {
+  type ConsumerStacks,
+  findConsumerStacks,
+  type StackOptions,
+  type Unsearched,
+} from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
-import { isQueueOf, readBusRules } from './listeners.js'
+import { type BusRule, isQueueOf, readBusRules } from './listeners.js'
 import { type ConsumerRoute, type FoundConsumers, subscribedRoutes } from './routes.js'
-import { queueInStack, unconnectedRoutes } from './stack-consumers.js'
+import type { ConsumerConstruct } from './stack-constructs.js'
+import { queueInStack } from './stack-consumers.js'
+import { findUnconnected } from './unconnected-consumers.js'
 
 export interface FoundRoute extends ConsumerRoute {
   /**
    * - `subscribed`: its own rule or subscriber takes the outbox's source.
    * - `shared`: it is another source's consumer, and one of the user's rules also sends it this source's events.
-   * - `unconnected`: only the outbox's stack knows it, because its rule is gone or is on another bus.
+   * - `unconnected`: only its stack leads to the consumer, because its rule is gone, edited or on another bus.
    */
   readonly link: 'subscribed' | 'shared' | 'unconnected'
   /** Its `patterns`, and those of the user's rules that send it this source's events. */
   readonly allPatterns: readonly unknown[]
 }
 
+/** `unread` has consumers that are known to exist. `unsearched` has places that may or may not have more. */
+export interface ConsumerSearch extends FoundConsumers<FoundRoute>, ConsumerStacks {
+  /** The outbox's consumers, as the searched stacks list them. */
+  readonly constructs: readonly ConsumerConstruct[]
+}
+
 /**
  * The outbox's consumers in this account.
  *
+ * @param options more stacks to search
  * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
  */
-export async function findConsumers(deployment: Deployment): Promise<FoundConsumers<FoundRoute>> {
-  const { routes: subscribed, unread: unreadOnBus } = await subscribedRoutes(deployment)
-  const unread = [...unreadOnBus]
+export async function findConsumers(
+  deployment: Deployment,
+  options: StackOptions = {},
+): Promise<ConsumerSearch> {
+  const { outbox } = deployment
+  const { routes: subscribed, unread } = await subscribedRoutes(deployment)
   const rules = await readBusRules(deployment, ({ getsOurEvents }) => getsOurEvents)
-  // A shared bus can have many, so these are read only if something is left to explain.
-  const ofAnySource = async (): Promise<readonly ConsumerRoute[]> =>
-    (await subscribedRoutes(deployment, null)).routes
+  const shared = await findSharedConsumers(deployment, rules, subscribed)
+  const connected = [...subscribed, ...shared]
 
+  // During a migration, a consumer that has only one route may have lost the other.
+  const busCount = outboxBuses(outbox).migration === undefined ? 1 : 2
+  const intact = [...subscribed.filter(({ patterns }) => patterns.length >= busCount), ...shared]
+  const { stacks, unsearched } = await findConsumerStacks(
+    deployment,
+    intact.map(({ queueArn }) => queueName(queueArn)),
+    options,
+  )
+  const inStacks = await findUnconnected(deployment, stacks, { routes: connected, unread })
+  const unconnected = inStacks.routes.filter(({ queueArn }) => !isQueueOf(connected, queueArn))
+
+  // Every grant can list the outbox's own stack, so a call that fails there makes the result incomplete.
+  const failures = [...unsearched, ...inStacks.unsearched]
+  const ownFailures = failures.filter(
+    ({ stack, error }) => stack === outbox.stack && !(error instanceof CliError),
+  )
+  return {
+    routes: [
+      ...linkRoutes('subscribed', subscribed, rules),
+      ...linkRoutes('shared', shared, rules),
+      ...linkRoutes('unconnected', unconnected, rules),
+    ],
+    unread: [...unread, ...ownFailures.map(({ place, error }) => ({ name: place, error }))],
+    stacks,
+    constructs: inStacks.constructs,
+    unsearched: failures.filter((failure) => !ownFailures.includes(failure)),
+  }
+}
+
+async function findSharedConsumers(
+  deployment: Deployment,
+  rules: readonly BusRule[],
+  subscribed: readonly ConsumerRoute[],
+): Promise<ConsumerRoute[]> {
   const otherQueues = rules
     .flatMap(({ targets = [] }) => targets.map(({ Arn }) => Arn))
     .filter((arn) => arn?.split(':')[2] === 'sqs' && !isQueueOf(subscribed, arn))
-  const shared =
-    otherQueues.length === 0
-      ? []
-      : (await ofAnySource()).filter(({ queueArn }) => otherQueues.includes(queueArn))
+  // A shared bus can have many consumers of other sources, so they are read only if a queue is unexplained.
+  if (otherQueues.length === 0) return []
+  const { routes } = await subscribedRoutes(deployment, null)
+  return routes.filter(({ queueArn }) => otherQueues.includes(queueArn))
+}
 
-  const has = (routes: readonly ConsumerRoute[], queue: string): boolean =>
-    routes.some(({ undeliveredArns }) => undeliveredArns.map(queueName).includes(queue))
-  const inStack = await unconnectedRoutes(
-    deployment,
-    async (queue) => has(subscribed, queue) || has(await ofAnySource(), queue),
-  ).catch((error: unknown) => {
-    unread.push({ name: `stack ${deployment.outbox.stack}`, error })
-    return []
+function linkRoutes(
+  link: FoundRoute['link'],
+  routes: readonly ConsumerRoute[],
+  rules: readonly BusRule[],
+): FoundRoute[] {
+  return routes.map((route) => {
+    const filling = rules.filter(({ targets = [] }) => targets.some(({ Arn }) => Arn === route.queueArn))
+    return { ...route, link, allPatterns: [...route.patterns, ...filling.map(({ pattern }) => pattern)] }
   })
-  const unconnected = inStack.filter(
-    ({ name, queueArn }) =>
-      !isQueueOf([...subscribed, ...shared], queueArn) && !unread.some((one) => one.name === name),
-  )
+}
 
-  const linked = (link: FoundRoute['link'], routes: readonly ConsumerRoute[]): FoundRoute[] =>
-    routes.map((route) => {
-      const filling = rules.filter(({ targets = [] }) => targets.some(({ Arn }) => Arn === route.queueArn))
-      return { ...route, link, allPatterns: [...route.patterns, ...filling.map(({ pattern }) => pattern)] }
-    })
+export interface NotSearched {
+  /** For example `consumers without a rule in stack Mailing`. */
+  readonly place: string
+  readonly why: string
+}
+
+/** @param stackGrant the grant that lets the command list a consumer's stack */
+export function explainUnsearched(
+  { place, stack, error }: Unsearched,
+  options: ConsumerOptions,
+  stackGrant?: string,
+): NotSearched {
   return {
-    routes: [
-      ...linked('subscribed', subscribed),
-      ...linked('shared', shared),
-      ...linked('unconnected', unconnected),
-    ],
-    unread,
+    place: `consumers without a rule in ${place}`,
+    why: whyUnseen(error, options, stack === undefined ? 'outbox.grantOperate' : stackGrant),
   }
 }
 
@@ -157,11 +212,15 @@ async function queueOfRoute(
   const subscribed = await subscribedRoutes(deployment)
   const { routes, unread }: FoundConsumers = subscribed.routes.some(isWanted)
     ? subscribed
-    : await findConsumers(deployment)
+    : await findConsumers(deployment, options)
   const [route, other] = routes.filter(isWanted)
   const namesake = unread.find((one) => one.name === name)
   if (route !== undefined && (other ?? namesake) !== undefined)
     throw new UnclearName(`Several consumers are named ${name}: choose one with --consumer-stack <name>`)
+  if (route?.presumedInStack !== undefined)
+    throw new UnclearName(
+      `The consumer ${name} has lost its rule or subscriber, and may be another outbox's. If you mean it, use --consumer-stack ${shellWord(route.presumedInStack)}`,
+    )
   if (route !== undefined) return route.queueArn
   if (namesake !== undefined)
     throw new UnclearName(`Cannot read the consumer ${name}: ${whyUnseen(namesake.error, options)}`)

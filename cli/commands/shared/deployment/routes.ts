@@ -9,6 +9,7 @@ import type { Subscriber } from '../aws/custom-bus.js'
 import { requireResource } from '../aws/find-outbox.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import type { ConsumerAddress } from './consumer.js'
+import { asRulePattern } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 
 /** A consumer, as its rule and its subscriber describe it. During a migration, it has both. */
@@ -16,12 +17,16 @@ export interface ConsumerRoute extends ConsumerAddress {
   readonly undeliveredArns: readonly string[]
   /** The parsed event pattern of each route. A subscriber's filters have the shape of a rule's pattern here. */
   readonly patterns: readonly unknown[]
+  /** Set to the consumer's stack if it has lost its route, and nothing proves that it is this outbox's. */
+  readonly presumedInStack?: string
 }
 
 /** A rule, subscriber or stack that could not be read. */
 interface UnreadRoute {
   /** The consumer's name if it is known, or else the subscriber's or the stack's. */
   readonly name: string
+  /** The rule's name, or the subscriber's ARN. */
+  readonly id?: string
   readonly error: unknown
 }
 
@@ -75,7 +80,7 @@ async function byRules(deployment: Deployment, source: string | null): Promise<F
         if (target?.Arn === undefined) return []
         return [route(name, target.Arn, target.DeadLetterConfig?.Arn, parseJson(rule.EventPattern))]
       } catch (error) {
-        return [{ name, error }]
+        return [{ name, id: rule.Name, error }]
       }
     },
     { concurrency: CONCURRENT_CONSUMERS },
@@ -102,7 +107,7 @@ async function bySubscribers(deployment: Deployment, source: string | null): Pro
         if (name === undefined || !mayMatch(systemFilter, 'aws:Source', source)) return []
         return [route(name, subscriber.targetArn, undeliveredArn, asRulePattern(systemFilter, dataFilter))]
       } catch (error) {
-        return [{ name: subscriber.name, error }]
+        return [{ name: subscriber.name, id: subscriber.arn, error }]
       }
     },
     { concurrency: CONCURRENT_CONSUMERS },
@@ -121,18 +126,6 @@ function route(
     queueArn,
     undeliveredArns: undeliveredArn === undefined ? [] : [undeliveredArn],
     patterns: [pattern],
-  }
-}
-
-/** A subscriber's filters, in the shape of a rule's pattern. */
-export function asRulePattern(systemFilter: string = '{}', dataFilter: string = '{}'): unknown {
-  const [system, data] = [parseJson(systemFilter), parseJson(dataFilter)]
-  if (!isPlainObject(system) || !isPlainObject(data)) return undefined
-  const { 'aws:Source': source, 'aws:DetailType': type } = system
-  return {
-    ...data,
-    ...(source === undefined ? {} : { source }),
-    ...(type === undefined ? {} : { 'detail-type': type }),
   }
 }
 

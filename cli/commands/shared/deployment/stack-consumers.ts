@@ -1,21 +1,20 @@
-// Finds consumers through a stack, which also knows those whose rule is gone or is on another bus.
+// Finds a consumer's queue through its stack's mappings and functions, which needs no access to the bus.
 
-import type { StackResourceSummary } from '@aws-sdk/client-cloudformation'
 import { type FunctionConfiguration, GetEventSourceMappingCommand } from '@aws-sdk/client-lambda'
-import { CONSUMER_MARK, OUTBOX_MARK, PART, pathOf, withoutHash } from '../../../../lib/deployed-names.js'
+import { CONSUMER_MARK, PART } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isMappingGone, isNotFound } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
-import { functionVariable, type OutboxResources } from '../aws/find-outbox.js'
+import { functionVariable } from '../aws/find-outbox.js'
 import { listMappings } from '../aws/mappings.js'
-import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { Deployment } from './deployment.js'
-import { CONCURRENT_CONSUMERS, type ConsumerRoute, subscribedRoutes } from './routes.js'
+import { CONCURRENT_CONSUMERS, subscribedRoutes } from './routes.js'
+import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
 
 /**
  * The ARN of the queue that a consumer's rule fills. It finds the function by the consumer name in its environment, then
@@ -92,89 +91,6 @@ async function listedQueues(
   return [...new Set([...queueArns, ...listed])]
 }
 
-/**
- * The outbox's consumers in its own stacks to which its bus does not lead. A stack can also have consumers of other
- * outboxes. So this takes only those inside the outbox's construct, or whose rule was on the bus of the only outbox.
- *
- * @param isOnBus whether a rule or subscriber has this undelivered queue
- * @throws the SDK's error
- */
-export async function unconnectedRoutes(
-  deployment: Deployment,
-  isOnBus: (queue: string) => Promise<boolean>,
-): Promise<ConsumerRoute[]> {
-  const { clients, outbox } = deployment
-  const stacks = await outboxStacks(deployment)
-  const routes: ConsumerRoute[] = []
-  for (const stack of stacks) {
-    const outboxes = outboxesIn([stack])
-    const ownerOf = (id: string = ''): string | undefined => outboxes.find((prefix) => id.startsWith(prefix))
-    const ours = ownerOf(
-      stack.resources.find((one) => one.PhysicalResourceId === outbox.sweeperFunctionName)?.LogicalResourceId,
-    )
-    const rules = outboxesIn(stacks).length > 1 ? [] : consumerRulesIn(stack, outbox)
-    for (const [prefix, queues] of consumersIn(stack)) {
-      const isOurs =
-        (ours !== undefined && ownerOf(prefix) === ours) || rules.some((rule) => rule.prefix === prefix)
-      if (!isOurs || (await Promise.all(queues.map(isOnBus))).includes(true)) continue
-      const [reader] = await queueReaders(clients, stack, isPart(prefix, PART.mapping))
-      const [queueArn] = reader?.queueArns ?? []
-      if (reader === undefined || queueArn === undefined) continue
-      const undeliveredArns = queues.map((queue) => queueArn.replace(/[^:]+$/, queue))
-      routes.push({ name: reader.consumer, queueArn, undeliveredArns, patterns: [undefined] })
-    }
-  }
-  return routes
-}
-
-/** The consumers' rules that the stack has created on the outbox's classic bus. They may have been deleted since. */
-export function consumerRulesIn(
-  stack: StackContents,
-  outbox: OutboxResources,
-): { readonly prefix: string; readonly name: string; readonly bus: string }[] {
-  const { classic } = outboxBuses(outbox)
-  return [...consumersIn(stack).keys()].flatMap((prefix) =>
-    stack.physicalIds('AWS::Events::Rule', isPart(prefix, PART.rule)).flatMap((id) => {
-      // The physical ID is `<bus>|<rule>`, or only the name.
-      const [name = '', bus = 'default'] = id.split('|').reverse()
-      return classic !== undefined && busName(bus) === busName(classic)
-        ? { prefix, name, bus: busName(bus) }
-        : []
-    }),
-  )
-}
-
-async function outboxStacks({ outbox, stack }: Deployment): Promise<StackContents[]> {
-  if (outbox.stack === undefined) return []
-  const root = await stack(outbox.stack)
-  return [root, ...(await root.nested()).stacks]
-}
-
-/** How the logical IDs of each outbox begin, longest first. */
-function outboxesIn(stacks: readonly StackContents[]): string[] {
-  return stacks
-    .flatMap(({ resources }) => resources)
-    .flatMap(({ LogicalResourceId = '' }) => OUTBOX_MARK.exec(LogicalResourceId)?.[1] ?? [])
-    .sort((a, b) => b.length - a.length)
-}
-
-/** The names of each consumer's undelivered queues, by how its logical IDs begin. */
-function consumersIn({ resources }: StackContents): Map<string, string[]> {
-  const consumers = new Map<string, string[]>()
-  for (const { LogicalResourceId = '', PhysicalResourceId = '' } of resources) {
-    const prefix = CONSUMER_MARK.exec(LogicalResourceId)?.[1]
-    if (prefix) consumers.set(prefix, [...(consumers.get(prefix) ?? []), queueName(PhysicalResourceId)])
-  }
-  return consumers
-}
-
-type ResourceTest = (resource: StackResourceSummary) => boolean
-
-function isPart(prefix: string, part: string): ResourceTest {
-  return ({ LogicalResourceId, ResourceStatus = '' }) =>
-    !ResourceStatus.startsWith('DELETE_') && withoutHash(LogicalResourceId) === pathOf(prefix, part)
-}
-
 interface StackConsumer {
   readonly consumer: string
   readonly ownQueueUrl?: string
@@ -198,11 +114,11 @@ async function searchConsumers(
   const isNotRelays: ResourceTest = ({ PhysicalResourceId }) => PhysicalResourceId !== outbox.relayMappingId
   const isNamed = ({ consumer }: StackConsumer): boolean => consumer === name
   const root = await deployment.stack(stack)
-  const own = await queueReaders(clients, root, isNotRelays)
+  const own = await findQueueReaders(clients, root, isNotRelays)
   if (own.some(isNamed)) return own
   const nested: StackConsumer[] = []
   for (const one of (await root.nested()).stacks)
-    nested.push(...(await queueReaders(clients, one, isNotRelays)))
+    nested.push(...(await findQueueReaders(clients, one, isNotRelays)))
   if (nested.some(isNamed)) return nested
   const functions = await root.functions()
   root.assertReadable()
@@ -211,7 +127,8 @@ async function searchConsumers(
 
 const MAPPING = 'AWS::Lambda::EventSourceMapping'
 
-async function queueReaders(
+/** The stack's consumers whose function reads a queue. @param isWanted chooses the mappings @throws the SDK's error */
+export async function findQueueReaders(
   clients: AwsClients,
   stack: StackContents,
   isWanted?: ResourceTest,
@@ -221,7 +138,7 @@ async function queueReaders(
   const mappings = readable.filter(({ sourceArn }) => sourceArn.split(':')[2] === 'sqs')
   const names = new Set(mappings.map(({ functionArn }) => functionArn.split(':')[6]))
   const functions = await stack.functions(({ PhysicalResourceId }) => names.has(PhysicalResourceId))
-  const ownIds = [...consumersIn(stack).keys()].flatMap((prefix) =>
+  const ownIds = listPrefixes(stack, CONSUMER_MARK).flatMap((prefix) =>
     stack.physicalIds(MAPPING, isPart(prefix, PART.mapping)),
   )
   return functions.flatMap((fn) => {

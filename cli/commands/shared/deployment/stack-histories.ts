@@ -1,13 +1,13 @@
-import { errorName } from '../../../../lib/errors.js'
 import { isDenied } from '../../errors.js'
 import { busName } from '../aws/outbox-buses.js'
-import { stackOf } from '../aws/stack-contents.js'
 import type { Deployment } from './deployment.js'
 import { NESTED_STACK, nameOf, type Reach, readHistory, type StackHistory } from './stack-history.js'
 
 /** The histories that were read so far. It reads one stack at a time, because CloudFormation throttles early. */
 export class StackHistories {
   readonly histories: StackHistory[] = []
+  /** By the stack's name. A stack is tried once, so every caller gets the same error. */
+  readonly #failures: Map<string, unknown> = new Map()
   readonly #deployment: Deployment
   readonly #reach: Reach
 
@@ -19,7 +19,13 @@ export class StackHistories {
   /** Also reads the stacks above and below it, as far as the role may. @throws the SDK's error */
   async read(stack: string): Promise<void> {
     if (this.histories.some(({ name }) => name === nameOf(stack))) return
-    const history = await readHistory(this.#deployment.clients, stack, this.#reach)
+    if (this.#failures.has(nameOf(stack))) throw this.#failures.get(nameOf(stack))
+    const history = await readHistory(this.#deployment.clients, stack, this.#reach).catch(
+      (error: unknown) => {
+        this.#failures.set(nameOf(stack), error)
+        throw error
+      },
+    )
     this.histories.push(history)
     for (const { type, physicalId } of history.resources)
       if (type === NESTED_STACK && physicalId) await this.read(physicalId).catch(ignoreDenial)
@@ -29,10 +35,8 @@ export class StackHistories {
   /** Reads the stack that has this resource, if there is one. @throws the SDK's error */
   async readOwnerOf(physicalId: string): Promise<void> {
     if (this.has(physicalId)) return
-    const stack = await stackOf(this.#deployment.clients, physicalId).catch((error: unknown): undefined => {
-      if (!isNoStack(error)) throw error
-    })
-    if (stack !== undefined) await this.read(stack)
+    const stackId = await this.#deployment.owningStack(physicalId)
+    if (stackId !== undefined) await this.read(nameOf(stackId))
   }
 
   has(id: string): boolean {
@@ -50,11 +54,6 @@ export class StackHistories {
       )
     )
   }
-}
-
-/** CloudFormation has no error of its own for that. */
-export function isNoStack(error: unknown): boolean {
-  return errorName(error) === 'ValidationError'
 }
 
 function ignoreDenial(error: unknown): void {

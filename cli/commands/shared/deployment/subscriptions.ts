@@ -1,4 +1,7 @@
-// Reads each consumer's subscription from the events of its stack. The live rule would hide a manual change.
+// Reads what each consumer was subscribed to over time. The live rule would hide a manual change, so this comes from the
+// stacks' events. `findConsumers` supplies the consumers and the stacks to search. This file reads those stacks' events,
+// and those of every stack whose rule fills a consumer's queue. It merges them into one timeline, and builds each
+// consumer's subscription from that. A consumer for which the events are not enough is reported as unread.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
 import { parseJson } from '../../../../lib/util/json.js'
@@ -7,16 +10,17 @@ import { shellWord } from '../../text.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import { matchPatterns } from '../aws/pattern-match.js'
 import type { ConsumerAddress } from './consumer.js'
-import { queueName } from './consumer-queue.js'
-import { isSamePattern, withTypesOf } from './deployed-route.js'
+import { isWorthReporting } from './consumer-stacks.js'
+import { asRulePattern, isSamePattern, withTypesOf } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import type { Subscription } from './expected-delivery.js'
-import { findConsumers } from './find-consumers.js'
-import { namedStacks, unfoundStacks } from './named-stacks.js'
-import { asRulePattern, type FoundConsumers, subscribersOnBus } from './routes.js'
-import { isNoStack, plainId, StackHistories } from './stack-histories.js'
+import { type ConsumerSearch, findConsumers } from './find-consumers.js'
+import { unfoundStacks } from './named-stacks.js'
+import { type FoundConsumers, subscribersOnBus } from './routes.js'
+import { plainId, StackHistories } from './stack-histories.js'
 import { nameOf, type Reach, type StackHistory } from './stack-history.js'
 import {
+  type DeployedConsumer,
   deployedConsumers,
   listensToOutbox,
   subscriptionOf,
@@ -36,11 +40,16 @@ interface SubscriptionSearch {
   readonly reach?: Reach['reach']
 }
 
+interface UnreadHistory {
+  readonly name: string
+  readonly error: CliError
+}
+
 export interface FoundSubscriptions {
   /** Sorted by name. */
   readonly subscriptions: readonly Subscription[]
-  /** The consumers whose history could not be read. */
-  readonly unread: readonly { readonly name: string; readonly error: CliError }[]
+  /** The consumers and stacks whose history could not be read. */
+  readonly unread: readonly UnreadHistory[]
   /** The rules and subscribers whose live pattern is not the deployed one. */
   readonly edited: readonly {
     readonly id: string
@@ -59,8 +68,54 @@ export interface FoundSubscriptions {
  */
 export async function readSubscriptions(
   deployment: Deployment,
-  { now, since, consumer, consumerStack, reach = 'all' }: SubscriptionSearch,
+  search: SubscriptionSearch,
 ): Promise<FoundSubscriptions> {
+  const { since, consumer, consumerStack } = search
+  const isChosen = ({ name }: { name: string }): boolean => consumer === undefined || name === consumer
+  const onlyStack = consumer === undefined ? undefined : consumerStack
+
+  const stacks = await readRequiredStacks(deployment, search)
+  const live = await findConsumers(deployment, { consumerStack })
+  const errors = await readConsumerStacks(deployment, stacks, live, isChosen)
+  const isChosenConnected = live.routes.some(
+    (route) => route.name === consumer && route.link !== 'unconnected',
+  )
+  const unreadStacks =
+    onlyStack !== undefined || isChosenConnected ? [] : await readSearchedStacks(stacks, live)
+
+  const routes = await liveRoutes(deployment, stacks)
+  const timeline = timelineOf(
+    stacks.histories.map((history) => withLiveTypes(history, routes)),
+    deployment.outbox,
+  )
+  const deployed = deployedConsumers(timeline).filter((one) =>
+    onlyStack === undefined
+      ? listensToOutbox(timeline, one) || live.routes.some(({ queueArn }) => queueArn === one.queueArn)
+      : stacks.isWithin(one.stack, nameOf(onlyStack)),
+  )
+  const undeployed = routes.filter(({ id }) => !stacks.has(id))
+  const subscriptions = buildSubscriptions(timeline, deployed.filter(isChosen), undeployed, since)
+
+  const known = onlyStack === undefined ? [...deployed, ...live.routes, ...live.unread] : deployed
+  const unread = listUnreadConsumers(known.filter(isChosen), subscriptions, errors)
+  if (consumer !== undefined) assertOne(consumer, subscriptions.length + unread.length, namesOf(known))
+  const unreported = unreadStacks.filter(
+    (stack) => !unread.some(({ error }) => error.cause === stack.error.cause),
+  )
+  return {
+    subscriptions,
+    unread: consumer === undefined ? [...unread, ...unreported] : unread,
+    edited: editedRoutes(timeline, subscriptions, routes),
+    stacks: stacks.histories.map(({ name }) => name),
+    unfoundStacks: consumer === undefined ? unfoundStacks(deployment.outbox, stacks) : 0,
+  }
+}
+
+/** Reads the outbox's stack, and the stack that the user named. @throws CliError */
+async function readRequiredStacks(
+  deployment: Deployment,
+  { now, reach = 'all', consumerStack }: SubscriptionSearch,
+): Promise<StackHistories> {
   const { outbox } = deployment
   if (outbox.stack === undefined)
     throw new CliError(
@@ -71,67 +126,21 @@ export async function readSubscriptions(
     await stacks.read(stack).catch((error: unknown) => {
       throw unreadable(`stack ${stack}`, error)
     })
-  const isChosen = ({ name }: { name?: string }): boolean => consumer === undefined || name === consumer
-  const onlyIn = consumer === undefined ? undefined : consumerStack
-  const live = await findConsumers(deployment)
-  const routes = await liveRoutes(deployment, stacks)
-  const errors = await readConsumerStacks(deployment, stacks, live, routes, isChosen)
-  const isFound = consumer !== undefined && (onlyIn !== undefined || live.routes.some(isChosen))
-  const unsearched = isFound
-    ? []
-    : [
-        ...(await readNamedStacks(deployment, stacks)),
-        ...(await followAlarms(deployment, stacks, live.routes)),
-      ]
-
-  const allRoutes = await liveRoutes(deployment, stacks)
-  const histories = stacks.histories.map((history) => withLiveTypes(history, allRoutes))
-  const timeline = timelineOf(histories, outbox)
-  const deployed = deployedConsumers(timeline).filter((one) =>
-    onlyIn === undefined
-      ? listensToOutbox(timeline, one) || live.routes.some(({ queueArn }) => queueArn === one.queueArn)
-      : stacks.isWithin(one.stack, nameOf(onlyIn)),
-  )
-  const subscriptions = deployed.filter(isChosen).flatMap((one) => {
-    const undeployed = routes.filter(
-      ({ id, queueArns }) => queueArns.includes(one.queueArn) && !stacks.has(id),
-    )
-    return (
-      subscriptionOf(
-        timeline,
-        one,
-        since,
-        undeployed.map(({ pattern }) => pattern),
-      ) ?? []
-    )
-  })
-  const expected: readonly { name: string; queueArn?: string }[] =
-    onlyIn === undefined ? [...deployed, ...live.routes, ...live.unread] : deployed
-  const lacking = expected
-    .filter(isChosen)
-    .filter(
-      ({ name, queueArn }) =>
-        !subscriptions.some((one) => (queueArn ? one.queueArn === queueArn : one.name === name)),
-    )
-  const unread = namesOf(lacking).map((name) => ({ name, error: unreadable(name, errors.get(name)) }))
-  if (consumer !== undefined) assertOne(consumer, subscriptions.length + unread.length, namesOf(expected))
-  return {
-    subscriptions: subscriptions.sort((a, b) => a.name.localeCompare(b.name)),
-    unread: consumer === undefined ? [...unread, ...unsearched] : unread,
-    edited: editedRoutes(timeline, subscriptions, allRoutes),
-    stacks: stacks.histories.map(({ name }) => name),
-    unfoundStacks: consumer === undefined ? unfoundStacks(outbox, stacks) : 0,
-  }
+  return stacks
 }
 
-/** @returns why a consumer's stack could not be read, by the consumer's name */
+/**
+ * Reads the stacks of the chosen consumers, and of the rules that fill their queues.
+ *
+ * @returns why a consumer's stack could not be read, by the consumer's name
+ */
 async function readConsumerStacks(
   deployment: Deployment,
   stacks: StackHistories,
   live: FoundConsumers,
-  routes: readonly LiveRoute[],
   isChosen: (consumer: { name: string }) => boolean,
 ): Promise<ReadonlyMap<string | undefined, unknown>> {
+  const routes = await liveRoutes(deployment, stacks)
   const errors = new Map<string | undefined, unknown>(live.unread.map(({ name, error }) => [name, error]))
   for (const { id, name, queueArns } of routes) {
     const fillsChosen = live.routes.some((one) => isChosen(one) && queueArns.includes(one.queueArn))
@@ -152,49 +161,51 @@ async function readConsumerStacks(
   return errors
 }
 
-/**
- * The bus no longer knows a consumer whose rule was deleted. The outbox names the stacks of those in its own app.
- *
- * @returns what could not be searched
- */
-async function readNamedStacks(
-  { outbox }: Deployment,
-  stacks: StackHistories,
-): Promise<FoundSubscriptions['unread']> {
-  const unread: { name: string; error: CliError }[] = []
-  for (const stack of namedStacks(outbox).names)
-    await stacks.read(stack).catch((error: unknown) => {
-      const name = `stack ${stack}`
-      if (!isNoStack(error)) unread.push({ name, error: unreadable(name, error) })
+/** Reads the stacks that can have a consumer without a rule. @returns what could not be read */
+async function readSearchedStacks(
+  histories: StackHistories,
+  { stacks, unsearched }: ConsumerSearch,
+): Promise<UnreadHistory[]> {
+  const errors = new Map<string, unknown>()
+  for (const { name, relation } of stacks)
+    await histories.read(name).catch((error: unknown) => {
+      if (isWorthReporting(relation, error)) errors.set(`stack ${name}`, error)
     })
-  return unread
+  // A stack's whole history can show a consumer that the search could not identify.
+  for (const { place, stack, error } of unsearched)
+    if (stack === undefined) errors.set(place, error)
+    else await histories.read(stack).catch((cause: unknown) => errors.set(place, cause))
+  return [...errors].map(([name, error]) => ({ name, error: unreadable(name, error) }))
 }
 
-/**
- * If such a consumer is in another app, its alarm leads to its stack.
- *
- * @returns what could not be searched. An alarm that does not name its outbox may be any app's, so it is not reported.
- */
-async function followAlarms(
-  { alarms, outbox }: Deployment,
-  stacks: StackHistories,
-  known: readonly ConsumerAddress[],
-): Promise<FoundSubscriptions['unread']> {
-  const unread: { name: string; error: CliError }[] = []
-  const report = (name: string, error: unknown): undefined =>
-    void unread.push({ name, error: unreadable(name, error) })
-  const all = await alarms().catch((error: unknown) => report('consumers without a rule', error))
-  const queues = known.map(({ queueArn }) => queueName(queueArn))
-  const ofAnyApp = all?.ofOtherQueues(queues, []) ?? []
-  for (const alarm of all?.ofOtherQueues(
-    queues,
-    stacks.histories.map(({ name }) => name),
-    outbox.name,
-  ) ?? [])
-    await stacks.readOwnerOf(alarm).catch((error: unknown) => {
-      if (!isDenied(error) || !ofAnyApp.includes(alarm)) report(`the stack of ${alarm}`, error)
+/** @param undeployed the live rules and subscribers that none of the stacks has */
+function buildSubscriptions(
+  timeline: Timeline,
+  consumers: readonly DeployedConsumer[],
+  undeployed: readonly LiveRoute[],
+  since: number,
+): Subscription[] {
+  return consumers
+    .flatMap((consumer) => {
+      const patterns = undeployed
+        .filter(({ queueArns }) => queueArns.includes(consumer.queueArn))
+        .map(({ pattern }) => pattern)
+      return subscriptionOf(timeline, consumer, since, patterns) ?? []
     })
-  return unread
+    .sort((a, b) => a.name.localeCompare(b.name))
+}
+
+/** The consumers that are known to exist, but got no subscription. */
+function listUnreadConsumers(
+  known: readonly { readonly name: string; readonly queueArn?: string }[],
+  subscriptions: readonly Subscription[],
+  errors: ReadonlyMap<string | undefined, unknown>,
+): UnreadHistory[] {
+  const lacking = known.filter(
+    ({ name, queueArn }) =>
+      !subscriptions.some((one) => (queueArn ? one.queueArn === queueArn : one.name === name)),
+  )
+  return namesOf(lacking).map((name) => ({ name, error: unreadable(name, errors.get(name)) }))
 }
 
 function withLiveTypes(history: StackHistory, live: readonly LiveRoute[]): StackHistory {

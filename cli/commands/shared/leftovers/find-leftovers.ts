@@ -1,9 +1,8 @@
 import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { errorName } from '../../../../lib/errors.js'
 import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { stackOf } from '../aws/stack-contents.js'
+import { findOwningStack, isNoStack } from '../aws/stack-contents.js'
 import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
@@ -96,8 +95,7 @@ async function readHistories(
     tried.add(nameOf(stack))
     const history = await readHistory(clients, stack, search).catch((error: unknown) => {
       // CloudFormation forgets a stack 90 days after its deletion.
-      if (!isFormer || errorName(error) !== 'ValidationError')
-        unread.push({ place: `stack ${nameOf(stack)}`, error })
+      if (!isFormer || !isNoStack(error)) unread.push({ place: `stack ${nameOf(stack)}`, error })
     })
     if (history === undefined) return
     histories.push(history)
@@ -112,7 +110,7 @@ async function readHistories(
     )
     if (isKnown || functionName === undefined) continue
     try {
-      await read(await stackOf(clients, functionName))
+      await read(await findOwningStack(clients, functionName))
     } catch (error) {
       unread.push({ place: `the stack of ${name}`, error })
     }

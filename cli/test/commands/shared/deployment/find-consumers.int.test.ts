@@ -1,5 +1,5 @@
 import { DeleteRuleCommand, EventBridgeClient, RemoveTargetsCommand } from '@aws-sdk/client-eventbridge'
-import { SendMessageCommand } from '@aws-sdk/client-sqs'
+import { DeleteQueueCommand, SendMessageCommand, SetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { Stack } from 'aws-cdk-lib'
 import { Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
@@ -10,13 +10,14 @@ import { describe, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../../test/support/cloud/rows.js'
+import type { Finding } from '../../../../commands/doctor/check.js'
 import { useShortPolls } from '../../erase/short-polls.js'
 import { addFunction, signIn } from '../../set-up.js'
 
 useShortPolls()
 
-/** In the outbox's stack, in another stack, another outbox's with a second rule, and one whose rule was deleted. */
-const CONSUMERS = ['Near', 'Far', 'Shared', 'Cut']
+/** In the outbox's stack, in another stack, another outbox's with a second rule, and two whose rules were deleted. */
+const CONSUMERS = ['Near', 'Far', 'Shared', 'Cut', 'FarCut']
 
 const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   const { eventBus } = outbox
@@ -34,12 +35,15 @@ const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
     eventPattern: { source: ['shop'] },
     targets: [new SqsQueue(shared.queue)],
   })
+  const mailing = new Stack(shop.node.root, 'Mailing')
   const consumers = [
     add(outbox, 'Near', shop),
     add(outbox, 'Far', other),
     shared,
     add(outbox, 'Cut', shop),
+    add(outbox, 'FarCut', mailing),
     add(bank, 'Foreign', other),
+    add(bank, 'ForeignCut', mailing),
   ]
   // A stack with two outboxes. One has two consumers with the same name.
   const cards = new TransactionalOutbox(new Stack(shop.node.root, 'Twins'), 'Cards', {
@@ -66,15 +70,22 @@ const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   grant('Replayer', 'grantReplay')
   grant('Pauser', 'grantPause')
   grant('Eraser', 'grantErase')
+  const limited = addFunction(roles, 'Limited')
+  for (const granting of [outbox, ...consumers.filter((consumer) => Stack.of(consumer) !== mailing)]) {
+    granting.grantOperate(limited)
+    granting.grantErase(limited)
+  }
   grant('Blind', 'grantReplay').addToRolePolicy(
     new PolicyStatement({ effect: Effect.DENY, actions: ['events:List*', 'lambda:List*'], resources: ['*'] }),
   )
 })
 const { cloud, queues } = setup
 const events = new EventBridgeClient(cloud.clientConfig)
-const [EventBusName, Name] = cloud.physicalId('Shop/Outbox/Cut/Rule').split('|')
-await events.send(new RemoveTargetsCommand({ EventBusName, Rule: Name, Ids: ['Target0'] }))
-await events.send(new DeleteRuleCommand({ EventBusName, Name }))
+for (const path of ['Shop/Outbox/Cut', 'Mailing/FarCut', 'Mailing/ForeignCut']) {
+  const [EventBusName, Name] = cloud.physicalId(`${path}/Rule`).split('|')
+  await events.send(new RemoveTargetsCommand({ EventBusName, Rule: Name, Ids: ['Target0'] }))
+  await events.send(new DeleteRuleCommand({ EventBusName, Name }))
+}
 events.destroy()
 const event = await setup.write('1')
 await untilSettled(cloud, async () =>
@@ -91,7 +102,7 @@ async function run(role: string, words: string, stack: string = 'Shop') {
 
 const namesOf = (list: { name: string }[]): string[] => list.map(({ name }) => name).sort()
 
-describe.each(CONSUMERS)('the consumer %s', (name) => {
+describe.each(CONSUMERS.filter((name) => name !== 'FarCut'))('the consumer %s', (name) => {
   it.each([
     ['Replayer', `replay --aggregate ${AGGREGATE} --dry-run --to`],
     ['Operator', 'list --status dead --consumer'],
@@ -101,6 +112,13 @@ describe.each(CONSUMERS)('the consumer %s', (name) => {
     const { code, error } = await run(role, `${words} ${name}`)
     expect(code, error).toBe(0)
   })
+})
+
+it("asks for the stack of a consumer without a rule, unless that stack's events show its outbox", async () => {
+  expect((await run('Operator', 'list --status dead --consumer FarCut')).code).toBe(0)
+  const replay = `replay --aggregate ${AGGREGATE} --dry-run --to FarCut`
+  expect((await run('Replayer', replay)).error).toContain('use --consumer-stack Mailing')
+  expect((await run('Replayer', `${replay} --consumer-stack Mailing`)).code).toBe(0)
 })
 
 it('replays to a consumer in another stack, and can read that record again', async () => {
@@ -127,11 +145,15 @@ it('replays with a role that may not read the bus', async () => {
 })
 
 it("does not take another outbox's consumer, or one outside the named stack", async () => {
-  for (const to of ['Foreign', 'Far --consumer-stack Shop']) {
+  for (const to of ['Foreign', 'ForeignCut', 'Far --consumer-stack Shop']) {
     expect((await run('Replayer', `replay --aggregate ${AGGREGATE} --dry-run --to ${to}`)).code).toBe(1)
     expect((await run('Pauser', `pause --dry-run --consumer ${to}`)).code).toBe(1)
   }
-  expect(namesOf((await run('admin', 'status', 'Other')).json.consumers)).toEqual(['Foreign', 'Shared'])
+  expect(namesOf((await run('admin', 'status', 'Other')).json.consumers)).toEqual([
+    'Foreign',
+    'ForeignCut',
+    'Shared',
+  ])
 })
 
 it("does not drop for another outbox's consumer in this stack, but can replay to it", async () => {
@@ -162,12 +184,12 @@ it('lists them all in `status` and `history`', async () => {
 
 it('finds the dead letters of those without a rule of their own, in `doctor` and `erase`', async () => {
   const MessageBody = JSON.stringify(eventBridgeEvent(event, { source: 'shop' }))
-  for (const path of ['Other/Outbox/Shared', 'Shop/Outbox/Cut'])
+  for (const path of ['Other/Outbox/Shared', 'Shop/Outbox/Cut', 'Mailing/FarCut'])
     await queues.send(
       new SendMessageCommand({ QueueUrl: cloud.physicalId(`${path}/DeadLetterQueue`), MessageBody }),
     )
   const { findings } = (await run('Operator', 'doctor')).json
-  for (const name of ['Shared', 'Cut'])
+  for (const name of ['Shared', 'Cut', 'FarCut'])
     expect(findings).toContainEqual(
       expect.objectContaining({ check: 'consumers', isWarning: true, what: expect.stringContaining(name) }),
     )
@@ -177,5 +199,38 @@ it('finds the dead letters of those without a rule of their own, in `doctor` and
     { place: 'consumer Near', events: 0 },
     { place: 'consumer Shared', events: 1 },
     { place: 'consumer Cut', events: 1 },
+    { place: 'consumer FarCut', events: 1 },
   ])
+})
+
+it('reports a stack that the role may not read once, and does not fail', async () => {
+  const report = {
+    place: 'consumers without a rule in stack Mailing',
+    why: expect.stringContaining('consumer.grant'),
+  }
+  expect(await run('Limited', 'status')).toMatchObject({ code: 0, json: { notSearched: [report] } })
+  expect(await run('Limited', 'erase Nobody/9 --dry-run')).toMatchObject({
+    code: 0,
+    json: { notChecked: expect.arrayContaining([report]) },
+  })
+  const findings: Finding[] = (await run('Limited', 'doctor')).json.findings
+  expect(findings.filter(({ what }) => what.includes('Mailing'))).toMatchObject([{ result: 'unknown' }])
+})
+
+it('lets `doctor` report each part of a consumer that is gone as a problem', async () => {
+  const deleteQueue = (path: string) =>
+    queues.send(new DeleteQueueCommand({ QueueUrl: cloud.physicalId(path) }))
+  const expectProblems = async (...texts: RegExp[]) => {
+    const findings: Finding[] = (await run('Operator', 'doctor')).json.findings
+    const problems = findings.filter(({ check, result }) => check === 'consumers' && result === 'problem')
+    expect(problems.map(({ what }) => what)).toEqual(texts.map((text) => expect.stringMatching(text)))
+  }
+  const QueueUrl = cloud.physicalId('Shop/Outbox/Near/Queue')
+  await queues.send(new SetQueueAttributesCommand({ QueueUrl, Attributes: { RedrivePolicy: '' } }))
+  await deleteQueue('Other/Far/UndeliveredQueue')
+  await expectProblems(/^Far.*Undelivered.* was deleted/, /^Near.*restore the redrive policy/)
+
+  await deleteQueue('Shop/Outbox/Near/Queue')
+  await deleteQueue('Other/Far/DeadLetterQueue')
+  await expectProblems(/dead-letter queue of Far was deleted/, /The queue of Near was deleted/)
 })

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { RELEASES } from '../../../../../test/support/earlier-releases.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
 import { findConsumers, namedConsumer } from '../../../../commands/shared/deployment/find-consumers.js'
@@ -55,6 +56,9 @@ it("finds only the consumers of the outbox's source", async () => {
       },
     ],
     unread: [],
+    stacks: [],
+    constructs: [],
+    unsearched: [],
   })
 })
 
@@ -64,7 +68,7 @@ it('does not guess between two consumers with one name', async () => {
   )
 })
 
-it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0'])('recognises the rules that %s deployed', async (release) => {
+it.each(RELEASES)('recognises the rules that %s deployed', async (release) => {
   const { Resources } = JSON.parse(await readFile(`test/upgrade/releases/${release}/template.json`, 'utf8'))
   const Rules = Object.keys(Resources)
     .filter((id) => Resources[id].Type === 'AWS::Events::Rule')

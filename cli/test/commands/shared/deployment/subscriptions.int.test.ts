@@ -94,11 +94,11 @@ it("takes a filter's numbers from the live rule, if the stack's events have them
   expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'expected', Edited: 'expected', Full: 'expected' })
 })
 
-it('names the grant for each consumer and stack that it may not read', async () => {
+it('names the grant for what it may not read, and reports no stack twice', async () => {
   const { read } = await setUp('Shop', 'Roles/Operator')
   const { subscriptions, unread } = await read()
   expect(subscriptions).toMatchObject([{ name: 'Cut' }])
-  expect(unread.map(({ name }) => name)).toEqual(['Edited', 'Full', 'stack Far', 'stack Parent'])
+  expect(unread.map(({ name }) => name)).toEqual(['Edited', 'Full', 'stack Parent'])
   expect(unread[0]?.error.message).toMatch(/DescribeStackEvents.*grantOnCall/)
 })
 
@@ -144,4 +144,10 @@ it('knows what was deployed after a rule was edited or deleted', async () => {
   expect(await patternFindings()).toMatchObject([
     { isWarning: true, mend: expect.stringMatching(/cdk drift Far.*verify --resend/) },
   ])
+})
+
+it('lists the same consumers in `status`', async () => {
+  await signIn(cloud)
+  const { consumers } = JSON.parse((await runInShop(cloud, ['status', '--json'])).out)
+  expect(consumers).toMatchObject([{ name: 'Cut' }, { name: 'Edited' }, { name: 'Full' }])
 })

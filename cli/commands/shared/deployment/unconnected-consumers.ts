@@ -1,0 +1,145 @@
+// Finds the outbox's consumers that its bus no longer leads to, because their rule or subscriber was deleted or edited,
+// or is on another bus. A stack can also have consumers of other outboxes. So a consumer that the bus does not lead to
+// is judged by the first of these rules that applies:
+//
+// 1. Without a live route, a consumer inside the outbox's construct is the outbox's.
+// 2. If the stack's latest events show the deployed route, that route's bus and source decide.
+// 3. Without a live route, a consumer that was deployed on the outbox's bus counts, unless another outbox's construct
+//    contains it. Leaving it out could hide its dead letters from `erase`, which checks each letter's source. Unless
+//    the outbox is the only one in that stack, this is a presumption, and no command acts on the consumer by name alone.
+
+import { OUTBOX_MARK, PART } from '../../../../lib/deployed-names.js'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { CliError, isDenied } from '../../errors.js'
+import type { OutboxResources } from '../aws/find-outbox.js'
+import { busName, outboxBuses } from '../aws/outbox-buses.js'
+import { matchPatterns } from '../aws/pattern-match.js'
+import type { StackContents } from '../aws/stack-contents.js'
+import { queueName } from './consumer-queue.js'
+import type { ConsumerStack, StackRelation, Unsearched } from './consumer-stacks.js'
+import type { DeployedRoute } from './deployed-route.js'
+import type { Deployment } from './deployment.js'
+import { type ConsumerRoute, type FoundConsumers, subscribedRoutes } from './routes.js'
+import { type ConsumerConstruct, isPart, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
+import { findQueueReaders } from './stack-consumers.js'
+
+interface Candidate extends ConsumerConstruct {
+  readonly stack: StackContents
+  readonly relation: StackRelation
+}
+
+interface UnconnectedConsumers {
+  readonly routes: ConsumerRoute[]
+  /** All of the outbox's consumers in the stacks, including the connected ones. */
+  readonly constructs: ConsumerConstruct[]
+  readonly unsearched: Unsearched[]
+}
+
+/** Never throws. @param connected the consumers that the bus leads to */
+export async function findUnconnected(
+  deployment: Deployment,
+  stacks: readonly ConsumerStack[],
+  connected: FoundConsumers,
+): Promise<UnconnectedConsumers> {
+  const found: UnconnectedConsumers = { routes: [], constructs: [], unsearched: [] }
+  for (const { name, relation, contents } of stacks) {
+    const candidates = contents.flatMap((stack) =>
+      listConsumerConstructs(stack, deployment.outbox).map((construct) => ({
+        ...construct,
+        stack,
+        relation,
+      })),
+    )
+    const isBesideOnlyOutbox =
+      name === deployment.outbox.stack &&
+      contents.flatMap((stack) => listPrefixes(stack, OUTBOX_MARK)).length <= 1
+    const errors: unknown[] = []
+    for (const candidate of candidates)
+      try {
+        const ownership = hasRoute(connected, candidate)
+          ? 'connected'
+          : await judgeOwnership(deployment, candidate)
+        if (ownership === 'foreign') continue
+        found.constructs.push(candidate)
+        if (ownership === 'connected') continue
+        const route = await describeRoute(deployment, candidate)
+        found.routes.push(
+          ownership === 'presumed' && !isBesideOnlyOutbox ? { ...route, presumedInStack: name } : route,
+        )
+      } catch (error) {
+        errors.push(error)
+      }
+    if (errors.length > 0) found.unsearched.push({ place: `stack ${name}`, stack: name, error: errors[0] })
+  }
+  return found
+}
+
+function hasRoute({ routes, unread }: FoundConsumers, consumer: ConsumerConstruct): boolean {
+  const { undeliveredQueueNames, ruleName, subscriberArn } = consumer
+  return (
+    routes.some(({ undeliveredArns }) =>
+      undeliveredArns.some((arn) => undeliveredQueueNames.includes(queueName(arn))),
+    ) || unread.some(({ id }) => id !== undefined && [ruleName, subscriberArn].includes(id))
+  )
+}
+
+async function judgeOwnership(
+  deployment: Deployment,
+  consumer: Candidate,
+): Promise<'own' | 'presumed' | 'foreign'> {
+  const { parent, relation } = consumer
+  if (parent !== 'this outbox' && !(await mayHaveBeenOnBus(deployment, consumer))) return 'foreign'
+  const isLive = hasRoute(await subscribedRoutes(deployment, null), consumer)
+  if (!isLive && parent === 'this outbox') return 'own'
+  // A shared bus can have many healthy consumers of other outboxes, so their stacks' events are not read.
+  if (isLive && (parent === 'another outbox' || relation === 'possible')) return 'foreign'
+  const deployed = await readDeployedRoute(deployment, consumer)
+  if (deployed !== undefined) return takesOutboxEvents(deployed, deployment.outbox) ? 'own' : 'foreign'
+  return !isLive && parent === 'none' ? 'presumed' : 'foreign'
+}
+
+async function mayHaveBeenOnBus(
+  deployment: Deployment,
+  { ruleName, subscriberArn }: Candidate,
+): Promise<boolean> {
+  if (ruleName !== undefined) return true
+  if (subscriberArn === undefined) return false
+  const live = (await deployment.accountSubscribers()).find(({ arn }) => arn === subscriberArn)
+  return live === undefined || live.eventBusArn === outboxBuses(deployment.outbox).custom
+}
+
+/** Undefined if the route has not changed for many deployments, or the role may not read the stack's events. */
+async function readDeployedRoute(
+  deployment: Deployment,
+  { stack, undeliveredQueueNames }: Candidate,
+): Promise<DeployedRoute | undefined> {
+  const history = await deployment.latestHistory(stack.name).catch((error: unknown): undefined => {
+    if (!isDenied(error)) throw error
+  })
+  return history?.changes
+    .flatMap(({ route, status }) =>
+      route?.consumer === undefined || status.startsWith('DELETE_') ? [] : route,
+    )
+    .find(({ targets }) => undeliveredQueueNames.includes(queueName(targets[0]?.undeliveredArn ?? '')))
+}
+
+function takesOutboxEvents({ bus, pattern }: DeployedRoute, outbox: OutboxResources): boolean {
+  const { classic = '', custom } = outboxBuses(outbox)
+  const source = outbox.environment[ENVIRONMENT.source]
+  return [busName(classic), custom].includes(bus) && matchPatterns([pattern], { source }) !== 'no'
+}
+
+/** The mapping leads to the consumer's name and queue. If the mapping is gone or is the app's own, the deployed route does. */
+async function describeRoute(deployment: Deployment, consumer: Candidate): Promise<ConsumerRoute> {
+  const { stack, prefix, undeliveredQueueNames } = consumer
+  const [reader] = await findQueueReaders(deployment.clients, stack, isPart(prefix, PART.mapping))
+  const deployed = reader === undefined ? await readDeployedRoute(deployment, consumer) : undefined
+  const name = reader?.consumer ?? deployed?.consumer
+  const queueArn = reader?.queueArns[0] ?? deployed?.targets[0]?.arn
+  if (name === undefined || queueArn === undefined)
+    throw new CliError(
+      `the bus does not lead to the consumer ${prefix}, and its mapping is gone or cannot be read: see docs/operations.md#reconnect-a-consumer`,
+    )
+  const undeliveredArns = undeliveredQueueNames.map((queue) => queueArn.replace(/[^:]+$/, queue))
+  return { name, queueArn, undeliveredArns, patterns: [undefined] }
+}
