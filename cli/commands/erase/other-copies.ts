@@ -6,7 +6,7 @@ import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueAttributes } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
-import { readBusRules, rulesBeside, subscribersBeside } from '../shared/deployment/listeners.js'
+import { findOtherRules, findOtherSubscribers, readBusRules } from '../shared/deployment/listeners.js'
 import type { ConsumerRoute } from '../shared/deployment/routes.js'
 import { plural } from '../text.js'
 import type { OtherCopy } from './notes.js'
@@ -100,13 +100,13 @@ export async function noteOtherTargets(
   const { copies, notChecked } = erasure.notes
   const note = (place: string, where: string): void =>
     void copies.push({ place, holds: 'events', expires: `unknown: look in ${where}` })
-  for (const { name, targets } of await rulesBeside(deployment, routes)) {
+  for (const { name, targets } of await findOtherRules(deployment, routes)) {
     const arns = targets?.flatMap(({ Arn = '', DeadLetterConfig }) =>
       [Arn, DeadLetterConfig?.Arn ?? []].flat(),
     )
     note(`targets of the rule ${name}`, arns?.join(', ') ?? 'each target')
   }
-  for (const { name, targetArn } of await subscribersBeside(deployment, routes))
+  for (const { name, targetArn } of await findOtherSubscribers(deployment, routes))
     note(`target of the subscriber ${name}`, targetArn)
   // Another source's rule matters too, because it may fill a consumer's queue.
   const denied = (await readBusRules(deployment)).filter(

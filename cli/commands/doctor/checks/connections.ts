@@ -26,12 +26,12 @@ export const connections: Check = {
     const { classic } = outboxBuses(context.outbox)
     const answers: Answer[] = []
     if (classic !== undefined)
-      for (const rule of await context.rules()) answers.push(...(await ofRule(rule, classic, context)))
+      for (const rule of await context.rules()) answers.push(...(await checkRule(rule, classic, context)))
     return [...answers, ...(await findDeletedRoutes(context))]
   },
 }
 
-async function ofRule(rule: Rule, busArn: string, context: DoctorContext): Promise<Answer[]> {
+async function checkRule(rule: Rule, busArn: string, context: DoctorContext): Promise<Answer[]> {
   const name = consumerIn(rule.Description)
   const source = context.outbox.environment[ENVIRONMENT.source]
   if (name === undefined || matchPatterns([parseJson(rule.EventPattern)], { source }) === 'no') return []
@@ -46,11 +46,11 @@ async function ofRule(rule: Rule, busArn: string, context: DoctorContext): Promi
         `add it again as the template has it, ${reconnectAdvice()}`,
       ),
     ]
-  return rule.State === 'DISABLED' ? ofDisabledRule(name, queueArn, busArn, rule, context) : []
+  return rule.State === 'DISABLED' ? checkDisabledRule(name, queueArn, busArn, rule, context) : []
 }
 
 /** The construct's rule is also disabled if the user's own rule fills the queue. */
-async function ofDisabledRule(
+async function checkDisabledRule(
   name: string,
   queueArn: string,
   busArn: string,

@@ -10,7 +10,7 @@ import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { matchPatterns } from '../../shared/aws/pattern-match.js'
 import type { Deployment } from '../../shared/deployment/deployment.js'
 import { findConsumers } from '../../shared/deployment/find-consumers.js'
-import { rulesBeside, subscribersBeside } from '../../shared/deployment/listeners.js'
+import { findOtherRules, findOtherSubscribers } from '../../shared/deployment/listeners.js'
 import { asRulePattern, CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
 
@@ -24,7 +24,7 @@ export const otherRules: Check = {
     // After `migration: 'publish'`, the check `migration` reports the rules that are left.
     if (classic === undefined || migration === 'publish' || consumers === undefined) return []
     const { routes } = await findConsumers(context, context.options)
-    const rules = (await rulesBeside(context, routes)).filter(({ isEnabled }) => isEnabled)
+    const rules = (await findOtherRules(context, routes)).filter(({ isEnabled }) => isEnabled)
     const findings = rules.flatMap(({ name, targets = [] }) =>
       targets.map(({ Arn = '' }) => ofRule(name, Arn)),
     )
@@ -66,7 +66,7 @@ export const otherSubscribers: Check = {
     const consumers = await context.consumers().catch(() => undefined)
     if (custom === undefined || consumers === undefined) return []
     const { foreign } = await context.subscribers()
-    const others = await subscribersBeside(context, consumers.routes)
+    const others = await findOtherSubscribers(context, consumers.routes)
     const found = await mapConcurrently(others, (one) => ofSubscriber(context, one), {
       concurrency: CONCURRENT_CONSUMERS,
     })

@@ -7,8 +7,8 @@ import { isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { isNoStack, type StackContents } from '../aws/stack-contents.js'
 import type { Deployment } from './deployment.js'
-import { namedStacks } from './named-stacks.js'
-import { nameOf } from './stack-history.js'
+import { parseNamedStacks } from './named-stacks.js'
+import { parseStackName } from './stack-history.js'
 
 export type StackOptions = Pick<ConsumerOptions, 'stack' | 'consumerStack'>
 
@@ -63,10 +63,10 @@ export async function findConsumerStacks(
     if (name !== undefined) await search.add(name, 'named')
   if (outbox.stack !== undefined) {
     const parents = await search.addParents()
-    for (const name of namedStacks(outbox).names) await search.addIfDeployed(name)
+    for (const name of parseNamedStacks(outbox).names) await search.addIfDeployed(name)
     await search.followAlarms(
       connectedQueues,
-      [outbox.stack, options.stack ?? outbox.stack, ...parents].map(nameOf),
+      [outbox.stack, options.stack ?? outbox.stack, ...parents].map(parseStackName),
     )
   }
   return { stacks: search.stacks, unsearched: search.unsearched }
@@ -99,8 +99,8 @@ class StackSearch {
     let child = this.#deployment.outbox.sweeperFunctionName
     while (child !== undefined) {
       child = await this.#addOwner(child, 'parent')
-      if (child === undefined || names.includes(nameOf(child))) break
-      names.push(nameOf(child))
+      if (child === undefined || names.includes(parseStackName(child))) break
+      names.push(parseStackName(child))
     }
     return names
   }
@@ -136,7 +136,7 @@ class StackSearch {
     const stackId = await this.#deployment
       .owningStack(physicalId)
       .catch((error: unknown) => this.#report(relation, { place: `the stack of ${physicalId}`, error }))
-    if (stackId !== undefined) await this.add(nameOf(stackId), relation)
+    if (stackId !== undefined) await this.add(parseStackName(stackId), relation)
     return stackId
   }
 
@@ -149,6 +149,6 @@ class StackSearch {
   }
 
   #isListed(name: string): boolean {
-    return this.#listed().some((stack) => nameOf(stack.name) === nameOf(name))
+    return this.#listed().some((stack) => parseStackName(stack.name) === parseStackName(name))
   }
 }

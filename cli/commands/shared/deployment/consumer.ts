@@ -29,12 +29,12 @@ export interface Consumer {
   readonly functionName?: string
   /** Where its older dead letters are. Only a consumer with `retry` has a bucket. */
   readonly bucket?: string
-  /** The inbox that its construct gave it, if any. */
+  /** The inbox that the construct configured, if any. */
   readonly inbox?: InboxTable
   readonly hasHold?: boolean
-  /** Its app connects the function to the queue itself. */
+  /** The app has its own event source mapping for the queue. */
   readonly hasOwnMapping?: boolean
-  /** Its function's variable that says which events it expects, and which of them it handles. */
+  /** The function's variable that lists the subscribed events, and the types that have a handler. */
   readonly subscribed?: string
   /** Its app declares no enabled rule on the outbox's bus that fills its queue. */
   readonly expectsNoRule?: boolean
@@ -48,7 +48,7 @@ export interface Consumer {
   readonly receives?: { readonly count: number; readonly seconds: number }
 }
 
-/** Whether its deployment gives reason to doubt that `createConsumer` handles its events. That needs Node. */
+/** Whether the consumer's function may not use `createConsumer`: it has the app's own mapping, or does not run Node. */
 export function mayBypassInbox({
   hasOwnMapping,
   runtime,

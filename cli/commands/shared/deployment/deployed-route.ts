@@ -1,4 +1,7 @@
 // Reads a rule or subscriber from the properties in a stack's event. A manual change cannot alter those.
+//
+// CloudFormation may record a pattern's numbers and booleans as text. An operator such as `numeric` shows its operand's
+// type, so that type is restored. A plain value such as "1" is marked `UNTYPED`, until the live pattern shows its type.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
@@ -9,7 +12,7 @@ export const RULE = 'AWS::Events::Rule'
 export const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 
 export interface DeployedRoute {
-  /** Absent for one of the app's own. */
+  /** Absent for the app's own rule or subscriber. */
   readonly consumer?: string
   /** A classic bus's name, or a custom bus's ARN. */
   readonly bus: string
@@ -19,42 +22,42 @@ export interface DeployedRoute {
 }
 
 /** Undefined for any other resource, and if the properties cannot be read. */
-export function deployedRoute(type: string, json: string | undefined): DeployedRoute | undefined {
+export function parseDeployedRoute(type: string, json: string | undefined): DeployedRoute | undefined {
   const properties = type === RULE || type === SUBSCRIBER ? parseJson(json) : undefined
   if (!isPlainObject(properties)) return undefined
-  const route = type === RULE ? ofRule(properties) : ofSubscriber(properties)
+  const route = type === RULE ? parseRule(properties) : parseSubscriber(properties)
   if (route.pattern === undefined) return undefined
   return {
     ...route,
-    consumer: consumerIn(textAt(properties, 'Description')),
+    consumer: consumerIn(getText(properties, 'Description')),
     isOn: !['DISABLED', 'STOPPED'].includes(String(properties['State'])),
   }
 }
 
-type Parts = Pick<DeployedRoute, 'bus' | 'pattern' | 'targets'>
+type RouteProperties = Pick<DeployedRoute, 'bus' | 'pattern' | 'targets'>
 
-function ofRule(rule: unknown): Parts {
-  const pattern = valueAt(rule, 'EventPattern')
+function parseRule(rule: unknown): RouteProperties {
+  const pattern = getValue(rule, 'EventPattern')
   return {
-    bus: busName(textAt(rule, 'EventBusName') ?? 'default'),
-    pattern: typeof pattern === 'string' ? parseJson(pattern) : withTypes(pattern),
-    targets: [valueAt(rule, 'Targets')].flat().map((target) => ({
-      arn: textAt(target, 'Arn'),
-      undeliveredArn: textAt(target, 'DeadLetterConfig', 'Arn'),
+    bus: busName(getText(rule, 'EventBusName') ?? 'default'),
+    pattern: typeof pattern === 'string' ? parseJson(pattern) : ensureTypes(pattern),
+    targets: [getValue(rule, 'Targets')].flat().map((target) => ({
+      arn: getText(target, 'Arn'),
+      undeliveredArn: getText(target, 'DeadLetterConfig', 'Arn'),
     })),
   }
 }
 
-function ofSubscriber(subscriber: unknown): Parts {
-  const filters = [valueAt(subscriber, 'FilterConfiguration', 'Filters')].flat()
-  const patterns = new Map(filters.map((filter) => [textAt(filter, 'Scope'), textAt(filter, 'Pattern')]))
+function parseSubscriber(subscriber: unknown): RouteProperties {
+  const filters = [getValue(subscriber, 'FilterConfiguration', 'Filters')].flat()
+  const patterns = new Map(filters.map((filter) => [getText(filter, 'Scope'), getText(filter, 'Pattern')]))
   return {
-    bus: textAt(subscriber, 'EventBusArn') ?? '',
+    bus: getText(subscriber, 'EventBusArn') ?? '',
     pattern: asRulePattern(patterns.get('SYSTEM_METADATA'), patterns.get('DATA')),
     targets: [
       {
-        arn: textAt(subscriber, 'InvokeConfiguration', 'TargetArn'),
-        undeliveredArn: textAt(subscriber, 'OnFailureConfiguration', 'Arn'),
+        arn: getText(subscriber, 'InvokeConfiguration', 'TargetArn'),
+        undeliveredArn: getText(subscriber, 'OnFailureConfiguration', 'Arn'),
       },
     ],
   }
@@ -72,9 +75,9 @@ export function asRulePattern(systemFilter: string = '{}', dataFilter: string = 
   }
 }
 
-/** CloudFormation may record numbers and booleans as text. If the pattern still has one, it did not. */
-function withTypes(pattern: unknown): unknown {
-  return hasTypes(pattern) ? pattern : restored(pattern)
+/** A pattern that still has a number or a boolean was recorded with its types. */
+function ensureTypes(pattern: unknown): unknown {
+  return hasTypes(pattern) ? pattern : restoreTypes(pattern)
 }
 
 function hasTypes(value: unknown): boolean {
@@ -82,56 +85,58 @@ function hasTypes(value: unknown): boolean {
   return typeof value !== 'string'
 }
 
-function restored(pattern: unknown): unknown {
-  if (!isPlainObject(pattern)) return Array.isArray(pattern) ? pattern.map(restoredEntry) : pattern
+function restoreTypes(pattern: unknown): unknown {
+  if (!isPlainObject(pattern)) return Array.isArray(pattern) ? pattern.map(restoreEntryType) : pattern
   return Object.fromEntries(
     Object.entries(pattern).map(([name, inner]) => [
       name,
-      name === '$or' && Array.isArray(inner) ? inner.map(restored) : restored(inner),
+      name === '$or' && Array.isArray(inner) ? inner.map(restoreTypes) : restoreTypes(inner),
     ]),
   )
 }
 
 /** An operator shows which type its operand had. A plain value does not. */
-function restoredEntry(entry: unknown): unknown {
-  const typed = (text: unknown): unknown => {
+function restoreEntryType(entry: unknown): unknown {
+  const parseScalar = (text: unknown): unknown => {
     const value = parseJson(String(text))
     return typeof value === 'number' || typeof value === 'boolean' ? value : text
   }
-  if (!isPlainObject(entry)) return typed(entry) === entry ? entry : { [UNTYPED]: entry }
+  if (!isPlainObject(entry)) return parseScalar(entry) === entry ? entry : { [UNTYPED]: entry }
   const { exists, numeric, 'anything-but': excluded } = entry
-  if (exists !== undefined) return { exists: typed(exists) }
-  if (Array.isArray(numeric)) return { numeric: numeric.map(typed) }
+  if (exists !== undefined) return { exists: parseScalar(exists) }
+  if (Array.isArray(numeric)) return { numeric: numeric.map(parseScalar) }
   if (excluded === undefined) return entry
-  return { 'anything-but': Array.isArray(excluded) ? excluded.map(restoredEntry) : restoredEntry(excluded) }
+  return {
+    'anything-but': Array.isArray(excluded) ? excluded.map(restoreEntryType) : restoreEntryType(excluded),
+  }
 }
 
-/** If the live pattern differs only in the types that the stack's event has lost, it shows what they were. */
-export function withTypesOf(live: unknown, route: DeployedRoute): DeployedRoute {
+/** Uses the live pattern if the deployed one differs from it only in the types that CloudFormation dropped. */
+export function copyLiveTypes(live: unknown, route: DeployedRoute): DeployedRoute {
   const lacksTypes = (value: unknown): boolean =>
     typeof value === 'object' && value !== null && (UNTYPED in value || Object.values(value).some(lacksTypes))
   return lacksTypes(route.pattern) && isSamePattern(route.pattern, live) ? { ...route, pattern: live } : route
 }
 
-/** It ignores the order of fields and values, and whether a value is text. */
+/** Ignores the order of fields and values, and whether a value is text. */
 export function isSamePattern(deployed: unknown, live: unknown): boolean {
-  return canonical(deployed) === canonical(live)
+  return canonicalize(deployed) === canonicalize(live)
 }
 
-function canonical(value: unknown): string {
-  if (Array.isArray(value)) return `[${[...new Set(value.map(canonical))].sort()}]`
+function canonicalize(value: unknown): string {
+  if (Array.isArray(value)) return `[${[...new Set(value.map(canonicalize))].sort()}]`
   if (!isPlainObject(value)) return JSON.stringify(String(value))
-  if (typeof value[UNTYPED] === 'string') return canonical(value[UNTYPED])
+  if (typeof value[UNTYPED] === 'string') return canonicalize(value[UNTYPED])
   return `{${Object.entries(value)
-    .map(([name, inner]) => `${name}:${canonical(inner)}`)
+    .map(([name, inner]) => `${name}:${canonicalize(inner)}`)
     .sort()}}`
 }
 
-function valueAt(value: unknown, ...path: string[]): unknown {
+function getValue(value: unknown, ...path: string[]): unknown {
   return path.reduce((outer, name) => (isPlainObject(outer) ? outer[name] : undefined), value)
 }
 
-function textAt(value: unknown, ...path: string[]): string | undefined {
-  const text = valueAt(value, ...path)
+function getText(value: unknown, ...path: string[]): string | undefined {
+  const text = getValue(value, ...path)
   return typeof text === 'string' ? text : undefined
 }

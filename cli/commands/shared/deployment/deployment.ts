@@ -25,8 +25,8 @@ import { type Consumer, type ConsumerAddress, describeConsumer } from './consume
 import { readHistory, type StackHistory } from './stack-history.js'
 
 /**
- * Each part is read when it is first asked for, and only once. So a command needs only the rights for what it asks. It
- * has settings, and no counts: whatever a command changes or waits for, it must read itself.
+ * Each part is read when it is first asked for, and only once. So a command needs only the permissions for the parts
+ * that it uses. Because of this cache, a command must read anything that it changes or waits for directly.
  *
  * Every part can throw the SDK's error.
  */
@@ -54,11 +54,11 @@ export interface Deployment {
   readonly subscriberDetails: (subscriber: Subscriber) => Promise<SubscriberDetails>
   /** A consumer's queues, function and inbox. @throws CliError when a part of it is gone */
   readonly consumer: (address: ConsumerAddress) => Promise<Consumer>
-  /** All of the Region's. @throws CliError when there are too many */
+  /** All alarms in the Region. @throws CliError when there are too many */
   readonly alarms: () => Promise<Alarms>
 }
 
-/** It reads nothing yet. A command calls this once, and passes the result on. */
+/** Makes no call yet. A command calls this once, and passes the result on. */
 export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Deployment {
   const bus = (): string | undefined => outboxBuses(outbox).classic
   const stack = onceEach((name: string) => StackContents.list(clients, name))
@@ -73,7 +73,7 @@ export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Depl
       findRelayMapping(clients, { ...outbox, relayMappingId: requireResource(outbox, 'relayMappingId') }),
     ),
     sweepSchedule: once(() => findSweepSchedule(clients, outbox, stack)),
-    functions: once(() => functionsOf(clients, outbox)),
+    functions: once(() => readFunctions(clients, outbox)),
     stack,
     owningStack: onceEach((physicalId: string) =>
       findOwningStack(clients, physicalId).catch((error: unknown): undefined => {
@@ -84,7 +84,7 @@ export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Depl
       readHistory(clients, name, { now: systemClock.now(), reach: 'glance' }),
     ),
     alarms: once(() => Alarms.read(clients)),
-    rules: once(() => rulesOf(clients, bus())),
+    rules: once(() => listRules(clients, bus())),
     // A rule has at most five targets, so there is one page.
     targets: onceEach(async ({ Name }: Rule) => {
       const { Targets = [] } = await clients.events.send(
@@ -103,7 +103,7 @@ export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Depl
   }
 }
 
-async function rulesOf({ events }: AwsClients, EventBusName: string | undefined): Promise<Rule[]> {
+async function listRules({ events }: AwsClients, EventBusName: string | undefined): Promise<Rule[]> {
   const rules: Rule[] = []
   if (EventBusName === undefined) return rules
   const pages = paginate('NextToken', (NextToken?: string) =>
@@ -124,7 +124,7 @@ export interface OutboxFunctions {
   readonly redrive?: FunctionConfiguration
 }
 
-async function functionsOf({ lambda }: AwsClients, outbox: OutboxResources): Promise<OutboxFunctions> {
+async function readFunctions({ lambda }: AwsClients, outbox: OutboxResources): Promise<OutboxFunctions> {
   const { relayFunctionName, sweeperFunctionName, redriveFunctionName, stack } = outbox
   if (stack === undefined) throw new CliError('Cannot find the functions. Use --stack <name>')
   const read = async (FunctionName: string | undefined): Promise<FunctionConfiguration | undefined> =>
@@ -144,12 +144,12 @@ export function once<T>(read: () => Promise<T>): () => Promise<T> {
 
 function onceEach<Input, T>(
   read: (input: Input) => Promise<T>,
-  idOf: (input: Input) => unknown = (input) => input,
+  toKey: (input: Input) => unknown = (input) => input,
 ): (input: Input) => Promise<T> {
   const answers = new Map<unknown, Promise<T>>()
   return (input) => {
-    const answer = answers.get(idOf(input)) ?? read(input)
-    answers.set(idOf(input), answer)
+    const answer = answers.get(toKey(input)) ?? read(input)
+    answers.set(toKey(input), answer)
     return answer
   }
 }

@@ -16,10 +16,10 @@ import {
   type Unsearched,
 } from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
-import { type BusRule, isQueueOf, readBusRules } from './listeners.js'
+import { type BusRule, hasQueue, readBusRules } from './listeners.js'
 import { type ConsumerRoute, type FoundConsumers, subscribedRoutes } from './routes.js'
 import type { ConsumerConstruct } from './stack-constructs.js'
-import { queueInStack } from './stack-consumers.js'
+import { findQueueInStack } from './stack-consumers.js'
 import { findUnconnected } from './unconnected-consumers.js'
 
 export interface FoundRoute extends ConsumerRoute {
@@ -64,7 +64,7 @@ export async function findConsumers(
     options,
   )
   const inStacks = await findUnconnected(deployment, stacks, { routes: connected, unread })
-  const unconnected = inStacks.routes.filter(({ queueArn }) => !isQueueOf(connected, queueArn))
+  const unconnected = inStacks.routes.filter(({ queueArn }) => !hasQueue(connected, queueArn))
 
   // Every grant can list the outbox's own stack, so a call that fails there makes the result incomplete.
   const failures = [...unsearched, ...inStacks.unsearched]
@@ -91,7 +91,7 @@ async function findSharedConsumers(
 ): Promise<ConsumerRoute[]> {
   const otherQueues = rules
     .flatMap(({ targets = [] }) => targets.map(({ Arn }) => Arn))
-    .filter((arn) => arn?.split(':')[2] === 'sqs' && !isQueueOf(subscribed, arn))
+    .filter((arn) => arn?.split(':')[2] === 'sqs' && !hasQueue(subscribed, arn))
   // A shared bus can have many consumers of other sources, so they are read only if a queue is unexplained.
   if (otherQueues.length === 0) return []
   const { routes } = await subscribedRoutes(deployment, null)
@@ -142,8 +142,8 @@ export async function namedConsumer(
   const { consumerStack, toQueue } = options
   const queueArn =
     consumerStack === undefined
-      ? await queueOfRoute(deployment, name, options)
-      : await queueInStack(deployment, consumerStack, name, toQueue)
+      ? await findQueueByRoute(deployment, name, options)
+      : await findQueueInStack(deployment, consumerStack, name, toQueue)
   return deployment.consumer({ name, queueArn })
 }
 
@@ -163,11 +163,11 @@ export async function namedQueue(
   const { clients, outbox } = deployment
   const { consumerStack, toQueue } = options
   const inStack = async (stack: string): Promise<Located> => ({
-    arn: await queueInStack(deployment, stack, name, toQueue),
+    arn: await findQueueInStack(deployment, stack, name, toQueue),
     stack,
   })
   const onBus = async (): Promise<Located> => ({
-    arn: await queueOfRoute(deployment, name, options, toQueue),
+    arn: await findQueueByRoute(deployment, name, options, toQueue),
   })
   const locate = (): Promise<Located> => {
     if (consumerStack !== undefined) return inStack(consumerStack)
@@ -201,7 +201,7 @@ async function orElse<T>(first: Promise<T>, second: () => Promise<T>): Promise<T
 }
 
 /** A consumer that subscribes to the outbox's source comes before any other with its name. */
-async function queueOfRoute(
+async function findQueueByRoute(
   deployment: Deployment,
   name: string,
   options: ConsumerOptions,

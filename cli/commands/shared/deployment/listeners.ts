@@ -14,7 +14,7 @@ import { queueAttributes, queueUrl } from '../aws/queues.js'
 import type { Deployment } from './deployment.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, subscribersOnBus } from './routes.js'
 
-interface RuleFacts {
+interface RuleSummary {
   readonly name: string
   readonly arn?: string
   readonly pattern: unknown
@@ -24,41 +24,44 @@ interface RuleFacts {
   readonly getsOurEvents: boolean
 }
 
-export interface BusRule extends RuleFacts {
-  /** Those that the user added. Undefined if the role may not list them. */
+export interface BusRule extends RuleSummary {
+  /** The targets that the user added. Undefined if the role may not list them. */
   readonly targets?: readonly Target[]
-  /** The error that says so. */
+  /** The error, if the role may not list the targets. */
   readonly denial?: unknown
 }
 
-/** It makes one call for each wanted rule. @throws the SDK's error */
+/** Reads the classic bus's rules, with one call for the targets of each wanted rule. @throws the SDK's error */
 export async function readBusRules(
   deployment: Deployment,
-  isWanted: (rule: RuleFacts) => boolean = () => true,
+  isWanted: (rule: RuleSummary) => boolean = () => true,
 ): Promise<BusRule[]> {
   const source = deployment.outbox.environment[ENVIRONMENT.source]
   const read = async (rule: Rule): Promise<BusRule[]> => {
-    const facts = factsOf(rule, source)
-    if (!isWanted(facts)) return []
+    const summary = summarizeRule(rule, source)
+    if (!isWanted(summary)) return []
     try {
       const targets = await deployment.targets(rule)
       return [
-        { ...facts, targets: targets.filter(({ Id }) => !facts.isOfConsumer || Id !== CONSUMER_TARGET_ID) },
+        {
+          ...summary,
+          targets: targets.filter(({ Id }) => !summary.isOfConsumer || Id !== CONSUMER_TARGET_ID),
+        },
       ]
     } catch (error) {
-      if (isNotFound(error)) return [{ ...facts, targets: [] }]
+      if (isNotFound(error)) return [{ ...summary, targets: [] }]
       if (!isDenied(error)) throw error
-      return [{ ...facts, denial: error }]
+      return [{ ...summary, denial: error }]
     }
   }
   const rules = (await deployment.rules()).filter(mayCarryEvents)
   return (await mapConcurrently(rules, read, { concurrency: CONCURRENT_CONSUMERS })).flat()
 }
 
-function factsOf(
+function summarizeRule(
   { Name = '', Arn, Description, EventPattern, State }: Rule,
   source: string | undefined,
-): RuleFacts {
+): RuleSummary {
   const pattern = parseJson(EventPattern)
   return {
     name: Name,
@@ -73,41 +76,41 @@ function factsOf(
 /** False for a schedule, for an outbox's heartbeat, and for the rule of an archive. */
 function mayCarryEvents({ Name, EventPattern, ManagedBy }: Rule): boolean {
   const pattern = parseJson(EventPattern)
-  const isOfArchive = ManagedBy !== undefined && Name?.startsWith('Events-Archive-') === true
-  return isPlainObject(pattern) && String(pattern['source']) !== HEARTBEAT.source && !isOfArchive
+  const isArchiveRule = ManagedBy !== undefined && Name?.startsWith('Events-Archive-') === true
+  return isPlainObject(pattern) && String(pattern['source']) !== HEARTBEAT.source && !isArchiveRule
 }
 
 /**
- * The rules that can send the outbox's events to something else than these consumers, with only those targets. A rule
+ * The rules that can send the outbox's events to something other than these consumers, with only those targets. A rule
  * whose targets cannot be listed is among them, unless it is a consumer's.
  *
  * @throws the SDK's error
  */
-export async function rulesBeside(
+export async function findOtherRules(
   deployment: Deployment,
   routes: readonly ConsumerRoute[],
 ): Promise<BusRule[]> {
   const rules = await readBusRules(deployment, ({ getsOurEvents }) => getsOurEvents)
   return rules
-    .map((rule) => ({ ...rule, targets: rule.targets?.filter(({ Arn }) => !isQueueOf(routes, Arn)) }))
+    .map((rule) => ({ ...rule, targets: rule.targets?.filter(({ Arn }) => !hasQueue(routes, Arn)) }))
     .filter(({ targets, isOfConsumer }) => (targets === undefined ? !isOfConsumer : targets.length > 0))
 }
 
 /** This account's subscribers on the outbox's bus whose target is none of these consumers. @throws the SDK's error */
-export async function subscribersBeside(
+export async function findOtherSubscribers(
   deployment: Deployment,
   routes: readonly ConsumerRoute[],
 ): Promise<Subscriber[]> {
-  return (await subscribersOnBus(deployment)).filter(({ targetArn }) => !isQueueOf(routes, targetArn))
+  return (await subscribersOnBus(deployment)).filter(({ targetArn }) => !hasQueue(routes, targetArn))
 }
 
-export function isQueueOf(routes: readonly ConsumerRoute[], arn: string | undefined): boolean {
+export function hasQueue(routes: readonly ConsumerRoute[], arn: string | undefined): boolean {
   return routes.some(({ queueArn }) => queueArn === arn)
 }
 
 /** A consumer's route, with every rule that fills its queue. */
 export interface FullRoute extends ConsumerRoute {
-  /** The patterns whose events may arrive without their source. One that is not known is undefined. */
+  /** The patterns whose events may arrive without their source. A pattern that is not known is undefined. */
   readonly unsourced: readonly unknown[]
 }
 
@@ -116,23 +119,26 @@ export async function withOtherRules(deployment: Deployment, route: ConsumerRout
   const { clients } = deployment
   const rules = await readBusRules(deployment)
   const allowed = await queueAttributes(clients, queueUrl(clients, route.queueArn)).then(
-    (attributes) => sendersInPolicy(attributes?.['Policy']),
+    (attributes) => parseAllowedSenders(attributes?.['Policy']),
     () => [UNKNOWN_SENDER],
   )
-  const toQueue = ({ targets = [] }: BusRule): Target[] => targets.filter(({ Arn }) => Arn === route.queueArn)
-  const listed = rules.filter((rule) => toQueue(rule).length > 0)
+  const findQueueTargets = ({ targets = [] }: BusRule): Target[] =>
+    targets.filter(({ Arn }) => Arn === route.queueArn)
+  const listed = rules.filter((rule) => findQueueTargets(rule).length > 0)
   const unlisted = rules.filter(({ arn = '', targets }) => targets === undefined && allowed.includes(arn))
-  const cutting = listed.filter((rule) =>
-    toQueue(rule).some(({ Input, InputPath, InputTransformer }) => Input ?? InputPath ?? InputTransformer),
+  const transforming = listed.filter((rule) =>
+    findQueueTargets(rule).some(
+      ({ Input, InputPath, InputTransformer }) => Input ?? InputPath ?? InputTransformer,
+    ),
   )
   const elsewhere = allowed.filter((arn) => !rules.some((rule) => rule.arn === arn)).map(() => undefined)
-  const patternsOf = (some: readonly BusRule[]): unknown[] => some.map(({ pattern }) => pattern)
-  const others = [...patternsOf([...cutting, ...unlisted]), ...elsewhere]
+  const toPatterns = (some: readonly BusRule[]): unknown[] => some.map(({ pattern }) => pattern)
+  const others = [...toPatterns([...transforming, ...unlisted]), ...elsewhere]
   // The construct passes the whole event, except to a FIFO queue.
   const losesSources = route.queueArn.endsWith('.fifo') || others.length > 0
   return {
     ...route,
-    patterns: [...route.patterns, ...patternsOf([...listed, ...unlisted])],
+    patterns: [...route.patterns, ...toPatterns([...listed, ...unlisted])],
     unsourced: losesSources ? [...route.patterns, ...others] : [],
   }
 }
@@ -141,7 +147,7 @@ const RULE_ARN = /(?<=")arn:[\w-]+:events:[\w-]+:\d+:rule\/[^"*?]+(?=")/g
 const UNKNOWN_SENDER = '*'
 
 /** The ARNs of the allowed rules. For a queue with a key, the CDK's target allows every rule and names none. */
-function sendersInPolicy(text: string | undefined): string[] {
+function parseAllowedSenders(text: string | undefined): string[] {
   const policy = parseJson(text)
   return [isPlainObject(policy) ? policy['Statement'] : []]
     .flat()

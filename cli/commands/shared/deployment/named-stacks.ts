@@ -3,12 +3,12 @@
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import type { StackHistories } from './stack-histories.js'
-import { nameOf } from './stack-history.js'
+import { parseStackName } from './stack-history.js'
 
 type Outbox = Pick<OutboxResources, 'environment' | 'stack'>
 
 /** The other stacks of the outbox's app that have a consumer. `unnamed` counts those whose names did not fit. */
-export function namedStacks({ environment }: Outbox): { names: string[]; unnamed: number } {
+export function parseNamedStacks({ environment }: Outbox): { names: string[]; unnamed: number } {
   const entries = environment[ENVIRONMENT.consumerStacks]?.split(',') ?? []
   const count = entries.find((entry) => entry.startsWith('+'))
   return { names: entries.filter((entry) => entry !== count), unnamed: Number(count ?? 0) }
@@ -19,10 +19,10 @@ export function unfoundStacks(
   outbox: Outbox,
   stacks: Pick<StackHistories, 'histories' | 'isWithin'>,
 ): number {
-  const { names, unnamed } = namedStacks(outbox)
+  const { names, unnamed } = parseNamedStacks(outbox)
   const read = stacks.histories.map(({ name }) => name)
   const others = read
     .filter((name) => !read.some((outer) => outer !== name && stacks.isWithin(name, outer)))
-    .filter((name) => !names.includes(name) && !stacks.isWithin(nameOf(outbox.stack ?? ''), name))
+    .filter((name) => !names.includes(name) && !stacks.isWithin(parseStackName(outbox.stack ?? ''), name))
   return Math.max(0, unnamed - others.length)
 }

@@ -1,5 +1,5 @@
-// Finds consumers through the bus, which knows them all, whatever their stack. Every release has given a consumer's
-// rule or subscriber the same description.
+// Finds consumers through the bus, whatever their stack. A route is what sends a consumer its events: a rule on a classic
+// bus, or a subscriber on a custom bus. Its description names the consumer, in the same words in every release.
 
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
@@ -35,7 +35,7 @@ export interface FoundConsumers<Route = ConsumerRoute> {
   readonly unread: readonly UnreadRoute[]
 }
 
-type Found = ConsumerRoute | UnreadRoute
+type RouteResult = ConsumerRoute | UnreadRoute
 
 export const CONCURRENT_CONSUMERS = 5
 
@@ -50,9 +50,10 @@ export async function subscribedRoutes(
   source: string | null = deployment.outbox.environment[ENVIRONMENT.source] ?? null,
 ): Promise<FoundConsumers> {
   requireResource(deployment.outbox, 'eventBusArn')
-  const found = [...(await byRules(deployment, source)), ...(await bySubscribers(deployment, source))].sort(
-    (a, b) => a.name.localeCompare(b.name),
-  )
+  const found = [
+    ...(await findByRules(deployment, source)),
+    ...(await findBySubscribers(deployment, source)),
+  ].sort((a, b) => a.name.localeCompare(b.name))
   const byQueue = groupBy(
     found.filter((one) => 'queueArn' in one),
     ({ queueArn }) => queueArn,
@@ -68,17 +69,17 @@ export async function subscribedRoutes(
   }
 }
 
-async function byRules(deployment: Deployment, source: string | null): Promise<Found[]> {
+async function findByRules(deployment: Deployment, source: string | null): Promise<RouteResult[]> {
   const found = await mapConcurrently(
     await deployment.rules(),
-    async (rule): Promise<Found[]> => {
+    async (rule): Promise<RouteResult[]> => {
       const name = consumerIn(rule.Description)
       if (name === undefined || !mayMatch(rule.EventPattern, 'source', source)) return []
       try {
         const targets = await deployment.targets(rule)
         const target = targets.find(({ Id }) => Id === CONSUMER_TARGET_ID)
         if (target?.Arn === undefined) return []
-        return [route(name, target.Arn, target.DeadLetterConfig?.Arn, parseJson(rule.EventPattern))]
+        return [createRoute(name, target.Arn, target.DeadLetterConfig?.Arn, parseJson(rule.EventPattern))]
       } catch (error) {
         return [{ name, id: rule.Name, error }]
       }
@@ -96,16 +97,18 @@ export async function subscribersOnBus({ outbox, accountSubscribers }: Deploymen
     : (await accountSubscribers()).filter(({ eventBusArn }) => eventBusArn === custom)
 }
 
-async function bySubscribers(deployment: Deployment, source: string | null): Promise<Found[]> {
+async function findBySubscribers(deployment: Deployment, source: string | null): Promise<RouteResult[]> {
   const found = await mapConcurrently(
     (await subscribersOnBus(deployment)).filter(({ targetArn }) => targetArn.split(':')[2] === 'sqs'),
-    async (subscriber): Promise<Found[]> => {
+    async (subscriber): Promise<RouteResult[]> => {
       try {
         const { description, systemFilter, dataFilter, undeliveredArn } =
           await deployment.subscriberDetails(subscriber)
         const name = consumerIn(description)
         if (name === undefined || !mayMatch(systemFilter, 'aws:Source', source)) return []
-        return [route(name, subscriber.targetArn, undeliveredArn, asRulePattern(systemFilter, dataFilter))]
+        return [
+          createRoute(name, subscriber.targetArn, undeliveredArn, asRulePattern(systemFilter, dataFilter)),
+        ]
       } catch (error) {
         return [{ name: subscriber.name, id: subscriber.arn, error }]
       }
@@ -115,7 +118,7 @@ async function bySubscribers(deployment: Deployment, source: string | null): Pro
   return found.flat()
 }
 
-function route(
+function createRoute(
   name: string,
   queueArn: string,
   undeliveredArn: string | undefined,

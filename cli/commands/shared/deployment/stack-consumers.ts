@@ -17,8 +17,8 @@ import { CONCURRENT_CONSUMERS, subscribedRoutes } from './routes.js'
 import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
 
 /**
- * The ARN of the queue that a consumer's rule fills. It finds the function by the consumer name in its environment, then
- * uses the stack's mappings, because Lambda does not list an alias's mappings with the function.
+ * The ARN of the queue that a consumer's rule fills. The function has the consumer's name in its environment. Its queue
+ * comes from the stack's mappings, because Lambda does not list an alias's mappings with the function.
  *
  * A function can read several queues. A consumer that holds messages has the right one in its environment. For any
  * other, the user must choose.
@@ -26,7 +26,7 @@ import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
  * @throws CliError when there is no such consumer, or the consumer or queue is ambiguous
  * @throws the SDK's error
  */
-export async function queueInStack(
+export async function findQueueInStack(
   deployment: Deployment,
   stack: string,
   name: string,
@@ -44,7 +44,7 @@ export async function queueInStack(
     throw new CliError(
       `Stack ${stack} has two consumers named ${name}: give one of them another \`consumerName\``,
     )
-  const arns = fn.mayLackMapping ? await listedQueues(deployment.clients, fn) : fn.queueArns
+  const arns = fn.mayLackMapping ? await listMappedQueues(deployment.clients, fn) : fn.queueArns
   const wanted = requested ?? fn.ownQueueUrl
   const [arn, another] =
     wanted === undefined ? arns : arns.filter((each) => queueName(each) === queueName(wanted))
@@ -79,7 +79,7 @@ function isRouted(deployment: Deployment, name: string, queueArn: string): Promi
 }
 
 /** Adds the queues of mappings that were created by hand. */
-async function listedQueues(
+async function listMappedQueues(
   clients: AwsClients,
   { functionArn, queueArns }: StackConsumer,
 ): Promise<string[]> {
@@ -102,8 +102,8 @@ interface StackConsumer {
 }
 
 /**
- * The consumers to choose from. A stack's own come before those of its nested stacks. Only if no function that reads a
- * queue has the name does it read the others.
+ * The consumers to choose from. The search stops at the first group that has the name: the stack's functions that read a
+ * queue, then those of its nested stacks, then all of the stack's functions.
  */
 async function searchConsumers(
   deployment: Deployment,
@@ -111,18 +111,19 @@ async function searchConsumers(
   name: string,
 ): Promise<StackConsumer[]> {
   const { clients, outbox } = deployment
-  const isNotRelays: ResourceTest = ({ PhysicalResourceId }) => PhysicalResourceId !== outbox.relayMappingId
+  const isNotRelayMapping: ResourceTest = ({ PhysicalResourceId }) =>
+    PhysicalResourceId !== outbox.relayMappingId
   const isNamed = ({ consumer }: StackConsumer): boolean => consumer === name
   const root = await deployment.stack(stack)
-  const own = await findQueueReaders(clients, root, isNotRelays)
+  const own = await findQueueReaders(clients, root, isNotRelayMapping)
   if (own.some(isNamed)) return own
   const nested: StackConsumer[] = []
   for (const one of (await root.nested()).stacks)
-    nested.push(...(await findQueueReaders(clients, one, isNotRelays)))
+    nested.push(...(await findQueueReaders(clients, one, isNotRelayMapping)))
   if (nested.some(isNamed)) return nested
   const functions = await root.functions()
   root.assertReadable()
-  return [...functions.flatMap((fn) => consumerOf(fn, [], true)), ...nested]
+  return [...functions.flatMap((fn) => toConsumer(fn, [], true)), ...nested]
 }
 
 const MAPPING = 'AWS::Lambda::EventSourceMapping'
@@ -134,7 +135,7 @@ export async function findQueueReaders(
   isWanted?: ResourceTest,
 ): Promise<StackConsumer[]> {
   const ids = stack.physicalIds(MAPPING, isWanted)
-  const { readable, isOneGone } = await mappingsOf(clients, ids)
+  const { readable, isAnyGone } = await readMappings(clients, ids)
   const mappings = readable.filter(({ sourceArn }) => sourceArn.split(':')[2] === 'sqs')
   const names = new Set(mappings.map(({ functionArn }) => functionArn.split(':')[6]))
   const functions = await stack.functions(({ PhysicalResourceId }) => names.has(PhysicalResourceId))
@@ -143,13 +144,15 @@ export async function findQueueReaders(
   )
   return functions.flatMap((fn) => {
     // An alias or a version comes after the function's name.
-    const its = mappings.filter(({ functionArn }) => `${functionArn}:`.startsWith(`${fn.FunctionArn}:`))
-    const queueArns = its.map(({ sourceArn }) => sourceArn)
-    return consumerOf(fn, queueArns, isOneGone && !its.some(({ id }) => ownIds.includes(id)))
+    const ownMappings = mappings.filter(({ functionArn }) =>
+      `${functionArn}:`.startsWith(`${fn.FunctionArn}:`),
+    )
+    const queueArns = ownMappings.map(({ sourceArn }) => sourceArn)
+    return toConsumer(fn, queueArns, isAnyGone && !ownMappings.some(({ id }) => ownIds.includes(id)))
   })
 }
 
-function consumerOf(
+function toConsumer(
   fn: FunctionConfiguration,
   queueArns: readonly string[],
   mayLackMapping: boolean,
@@ -161,14 +164,14 @@ function consumerOf(
     : [{ consumer, ownQueueUrl, queueArns, functionArn: fn.FunctionArn, mayLackMapping }]
 }
 
-async function mappingsOf(
+async function readMappings(
   clients: AwsClients,
   ids: readonly string[],
 ): Promise<{
   readonly readable: { readonly id: string; readonly functionArn: string; readonly sourceArn: string }[]
-  readonly isOneGone: boolean
+  readonly isAnyGone: boolean
 }> {
-  let isOneGone = false
+  let isAnyGone = false
   const found = await mapConcurrently(
     ids,
     async (UUID) => {
@@ -178,7 +181,7 @@ async function mappingsOf(
         )
         return { id: UUID, functionArn: FunctionArn, sourceArn: EventSourceArn }
       } catch (error) {
-        isOneGone ||= isMappingGone(error)
+        isAnyGone ||= isMappingGone(error)
         // Replaying to this consumer does not require access to the rest of the stack.
         if (isDenied(error) || isNotFound(error)) return undefined
         throw error
@@ -186,5 +189,5 @@ async function mappingsOf(
     },
     { concurrency: CONCURRENT_CONSUMERS },
   )
-  return { readable: found.filter((mapping) => mapping !== undefined), isOneGone }
+  return { readable: found.filter((mapping) => mapping !== undefined), isAnyGone }
 }

@@ -1,9 +1,9 @@
 import { isDenied } from '../../errors.js'
 import { busName } from '../aws/outbox-buses.js'
 import type { Deployment } from './deployment.js'
-import { NESTED_STACK, nameOf, type Reach, readHistory, type StackHistory } from './stack-history.js'
+import { NESTED_STACK, parseStackName, type Reach, readHistory, type StackHistory } from './stack-history.js'
 
-/** The histories that were read so far. It reads one stack at a time, because CloudFormation throttles early. */
+/** Collects the histories of stacks. Reads one stack at a time, because CloudFormation throttles early. */
 export class StackHistories {
   readonly histories: StackHistory[] = []
   /** By the stack's name. A stack is tried once, so every caller gets the same error. */
@@ -16,41 +16,43 @@ export class StackHistories {
     this.#reach = reach
   }
 
-  /** Also reads the stacks above and below it, as far as the role may. @throws the SDK's error */
+  /** Reads a stack, its parents and its nested stacks, as far as the role may. @throws the SDK's error */
   async read(stack: string): Promise<void> {
-    if (this.histories.some(({ name }) => name === nameOf(stack))) return
-    if (this.#failures.has(nameOf(stack))) throw this.#failures.get(nameOf(stack))
+    if (this.histories.some(({ name }) => name === parseStackName(stack))) return
+    if (this.#failures.has(parseStackName(stack))) throw this.#failures.get(parseStackName(stack))
     const history = await readHistory(this.#deployment.clients, stack, this.#reach).catch(
       (error: unknown) => {
-        this.#failures.set(nameOf(stack), error)
+        this.#failures.set(parseStackName(stack), error)
         throw error
       },
     )
     this.histories.push(history)
     for (const { type, physicalId } of history.resources)
       if (type === NESTED_STACK && physicalId) await this.read(physicalId).catch(ignoreDenial)
-    if (history.id !== undefined) await this.readOwnerOf(history.id).catch(ignoreDenial)
+    if (history.id !== undefined) await this.readOwningStack(history.id).catch(ignoreDenial)
   }
 
   /** Reads the stack that has this resource, if there is one. @throws the SDK's error */
-  async readOwnerOf(physicalId: string): Promise<void> {
+  async readOwningStack(physicalId: string): Promise<void> {
     if (this.has(physicalId)) return
     const stackId = await this.#deployment.owningStack(physicalId)
-    if (stackId !== undefined) await this.read(nameOf(stackId))
+    if (stackId !== undefined) await this.read(parseStackName(stackId))
   }
 
+  /** Whether a stack that was read has the resource with this physical ID. */
   has(id: string): boolean {
     return this.histories.some(({ resources }) =>
-      resources.some(({ physicalId }) => plainId(physicalId) === id),
+      resources.some(({ physicalId }) => normalizePhysicalId(physicalId) === id),
     )
   }
 
+  /** Whether `stack` is `outer`, or is nested in it at any depth. */
   isWithin(stack: string, outer: string): boolean {
     const { resources = [] } = this.histories.find(({ name }) => name === outer) ?? {}
     return (
       stack === outer ||
       resources.some(
-        ({ type, physicalId }) => type === NESTED_STACK && this.isWithin(stack, nameOf(physicalId)),
+        ({ type, physicalId }) => type === NESTED_STACK && this.isWithin(stack, parseStackName(physicalId)),
       )
     )
   }
@@ -61,6 +63,6 @@ function ignoreDenial(error: unknown): void {
 }
 
 /** A rule's ID begins with its bus as the template gave it, which can be an ARN. */
-export function plainId(physicalId: string): string {
+export function normalizePhysicalId(physicalId: string): string {
   return busName(physicalId).replace(/^default\|/, '')
 }

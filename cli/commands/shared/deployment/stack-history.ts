@@ -1,4 +1,9 @@
-// A stack's events are the only record of what it had before its last deployment.
+// A stack's events are the only record of what it had before its last deployment. This file reads the events, newest
+// first, and groups the changes to resources by deployment.
+//
+// A stack can have years of events, so `reach` limits the pages. Within that limit, reading continues while the events
+// are recent. In a stack with an outbox or a consumer, it also covers `USUAL_PAGES`, and the state before each recent
+// update of a function. `cutAt` tells the caller that older events were left unread.
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_DescribeStackEvents.html
 
 import { DescribeStackEventsCommand, type StackEvent } from '@aws-sdk/client-cloudformation'
@@ -8,7 +13,7 @@ import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import type { AwsClients } from '../aws/clients.js'
 import { StackContents } from '../aws/stack-contents.js'
-import { type DeployedRoute, deployedRoute, RULE, SUBSCRIBER } from './deployed-route.js'
+import { type DeployedRoute, parseDeployedRoute, RULE, SUBSCRIBER } from './deployed-route.js'
 
 export interface Resource {
   readonly logicalId: string
@@ -19,9 +24,9 @@ export interface Resource {
 /** One deployment of a stack, including its rollback. Times are milliseconds since the epoch. */
 export interface StackDeployment {
   readonly startedAt: number
-  /** Absent while it runs. */
+  /** Absent while the deployment runs. */
   readonly endedAt?: number
-  /** The last status that it gave the stack. */
+  /** The stack's last status during this deployment. */
   readonly status?: string
 }
 
@@ -80,29 +85,31 @@ export async function readHistory(
   )
   let resources: Resource[] | undefined
   let id: string | undefined
-  let [count, at] = [0, now]
+  let [pageCount, at] = [0, now]
   for await (const { StackEvents = [], NextToken } of pages) {
-    resources ??= await currentResources(clients, stack)
+    resources ??= await listCurrentResources(clients, stack)
     for (const event of StackEvents) {
       at = event.Timestamp?.getTime() ?? at
       id = event.StackId
       log.add(event, at)
     }
-    count += 1
+    pageCount += 1
     if (!NextToken || reach === 'all') continue
-    const isOurs = [...resources, ...changes].some(isMark)
-    const goesOn = now - at < RECENT || (isOurs && (count < USUAL_PAGES || lacksEarlierState(changes, now)))
-    if (!goesOn || count >= MAX_PAGES[reach])
+    const hasOutboxOrConsumer = [...resources, ...changes].some(marksOutboxOrConsumer)
+    const needsOlderEvents =
+      now - at < RECENT ||
+      (hasOutboxOrConsumer && (pageCount < USUAL_PAGES || lacksEarlierState(changes, now)))
+    if (!needsOlderEvents || pageCount >= MAX_PAGES[reach])
       return {
-        name: nameOf(stack),
+        name: parseStackName(stack),
         id,
         resources,
         changes,
         deployments,
-        cutAt: isOurs || goesOn ? at : undefined,
+        cutAt: hasOutboxOrConsumer || needsOlderEvents ? at : undefined,
       }
   }
-  return { name: nameOf(stack), id, resources: resources ?? [], changes, deployments }
+  return { name: parseStackName(stack), id, resources: resources ?? [], changes, deployments }
 }
 
 type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
@@ -113,7 +120,7 @@ class DeploymentLog {
   readonly deployments: StackDeployment[] = []
   #deployment: Draft<StackDeployment>
   /** Whether the stack's last event could be the deployment's first. */
-  #mayBeWhole = false
+  #hasSeenStart = false
 
   constructor(now: number) {
     this.#deployment = { startedAt: now }
@@ -121,7 +128,7 @@ class DeploymentLog {
 
   add(event: StackEvent, at: number): void {
     if (event.PhysicalResourceId === event.StackId) this.#addStatus(event.ResourceStatus ?? '', at)
-    else this.changes.push(...changeOf(event, at, this.#deployment))
+    else this.changes.push(...parseChange(event, at, this.#deployment))
     this.#deployment.startedAt = at
   }
 
@@ -131,8 +138,8 @@ class DeploymentLog {
    */
   #addStatus(status: string, at: number): void {
     const isStart = /^(CREATE|UPDATE|IMPORT|DELETE)_IN_PROGRESS$/.test(status)
-    if (this.#mayBeWhole && !isStart) this.#deployment = { startedAt: at }
-    this.#mayBeWhole = isStart
+    if (this.#hasSeenStart && !isStart) this.#deployment = { startedAt: at }
+    this.#hasSeenStart = isStart
     if (this.#deployment.status !== undefined) return
     const endedAt = status.endsWith('_IN_PROGRESS') ? undefined : at
     this.deployments.push(Object.assign(this.#deployment, { status, endedAt }))
@@ -140,11 +147,11 @@ class DeploymentLog {
 }
 
 /** A stack's ID contains its name. */
-export function nameOf(stack: string): string {
+export function parseStackName(stack: string): string {
   return stack.split('/')[1] ?? stack
 }
 
-function isMark({ logicalId }: Resource): boolean {
+function marksOutboxOrConsumer({ logicalId }: Resource): boolean {
   return OUTBOX_MARK.test(logicalId) || CONSUMER_MARK.test(logicalId)
 }
 
@@ -154,7 +161,7 @@ function lacksEarlierState(changes: readonly Change[], now: number): boolean {
   return [...oldest.values()].some(({ status, at }) => status !== 'CREATE_COMPLETE' && now - at < RECENT)
 }
 
-async function currentResources(clients: AwsClients, stack: string): Promise<Resource[]> {
+async function listCurrentResources(clients: AwsClients, stack: string): Promise<Resource[]> {
   const { resources } = await StackContents.list(clients, stack)
   return resources
     .filter(
@@ -167,18 +174,18 @@ async function currentResources(clients: AwsClients, stack: string): Promise<Res
     }))
 }
 
-function changeOf(event: StackEvent, at: number, deployment: StackDeployment): Change[] {
+function parseChange(event: StackEvent, at: number, deployment: StackDeployment): Change[] {
   const { LogicalResourceId = '', PhysicalResourceId, ResourceType: type = '', ResourceStatus = '' } = event
   if (!PhysicalResourceId || !/_(COMPLETE|SKIPPED)$/.test(ResourceStatus)) return []
   if (![FUNCTION, RULE, SUBSCRIBER].includes(type) && !KEPT_TYPES.test(type)) return []
-  const variables = type === FUNCTION ? ourVariables(event.ResourceProperties) : undefined
-  const route = deployedRoute(type, event.ResourceProperties)
+  const variables = type === FUNCTION ? parseOutboxVariables(event.ResourceProperties) : undefined
+  const route = parseDeployedRoute(type, event.ResourceProperties)
   const resource = { logicalId: LogicalResourceId, physicalId: PhysicalResourceId, type }
   return [{ ...resource, status: ResourceStatus, at, deployment, variables, route }]
 }
 
 /** The function's other variables may be secrets, so they are not kept. */
-function ourVariables(properties: string | undefined): Record<string, string> | undefined {
+function parseOutboxVariables(properties: string | undefined): Record<string, string> | undefined {
   const variables = ['Environment', 'Variables'].reduce<unknown>(
     (outer, name) => (isPlainObject(outer) ? outer[name] : undefined),
     parseJson(properties),

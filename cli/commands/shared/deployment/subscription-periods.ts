@@ -1,4 +1,9 @@
-// Goes through the stacks' deployments, to learn what each consumer was subscribed to after each of them.
+// Works out what each consumer was subscribed to after each deployment.
+//
+// A timeline has the resource changes of all stacks, oldest first. Applying them one deployment at a time, without those
+// that were rolled back, gives the resources that existed after each deployment. A consumer starts a new period whenever
+// its routes, its inbox or its handled types differ from the deployment before. A pattern is proven if its route was
+// enabled and on one of the outbox's buses. Any other pattern may or may not have delivered events.
 
 import { ENVIRONMENT, MIGRATION_BUS_VARIABLE } from '../../../../lib/environment.js'
 import { parseSubscribed } from '../../../../lib/subscribed-variable.js'
@@ -13,22 +18,22 @@ import type { Period, Subscription } from './expected-delivery.js'
 import {
   type Change,
   NESTED_STACK,
-  nameOf,
+  parseStackName,
   type StackDeployment,
   type StackHistory,
 } from './stack-history.js'
 
-/** Its `deployment` is the outermost stack's, because a writer in any of the nested stacks may go live first. */
-interface Step extends Change {
+/** `deployment` is the outermost stack's deployment, because a writer in any of the nested stacks may go live first. */
+interface TimelineChange extends Change {
   readonly stack: string
-  readonly isUndone: boolean
+  readonly wasRolledBack: boolean
 }
 
 export interface Timeline {
   /** Oldest first. */
-  readonly steps: readonly Step[]
-  /** The last step of each resource that exists today. */
-  readonly current: readonly Step[]
+  readonly changes: readonly TimelineChange[]
+  /** The last change of each resource that exists today. */
+  readonly current: readonly TimelineChange[]
   /** Every bus that the outbox has had. A consumer that was left on a former one still wants its events. */
   readonly buses: ReadonlySet<string>
   readonly sources: Subscription['sources']
@@ -42,23 +47,28 @@ export function timelineOf(
   histories: readonly StackHistory[],
   outbox: Pick<OutboxResources, 'sweeperFunctionName' | 'eventBusArn' | 'environment'>,
 ): Timeline {
-  const steps = histories
+  const changes = histories
     .flatMap(({ name: stack, changes }) =>
-      [...groupBy([...changes].reverse(), ({ deployment }) => deployment)].flatMap(([own, its]) => {
-        const deployment = outermost(histories, stack, own)
-        return its.map((change) => ({ ...change, stack, deployment, isUndone: isRolledBack(own) }))
+      [...groupBy([...changes].reverse(), ({ deployment }) => deployment)].flatMap(([own, ownChanges]) => {
+        const deployment = findOutermostDeployment(histories, stack, own)
+        return ownChanges.map((change) => ({
+          ...change,
+          stack,
+          deployment,
+          wasRolledBack: isRolledBack(own),
+        }))
       }),
     )
     .sort((a, b) => a.at - b.at)
-  const sweeps = steps.filter(
-    ({ physicalId, isUndone }) => physicalId === outbox.sweeperFunctionName && !isUndone,
+  const sweeperChanges = changes.filter(
+    ({ physicalId, wasRolledBack }) => physicalId === outbox.sweeperFunctionName && !wasRolledBack,
   )
   const buses = [
     outbox.eventBusArn,
     outbox.environment[MIGRATION_BUS_VARIABLE],
-    ...sweeps.map(({ variables }) => variables?.[ENVIRONMENT.eventBusArn]),
+    ...sweeperChanges.map(({ variables }) => variables?.[ENVIRONMENT.eventBusArn]),
   ]
-  const sources = sweeps
+  const sources = sweeperChanges
     .flatMap(({ variables, deployment }) => {
       const source = variables?.[ENVIRONMENT.source]
       return source === undefined ? [] : { from: deployment.startedAt, source }
@@ -67,82 +77,90 @@ export function timelineOf(
     .reverse()
   const source = outbox.environment[ENVIRONMENT.source]
   return {
-    steps,
-    current: applied(new Map(), steps),
+    changes,
+    current: applyChanges(new Map(), changes),
     buses: new Set(buses.flatMap((bus) => (bus ? busName(bus) : []))),
     sources: sources.length > 0 || source === undefined ? sources : [{ from: 0, source }],
   }
 }
 
-function outermost(histories: readonly StackHistory[], stack: string, own: StackDeployment): StackDeployment {
+function findOutermostDeployment(
+  histories: readonly StackHistory[],
+  stack: string,
+  own: StackDeployment,
+): StackDeployment {
   const parent = histories.find(({ resources }) =>
-    resources.some(({ type, physicalId }) => type === NESTED_STACK && nameOf(physicalId) === stack),
+    resources.some(({ type, physicalId }) => type === NESTED_STACK && parseStackName(physicalId) === stack),
   )
   const outer = parent?.deployments.find(({ startedAt }) => startedAt <= own.startedAt)
-  if (parent === undefined || outer === undefined || endOf(outer) < own.startedAt) return own
-  return outermost(histories, parent.name, outer)
+  if (parent === undefined || outer === undefined || getEndTime(outer) < own.startedAt) return own
+  return findOutermostDeployment(histories, parent.name, outer)
 }
 
 const isRolledBack = ({ status = '' }: StackDeployment): boolean => status.includes('ROLLBACK')
-const endOf = ({ endedAt }: StackDeployment): number => endedAt ?? Number.POSITIVE_INFINITY
-const isRemoval = ({ status }: Step): boolean => status.startsWith('DELETE_')
-const idOf = ({ stack, logicalId }: Step): string => `${stack} ${logicalId}`
+const getEndTime = ({ endedAt }: StackDeployment): number => endedAt ?? Number.POSITIVE_INFINITY
+const isRemoval = ({ status }: TimelineChange): boolean => status.startsWith('DELETE_')
+const getResourceKey = ({ stack, logicalId }: TimelineChange): string => `${stack} ${logicalId}`
 
 /** Updates the resources, and returns them. A replaced resource is deleted after its successor was created. */
-function applied(resources: Map<string, Step>, steps: readonly Step[]): Step[] {
-  for (const step of steps.filter(({ isUndone }) => !isUndone)) {
-    const last = resources.get(idOf(step))
-    const isReplaced = last?.deployment === step.deployment && last.physicalId !== step.physicalId
-    if (!isRemoval(step)) resources.set(idOf(step), step)
-    else if (!isReplaced) resources.delete(idOf(step))
+function applyChanges(
+  resources: Map<string, TimelineChange>,
+  changes: readonly TimelineChange[],
+): TimelineChange[] {
+  for (const change of changes.filter(({ wasRolledBack }) => !wasRolledBack)) {
+    const last = resources.get(getResourceKey(change))
+    const isReplaced = last?.deployment === change.deployment && last.physicalId !== change.physicalId
+    if (!isRemoval(change)) resources.set(getResourceKey(change), change)
+    else if (!isReplaced) resources.delete(getResourceKey(change))
   }
   return [...resources.values()]
 }
 
-const nameIn = ({ variables }: Step): string | undefined => variables?.[ENVIRONMENT.consumerName]
-const queueIn = ({ variables }: Step): string | undefined =>
+const getConsumerName = ({ variables }: TimelineChange): string | undefined =>
+  variables?.[ENVIRONMENT.consumerName]
+const getQueueArn = ({ variables }: TimelineChange): string | undefined =>
   variables?.[ENVIRONMENT.partialResponsesQueueArn] ?? variables?.[ENVIRONMENT.consumerQueueArn]
 
 /** The consumers that the stacks have today, of any outbox. */
-export function deployedConsumers({ current }: Timeline): DeployedConsumer[] {
-  const all = current.flatMap((step) => {
+export function listDeployedConsumers({ current }: Timeline): DeployedConsumer[] {
+  const all = current.flatMap((change) => {
     const [name, queueArn] = [
-      step.route?.consumer ?? nameIn(step),
-      step.route?.targets[0]?.arn ?? queueIn(step),
+      change.route?.consumer ?? getConsumerName(change),
+      change.route?.targets[0]?.arn ?? getQueueArn(change),
     ]
-    return name === undefined || queueArn === undefined ? [] : { name, queueArn, stack: step.stack }
+    return name === undefined || queueArn === undefined ? [] : { name, queueArn, stack: change.stack }
   })
   return [...new Map(all.map((one) => [one.queueArn, one])).values()]
 }
 
-/** Whether one of its routes is on a bus of the outbox, and takes one of its sources. */
+/** Whether one of the consumer's routes is on a bus of the outbox, and matches one of the outbox's sources. */
 export function listensToOutbox(
   { current, buses, sources }: Timeline,
   { queueArn }: ConsumerAddress,
 ): boolean {
-  return routesTo(current, queueArn).some(
+  return findRoutesTo(current, queueArn).some(
     ({ bus, pattern }) =>
       buses.has(bus) && sources.some(({ source }) => matchPatterns([pattern], { source }) !== 'no'),
   )
 }
 
-function routesTo(resources: readonly Step[], queueArn: string | undefined): DeployedRoute[] {
+function findRoutesTo(resources: readonly TimelineChange[], queueArn: string | undefined): DeployedRoute[] {
   return resources.flatMap(({ route }) =>
     route?.targets.some(({ arn }) => arn && arn === queueArn) ? route : [],
   )
 }
 
 /** The function of an early release does not name its queue. */
-function serves(step: Step, { name, queueArn, stack }: DeployedConsumer): boolean {
-  return queueIn(step) === undefined
-    ? nameIn(step) === name && step.stack === stack
-    : queueIn(step) === queueArn
+function isConsumerFunction(change: TimelineChange, { name, queueArn, stack }: DeployedConsumer): boolean {
+  return getQueueArn(change) === undefined
+    ? getConsumerName(change) === name && change.stack === stack
+    : getQueueArn(change) === queueArn
 }
 
 /**
  * @param since the start of the range that matters
- * @param undeployed the patterns of the live rules that fill its queue, and that none of the stacks has
- * @returns undefined if the events do not show its function and its route
+ * @param undeployed the patterns of the live rules that fill the consumer's queue, and that none of the stacks has
+ * @returns undefined if the events do not show the consumer's function and route
  */
 export function subscriptionOf(
   timeline: Timeline,
@@ -150,26 +168,11 @@ export function subscriptionOf(
   since: number,
   undeployed: readonly unknown[] = [],
 ): Subscription | undefined {
-  const { steps, current, sources } = timeline
-  const fn = current.find((step) => serves(step, consumer))
-  const routes = routesTo(current, consumer.queueArn)
+  const { current, sources } = timeline
+  const fn = current.find((change) => isConsumerFunction(change, consumer))
+  const routes = findRoutesTo(current, consumer.queueArn)
   if (fn === undefined || routes.length === 0) return undefined
-  const periods = periodsOf(timeline, consumer, fn, undeployed)
-  // Steps that were rolled back count here, because the function ran with their settings for a while.
-  const states = steps.filter(
-    (step) => !isRemoval(step) && (serves(step, consumer) || idOf(step) === idOf(fn)),
-  )
-  const sameInbox = states.slice(
-    states.findLastIndex((step) => !serves(step, consumer) || inboxIn(step) !== inboxIn(fn)) + 1,
-  )
-  const memories = sameInbox
-    .slice(
-      Math.max(
-        0,
-        sameInbox.findLastIndex(({ deployment }) => endOf(deployment) < since),
-      ),
-    )
-    .flatMap(({ variables }) => Number(variables?.[ENVIRONMENT.inboxTtlSeconds]) || [])
+  const periods = buildPeriods(timeline, consumer, fn, undeployed)
   const undelivered = routes.flatMap((route) => (route.consumer && route.targets[0]?.undeliveredArn) || [])
   return {
     ...consumer,
@@ -177,43 +180,78 @@ export function subscriptionOf(
     patterns: periods.slice(0, 1).flatMap((today) => [...today.patterns, ...today.unprovenPatterns]),
     periods,
     sources,
-    sameInboxSince: endOf((sameInbox[0] ?? states.at(-1) ?? fn).deployment),
-    functionDeployments: [...new Set(states.map(({ deployment }) => deployment))].reverse(),
-    shortestMemory: memories.length === 0 ? undefined : Math.min(...memories),
+    ...summarizeFunctionHistory(timeline, consumer, fn, since),
   }
 }
 
-function inboxIn(step: Step): string {
-  return `${nameIn(step)} ${step.variables?.[ENVIRONMENT.inboxTableName]}`
+/** When the consumer's function was deployed, since when it has had today's inbox, and that inbox's shortest TTL. */
+function summarizeFunctionHistory(
+  { changes }: Timeline,
+  consumer: DeployedConsumer,
+  fn: TimelineChange,
+  since: number,
+): Pick<Subscription, 'sameInboxSince' | 'functionDeployments' | 'shortestMemory'> {
+  // Changes that were rolled back count here, because the function ran with their settings for a while.
+  const states = changes.filter(
+    (change) =>
+      !isRemoval(change) &&
+      (isConsumerFunction(change, consumer) || getResourceKey(change) === getResourceKey(fn)),
+  )
+  const sameInbox = states.slice(
+    states.findLastIndex(
+      (change) => !isConsumerFunction(change, consumer) || getInboxKey(change) !== getInboxKey(fn),
+    ) + 1,
+  )
+  const ttls = sameInbox
+    .slice(
+      Math.max(
+        0,
+        sameInbox.findLastIndex(({ deployment }) => getEndTime(deployment) < since),
+      ),
+    )
+    .flatMap(({ variables }) => Number(variables?.[ENVIRONMENT.inboxTtlSeconds]) || [])
+  return {
+    sameInboxSince: getEndTime((sameInbox[0] ?? states.at(-1) ?? fn).deployment),
+    functionDeployments: [...new Set(states.map(({ deployment }) => deployment))].reverse(),
+    shortestMemory: ttls.length === 0 ? undefined : Math.min(...ttls),
+  }
+}
+
+function getInboxKey(change: TimelineChange): string {
+  return `${getConsumerName(change)} ${change.variables?.[ENVIRONMENT.inboxTableName]}`
 }
 
 /**
  * A change counts from the start of its deployment, because the same deployment's writer may go live first. A new
  * subscription counts from the end, because other code may have handled the events until then.
  */
-function periodsOf(
-  { steps, buses, current }: Timeline,
+function buildPeriods(
+  { changes, buses, current }: Timeline,
   consumer: DeployedConsumer,
-  today: Step,
+  currentFunction: TimelineChange,
   undeployed: readonly unknown[],
 ): Period[] {
   const periods: Period[] = []
-  const resources = new Map<string, Step>()
+  const resources = new Map<string, TimelineChange>()
   let last: string | undefined
-  for (const [deployment, its] of groupBy(steps, (step) => step.deployment)) {
+  for (const [deployment, ownChanges] of groupBy(changes, (change) => change.deployment)) {
     const before = [...resources.values()]
-    const all = applied(resources, its)
-    // Before a move it had the same name, and before a rename the same function.
+    const all = applyChanges(resources, ownChanges)
+    // A consumer that was moved had the same name. A consumer that was renamed had the same function.
     const fn =
-      all.find((step) => serves(step, consumer)) ??
-      all.find((step) => nameIn(step) === consumer.name || (nameIn(step) && idOf(step) === idOf(today)))
-    const queueArn = fn && (queueIn(fn) ?? consumer.queueArn)
-    const routes = routesTo(all, queueArn)
+      all.find((change) => isConsumerFunction(change, consumer)) ??
+      all.find(
+        (change) =>
+          getConsumerName(change) === consumer.name ||
+          (getConsumerName(change) && getResourceKey(change) === getResourceKey(currentFunction)),
+      )
+    const queueArn = fn && (getQueueArn(fn) ?? consumer.queueArn)
+    const routes = findRoutesTo(all, queueArn)
     const proven = routes.filter(({ isOn, bus }) => isOn && buses.has(bus))
     // A disabled rule stands in for one that the app only imports.
     const unproven = routes.filter((route) => proven.length === 0 || (route.isOn && !proven.includes(route)))
-    const declared = declaredBy(all, fn, queueArn)
-    const inbox = { name: fn && nameIn(fn), inboxTable: fn?.variables?.[ENVIRONMENT.inboxTableName] }
+    const declared = findDeclaringVariables(all, fn, queueArn)
+    const inbox = { name: fn && getConsumerName(fn), inboxTable: fn?.variables?.[ENVIRONMENT.inboxTableName] }
     const state = JSON.stringify([
       routes,
       inbox,
@@ -223,44 +261,52 @@ function periodsOf(
     last = state
     const isChange = (periods[0]?.patterns.length ?? 0) > 0 && proven.length > 0 && !isRolledBack(deployment)
     periods.unshift({
-      from: isChange ? deployment.startedAt : endOf(deployment),
+      from: isChange ? deployment.startedAt : getEndTime(deployment),
       patterns: proven.map(({ pattern }) => pattern),
       unprovenPatterns: [...unproven.map(({ pattern }) => pattern), ...(fn === undefined ? [] : undeployed)],
-      handles: handlesIn(declared),
+      handles: parseHandledTypes(declared),
       isDeploying: deployment.endedAt === undefined,
-      settledAt: endOf(deployment),
+      settledAt: getEndTime(deployment),
       ...inbox,
-      isHandedOver: handedOver(before, current),
+      isHandedOver: createHandoverTest(before, current),
     })
   }
   return periods
 }
 
-type Variables = NonNullable<Step['variables']>
+type Variables = NonNullable<TimelineChange['variables']>
 
 /** The handled types are in the function's variables, or in the keeper's if they don't fit. */
-function declaredBy(all: readonly Step[], fn: Step | undefined, queueArn: string | undefined): Variables[] {
+function findDeclaringVariables(
+  all: readonly TimelineChange[],
+  fn: TimelineChange | undefined,
+  queueArn: string | undefined,
+): Variables[] {
   const keeper =
     queueArn && all.find(({ variables }) => variables?.[ENVIRONMENT.keeperQueueName] === queueName(queueArn))
-  return [fn, keeper || undefined].map((step) => step?.variables ?? {})
+  return [fn, keeper || undefined].map((change) => change?.variables ?? {})
 }
 
-function handlesIn(declared: readonly Variables[]): Period['handles'] {
+function parseHandledTypes(declared: readonly Variables[]): Period['handles'] {
   return declared.map((variables) => parseSubscribed(variables).hasHandler).find(Boolean)
 }
 
-function handedOver(before: readonly Step[], current: readonly Step[]): Period['isHandedOver'] {
-  const [formerTargets, targets] = [targetsIn(before), targetsIn(current)]
+/** Tests whether an event used to go to a target that no longer gets it. That target may have handled the event. */
+function createHandoverTest(
+  before: readonly TimelineChange[],
+  current: readonly TimelineChange[],
+): Period['isHandedOver'] {
+  const [formerTargets, targets] = [createTargetFinder(before), createTargetFinder(current)]
   return (event) => formerTargets(event).some((arn) => !targets(event).includes(arn))
 }
 
 /** Returns a function that names the targets that may act on an event, including those of the app's own rules. */
-function targetsIn(all: readonly Step[]): (event: MatchedEvent) => string[] {
+function createTargetFinder(all: readonly TimelineChange[]): (event: MatchedEvent) => string[] {
   const routes = all.flatMap(({ route }) => (route?.isOn ? route : []))
-  const targets = routes.flatMap(({ pattern, targets: its }) =>
-    its.map(({ arn = '' }) => {
-      const fn = all.find((step) => queueIn(step) === arn)
-      return { arn, pattern, handles: fn && handlesIn(declaredBy(all, fn, arn)) }
+  const targets = routes.flatMap(({ pattern, targets: routeTargets }) =>
+    routeTargets.map(({ arn = '' }) => {
+      const fn = all.find((change) => getQueueArn(change) === arn)
+      return { arn, pattern, handles: fn && parseHandledTypes(findDeclaringVariables(all, fn, arn)) }
     }),
   )
   return (event) =>

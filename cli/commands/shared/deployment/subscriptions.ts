@@ -11,17 +11,17 @@ import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import { matchPatterns } from '../aws/pattern-match.js'
 import type { ConsumerAddress } from './consumer.js'
 import { isWorthReporting } from './consumer-stacks.js'
-import { asRulePattern, isSamePattern, withTypesOf } from './deployed-route.js'
+import { asRulePattern, copyLiveTypes, isSamePattern } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import type { Subscription } from './expected-delivery.js'
 import { type ConsumerSearch, findConsumers } from './find-consumers.js'
 import { unfoundStacks } from './named-stacks.js'
 import { type FoundConsumers, subscribersOnBus } from './routes.js'
-import { plainId, StackHistories } from './stack-histories.js'
-import { nameOf, type Reach, type StackHistory } from './stack-history.js'
+import { normalizePhysicalId, StackHistories } from './stack-histories.js'
+import { parseStackName, type Reach, type StackHistory } from './stack-history.js'
 import {
   type DeployedConsumer,
-  deployedConsumers,
+  listDeployedConsumers,
   listensToOutbox,
   subscriptionOf,
   type Timeline,
@@ -34,7 +34,7 @@ interface SubscriptionSearch {
   readonly since: number
   /** @default - all of the outbox's consumers */
   readonly consumer?: string
-  /** Another stack to search. With `consumer`, it must be there. */
+  /** Another stack to search. With `consumer`, that consumer must be in this stack. */
   readonly consumerStack?: string
   /** A rule that has never changed is only in the stack's oldest events. @default 'all' */
   readonly reach?: Reach['reach']
@@ -58,7 +58,7 @@ export interface FoundSubscriptions {
   }[]
   /** The stacks that were read. A consumer of another app is not found if it has lost its rule, and has no alarms. */
   readonly stacks: readonly string[]
-  /** How many of the app's stacks with a consumer the outbox had no room to name, and nothing else led to. */
+  /** The outbox has room for only so many stack names. This counts the other stacks, if no rule or alarm led to them. */
   readonly unfoundStacks: number
 }
 
@@ -83,29 +83,29 @@ export async function readSubscriptions(
   const unreadStacks =
     onlyStack !== undefined || isChosenConnected ? [] : await readSearchedStacks(stacks, live)
 
-  const routes = await liveRoutes(deployment, stacks)
+  const routes = await readLiveRoutes(deployment, stacks)
   const timeline = timelineOf(
-    stacks.histories.map((history) => withLiveTypes(history, routes)),
+    stacks.histories.map((history) => restorePatternTypes(history, routes)),
     deployment.outbox,
   )
-  const deployed = deployedConsumers(timeline).filter((one) =>
+  const deployed = listDeployedConsumers(timeline).filter((one) =>
     onlyStack === undefined
       ? listensToOutbox(timeline, one) || live.routes.some(({ queueArn }) => queueArn === one.queueArn)
-      : stacks.isWithin(one.stack, nameOf(onlyStack)),
+      : stacks.isWithin(one.stack, parseStackName(onlyStack)),
   )
   const undeployed = routes.filter(({ id }) => !stacks.has(id))
   const subscriptions = buildSubscriptions(timeline, deployed.filter(isChosen), undeployed, since)
 
   const known = onlyStack === undefined ? [...deployed, ...live.routes, ...live.unread] : deployed
   const unread = listUnreadConsumers(known.filter(isChosen), subscriptions, errors)
-  if (consumer !== undefined) assertOne(consumer, subscriptions.length + unread.length, namesOf(known))
+  if (consumer !== undefined) assertOne(consumer, subscriptions.length + unread.length, listNames(known))
   const unreported = unreadStacks.filter(
     (stack) => !unread.some(({ error }) => error.cause === stack.error.cause),
   )
   return {
     subscriptions,
     unread: consumer === undefined ? [...unread, ...unreported] : unread,
-    edited: editedRoutes(timeline, subscriptions, routes),
+    edited: findEditedRoutes(timeline, subscriptions, routes),
     stacks: stacks.histories.map(({ name }) => name),
     unfoundStacks: consumer === undefined ? unfoundStacks(deployment.outbox, stacks) : 0,
   }
@@ -124,7 +124,7 @@ async function readRequiredStacks(
   const stacks = new StackHistories(deployment, { now, reach })
   for (const stack of [outbox.stack, consumerStack ?? outbox.stack])
     await stacks.read(stack).catch((error: unknown) => {
-      throw unreadable(`stack ${stack}`, error)
+      throw explainUnreadable(`stack ${stack}`, error)
     })
   return stacks
 }
@@ -140,12 +140,12 @@ async function readConsumerStacks(
   live: FoundConsumers,
   isChosen: (consumer: { name: string }) => boolean,
 ): Promise<ReadonlyMap<string | undefined, unknown>> {
-  const routes = await liveRoutes(deployment, stacks)
+  const routes = await readLiveRoutes(deployment, stacks)
   const errors = new Map<string | undefined, unknown>(live.unread.map(({ name, error }) => [name, error]))
   for (const { id, name, queueArns } of routes) {
     const fillsChosen = live.routes.some((one) => isChosen(one) && queueArns.includes(one.queueArn))
     if (fillsChosen || (name !== undefined && isChosen({ name })))
-      await stacks.readOwnerOf(id).catch((error: unknown) => errors.set(name, error))
+      await stacks.readOwningStack(id).catch((error: unknown) => errors.set(name, error))
   }
   // A rule that was created again by hand is in no stack, but its consumer's function is.
   for (const route of live.routes.filter(isChosen)) {
@@ -155,7 +155,7 @@ async function readConsumerStacks(
       continue
     await deployment
       .consumer(route)
-      .then(({ functionName = '' }) => stacks.readOwnerOf(functionName))
+      .then(({ functionName = '' }) => stacks.readOwningStack(functionName))
       .catch((error: unknown) => errors.set(route.name, errors.get(route.name) ?? error))
   }
   return errors
@@ -175,7 +175,7 @@ async function readSearchedStacks(
   for (const { place, stack, error } of unsearched)
     if (stack === undefined) errors.set(place, error)
     else await histories.read(stack).catch((cause: unknown) => errors.set(place, cause))
-  return [...errors].map(([name, error]) => ({ name, error: unreadable(name, error) }))
+  return [...errors].map(([name, error]) => ({ name, error: explainUnreadable(name, error) }))
 }
 
 /** @param undeployed the live rules and subscribers that none of the stacks has */
@@ -205,25 +205,25 @@ function listUnreadConsumers(
     ({ name, queueArn }) =>
       !subscriptions.some((one) => (queueArn ? one.queueArn === queueArn : one.name === name)),
   )
-  return namesOf(lacking).map((name) => ({ name, error: unreadable(name, errors.get(name)) }))
+  return listNames(lacking).map((name) => ({ name, error: explainUnreadable(name, errors.get(name)) }))
 }
 
-function withLiveTypes(history: StackHistory, live: readonly LiveRoute[]): StackHistory {
+function restorePatternTypes(history: StackHistory, live: readonly LiveRoute[]): StackHistory {
   const patterns = new Map(live.map(({ id, pattern }) => [id, pattern]))
   const changes = history.changes.map((change) => ({
     ...change,
-    route: change.route && withTypesOf(patterns.get(plainId(change.physicalId)), change.route),
+    route: change.route && copyLiveTypes(patterns.get(normalizePhysicalId(change.physicalId)), change.route),
   }))
   return { ...history, changes }
 }
 
-function editedRoutes(
+function findEditedRoutes(
   { current }: Timeline,
   consumers: readonly ConsumerAddress[],
   live: readonly LiveRoute[],
 ): FoundSubscriptions['edited'] {
   return current.flatMap(({ physicalId, stack, route }) => {
-    const id = plainId(physicalId)
+    const id = normalizePhysicalId(physicalId)
     const pattern = live.find((one) => one.id === id)?.pattern
     if (!route?.isOn || pattern === undefined || isSamePattern(route.pattern, pattern)) return []
     const served = consumers.filter(({ queueArn }) => route.targets.some(({ arn }) => arn === queueArn))
@@ -231,7 +231,7 @@ function editedRoutes(
   })
 }
 
-function namesOf(consumers: readonly { readonly name: string }[]): string[] {
+function listNames(consumers: readonly { readonly name: string }[]): string[] {
   return [...new Set(consumers.map(({ name }) => name))].sort()
 }
 
@@ -244,7 +244,7 @@ function assertOne(name: string, count: number, names: readonly string[]): void 
     )
 }
 
-function unreadable(what: string, error: unknown): CliError {
+function explainUnreadable(what: string, error: unknown): CliError {
   const about = `Cannot read the deployments of ${what}`
   if (error === undefined)
     return new CliError(
@@ -257,12 +257,12 @@ function unreadable(what: string, error: unknown): CliError {
 }
 
 interface LiveRoute {
-  /** The physical ID that a stack has for it. */
+  /** The route's physical ID, as a stack lists it. */
   readonly id: string
-  /** Its consumer's name. One of the app's own has none. */
+  /** The consumer's name. Absent for the app's own rule or subscriber. */
   readonly name?: string
   readonly pattern: unknown
-  /** Empty while it is off. */
+  /** Empty while the rule is disabled. */
   readonly queueArns: readonly unknown[]
 }
 
@@ -270,9 +270,9 @@ interface LiveRoute {
  * The rules and subscribers that can lead to a consumer's stack. On the outbox's own bus, that includes those of another
  * source, which may be a manual change. `findConsumers` reports the ones that cannot be read.
  */
-async function liveRoutes(deployment: Deployment, stacks: StackHistories): Promise<LiveRoute[]> {
+async function readLiveRoutes(deployment: Deployment, stacks: StackHistories): Promise<LiveRoute[]> {
   const { sources } = timelineOf(stacks.histories, deployment.outbox)
-  const matters = (id: string, bus: string, pattern: unknown): boolean =>
+  const isRelevant = (id: string, bus: string, pattern: unknown): boolean =>
     stacks.has(id) ||
     stacks.has(bus) ||
     sources.some(({ source }) => matchPatterns([pattern], { source }) !== 'no')
@@ -280,8 +280,8 @@ async function liveRoutes(deployment: Deployment, stacks: StackHistories): Promi
   const routes: LiveRoute[] = []
   for (const rule of await deployment.rules()) {
     const pattern = parseJson(rule.EventPattern)
-    const id = plainId(`${bus}|${rule.Name}`)
-    if (pattern === undefined || !matters(id, bus, pattern)) continue
+    const id = normalizePhysicalId(`${bus}|${rule.Name}`)
+    if (pattern === undefined || !isRelevant(id, bus, pattern)) continue
     const targets = rule.State === 'DISABLED' ? [] : await deployment.targets(rule).catch(() => [])
     routes.push({ id, name: consumerIn(rule.Description), pattern, queueArns: targets.map(({ Arn }) => Arn) })
   }
@@ -289,7 +289,7 @@ async function liveRoutes(deployment: Deployment, stacks: StackHistories): Promi
     const details = await deployment.subscriberDetails(subscriber).catch(() => undefined)
     const pattern = details && asRulePattern(details.systemFilter, details.dataFilter)
     const { arn: id, eventBusArn, targetArn } = subscriber
-    if (matters(id, eventBusArn, pattern))
+    if (isRelevant(id, eventBusArn, pattern))
       routes.push({ id, name: consumerIn(details?.description), pattern, queueArns: [targetArn] })
   }
   return routes

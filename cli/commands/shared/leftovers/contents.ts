@@ -24,7 +24,7 @@ import {
 import type { Leftover } from './leftover.js'
 
 export interface Contents {
-  /** Messages, dead letters or rows. Null if it holds something that cannot be counted. */
+  /** Messages, dead letters or rows. Null if the contents cannot be counted. */
   readonly count: number | null
   /** There may be more. */
   readonly isLowerBound?: boolean
@@ -44,31 +44,31 @@ export function inspect(
 ): Promise<Inspection> {
   switch (leftover.kind) {
     case 'inbox':
-      return inInbox(clients, leftover)
+      return inspectInbox(clients, leftover)
     case 'bucket':
-      return inBucket(clients, leftover.address)
+      return inspectBucket(clients, leftover.address)
     case 'table':
-      return inTable(clients, outbox, leftover, now)
+      return inspectTable(clients, outbox, leftover, now)
     case 'source':
-      return underSource(clients, outbox, leftover, now)
+      return inspectSource(clients, outbox, leftover, now)
     case 'archive':
-      return inArchive(clients, leftover.address)
+      return inspectArchive(clients, leftover.address)
     default:
-      return inQueue(clients, leftover.address)
+      return inspectQueue(clients, leftover.address)
   }
 }
 
-async function inQueue(clients: AwsClients, url: string): Promise<Inspection> {
+async function inspectQueue(clients: AwsClients, url: string): Promise<Inspection> {
   const attributes = await queueAttributes(clients, Promise.resolve(url))
   if (attributes === undefined) return 'deleted'
-  if ((await readersOf(clients, attributes['QueueArn'])).length > 0) return 'in use'
+  if ((await listReaders(clients, attributes['QueueArn'])).length > 0) return 'in use'
   const count = ['', 'NotVisible', 'Delayed']
     .map((state) => Number(attributes[`ApproximateNumberOfMessages${state}`] ?? 0))
     .reduce((sum, part) => sum + part)
   return { count, retention: Number(attributes['MessageRetentionPeriod']) }
 }
 
-async function readersOf(
+async function listReaders(
   { lambda }: AwsClients,
   EventSourceArn: string | undefined,
 ): Promise<EventSourceMappingConfiguration[]> {
@@ -86,8 +86,8 @@ function mayBeRelay({ FilterCriteria, KMSKeyArn }: EventSourceMappingConfigurati
   return Boolean(KMSKeyArn) || (FilterCriteria?.Filters ?? []).some(selectsNewRows)
 }
 
-/** One page of keys. Anyone can take a deleted bucket's name, so it must still be this account's. */
-async function inBucket(clients: AwsClients, Bucket: string): Promise<Inspection> {
+/** Counts one page of keys. Anyone can take a deleted bucket's name, so the call checks the bucket's owner. */
+async function inspectBucket(clients: AwsClients, Bucket: string): Promise<Inspection> {
   // Imported lazily, so that `status` loads the S3 client only if there is a former bucket.
   const { ListObjectsV2Command } = await import('@aws-sdk/client-s3')
   const { s3Client } = await import('../../../../lib/archive/s3-archive.js')
@@ -107,16 +107,16 @@ async function inBucket(clients: AwsClients, Bucket: string): Promise<Inspection
 }
 
 /** The grants show only the keys of dead letters, and an archive's old versions count too. So only deletion proves it empty. */
-async function inArchive(clients: AwsClients, bucket: string): Promise<Inspection> {
-  return (await inBucket(clients, bucket)) === 'deleted' ? 'deleted' : { count: null }
+async function inspectArchive(clients: AwsClients, bucket: string): Promise<Inspection> {
+  return (await inspectBucket(clients, bucket)) === 'deleted' ? 'deleted' : { count: null }
 }
 
 /** Whether another outbox has made a former table its own. @throws the SDK's error */
 export async function hasRelay(clients: AwsClients, { streamArn }: FormerTable): Promise<boolean> {
-  return (await readersOf(clients, streamArn)).some(mayBeRelay)
+  return (await listReaders(clients, streamArn)).some(mayBeRelay)
 }
 
-async function inTable(
+async function inspectTable(
   clients: AwsClients,
   outbox: OutboxResources,
   { address, leftAt }: Leftover,
@@ -126,7 +126,7 @@ async function inTable(
   if (table === undefined) return 'deleted'
   if (await hasRelay(clients, table)) return 'in use'
   const search = rowsLeftIn(clients, table, GLANCE)
-  const { keys, isComplete } = await (table.hasIndex ? search : search.catch(noScan))
+  const { keys, isComplete } = await (table.hasIndex ? search : search.catch(ignoreDeniedScan))
   if (keys.length === 0 && !isComplete && now - leftAt < RECENT)
     throw new CliError(
       "it has lost the outbox's index, and only a scan of the whole table can find its events",
@@ -135,34 +135,34 @@ async function inTable(
 }
 
 /** Only `grantRecover` allows a scan. */
-function noScan(error: unknown): FoundRows {
+function ignoreDeniedScan(error: unknown): FoundRows {
   if (!isDenied(error)) throw error
   return { keys: [], isComplete: false }
 }
 
-async function underSource(
+async function inspectSource(
   clients: AwsClients,
   outbox: OutboxResources,
   leftover: Leftover,
   now: number,
 ): Promise<Inspection> {
   const waiting = await waitingUnder(clients, outbox, leftover, GLANCE.indexPages)
-  const sent = await sentUnder(clients, outbox, leftover, GLANCE.scanPages).catch(noScan)
+  const sent = await sentUnder(clients, outbox, leftover, GLANCE.scanPages).catch(ignoreDeniedScan)
   const count = waiting.keys.length + sent.keys.length
   // A role that may not scan, or a large table, must not leave `doctor` in doubt for ever.
   const retention = Number(outbox.environment[ENVIRONMENT.retentionSeconds]) * 1_000
-  const isInDoubt = !(waiting.isComplete && sent.isComplete)
-  if (count === 0 && isInDoubt && now - leftover.leftAt < retention)
+  const isIncomplete = !(waiting.isComplete && sent.isComplete)
+  if (count === 0 && isIncomplete && now - leftover.leftAt < retention)
     throw new CliError('events may have gone out under it since, and only a scan of the whole table can tell')
-  return { count, isLowerBound: isInDoubt }
+  return { count, isLowerBound: isIncomplete }
 }
 
-/** The key of the record which says that the consumer has taken over a former inbox. It looks like a handled event's. */
+/** The key of the record which says that the consumer has taken over a former inbox. It has the form of an event's key. */
 export function takenOverKey({ consumer = '', name, leftAt, inboxes }: Leftover): Record<string, string> {
   return inboxes === undefined ? {} : inboxKey(consumer, `RECOVERED#${name}#${leftAt}`, inboxes.current.keys)
 }
 
-async function inInbox(clients: AwsClients, leftover: Leftover): Promise<Inspection> {
+async function inspectInbox(clients: AwsClients, leftover: Leftover): Promise<Inspection> {
   if (leftover.inboxes === undefined) return 'deleted'
   const { former, current } = leftover.inboxes
   const [record] = await getItems(clients, current, [takenOverKey(leftover)])

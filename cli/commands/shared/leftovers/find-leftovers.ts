@@ -1,3 +1,7 @@
+// Finds what deployments have left behind, from the stacks' events. There are two kinds of evidence: resources that
+// CloudFormation retained (`retained.ts`), and values that the functions' variables once had (`former-names.ts`). A
+// retained resource that is in use again is no leftover. `contents.ts` counts what each leftover holds.
+
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -8,14 +12,14 @@ import { queueName } from '../deployment/consumer-queue.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
 import {
   NESTED_STACK,
-  nameOf,
+  parseStackName,
   type Reach,
   readHistory,
   type StackHistory,
 } from '../deployment/stack-history.js'
-import { formerInboxes, formerSources, formerTables, type Renamed } from './former-names.js'
+import { findFormerInboxes, findFormerSources, findFormerTables, type Renamed } from './former-names.js'
 import { KINDS, type Leftover } from './leftover.js'
-import { retainedIn } from './retained.js'
+import { findRetained } from './retained.js'
 
 export interface LeftoverSearch extends Reach {
   readonly clients: AwsClients
@@ -48,27 +52,15 @@ export interface FoundLeftovers {
 export async function findLeftovers(search: LeftoverSearch): Promise<FoundLeftovers> {
   const { outbox, routes, consumers } = search
   const { histories, unread } = await readHistories(search)
-  const inUse = new Set(
-    [
-      ...histories.flatMap(({ resources }) => resources.map(({ physicalId }) => physicalId)),
-      ...routes.flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns]),
-      ...consumers.flatMap(({ queueUrl, deadLetterQueueUrl, bucket }) => [
-        queueUrl,
-        deadLetterQueueUrl,
-        bucket,
-      ]),
-      outbox.tableName,
-      outbox.environment[ENVIRONMENT.archiveBucket],
-    ].flatMap((id) => (id === undefined ? [] : queueName(id))),
-  )
-  const tables = formerTables(histories, outbox)
+  const inUse = listNamesInUse(histories, search)
+  const tables = findFormerTables(histories, outbox)
   const all = [
     ...histories
-      .flatMap((history) => retainedIn(history, outbox, routes))
+      .flatMap((history) => findRetained(history, outbox, routes))
       .filter(({ name }) => !inUse.has(name) && !tables.some((table) => table.name === name)),
     ...tables,
-    ...formerInboxes(histories, consumers, search.renamed),
-    ...formerSources(histories, outbox),
+    ...findFormerInboxes(histories, consumers, search.renamed),
+    ...findFormerSources(histories, outbox),
   ].sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || a.leftAt - b.leftAt)
   const cuts = histories.flatMap(({ cutAt }) => cutAt ?? [])
   return {
@@ -81,7 +73,26 @@ export async function findLeftovers(search: LeftoverSearch): Promise<FoundLeftov
   }
 }
 
-/** One stack at a time, because CloudFormation throttles early. */
+function listNamesInUse(
+  histories: readonly StackHistory[],
+  { outbox, routes, consumers }: LeftoverSearch,
+): Set<string> {
+  return new Set(
+    [
+      ...histories.flatMap(({ resources }) => resources.map(({ physicalId }) => physicalId)),
+      ...routes.flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns]),
+      ...consumers.flatMap(({ queueUrl, deadLetterQueueUrl, bucket }) => [
+        queueUrl,
+        deadLetterQueueUrl,
+        bucket,
+      ]),
+      outbox.tableName,
+      outbox.environment[ENVIRONMENT.archiveBucket],
+    ].flatMap((id) => (id === undefined ? [] : queueName(id))),
+  )
+}
+
+/** Reads one stack at a time, because CloudFormation throttles early. */
 async function readHistories(
   search: LeftoverSearch,
 ): Promise<{ histories: StackHistory[]; unread: FoundLeftovers['unread'] }> {
@@ -91,11 +102,11 @@ async function readHistories(
   const unread: { place: string; error: unknown }[] = []
   const tried = new Set<string>()
   const read = async (stack: string | undefined, isFormer = false): Promise<void> => {
-    if (stack === undefined || tried.has(nameOf(stack))) return
-    tried.add(nameOf(stack))
+    if (stack === undefined || tried.has(parseStackName(stack))) return
+    tried.add(parseStackName(stack))
     const history = await readHistory(clients, stack, search).catch((error: unknown) => {
       // CloudFormation forgets a stack 90 days after its deletion.
-      if (!isFormer || !isNoStack(error)) unread.push({ place: `stack ${nameOf(stack)}`, error })
+      if (!isFormer || !isNoStack(error)) unread.push({ place: `stack ${parseStackName(stack)}`, error })
     })
     if (history === undefined) return
     histories.push(history)

@@ -1,4 +1,6 @@
-// A new consumer name, source or table of the user's retains no resource. It only shows in the functions' earlier variables.
+// Finds former inboxes, sources and tables. CloudFormation retains no resource when an app renames a consumer, changes its
+// source or passes another table. But the stack's events have each function's variables after each deployment. A value
+// that a function once had, and that is not in use today, is a leftover.
 
 import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
@@ -10,13 +12,13 @@ import { type Change, FUNCTION, type StackHistory } from '../deployment/stack-hi
 import type { Leftover } from './leftover.js'
 
 /** A function's variables after one deployment. */
-interface State extends Change {
+interface FunctionState extends Change {
   readonly variables: Readonly<Record<string, string>>
   readonly stack: string
 }
 
 /** Newest first. */
-function statesOf(histories: readonly StackHistory[]): State[] {
+function listFunctionStates(histories: readonly StackHistory[]): FunctionState[] {
   return histories
     .flatMap(({ name: stack, changes }) =>
       changes.flatMap(({ variables, ...change }) =>
@@ -26,52 +28,63 @@ function statesOf(histories: readonly StackHistory[]): State[] {
     .sort((a, b) => b.at - a.at)
 }
 
-/** A deletion has the old variables, but comes after the new function's creation. */
-function leftAt(states: readonly State[], isFormer: (state: State) => boolean): number {
+/**
+ * When the deployment that replaced the former value began. Deletions are left out, because a deletion has the old
+ * variables but comes after the new function's creation.
+ */
+function findReplacementTime(
+  states: readonly FunctionState[],
+  isFormer: (state: FunctionState) => boolean,
+): number {
   const applied = states.filter(({ status }) => status !== 'DELETE_COMPLETE')
   const last = applied.findIndex(isFormer)
   return (last > 0 ? applied[last - 1] : states.find(isFormer))?.deployment.startedAt ?? 0
 }
 
-function inboxOf({ variables }: State): InboxTable | undefined {
+function getInbox({ variables }: FunctionState): InboxTable | undefined {
   const hasInbox = ENVIRONMENT.inboxTableName in variables && ENVIRONMENT.inboxTtlSeconds in variables
   return hasInbox ? inboxTable({ effects: 'transaction' }, variables) : undefined
 }
 
 /** The state of each function that the stacks have now. */
-function currentStates(histories: readonly StackHistory[], all: readonly State[]): State[] {
+function findCurrentStates(
+  histories: readonly StackHistory[],
+  all: readonly FunctionState[],
+): FunctionState[] {
   return histories
     .flatMap(({ resources }) => resources.filter(({ type }) => type === FUNCTION))
     .flatMap((fn) => all.find(({ physicalId }) => physicalId === fn.physicalId) ?? [])
 }
 
-const isSweeper = ({ variables }: State): boolean => ENVIRONMENT.relayMappingId in variables
-const tableOf = ({ variables }: State): string | undefined => variables[ENVIRONMENT.tableName]
-const sourceOf = ({ variables }: State): string | undefined => variables[ENVIRONMENT.source]
-const consumerOf = ({ variables }: State): string => variables[ENVIRONMENT.consumerName] ?? ''
-const placeOf = (state: State): string => `${inboxOf(state)?.tableName}/${consumerOf(state)}`
+const isSweeper = ({ variables }: FunctionState): boolean => ENVIRONMENT.relayMappingId in variables
+const getTableName = ({ variables }: FunctionState): string | undefined => variables[ENVIRONMENT.tableName]
+const getSource = ({ variables }: FunctionState): string | undefined => variables[ENVIRONMENT.source]
+const getConsumerName = ({ variables }: FunctionState): string => variables[ENVIRONMENT.consumerName] ?? ''
+const getInboxId = (state: FunctionState): string => `${getInbox(state)?.tableName}/${getConsumerName(state)}`
 
 /** A keeper knows the dead-letter queue too, but has no consumer's name. */
-function handledFor(state: State, deadLetterQueueUrl: string): boolean {
+function usedDeadLetterQueue(state: FunctionState, deadLetterQueueUrl: string): boolean {
   const url = state.variables[ENVIRONMENT.consumerDeadLetterQueueUrl]
-  return consumerOf(state) !== '' && url !== undefined && queueName(url) === queueName(deadLetterQueueUrl)
+  return (
+    getConsumerName(state) !== '' && url !== undefined && queueName(url) === queueName(deadLetterQueueUrl)
+  )
 }
 
-/** What the user says about a consumer that has kept nothing by which its former self could be recognised. */
+/** The former name that the user gave for a consumer whose function, name and queues have all changed. */
 export interface Renamed {
   readonly consumer: Consumer
   readonly formerName: string
 }
 
-/** The inboxes that each consumer had before. It is the same consumer if it had the same function, name or queues. */
-export function formerInboxes(
+/** The inboxes that each consumer had before. A former state is the consumer's if it has the same function, name or DLQ. */
+export function findFormerInboxes(
   histories: readonly StackHistory[],
   consumers: readonly Consumer[],
   renamed?: Renamed,
 ): Leftover[] {
-  const all = statesOf(histories)
+  const all = listFunctionStates(histories)
   const inUse = new Set([
-    ...currentStates(histories, all).map(placeOf),
+    ...findCurrentStates(histories, all).map(getInboxId),
     ...consumers.map(({ name, inbox }) => `${inbox?.tableName}/${name}`),
   ])
   return consumers.flatMap((today) => {
@@ -80,16 +93,17 @@ export function formerInboxes(
     const states = all.filter(
       (state) =>
         state.physicalId === functionName ||
-        names.includes(consumerOf(state)) ||
-        handledFor(state, deadLetterQueueUrl),
+        names.includes(getConsumerName(state)) ||
+        usedDeadLetterQueue(state, deadLetterQueueUrl),
     )
-    return [...new Set(states.map(placeOf))].flatMap((place): Leftover[] => {
-      const isFormer = (one: State): boolean => placeOf(one) === place
+    return [...new Set(states.map(getInboxId))].flatMap((inboxId): Leftover[] => {
+      const isFormer = (one: FunctionState): boolean => getInboxId(one) === inboxId
       const state = states.find(isFormer)
-      const former = state && inboxOf(state)
-      if (state === undefined || former === undefined || current === undefined || inUse.has(place)) return []
-      const address = consumerOf(state)
-      const name = `inbox:${former.tableName === current.tableName ? address : place}`
+      const former = state && getInbox(state)
+      if (state === undefined || former === undefined || current === undefined || inUse.has(inboxId))
+        return []
+      const address = getConsumerName(state)
+      const name = `inbox:${former.tableName === current.tableName ? address : inboxId}`
       const { stack } = state
       return [
         {
@@ -97,7 +111,7 @@ export function formerInboxes(
           name,
           address,
           stack,
-          leftAt: leftAt(states, isFormer),
+          leftAt: findReplacementTime(states, isFormer),
           consumer,
           inboxes: { former, current },
         },
@@ -107,34 +121,48 @@ export function formerInboxes(
 }
 
 /** The sources that the outbox's table was written under before. */
-export function formerSources(
+export function findFormerSources(
   histories: readonly StackHistory[],
   { tableName, environment }: Pick<OutboxResources, 'tableName' | 'environment'>,
 ): Leftover[] {
-  const states = statesOf(histories).filter((state) => isSweeper(state) && tableOf(state) === tableName)
+  const states = listFunctionStates(histories).filter(
+    (state) => isSweeper(state) && getTableName(state) === tableName,
+  )
   const current = environment[ENVIRONMENT.source]
-  return [...new Set(states.map(sourceOf))].flatMap((address): Leftover[] => {
+  return [...new Set(states.map(getSource))].flatMap((address): Leftover[] => {
     if (address === undefined || current === undefined || address === current) return []
-    const isFormer = (state: State): boolean => sourceOf(state) === address
+    const isFormer = (state: FunctionState): boolean => getSource(state) === address
     const stack = states.find(isFormer)?.stack ?? ''
-    return [{ kind: 'source', name: `source:${address}`, address, stack, leftAt: leftAt(states, isFormer) }]
+    return [
+      {
+        kind: 'source',
+        name: `source:${address}`,
+        address,
+        stack,
+        leftAt: findReplacementTime(states, isFormer),
+      },
+    ]
   })
 }
 
 /** The tables that the outbox, or one that is gone, used before. The app may still have them, for its own items. */
-export function formerTables(
+export function findFormerTables(
   histories: readonly StackHistory[],
   { tableName, sweeperFunctionName }: Pick<OutboxResources, 'tableName' | 'sweeperFunctionName'>,
 ): Leftover[] {
-  const all = statesOf(histories).filter(isSweeper)
-  const others = currentStates(histories, all).filter(({ physicalId }) => physicalId !== sweeperFunctionName)
+  const all = listFunctionStates(histories).filter(isSweeper)
+  const others = findCurrentStates(histories, all).filter(
+    ({ physicalId }) => physicalId !== sweeperFunctionName,
+  )
   const states = all.filter((state) => !others.some(({ physicalId }) => physicalId === state.physicalId))
-  return [...new Set(states.map(tableOf))].flatMap((name): Leftover[] => {
-    if (name === undefined || name === tableName || others.map(tableOf).includes(name)) return []
-    const isFormer = (state: State): boolean => tableOf(state) === name
+  return [...new Set(states.map(getTableName))].flatMap((name): Leftover[] => {
+    if (name === undefined || name === tableName || others.map(getTableName).includes(name)) return []
+    const isFormer = (state: FunctionState): boolean => getTableName(state) === name
     const former = states.filter(isFormer)
-    const sources = [...new Set(former.flatMap((state) => sourceOf(state) ?? []))]
+    const sources = [...new Set(former.flatMap((state) => getSource(state) ?? []))]
     const stack = former[0]?.stack ?? ''
-    return [{ kind: 'table', name, address: name, stack, leftAt: leftAt(states, isFormer), sources }]
+    return [
+      { kind: 'table', name, address: name, stack, leftAt: findReplacementTime(states, isFormer), sources },
+    ]
   })
 }

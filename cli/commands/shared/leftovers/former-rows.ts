@@ -48,7 +48,11 @@ const CONCURRENT_PARTITIONS = 8
  * @param maxPages for each of the index's 160 partitions
  * @throws the SDK's error
  */
-async function unpublishedRows(clients: AwsClients, table: RowTable, maxPages?: number): Promise<FoundRows> {
+async function queryUnpublishedRows(
+  clients: AwsClients,
+  table: RowTable,
+  maxPages?: number,
+): Promise<FoundRows> {
   const region = await clients.region()
   const index = new OwnerIndex(clients.documents, table)
   const keys: RowKey[] = []
@@ -69,13 +73,13 @@ async function unpublishedRows(clients: AwsClients, table: RowTable, maxPages?: 
 /** How far `doctor` reads: one page of each of the index's partitions, or about 2,500 read units of a scan. */
 export const GLANCE = { indexPages: 1, scanPages: 10 } as const
 
-/** The same rows of a former table, which needs a scan if it has lost its index. @throws the SDK's error */
+/** A former table's unpublished rows. A table that has lost its index is scanned. @throws the SDK's error */
 export async function rowsLeftIn(
   clients: AwsClients,
   table: FormerTable,
   limits?: typeof GLANCE,
 ): Promise<FoundRows> {
-  if (table.hasIndex) return unpublishedRows(clients, table, limits?.indexPages)
+  if (table.hasIndex) return queryUnpublishedRows(clients, table, limits?.indexPages)
   const region = await clients.region()
   const filter = {
     expression: UNPUBLISHED_OWNERS.map((owner) => `begins_with(#shard, :${owner})`).join(' OR '),
@@ -96,7 +100,7 @@ export async function waitingUnder(
   { address: source }: Leftover,
   maxPages?: number,
 ): Promise<FoundRows> {
-  const { keys, isComplete } = await unpublishedRows(clients, outbox, maxPages)
+  const { keys, isComplete } = await queryUnpublishedRows(clients, outbox, maxPages)
   const wanted = keys.map((key) => keyAttributes(key, outbox.keys))
   const items = await getItems(clients, outbox, wanted, [ATTRIBUTE.source])
   return { keys: keys.filter((_, place) => items[place]?.[ATTRIBUTE.source] === source), isComplete }

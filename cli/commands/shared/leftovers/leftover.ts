@@ -27,13 +27,13 @@ export interface Leftover {
   readonly name: string
   /** A queue's URL, a bucket's or table's name, a former consumer name, or a former source. */
   readonly address: string
-  /** The stack whose events name it. */
+  /** The stack whose events name the leftover. */
   readonly stack: string
-  /** When the deployment that left it began. Milliseconds since the epoch. */
+  /** When the deployment that left this behind began. Milliseconds since the epoch. */
   readonly leftAt: number
-  /** Only for a resource: when the stack let go of it. Milliseconds since the epoch. */
+  /** Only for a resource: when CloudFormation retained it. Milliseconds since the epoch. */
   readonly retainedAt?: number
-  /** The consumer that has its place now, if any. */
+  /** The consumer that has replaced the former owner, if any. */
   readonly consumer?: string
   /** That consumer has another construct ID, so only the user knows whether it is the same. */
   readonly isGuess?: boolean
@@ -44,7 +44,7 @@ export interface Leftover {
 }
 
 /**
- * When `doctor` stops reporting it. By then a former inbox's records have expired, and an aggregate that lacks its
+ * When `doctor` stops reporting the leftover. By then a former inbox's records have expired, and an aggregate that lacks its
  * position has raised an alarm. Milliseconds since the epoch.
  */
 export function reportedUntil({ inboxes, leftAt }: Leftover): number {
@@ -60,14 +60,14 @@ export function goesToConsumer({ kind }: Leftover): boolean {
   return kind !== 'table' && kind !== 'source'
 }
 
-/** The arguments of the command that brings it back. Null if only the user can choose the consumer. */
+/** The arguments of the command that recovers the leftover. Null if only the user can choose the consumer. */
 export function recoverWords(leftover: Leftover, flags: readonly string[]): string[] | null {
   const { consumer, name } = leftover
   if (!goesToConsumer(leftover)) return ['recover', '--from', name, ...flags]
   return consumer === undefined ? null : ['recover', consumer, '--from', name, ...flags]
 }
 
-/** That command, for the user to paste. */
+/** The command that recovers the leftover, for the user to paste. */
 export function recoverText(leftover: Leftover, flags: readonly string[] = []): string {
   const consumer = leftover.consumer === undefined ? '<consumer>' : shellWord(leftover.consumer)
   const rest = ['--from', leftover.name, ...flags].map(shellWord).join(' ')

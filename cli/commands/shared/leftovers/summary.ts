@@ -8,7 +8,7 @@ import { isRecoverable } from './leftover.js'
 
 /**
  * Says in a few words what deployments of the outbox's stack and its nested stacks have left in former queues, buckets
- * and tables. Undefined if it found nothing. It never throws, because `doctor` says what cannot be read.
+ * and tables. Undefined if nothing was found. Never throws, because `doctor` says what cannot be read.
  */
 export async function leftBehindText(
   clients: AwsClients,

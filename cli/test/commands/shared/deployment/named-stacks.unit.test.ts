@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { namedStacks, unfoundStacks } from '../../../../commands/shared/deployment/named-stacks.js'
+import { parseNamedStacks, unfoundStacks } from '../../../../commands/shared/deployment/named-stacks.js'
 
 const outbox = { stack: 'Shop', environment: { OUTBOX_CONSUMER_STACKS: 'Mail,+2' } }
 
 it('does not take the count for a name', () => {
-  expect(namedStacks(outbox)).toEqual({ names: ['Mail'], unnamed: 2 })
+  expect(parseNamedStacks(outbox)).toEqual({ names: ['Mail'], unnamed: 2 })
 })
 
 it.each([
