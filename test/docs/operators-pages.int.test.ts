@@ -66,7 +66,8 @@ async function runCommand(command: string): Promise<Outcome> {
   }
   const args = words.map((word) => (word === '--local' ? `--local=${shop.folder}` : word))
   const code = await run(args, { out, error, ask: async () => 'y' })
-  return { code, printed: lines.filter((line) => !TAKEOVER_PROGRESS.test(line)).join(''), stdout }
+  const printed = lines.filter((line) => !TAKEOVER_PROGRESS.test(line)).join('')
+  return { code, printed: printed.replaceAll(`--local ${shop.folder}`, '--local'), stdout }
 }
 
 const COMMANDS = WRITTEN_PAGES.filter((page) => !PAGES_WITH_OTHER_TESTS.includes(page))

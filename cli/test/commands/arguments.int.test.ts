@@ -276,7 +276,7 @@ it.each(['--dry-run', '--yes'])('replay %s names a type that matches nothing', a
 
 it('show escapes a hand-written row, also in the command that it suggests', async () => {
   const { out } = await outbox('show', withShellSyntax, '--no-notice')
-  expect(out).toContain(`run outbox redrive 'a,b; echo $(id)' --`)
+  expect(out).toContain(`run outbox redrive 'a,b; echo $(id)'\n`)
   expect(out).toContain('Thing/\\u202eevil')
   expect(out).not.toContain('\u202e')
 })

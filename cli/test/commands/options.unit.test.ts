@@ -34,7 +34,7 @@ it.each([
   expect(error).not.toContain('--local took')
 })
 
-it.each(['list', 'show', 'redrive', 'drop', 'skip', 'pause', 'resume', 'recover'])(
+it.each(['list', 'show', 'redrive', 'drop', 'skip', 'pause', 'resume', 'recover', 'doctor', 'verify'])(
   '%s refuses an empty --consumer-stack',
   async (command) => {
     expect(await runCli([command, '--consumer-stack', ''])).toMatchObject({
