@@ -9,6 +9,8 @@ const NO_NETWORK =
 const BY_CLI = 'The two-Region test redrives with the CLI. The single-Region tests use the redrive function.'
 const BY_CDK_TARGET =
   "The CDK's `SqsQueue` target grants it, when a test adds a rule of its own to a consumer's queue."
+const FOR_TABLE_KEY =
+  "DynamoDB's guide asks for `kms:GenerateDataKey*`, but the local cloud requires only `kms:GenerateDataKey`."
 const EVERY_WRITE = 'grantWrite allows every kind of write, and test/security/writers.int.test.ts tries each.'
 
 /** Grants that no test uses, each with its reason. An entry that is not needed is an error. */
@@ -24,6 +26,7 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
     ],
     NO_NETWORK,
   ),
+  ...forEachFunction(['kms:GenerateDataKeyWithoutPlaintext on Key'], FOR_TABLE_KEY),
   'Outbox/RedriveRole: dynamodb:BatchGetItem on Outbox/Table/Table': BY_CLI,
   'Outbox/RedriveRole: dynamodb:UpdateItem on Outbox/Table/Table': BY_CLI,
   'OrdersApi/ServiceRole: dynamodb:ConditionCheckItem on Outbox/Table': EVERY_WRITE,

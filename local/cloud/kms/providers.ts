@@ -6,7 +6,6 @@ import {
   updatedByOverwriting,
   withRecord,
 } from '../core/resource-provider.js'
-import type { AuthorisationCheck } from '../iam/authoriser.js'
 import { type PolicyRegistry, policyStatements } from '../iam/policy-registry.js'
 import { type EncryptionKey, encryptionContextKeys, type KeyRegistry } from './key-registry.js'
 
@@ -108,19 +107,19 @@ export function logGroupProvider(
       const key = typeof properties['KmsKeyId'] === 'string' ? keys.arnOf(properties['KmsKeyId']) : undefined
       if (key !== undefined) {
         const action = 'kms:GenerateDataKey'
-        const check: AuthorisationCheck = {
-          caller: { kind: 'service', name: `logs.${region}.amazonaws.com` },
-          action,
-          resource: key,
-          context: encryptionContextKeys(action, { 'aws:logs:arn': arn }),
-        }
-        await authorise(check).catch((cause: unknown) => {
-          if (!(cause instanceof AwsError)) throw cause
-          throw new LocalCloudError(
-            `The log group ${logicalId} cannot be created: the policy of its key ${key} does not let CloudWatch Logs use it.`,
-            { cause },
-          )
-        })
+        const context = encryptionContextKeys(action, { 'aws:logs:arn': arn })
+        const authoriseAs = (principal: string): Promise<void> =>
+          authorise({ caller: { kind: 'service', name: principal }, action, resource: key, context })
+        // AWS documents the regional principal, but released apps also use the global one.
+        await authoriseAs(`logs.${region}.amazonaws.com`)
+          .catch(() => authoriseAs('logs.amazonaws.com'))
+          .catch((cause: unknown) => {
+            if (!(cause instanceof AwsError)) throw cause
+            throw new LocalCloudError(
+              `The log group ${logicalId} cannot be created: the policy of its key ${key} does not let CloudWatch Logs use it.`,
+              { cause },
+            )
+          })
       }
       return { ref: name, attributes: { Arn: `${arn}:*` } }
     },

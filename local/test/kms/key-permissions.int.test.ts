@@ -164,6 +164,10 @@ beforeAll(async () => {
         allow('kms:DescribeKey', 'kms:Encrypt', 'kms:GenerateDataKey*', 'kms:ReEncrypt*'),
       ],
       NoDataKey: [ALL_SERVICES, allow('kms:Decrypt', 'kms:DescribeKey', 'kms:Encrypt', 'kms:ReEncrypt*')],
+      Writer: [
+        ALL_SERVICES,
+        allow('kms:Decrypt', 'kms:DescribeKey', 'kms:Encrypt', 'kms:GenerateDataKey', 'kms:ReEncrypt*'),
+      ],
       Reader: [ALL_SERVICES, allow('kms:Decrypt')],
     },
   )
@@ -234,6 +238,7 @@ it.each([
   ['StartMessageMoveTask', 'Everything', 'allowed'],
   ['PutItem', 'Reader', 'AccessDeniedException'],
   ['PutItem', 'NoDataKey', 'AccessDeniedException'],
+  ['PutItem', 'Writer', 'allowed'],
   ['PutItem', 'Everything', 'allowed'],
   ['GetItem', 'Reader', 'allowed'],
   ['GetItem', 'NoDecrypt', 'AccessDeniedException'],

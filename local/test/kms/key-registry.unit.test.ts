@@ -124,12 +124,12 @@ it.each([
 )
 
 describe('a log group', () => {
-  const provisionGroup = (properties: object, deny = false) =>
+  const provisionGroup = (properties: object, allowedPrincipal?: string) =>
     logGroupProvider(
       {
         ...LOCATION,
-        authorise: async () => {
-          if (deny) throw new AwsError('AccessDeniedException', 'no')
+        authorise: async ({ caller }) => {
+          if (caller.name !== allowedPrincipal) throw new AwsError('AccessDeniedException', 'no')
         },
       },
       new KeyRegistry(LOCATION),
@@ -141,15 +141,21 @@ describe('a log group', () => {
     })
 
   it('returns its name as Ref, and checks key access only if it has a key', async () => {
-    expect(await provisionGroup({}, true)).toEqual({
+    expect(await provisionGroup({})).toEqual({
       ref: '/shop',
       attributes: { Arn: 'arn:aws:logs:eu-west-1:123456789012:log-group:/shop:*' },
     })
-    expect(await provisionGroup({ KmsKeyId: KEY })).toMatchObject({ ref: '/shop' })
   })
 
+  it.each(['logs.eu-west-1.amazonaws.com', 'logs.amazonaws.com'])(
+    'is created if its key allows %s',
+    async (name) => {
+      expect(await provisionGroup({ KmsKeyId: KEY }, name)).toMatchObject({ ref: '/shop' })
+    },
+  )
+
   it('is not created if CloudWatch Logs may not use its key', async () => {
-    await expect(provisionGroup({ KmsKeyId: KEY }, true)).rejects.toThrow(
+    await expect(provisionGroup({ KmsKeyId: KEY }, 'logs.us-east-2.amazonaws.com')).rejects.toThrow(
       `The log group Logs cannot be created: the policy of its key ${KEY} does not let CloudWatch Logs use it.`,
     )
   })
