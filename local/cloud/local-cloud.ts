@@ -5,6 +5,7 @@ import type { InvocationResult } from './core/resource-provider.js'
 import { Shutdown } from './core/shutdown.js'
 import { Faults } from './faults/faults.js'
 import type { Interceptor } from './gateway/gateway-message.js'
+import { matchCaller } from './gateway/match-caller.js'
 import type { Grant } from './iam/grants.js'
 import type { PolicyRegistry } from './iam/policy-registry.js'
 import { assertDeployOptions, type DeployOptions, type LocalCloudOptions } from './local-cloud-options.js'
@@ -72,6 +73,7 @@ export class LocalCloud extends CloudSpies {
       // Faults get their own random numbers, so that adding a fault does not change any other random choice.
       random: seededRandom(running.seed + 1),
       resource: (name) => this.#resources.find(name),
+      matchCaller: (name) => matchCaller(name, this.#resources),
       keysOf: running.dynamodb.keysOf,
       kill: running.kill,
       onInvocation: (onInvocation) => recorder.listen({ onInvocation }),

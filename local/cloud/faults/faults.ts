@@ -4,6 +4,7 @@ import type { ApiCall } from '../core/service.js'
 import type { KeysOf } from '../dynamodb/partiql/rewrite.js'
 import { callResources, resourceName } from '../gateway/call-resources.js'
 import type { GatewayResponse, Interceptor, Next } from '../gateway/gateway-message.js'
+import type { CallerMatcher } from '../gateway/match-caller.js'
 import { BoundedLog } from '../recording/bounded-log.js'
 import type { InvocationChange } from '../recording/spy-log.js'
 import { type Clock, type Duration, milliseconds } from '../time/clock.js'
@@ -187,6 +188,8 @@ interface TriggerEnvironment {
     readonly ref: string
     readonly type: string
   }
+  /** @throws LocalCloudError when there is no such caller */
+  readonly matchCaller: (name: string) => CallerMatcher
 }
 
 /** Decides for each call whether a fault applies. It counts only matching calls within the fault's time span. */
@@ -194,7 +197,7 @@ export class FaultTrigger {
   readonly #fault: Fault
   readonly #environment: TriggerEnvironment
   readonly #from: number
-  readonly #caller: string | undefined
+  readonly #isCaller: CallerMatcher | undefined
   readonly #resource: string | undefined
   /** When the fault ends (exclusive), in milliseconds since the epoch. */
   readonly to: number
@@ -210,7 +213,7 @@ export class FaultTrigger {
     this.#from = from instanceof Date ? from.getTime() : now + milliseconds(from, 'from')
     this.to =
       to === Number.POSITIVE_INFINITY ? to : to instanceof Date ? to.getTime() : now + milliseconds(to, 'to')
-    this.#caller = caller === undefined ? undefined : callerName(caller, environment)
+    this.#isCaller = caller === undefined ? undefined : environment.matchCaller(caller)
     this.#resource = resource === undefined ? undefined : nameOf(resource, environment)
   }
 
@@ -233,14 +236,10 @@ export class FaultTrigger {
     return (
       (call.service === service || (service === 'events' && call.service === 'eventsv2')) &&
       (operation === undefined || call.operation === operation) &&
-      (this.#caller === undefined || call.caller.name === this.#caller) &&
+      (this.#isCaller === undefined || this.#isCaller(call.caller)) &&
       (this.#resource === undefined || callResources(call).includes(this.#resource))
     )
   }
-}
-
-function callerName(caller: string, { resource }: TriggerEnvironment): string {
-  return caller === 'user' || caller.endsWith('.amazonaws.com') ? caller : resource(caller).logicalId
 }
 
 /** A resource outside the templates is given by its ARN or URL. The default bus is in no template either. */

@@ -1,4 +1,5 @@
 import { isArnOf, type ResourceIndex } from '../assembly/deployed-stack.js'
+import { matchCaller } from '../gateway/match-caller.js'
 import type { MetricPoint } from '../metrics/metric-series.js'
 import type { MetricFilter, MetricStore } from '../metrics/metric-store.js'
 import type { Duration } from '../time/clock.js'
@@ -77,12 +78,12 @@ export class CloudSpies {
    * @throws LocalCloudError when there is no such caller
    */
   calls({ service, operation, caller }: CallFilter = {}): readonly RecordedCall[] {
-    const name = caller === undefined ? undefined : this.#callerName(caller)
+    const isCaller = caller === undefined ? undefined : matchCaller(caller, this.#resources)
     return this.#recorder.calls.filter(
       (call) =>
         (service === undefined || call.service === service) &&
         (operation === undefined || call.operation === operation) &&
-        (name === undefined || call.caller.name === name),
+        (isCaller === undefined || isCaller(call.caller)),
     )
   }
 
@@ -138,12 +139,6 @@ export class CloudSpies {
   /** Reports calls, events, log lines and warnings as they happen. Returns a function that stops listening. */
   listen(listener: RecorderListener): () => void {
     return this.#recorder.listen(listener)
-  }
-
-  #callerName(caller: string): string {
-    return caller === 'user' || caller.endsWith('.amazonaws.com')
-      ? caller
-      : this.#resources.find(caller).logicalId
   }
 
   #physicalId(name: string): string {

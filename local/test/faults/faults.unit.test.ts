@@ -2,19 +2,25 @@ import { describe, expect, it } from 'vitest'
 import type { ApiCall } from '../../cloud/core/service.js'
 import type { Fault } from '../../cloud/faults/fault.js'
 import { FaultTrigger } from '../../cloud/faults/faults.js'
+import { matchCaller } from '../../cloud/gateway/match-caller.js'
 import { seededRandom } from '../../cloud/time/seeded-random.js'
 
 let now = 1_000_000
+
+const find = (name: string) => ({
+  stackName: 'Shop',
+  logicalId: `Logical${name}`,
+  ref: `http://127.0.0.1:1/000000000000/${name}`,
+  type: 'AWS::SQS::Queue',
+  attributes: {},
+})
 
 function makeTrigger(more: Partial<Fault>, seed = 1): FaultTrigger {
   return new FaultTrigger({ service: 'sqs', kind: 'reset', ...more } as Fault, {
     now: () => now,
     random: seededRandom(seed),
-    resource: (name) => ({
-      logicalId: `Logical${name}`,
-      ref: `http://127.0.0.1:1/000000000000/${name}`,
-      type: 'AWS::SQS::Queue',
-    }),
+    resource: find,
+    matchCaller: (name) => matchCaller(name, { find, all: () => [] }),
   })
 }
 
