@@ -11,6 +11,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { DEFAULT_KEYS } from '../../../../lib/environment.js'
 import * as consumerModule from '../../../commands/shared/deployment/consumer.js'
 import { putDropRecord } from '../../../commands/shared/events/drop-records.js'
+import { MAX_TRANSIT_MS } from '../../../commands/verify/consumer-reconciler.js'
 import { orderEvent } from './definitions.js'
 import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 
@@ -179,6 +180,8 @@ describe('finds and repairs', () => {
     await loseAt('Shop/Outbox/View', order('Placed', 'q', 1))
     await publish(order('Placed', 'q', 2))
     await purge('Shop/Outbox/View')
+    // `verify` stops once the gap is proven. By then, the held event must be old enough for SQS to count its message.
+    await cloud.clock.advance(MAX_TRANSIT_MS)
     expect(countsIn(await verify(['--resend', '--yes']))['View']).toEqual({ missing: 1, unknown: 1 })
     await cloud.clock.advance('5s')
     expect(await effects('View', 'q')).toEqual([1, 2])
