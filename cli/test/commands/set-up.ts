@@ -1,4 +1,4 @@
-import type { Stack } from 'aws-cdk-lib'
+import type { Duration, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished, vi } from 'vitest'
@@ -6,9 +6,14 @@ import { onTestFinished, vi } from 'vitest'
 const NO_OP = 'exports.handler = async () => ({ batchItemFailures: [] })'
 
 /** Adds a function, either as a consumer's handler or as a role to grant to. Without a `folder` of code, it does nothing. */
-export function addFunction(stack: Stack, id: string, folder?: string): LambdaFunction {
+export function addFunction(stack: Stack, id: string, folder?: string, timeout?: Duration): LambdaFunction {
   const code = folder === undefined ? Code.fromInline(NO_OP) : Code.fromAsset(folder)
-  return new LambdaFunction(stack, id, { runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code })
+  return new LambdaFunction(stack, id, {
+    runtime: Runtime.NODEJS_24_X,
+    handler: 'index.handler',
+    code,
+    timeout,
+  })
 }
 
 /**
