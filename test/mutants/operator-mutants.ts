@@ -17,6 +17,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/verify/consumer-reconciler.unit.test.ts',
   },
   {
+    without: 'the check for a recent redrive before `verify` calls an event missing because of its age',
+    file: 'cli/commands/verify/queue-cutoff.ts',
+    text: 'Date.parse(updatedAt) >= since',
+    instead: 'false',
+    killedBy: 'cli/test/commands/verify/queue-cutoff.unit.test.ts',
+  },
+  {
     without: 'the condition on rewriting an archive object',
     file: 'lib/archive/archive-eraser.ts',
     text: 'IfMatch: object.etag,',

@@ -1,8 +1,8 @@
 // SQS cannot say which events a queue holds, and receiving them would use up their tries. So `verify` compares counts: if
-// 8 events are outstanding and 1 message waits, at least 7 events are lost.
+// 8 events are outstanding and 1 message waits, at least 7 events are lost. For a smaller loss, see `queue-cutoff.ts`.
 
 import type { Subscriber } from '../shared/aws/custom-bus.js'
-import { readMetrics } from '../shared/aws/metrics.js'
+import { type Metric, readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueUrl } from '../shared/aws/queues.js'
 import { plural } from '../text.js'
 import type { CheckedConsumer } from './checked-consumers.js'
@@ -11,7 +11,7 @@ import type { UnknownReason } from './unknown-reasons.js'
 
 const MINUTE = 60_000
 /** How far CloudWatch's newest value can be behind. */
-const METRIC_LAG: number = 3 * MINUTE
+export const METRIC_LAG_MS: number = 3 * MINUTE
 
 /** What is between the bus and the consumer's handler. */
 export interface Backlog {
@@ -57,19 +57,19 @@ export async function readBacklog(context: VerifyContext, checked: CheckedConsum
   return { queued, undelivered, isOnBus: behind.includes(true), isPaused }
 }
 
-async function isBehind(
-  { clients, clock }: VerifyContext,
-  { arn, eventBusArn, state }: Subscriber,
-): Promise<boolean> {
-  if (state !== 'RUNNING') return state !== 'REVOKED'
+async function isBehind({ clients, clock }: VerifyContext, subscriber: Subscriber): Promise<boolean> {
+  if (subscriber.state !== 'RUNNING') return subscriber.state !== 'REVOKED'
+  const span = { from: clock.now() - METRIC_LAG_MS, to: clock.now() }
+  const { ages } = await readMetrics(clients, span, { ages: subscriberAgeMetric(subscriber) })
+  // A busy subscriber always has a backlog of a moment.
+  return ages.some(({ value }) => value >= MINUTE / 2)
+}
+
+/** The age of the oldest event that the subscriber has not delivered, in milliseconds. */
+export function subscriberAgeMetric({ arn, eventBusArn }: Subscriber): Metric {
   const dimensions = {
     EventBus: eventBusArn.split(':event-busv2/')[1],
     Subscriber: arn.split(':subscriber/')[1],
   }
-  const span = { from: clock.now() - METRIC_LAG, to: clock.now() }
-  const { ages } = await readMetrics(clients, span, {
-    ages: { namespace: 'AWS/EventsV2', name: 'ApproximateBacklogAge', dimensions, stat: 'Maximum' },
-  })
-  // A busy subscriber always has a backlog of a moment.
-  return ages.some(({ value }) => value >= MINUTE / 2)
+  return { namespace: 'AWS/EventsV2', name: 'ApproximateBacklogAge', dimensions, stat: 'Maximum' }
 }

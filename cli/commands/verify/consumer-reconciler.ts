@@ -5,8 +5,8 @@
 //
 // `finish` polls for up to 90 seconds. Each round classifies the open events again, and compares the outstanding ones
 // with the consumer's backlog. Polling ends early when nothing is awaited, or when a loss is proven and the consumer has
-// stopped making progress. Outstanding events are then *missing* if the backlog is too small to contain them, and unknown
-// otherwise. They are also unknown if other code may have handled them without a record (`inbox-use.ts`).
+// stopped making progress. Outstanding events are then *missing* if the backlog is too small to contain them, or if they
+// are older than its cutoff. The rest are unknown. So are those that other code may have handled without a record.
 
 import type { Clock } from '../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
@@ -16,6 +16,7 @@ import { type Backlog, compareWithQueueDepth, explainBacklog } from './backlog.j
 import { sortForSending } from './checked-event.js'
 import type { ClassifiedEvent, ConsumerSnapshot, SubscribedEvent } from './consumer-snapshot.js'
 import type { InboxUse } from './inbox-use.js'
+import { REPORT_WINDOW_MS } from './queue-cutoff.js'
 import { Tally } from './tally.js'
 import type { UnknownCode } from './unknown-reasons.js'
 import { wasDue } from './verdict.js'
@@ -37,6 +38,7 @@ type Snapshot = Pick<ConsumerSnapshot, 'classify'>
 export interface ConsumerReader {
   readonly snapshot: () => Snapshot
   readonly backlog: () => Promise<Backlog>
+  readonly cutoff: () => Promise<number | undefined>
   readonly inboxUse: Pick<InboxUse, 'addRecord' | 'recordingSince' | 'soleReaderSince'>
 }
 
@@ -53,6 +55,8 @@ export interface ReconcileResult extends Loss {
 interface Round {
   readonly startedAt: number
   readonly backlog: Backlog
+  /** No event that was published before this time is still queued. Read only after the last round. */
+  readonly cutoff?: number
 }
 
 /** The methods throw what the reader throws. */
@@ -76,7 +80,8 @@ export class ConsumerReconciler {
   async finish(clock: Clock, onWait: (events: number) => void): Promise<ReconcileResult> {
     this.#keepOldest()
     if (this.#open.length === 0) return { tally: this.#tally, missing: [], lostAtLeast: 0 }
-    const round = await this.#poll(clock, onWait)
+    const last = await this.#poll(clock, onWait)
+    const round = { ...last, cutoff: await this.#readCutoff(last) }
     // The metrics are approximate, so they may only withdraw a loss, and never fail a healthy consumer.
     if (this.#findLoss(round).lostAtLeast > 0)
       this.#markUnknownBefore(
@@ -124,14 +129,24 @@ export class ConsumerReconciler {
     await mapConcurrently(chunk(events, BATCH_SIZE), classifyBatch, { concurrency: CONCURRENT_BATCHES })
   }
 
-  /** Counts cannot say which of the outstanding events are lost, so all of them are listed. */
+  /** The cutoff says nothing about events that wait outside the queue, and a paused consumer reports no retries. */
+  async #readCutoff({ backlog, startedAt }: Round): Promise<number | undefined> {
+    const isBusy = backlog.queued > 0 && explainBacklog(backlog).code === 'queued'
+    return isBusy && this.#oldestOutstanding() < startedAt - REPORT_WINDOW_MS
+      ? this.#reader.cutoff()
+      : undefined
+  }
+
   #findLoss(round: Round): Loss {
-    const lostAtLeast = compareWithQueueDepth(
+    const outstanding = this.#open.filter(isOutstanding)
+    const tooOld = outstanding.filter(({ event }) => event.publishedAt < (round.cutoff ?? 0))
+    const shortfall = compareWithQueueDepth(
       this.#countPastTransit('outstanding', round),
       this.#countPastTransit('held', round),
       round.backlog,
     )
-    return { lostAtLeast, missing: lostAtLeast > 0 ? this.#open.filter(isOutstanding) : [] }
+    // Counts cannot say which of the outstanding events are lost, so a shortfall lists all of them.
+    return { missing: shortfall > 0 ? outstanding : tooOld, lostAtLeast: Math.max(shortfall, tooOld.length) }
   }
 
   /** Gives each open event its final verdict. */

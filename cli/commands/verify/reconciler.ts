@@ -1,9 +1,11 @@
 import { metadataIn } from '../../../lib/event/detail.js'
+import type { ReplayRecord } from '../../replay/replay-plan.js'
+import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import { mayBypassInbox } from '../shared/deployment/consumer.js'
 import { once } from '../shared/deployment/deployment.js'
 import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
-import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
+import { type Records, readOrScanRecords, readReplayRecords } from '../shared/events/drop-records.js'
 import type { PublishedEvent } from '../shared/rows/published-rows.js'
 import { plural } from '../text.js'
 import { readBacklog } from './backlog.js'
@@ -18,6 +20,7 @@ import {
 import { ConsumerSnapshot, type SubscribedEvent } from './consumer-snapshot.js'
 import { InboxUse } from './inbox-use.js'
 import type { VerifyContext } from './options.js'
+import { readQueueCutoff } from './queue-cutoff.js'
 import { readQueueMetrics } from './queue-metrics.js'
 import type { UnwantedType } from './verification.js'
 
@@ -36,9 +39,13 @@ export class Reconciler {
     const read = (): Promise<Records> => readOrScanRecords(clients, outbox)
     // Without a sort key, the drops take a scan, which costs too much to repeat for each snapshot.
     const readRecords = outbox.keys.sortKey === undefined ? once(read) : read
+    const readReplays = once(() => readReplayRecords(clients, outbox))
     this.#context = context
     for (const checked of consumers)
-      this.#reconcilers.set(checked, new ConsumerReconciler(createReader(context, checked, readRecords)))
+      this.#reconcilers.set(
+        checked,
+        new ConsumerReconciler(createReader(context, checked, { readRecords, readReplays })),
+      )
   }
 
   async addEvents(page: readonly PublishedEvent[]): Promise<void> {
@@ -95,15 +102,26 @@ export class Reconciler {
   }
 }
 
+/** What operators have done. All consumers share these reads. */
+interface OperatorRecords {
+  readonly readRecords: () => Promise<Records>
+  readonly readReplays: () => Promise<ReplayRecord[]>
+}
+
 function createReader(
   context: VerifyContext,
   checked: CheckedConsumer,
-  readRecords: () => Promise<Records>,
+  { readRecords, readReplays }: OperatorRecords,
 ): ConsumerReader {
   const { consumer, subscription } = checked
   return {
     snapshot: () => new ConsumerSnapshot(context, checked, readRecords),
     backlog: () => readBacklog(context, checked),
+    // A role that may not read the metrics or the replays still has the counts to go by.
+    cutoff: () =>
+      readQueueCutoff(context, checked, readReplays).catch((error: unknown): undefined => {
+        if (!isDenied(error)) throw error
+      }),
     inboxUse: new InboxUse(subscription.functionDeployments, {
       mayBypass: mayBypassInbox(consumer),
       readQueueMetrics: (span) => readQueueMetrics(context, consumer, span),

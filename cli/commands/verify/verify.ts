@@ -4,7 +4,8 @@
 // 1. The consumer's deployed subscription wanted the event, then and now (`shared/deployment/expected-delivery.ts`).
 // 2. The consumer has no inbox record, dead letter, held copy, drop or skip of the event (`verdict.ts`).
 // 3. The function would have written a record, and no other code took the message (`inbox-use.ts`).
-// 4. The event is not on its way to the handler (`backlog.ts`).
+// 4. The event is not on its way: the consumer's queues are too short to hold it (`backlog.ts`), or everything in them is
+//    newer (`queue-cutoff.ts`).
 //
 // Where proof is lacking, the event is unknown (`unknown-reasons.ts`), and is never resent. This file streams the
 // published rows to `reconciler.ts`, and `consumer-reconciler.ts` applies steps 2 to 4 for each consumer.

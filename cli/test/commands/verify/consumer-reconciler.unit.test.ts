@@ -17,6 +17,8 @@ function eventOf(eventId: string, age: number = HOUR, more: Partial<CheckedEvent
 }
 
 interface World {
+  readonly cutoff?: number
+  readonly backlog?: object
   /** After how many milliseconds each event is handled. @default - never */
   readonly handledAfter?: Readonly<Record<string, number>>
   readonly queued?: (elapsed: number) => number
@@ -25,7 +27,7 @@ interface World {
 
 async function reconcile(
   events: readonly SubscribedEvent[],
-  { handledAfter = {}, queued = () => 0, soleReaderSince = 0 }: World = {},
+  { handledAfter = {}, queued = () => 0, soleReaderSince = 0, cutoff, backlog }: World = {},
 ) {
   const clock = new FakeClock()
   const elapsed = (): number => clock.now() - START
@@ -35,7 +37,8 @@ async function reconcile(
       : { ...one, record: { kind: 'absent' }, verdict: { kind: 'outstanding', isOvertaken: false } }
   const reconciler = new ConsumerReconciler({
     snapshot: () => ({ classify: async (batch) => batch.map(classified) }),
-    backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false }),
+    backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false, ...backlog }),
+    cutoff: async () => cutoff,
     inboxUse: {
       addRecord: () => undefined,
       recordingSince: async () => 0,
@@ -94,6 +97,28 @@ it('finds a loss in a quiet moment of a busy queue', async () => {
     await reconcile([eventOf('a')], { queued: (elapsed) => (elapsed === 7_000 ? 0 : 20) }),
   ).toMatchObject({
     missing: ['a'],
+  })
+})
+
+const BUSY = { queued: () => 20, cutoff: START - 2 * HOUR }
+
+it('names only the events that are older than everything in a busy queue', async () => {
+  expect(await reconcile([eventOf('lost', 3 * HOUR), eventOf('waits')], BUSY)).toMatchObject({
+    missing: ['lost'],
+    lostAtLeast: 1,
+    unknown: [{ code: 'queued', eventIds: ['waits'] }],
+  })
+})
+
+it.each([
+  ['paused', { backlog: { isPaused: true } }],
+  ['subscriberBehind', { backlog: { isOnBus: true } }],
+  ['undelivered', { backlog: { undelivered: 1 } }],
+  ['otherReader', { soleReaderSince: START }],
+])('does not go by age if the reason is %s', async (code, world) => {
+  expect(await reconcile([eventOf('old', 3 * HOUR)], { ...BUSY, ...world })).toMatchObject({
+    missing: [],
+    unknown: [{ code }],
   })
 })
 

@@ -1,0 +1,101 @@
+// In a queue that is never empty, counts cannot prove a small loss. Ages can: an event that is older than anything that
+// can still be in the queue is lost. This file finds that time, the *cutoff*.
+//
+// No single metric has the age of the oldest event. So the search follows a message's way backwards, and each step can
+// only move the cutoff further back:
+//
+// 1. The first try. SQS's age leaves out a message after three receives, but the consumer reports the age of each retry.
+//    A consumer that crashes, is throttled or reports nothing may have retries as old as its retry window.
+// 2. The arrival in the queue. Until that first try, SQS's age of the oldest message covered the message.
+// 3. The publication. On a custom bus, the subscriber's backlog age covers the time before the queue.
+//
+// A redrive, resend or replay puts an old event into a new message. While such a message can be queued, there is no cutoff.
+
+import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
+import type { ReplayRecord } from '../../replay/replay-plan.js'
+import {
+  type Datapoint,
+  functionMetric,
+  type Metric,
+  ownMetric,
+  queueMetric,
+  readMetrics,
+  sumValues,
+} from '../shared/aws/metrics.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
+import { queueName } from '../shared/deployment/consumer-queue.js'
+import { METRIC_LAG_MS, subscriberAgeMetric } from './backlog.js'
+import type { CheckedConsumer } from './checked-consumers.js'
+import type { VerifyContext } from './options.js'
+
+/** A message that is still retried has reported its age within this time. That is twice the default `backoffCap`. */
+export const REPORT_WINDOW_MS: number = 30 * 60_000
+/** A held event that begins to fail keeps its held copy for at least this long. */
+const HELD_COPY_SECONDS = 5 * 60
+
+type Context = Pick<VerifyContext, 'clients' | 'clock'>
+
+/**
+ * @returns milliseconds since the epoch, or undefined if an event of any age may be queued
+ * @throws the SDK's error
+ */
+export async function readQueueCutoff(
+  context: Context,
+  { consumer, subscribers }: Omit<CheckedConsumer, 'subscription'>,
+  readReplays: () => Promise<readonly ReplayRecord[]>,
+): Promise<number | undefined> {
+  const now = context.clock.now()
+  const readAges = async (ages: Metric, from: number): Promise<Datapoint[]> =>
+    (await readMetrics(context.clients, { from, to: now }, { ages })).ages
+
+  const firstTry = await readEarliestTry(context, consumer)
+  const queueAges = await readAges(
+    queueMetric(queueName(consumer.queueUrl), 'ApproximateAgeOfOldestMessage', 'Maximum'),
+    firstTry,
+  )
+  if (!queueAges.some(({ at }) => at >= now - REPORT_WINDOW_MS)) return undefined
+  const arrival = findEarliestStart(firstTry, queueAges, 1_000)
+  if ((await readReplays()).some((replay) => mayHaveSent(replay, consumer, arrival))) return undefined
+
+  const busAges = await Promise.all(
+    subscribers.map((subscriber) => readAges(subscriberAgeMetric(subscriber), arrival)),
+  )
+  return findEarliestStart(arrival, busAges.flat(), 1)
+}
+
+/** No message that is still queued was first received before this time. */
+async function readEarliestTry({ clients, clock }: Context, consumer: Consumer): Promise<number> {
+  const { name, queueUrl, functionName = '', giveUpSeconds, receives, hasHold } = consumer
+  const from = clock.now() - REPORT_WINDOW_MS
+  const { retryAges, handled, crashes, throttles } = await readMetrics(
+    clients,
+    { from, to: clock.now() },
+    {
+      retryAges: ownMetric(queueName(queueUrl), CONSUMER_METRIC.retryAge, 'Maximum'),
+      handled: ownMetric(name, CONSUMER_METRIC.handled, 'Sum'),
+      crashes: functionMetric(functionName, 'Errors', 'Sum'),
+      throttles: functionMetric(functionName, 'Throttles', 'Sum'),
+    },
+  )
+  const goBack = (seconds: number): number => findEarliestStart(from - seconds * 1_000, retryAges, 1_000)
+
+  // Without the consumer's own retries, a message stays until it has used up the queue's receives.
+  if (giveUpSeconds === undefined || sumValues([...crashes, ...throttles]) > 0)
+    return goBack(Math.max(giveUpSeconds ?? 0, receives ? receives.count * receives.seconds : 0))
+  // The age of a retry leaves out the time for which the event was held before.
+  const mayHaveBeenHeld = hasHold && retryAges.some(({ value }) => value >= HELD_COPY_SECONDS)
+  return goBack(handled.length === 0 || mayHaveBeenHeld ? giveUpSeconds : 0)
+}
+
+/** The earliest time at which one of these ages began, with a margin, and no later than `latest`. */
+function findEarliestStart(latest: number, ages: readonly Datapoint[], unitMs: number): number {
+  return ages.reduce(
+    (earliest, { at, value }) => Math.min(earliest, at - value * unitMs - METRIC_LAG_MS),
+    latest,
+  )
+}
+
+/** A replay to the bus can reach every consumer. */
+function mayHaveSent({ plan, updatedAt }: ReplayRecord, { name }: Consumer, since: number): boolean {
+  return (plan.consumer?.name ?? name) === name && Date.parse(updatedAt) >= since
+}

@@ -1,0 +1,108 @@
+import type { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import { expect, it } from 'vitest'
+import { FakeClock, START } from '../../../../test/support/fake-clock.js'
+import { readQueueCutoff } from '../../../commands/verify/queue-cutoff.js'
+
+const MINUTE = 60_000
+const DAY_MINUTES = 1_440
+
+/** Each metric's value, by how many minutes ago it was. */
+type Series = Record<string, (minutesAgo: number) => number | undefined>
+
+interface Given {
+  readonly metrics?: Series
+  readonly consumer?: object
+  readonly replay?: { readonly minutesAgo: number; readonly to?: string }
+}
+
+const at = (minute: number, value: number) => (minutesAgo: number) =>
+  minutesAgo === minute ? value : undefined
+
+/** How many minutes ago the cutoff is. */
+async function cutoffAge({ metrics, consumer, replay }: Given) {
+  const series: Series = { ApproximateAgeOfOldestMessage: () => 0, MessagesHandled: () => 5, ...metrics }
+  const send = async ({ input }: GetMetricDataCommand) => ({
+    MetricDataResults: input.MetricDataQueries?.map(({ Id, MetricStat }) => {
+      const value = series[MetricStat?.Metric?.MetricName ?? ''] ?? (() => undefined)
+      const length = (START - Number(input.StartTime)) / MINUTE + 1
+      const minutes = Array.from({ length }, (_, ago) => ago).filter((ago) => value(ago) !== undefined)
+      return {
+        Id,
+        Timestamps: minutes.map((ago) => new Date(START - ago * MINUTE)),
+        Values: minutes.map(value),
+      }
+    }),
+  })
+  const checked = {
+    consumer: {
+      name: 'Mail',
+      queueUrl: 'https://sqs/1/queue',
+      giveUpSeconds: 86_400,
+      receives: { count: 1_000, seconds: 96 },
+      ...consumer,
+    },
+    subscribers: [{ arn: 'arn:subscriber/s', eventBusArn: 'arn:event-busv2/b' }],
+  }
+  const replays = (replay ? [replay] : []).map(({ minutesAgo, to }) => ({
+    updatedAt: new Date(START - minutesAgo * MINUTE).toISOString(),
+    plan: { consumer: to && { name: to } },
+  }))
+  const context = { clients: { cloudWatch: { send } }, clock: new FakeClock() }
+  const cutoff = await readQueueCutoff(context as never, checked as never, async () => replays as never)
+  return cutoff && (START - cutoff) / MINUTE
+}
+
+it.each<[string, Given, number]>([
+  ['half an hour for a healthy consumer', {}, 33],
+  ['to the start of a backlog', { metrics: { ApproximateAgeOfOldestMessage: at(1, 300 * 60) } }, 304],
+  ['to the first try of a retried event', { metrics: { ConsumerRetryAge: at(10, 120 * 60) } }, 136],
+  [
+    'through the backlog in which a retried event waited first',
+    {
+      metrics: {
+        ConsumerRetryAge: at(10, 120 * 60),
+        ApproximateAgeOfOldestMessage: (ago) => (ago === 131 ? 300 * 60 : 0),
+      },
+    },
+    434,
+  ],
+  [
+    'through the backlog of a subscriber that has caught up',
+    { metrics: { ApproximateBacklogAge: at(10, 300 * MINUTE) } },
+    313,
+  ],
+  [
+    'by the retry window without reports',
+    { metrics: { MessagesHandled: () => undefined } },
+    DAY_MINUTES + 33,
+  ],
+  [
+    'by the retry window if a failing event may have been held',
+    { consumer: { hasHold: true }, metrics: { ConsumerRetryAge: at(1, 600) } },
+    DAY_MINUTES + 33,
+  ],
+  [
+    "no further for an ordered consumer's short retry",
+    { consumer: { hasHold: true }, metrics: { ConsumerRetryAge: at(1, 60) } },
+    33,
+  ],
+  ["by all of the queue's receives after a crash", { metrics: { Errors: at(5, 1) } }, 1_633],
+  ["by all of the queue's receives after throttling", { metrics: { Throttles: at(5, 1) } }, 1_633],
+  ["by all of the queue's receives without `retry`", { consumer: { giveUpSeconds: undefined } }, 1_633],
+  ['no further for a redrive that has been handled', { replay: { minutesAgo: 40, to: 'Mail' } }, 33],
+  ["no further for another consumer's redrive", { replay: { minutesAgo: 1, to: 'Other' } }, 33],
+])('goes back %s', async (_, given, minutes) => {
+  expect(await cutoffAge(given)).toBe(minutes)
+})
+
+it.each<[string, Given]>([
+  ["without SQS's age", { metrics: { ApproximateAgeOfOldestMessage: () => undefined } }],
+  ['soon after a redrive', { replay: { minutesAgo: 20, to: 'Mail' } }],
+  ['soon after a replay to the bus', { replay: { minutesAgo: 20 } }],
+  [
+    'while a redriven event is retried',
+    { replay: { minutesAgo: 130, to: 'Mail' }, metrics: { ConsumerRetryAge: at(10, 120 * 60) } },
+  ],
+])('has no cutoff %s', async (_, given) => {
+  expect(await cutoffAge(given)).toBeUndefined()
+})
