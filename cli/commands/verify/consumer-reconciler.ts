@@ -39,7 +39,7 @@ export interface ConsumerReader {
   readonly snapshot: () => Snapshot
   readonly backlog: () => Promise<Backlog>
   readonly cutoff: () => Promise<number | undefined>
-  readonly inboxUse: Pick<InboxUse, 'addRecord' | 'recordingSince' | 'soleReaderSince'>
+  readonly inboxUse: Pick<InboxUse, 'addRecord' | 'findRecordedSpan' | 'soleReaderSince'>
 }
 
 interface Loss {
@@ -83,11 +83,10 @@ export class ConsumerReconciler {
     const last = await this.#poll(clock, onWait)
     const round = { ...last, cutoff: await this.#readCutoff(last) }
     // The metrics are approximate, so they may only withdraw a loss, and never fail a healthy consumer.
-    if (this.#findLoss(round).lostAtLeast > 0)
-      this.#markUnknownBefore(
-        await this.#reader.inboxUse.soleReaderSince(this.#oldestOutstanding()),
-        'otherReader',
-      )
+    if (this.#findLoss(round).lostAtLeast > 0) {
+      const since = await this.#reader.inboxUse.soleReaderSince(this.#oldestOutstanding())
+      this.#markUnknown('otherReader', (publishedAt) => publishedAt < since)
+    }
     return this.#conclude(round)
   }
 
@@ -112,10 +111,8 @@ export class ConsumerReconciler {
     await this.#classify(this.#open.splice(0), this.#reader.snapshot())
     const after = await this.#reader.backlog()
     // This comes last, because any event's record can show that the function uses its inbox.
-    this.#markUnknownBefore(
-      await this.#reader.inboxUse.recordingSince(this.#oldestOutstanding()),
-      'noRecords',
-    )
+    const { from, to } = await this.#reader.inboxUse.findRecordedSpan(this.#oldestOutstanding(), startedAt)
+    this.#markUnknown('noRecords', (publishedAt) => publishedAt < from || publishedAt > to)
     // Meanwhile, a handled event may have left the queue, or a redriven one entered it. The higher count covers both.
     return { startedAt, backlog: { ...before, queued: Math.max(before.queued, after.queued) } }
   }
@@ -165,10 +162,11 @@ export class ConsumerReconciler {
     return { tally: this.#tally, missing: sortForSending(missing), lostAtLeast }
   }
 
-  /** Closes the outstanding events that were published before this time. */
-  #markUnknownBefore(time: number, code: UnknownCode): void {
+  /** Closes the outstanding events to which this reason applies. */
+  #markUnknown(code: UnknownCode, applies: (publishedAt: number) => boolean): void {
     for (const open of this.#open.splice(0))
-      if (isOutstanding(open) && open.event.publishedAt < time) this.#tally.markUnknown(open.event, { code })
+      if (isOutstanding(open) && applies(open.event.publishedAt))
+        this.#tally.markUnknown(open.event, { code })
       else this.#open.push(open)
   }
 

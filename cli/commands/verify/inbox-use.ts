@@ -4,18 +4,22 @@
 // So this file checks each deployed version of the function, from the newest back, and stops at the first suspect one.
 // Only events that were published after that version can be missing. A version is suspect in two cases:
 //
-// - It wrote no record, and its deployment or SQS's metrics suggest other code (`recordingSince`).
+// - It took messages and wrote no record, and its deployment or the metrics suggest other code (`findRecordedSpan`).
 // - It wrote records, but more messages left the queue than `createConsumer` reported (`soleReaderSince`).
 
+import { isDenied } from '../errors.js'
 import type { StackDeployment } from '../shared/deployment/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
 import type { Span } from '../shared/rows/retention-periods.js'
 import type { QueueMetrics } from './queue-metrics.js'
 
 const FOREVER = Number.POSITIVE_INFINITY
+const SQS_METRIC_DELAY_MS: number = 5 * 60_000
 
 /** When one version of the function ran alone. */
 interface Version extends Span {
+  /** The start of the version's deployment. */
+  readonly deployedAt: number
   /** When the newest event that this version recorded was published. */
   lastRecorded?: number
 }
@@ -35,7 +39,8 @@ export class InboxUse {
   /** @param deployments the deployments that changed the function, newest first */
   constructor(deployments: readonly StackDeployment[], evidence: BypassEvidence) {
     this.#evidence = evidence
-    this.#versions = deployments.map(({ endedAt = FOREVER }, at) => ({
+    this.#versions = deployments.map(({ startedAt, endedAt = FOREVER }, at) => ({
+      deployedAt: startedAt,
       from: endedAt,
       to: deployments[at - 1]?.startedAt ?? FOREVER,
     }))
@@ -50,18 +55,32 @@ export class InboxUse {
   }
 
   /**
-   * The time since which each version has written records, or shows no sign of doing without them.
+   * The publications for which each version has written records, or shows no sign of doing without them.
    *
    * @param oldest the earliest publication that matters
    */
-  recordingSince(oldest: number): Promise<number> {
+  async findRecordedSpan(oldest: number, now: number): Promise<Span> {
     const { mayBypass, readQueueMetrics } = this.#evidence
-    // SQS's metrics can be minutes late, so they don't clear a function that its deployment already puts in doubt.
-    return this.#trustedSince(
-      oldest,
-      async ({ lastRecorded, ...span }) =>
-        lastRecorded === undefined && (mayBypass || (await readQueueMetrics(span)).hasUnreported),
-    )
+    const measuredUntil = now - SQS_METRIC_DELAY_MS
+    let until = FOREVER
+    const since = await this.#trustedSince(oldest, async ({ lastRecorded, deployedAt, from, to }) => {
+      if (lastRecorded !== undefined) return false
+      if (!mayBypass) return (await readQueueMetrics({ from, to })).hasUnreported
+      // This version may be other code, so it is cleared only if it took no message. SQS's metrics show that late.
+      if (from > measuredUntil) return true
+      if (to > measuredUntil) until = measuredUntil
+      return this.#mayHaveReceived({ from: Math.max(deployedAt, oldest), to })
+    })
+    return { from: since, to: until }
+  }
+
+  async #mayHaveReceived(span: Span): Promise<boolean> {
+    try {
+      return (await this.#evidence.readQueueMetrics(span)).hasReceives
+    } catch (error) {
+      if (isDenied(error)) return true
+      throw error
+    }
   }
 
   /** The time since which no other code has taken messages from a version that writes records. */

@@ -4,7 +4,7 @@
 // minute by minute. If both receives and deletions are left over, some messages never reached `createConsumer`.
 
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
-import { type Datapoint, ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'
+import { type Datapoint, ownMetric, queueMetric, readMetrics, sumValues } from '../shared/aws/metrics.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Span } from '../shared/rows/retention-periods.js'
@@ -19,6 +19,8 @@ export interface QueueMetrics {
   /** False if the function had no message, or its log level drops the metrics. */
   readonly hasReports: boolean
   readonly hasUnreported: boolean
+  /** Whether SQS gave any message to any reader. */
+  readonly hasReceives: boolean
 }
 
 /** @throws the SDK's error */
@@ -28,7 +30,7 @@ export async function readQueueMetrics(
   span: Span,
 ): Promise<QueueMetrics> {
   const [from, to] = [Math.floor(span.from / MINUTE) * MINUTE, Math.min(span.to, clock.now())]
-  if (from > to) return { hasReports: false, hasUnreported: false }
+  if (from > to) return { hasReports: false, hasUnreported: false, hasReceives: false }
   const queue = queueName(queueUrl)
   const { received, deleted, handled, duplicate, ignored, held, failed, dead } = await readMetrics(
     clients,
@@ -55,7 +57,7 @@ export async function readQueueMetrics(
   // Either alone has other causes. A crash adds receives. A FIFO retry adds deletions, and so does a dropped response.
   const hasUnreported =
     countUnreported(receives, [...done, ...stayed]) > 0 && countUnreported(deletions, [...done, ...dead]) > 0
-  return { hasReports: done.length + stayed.length > 0, hasUnreported }
+  return { hasReports: done.length + stayed.length > 0, hasUnreported, hasReceives: sumValues(receives) > 0 }
 }
 
 /** What is left of SQS's counts once each report has explained one. The two can be a minute apart. */

@@ -41,7 +41,7 @@ async function reconcile(
     cutoff: async () => cutoff,
     inboxUse: {
       addRecord: () => undefined,
-      recordingSince: async () => 0,
+      findRecordedSpan: async () => ({ from: 0, to: Number.POSITIVE_INFINITY }),
       soleReaderSince: async () => soleReaderSince,
     },
   })

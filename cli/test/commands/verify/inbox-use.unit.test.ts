@@ -7,11 +7,14 @@ const DEPLOYMENTS = [
   { startedAt: 0, endedAt: 10 },
 ]
 
+const LATER = 3_600_000
+
 function signs(hasUnreported: (span: { from: number; to: number }) => boolean, hasReports = true) {
   return {
     mayBypass: false,
     readQueueMetrics: async (span: { from: number; to: number }) => ({
       hasReports,
+      hasReceives: true,
       hasUnreported: hasUnreported(span),
     }),
   }
@@ -45,7 +48,7 @@ it.each<[string, [published: number, handled: number][], number[]]>([
     const use = new InboxUse(DEPLOYMENTS, { ...signs(() => false), mayBypass: true })
     for (const [published, handled] of records)
       use.addRecord(published, { kind: 'handled', ...recordAt(handled) })
-    const since = await use.recordingSince(5)
+    const { from: since } = await use.findRecordedSpan(5, LATER)
     expect([5, 15, 25, 35].filter((time) => time >= since)).toEqual(proven)
   }
 })
@@ -55,21 +58,34 @@ it('trusts a version without a record if no other code can have handled a messag
     await new InboxUse(
       DEPLOYMENTS,
       signs(() => false),
-    ).recordingSince(15),
-  ).toBe(10)
+    ).findRecordedSpan(15, LATER),
+  ).toMatchObject({ from: 10 })
   expect(
     await new InboxUse(
       DEPLOYMENTS,
       signs(({ to }) => to === 20),
-    ).recordingSince(15),
-  ).toBe(30)
+    ).findRecordedSpan(15, LATER),
+  ).toMatchObject({ from: 30 })
+})
+
+it('clears a suspect version that took no message, as far as the metrics can show that yet', async () => {
+  const readQueueMetrics = vi.fn(async () => ({
+    hasReports: false,
+    hasUnreported: false,
+    hasReceives: false,
+  }))
+  const use = new InboxUse(DEPLOYMENTS, { mayBypass: true, readQueueMetrics })
+  use.addRecord(11, { kind: 'handled', before: 12 })
+  expect(await use.findRecordedSpan(15, 60_000)).toMatchObject({ from: Number.POSITIVE_INFINITY })
+  expect(await use.findRecordedSpan(15, LATER)).toEqual({ from: 10, to: LATER - 300_000 })
+  expect(readQueueMetrics.mock.calls).toMatchObject([[{ from: 20 }]])
 })
 
 it('asks only about the time since the oldest event, and only for versions without a record', async () => {
   const mayHaveBypassed = vi.fn(() => false)
   const use = new InboxUse([{ startedAt: 40, endedAt: 50 }, ...DEPLOYMENTS], signs(mayHaveBypassed))
   use.addRecord(51, { kind: 'handled', before: 52 })
-  await use.recordingSince(35)
+  await use.findRecordedSpan(35, LATER)
   expect(mayHaveBypassed.mock.calls).toEqual([[{ from: 35, to: 40 }]])
 })
 
