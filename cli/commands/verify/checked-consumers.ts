@@ -12,6 +12,8 @@ import type { VerifyContext, VerifyOptions } from './options.js'
 export interface CheckedConsumer {
   readonly subscription: Subscription
   readonly consumer: Consumer
+  /** `--consumer-stack`, if that is the consumer's stack. A printed command may need the flag to find the consumer. */
+  readonly namedStack?: string
   /** The subscribers that fill the consumer's queue from a custom bus. */
   readonly subscribers: readonly Subscriber[]
 }
@@ -50,7 +52,7 @@ export async function findCheckedConsumers(
   const found = await mapConcurrently(
     subscriptions,
     (one) =>
-      readCheckedConsumer(deployment, one).catch((error: unknown) => ({
+      readCheckedConsumer(deployment, one, consumerStack).catch((error: unknown) => ({
         name: one.name,
         error: describeFailure(error, options),
       })),
@@ -75,11 +77,13 @@ export async function findCheckedConsumers(
 async function readCheckedConsumer(
   deployment: Deployment,
   subscription: Subscription,
+  consumerStack?: string,
 ): Promise<CheckedConsumer> {
   const { queueArn, shortestMemory = Number.POSITIVE_INFINITY } = subscription
   const { inbox, ...consumer } = await deployment.consumer(subscription)
   return {
     subscription,
+    namedStack: subscription.stack === consumerStack ? consumerStack : undefined,
     consumer: {
       ...consumer,
       inbox: inbox && { ...inbox, ttlSeconds: Math.min(inbox.ttlSeconds, shortestMemory) },

@@ -121,7 +121,7 @@ export class ConsumerReconciler {
     const classifyBatch = async (batch: SubscribedEvent[]): Promise<void> => {
       for (const classified of await snapshot.classify(batch))
         if (staysOpen(classified)) this.#open.push(classified)
-        else this.#count(classified)
+        else this.#close(classified)
     }
     await mapConcurrently(chunk(events, BATCH_SIZE), classifyBatch, { concurrency: CONCURRENT_BATCHES })
   }
@@ -153,11 +153,10 @@ export class ConsumerReconciler {
     // A held copy outlives its message, for example after a purge.
     const lacksHeldMessages = this.#countPastTransit('held', round) > round.backlog.queued
     for (const open of this.#open) {
-      if (lost.has(open)) this.#tally.counts.missing += 1
-      else if (isOutstanding(open)) this.#tally.markUnknown(open.event, explainBacklog(round.backlog))
+      if (isOutstanding(open) && !lost.has(open)) this.#tally.addUnknown(open, explainBacklog(round.backlog))
       else if (open.verdict.kind === 'held' && lacksHeldMessages)
-        this.#tally.markUnknown(open.event, { code: 'heldWithoutMessage' })
-      else this.#count(open)
+        this.#tally.addUnknown(open, { code: 'heldWithoutMessage' })
+      else this.#close(open)
     }
     return { tally: this.#tally, missing: sortForSending(missing), lostAtLeast }
   }
@@ -165,23 +164,20 @@ export class ConsumerReconciler {
   /** Closes the outstanding events to which this reason applies. */
   #markUnknown(code: UnknownCode, applies: (publishedAt: number) => boolean): void {
     for (const open of this.#open.splice(0))
-      if (isOutstanding(open) && applies(open.event.publishedAt))
-        this.#tally.markUnknown(open.event, { code })
+      if (isOutstanding(open) && applies(open.event.publishedAt)) this.#tally.addUnknown(open, { code })
       else this.#open.push(open)
   }
 
   #keepOldest(): void {
     this.#open.sort((a, b) => compareTimes(a.event, b.event))
     for (const surplus of this.#open.splice(MAX_OPEN))
-      if (isOutstanding(surplus)) this.#tally.markUnknown(surplus.event, { code: 'tooMany' })
-      else this.#count(surplus)
+      if (isOutstanding(surplus)) this.#tally.addUnknown(surplus, { code: 'tooMany' })
+      else this.#close(surplus)
   }
 
-  #count({ event, record, verdict }: ClassifiedEvent): void {
-    this.#reader.inboxUse.addRecord(event.publishedAt, record)
-    if (record.kind === 'handled' && record.isOfFormerEffects) this.#tally.withFormerEffects += 1
-    if (verdict.kind === 'unknown') this.#tally.markUnknown(event, verdict.reason)
-    else if (verdict.kind !== 'outstanding') this.#tally.counts[verdict.kind] += 1
+  #close(classified: ClassifiedEvent): void {
+    this.#reader.inboxUse.addRecord(classified.event.publishedAt, classified.record)
+    this.#tally.add(classified)
   }
 
   #oldestOutstanding(): number {

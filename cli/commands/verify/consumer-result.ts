@@ -3,46 +3,59 @@
 import { outboxCommand } from '../printed-command.js'
 import type { Span } from '../shared/rows/retention-periods.js'
 import { shellWord } from '../text.js'
-import type { UncheckedConsumer } from './checked-consumers.js'
+import type { CheckedConsumer, UncheckedConsumer } from './checked-consumers.js'
 import type { CheckedEvent } from './checked-event.js'
 import type { ReconciledConsumer } from './reconciler.js'
-import { describeReason } from './unknown-reasons.js'
-import { type ConsumerResult, type MissingEvent, NO_EVENTS } from './verification.js'
+import { describeReason, UNKNOWN_REASONS } from './unknown-reasons.js'
+import { type ConsumerResult, type ListedEvent, NO_EVENTS } from './verification.js'
 
-export function toConsumerResult({
-  consumer,
-  tally,
-  missing,
-  lostAtLeast,
-}: ReconciledConsumer): ConsumerResult {
+export function toConsumerResult(reconciled: ReconciledConsumer): ConsumerResult {
+  const { consumer, tally, missing, lostAtLeast } = reconciled
   return {
     name: consumer.name,
     error: null,
     counts: tally.counts,
-    missing: missing.map(({ event }) => toMissingEvent(event)),
+    missing: missing.map(({ event }) => toListedEvent(event)),
     lostAtLeast,
     unknown: [...tally.unknown.values()].map((group) => ({
       code: group.code,
       reason: describeReason(group),
+      next: UNKNOWN_REASONS[group.code].next,
       events: group.events,
       eventIds: group.examples.map(({ eventId }) => eventId),
+    })),
+    earlier: [...tally.earlier].map(([type, group]) => ({
+      type,
+      events: group.events,
+      first: new Date(group.from).toISOString(),
+      last: new Date(group.to).toISOString(),
+      examples: group.examples.map(toListedEvent),
+      replay: tally.isSafeToReplay(type, group) ? replayCommand(reconciled, group, type) : null,
     })),
     withFormerEffects: tally.withFormerEffects,
   }
 }
 
 export function toFailedResult(failure: UncheckedConsumer): ConsumerResult {
-  return { ...failure, counts: NO_EVENTS, missing: [], lostAtLeast: 0, unknown: [], withFormerEffects: 0 }
+  return {
+    ...failure,
+    counts: NO_EVENTS,
+    missing: [],
+    lostAtLeast: 0,
+    unknown: [],
+    earlier: [],
+    withFormerEffects: 0,
+  }
 }
 
-function toMissingEvent({
+function toListedEvent({
   eventId,
   type,
   aggregateType,
   aggregateId,
   position,
   publishedAt,
-}: CheckedEvent): MissingEvent {
+}: CheckedEvent): ListedEvent {
   return {
     eventId,
     type,
@@ -54,16 +67,30 @@ function toMissingEvent({
 }
 
 /** Only a person can tell whether another reader of the queue handles events or loses them. So the check fails. */
-export function describeOtherReader({ consumer: { name }, tally }: ReconciledConsumer): string[] {
-  const taken = tally.unknown.get('otherReader')
+export function describeOtherReader(reconciled: ReconciledConsumer): string[] {
+  const taken = reconciled.tally.unknown.get('otherReader')
   if (taken === undefined) return []
   return [
-    `Something besides \`createConsumer\` takes the messages of ${name}. Look for code around the handler, a filter on the mapping, or another reader of the queue. If the events were lost, this sends all that the inbox lacks from that time, dead letters included: ${replayCommand(name, taken)}`,
+    `Something besides \`createConsumer\` takes the messages of ${reconciled.consumer.name}. Look for code around the handler, a filter on the mapping, or another reader of the queue. If the events were lost, this sends all that the inbox lacks from that time, dead letters included: ${replayCommand(reconciled, taken)}`,
   ]
 }
 
-/** Covers only this span, because a wider replay could repeat what other code handled without a record. */
-export function replayCommand(consumer: string, { from, to }: Span): string {
+/** Covers only this span and type, because a wider replay could repeat what other code handled without a record. */
+function replayCommand(checked: CheckedConsumer, { from, to }: Span, type: string | null = null): string {
   const [since, until] = [from, to + 1].map((time) => new Date(time).toISOString())
-  return outboxCommand(`replay --to ${shellWord(consumer)} --subscribed --since ${since} --until ${until}`)
+  const filter = type === null ? '' : ` --type ${shellWord(type)}`
+  return outboxCommand(
+    `replay --to ${nameConsumer(checked)} --subscribed${filter} --since ${since} --until ${until}`,
+  )
+}
+
+export function dropCommand(checked: CheckedConsumer, event: CheckedEvent): string {
+  const aggregate = shellWord(`${event.aggregateType.replaceAll('/', '%2F')}/${event.aggregateId}`)
+  return outboxCommand(
+    `drop ${shellWord(event.eventId)} --consumer ${nameConsumer(checked)} --aggregate ${aggregate}`,
+  )
+}
+
+function nameConsumer({ consumer, namedStack }: CheckedConsumer): string {
+  return `${shellWord(consumer.name)}${namedStack === undefined ? '' : ` --consumer-stack ${shellWord(namedStack)}`}`
 }

@@ -60,7 +60,8 @@ export class Reconciler {
         const expectation = expectedDelivery(subscription, content, event.publishedAt)
         if (expectation.kind === 'unwanted') continue
         events.push({ event, expectation })
-        hasHandler ||= expectation.kind !== 'no-handler'
+        // A `'*'` handler takes any type, so it would hide one that was renamed.
+        hasHandler ||= expectation.kind !== 'no-handler' && !subscription.periods[0]?.handles?.('*')
       }
       if (!hasHandler) this.#countUnwanted(content.type, content.detail)
     }

@@ -1,20 +1,25 @@
 import type { Printer, Report } from '../operation.js'
 import { plural, printable, textTable } from '../text.js'
-import { replayCommand } from './consumer-result.js'
+import { dropCommand } from './consumer-result.js'
 import type { ReconciledConsumer } from './reconciler.js'
 import type { Resent } from './resend.js'
-import type { ConsumerResult, Counts, Verification } from './verification.js'
+import type { ConsumerResult, Counts, ListedEvent, Verification } from './verification.js'
 import type { Findings } from './verify.js'
 
 /** The text lists this many missing events of each consumer. */
 const MAX_LISTED = 50
+const MAX_EARLIER_LISTED = 5
 
-export function verifyReport({ verification }: Pick<Findings, 'verification'>): Report {
+export function verifyReport({ verification, missed }: Findings): Report {
   const { missing, errors } = verification
   const next = missing > 0 ? ' Fix the cause, then run this command again with --resend.' : ''
   return {
     json: verification,
     lines: [...findingLines(verification), `${conclusion(verification)}${next}`],
+    hints: section(
+      'If you have dealt with an event by hand, drop it before you resend. For example:',
+      missed.flatMap(dropLines),
+    ),
     warnings: errors,
     isFailed: missing > 0 || errors.length > 0,
   }
@@ -59,13 +64,17 @@ function findingLines({ since, until, events, stacks, consumers, unwanted, gaps 
     section('Cannot tell:', [...consumers.flatMap(unknownLines), ...gaps]),
     section(
       'Older than the subscription. Other code may have handled them. If not, send them:',
-      consumers.flatMap((one) => earlierLines(one, since, until)),
+      consumers.flatMap(gainedTypeLines),
     ),
+    consumers.flatMap(newConsumerLines),
     section(
       'Handled before `effects` changed. A plain replay or a redrive would run them again:',
       consumers.flatMap(formerLines),
     ),
-    section('No consumer wants these. Look for a renamed type or an outdated filter:', types),
+    section(
+      'No consumer names these types. That is fine if a plain rule or an audit log takes them. Otherwise look for a renamed type or an outdated filter:',
+      types,
+    ),
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines.map(printable), '']))
 }
@@ -96,16 +105,17 @@ function summary({ error, counts }: ConsumerResult): string {
   return kinds.map((kind) => `${counts[kind]} ${COUNT_TEXT[kind]}`).join(', ') || 'no events'
 }
 
+function eventTable(events: readonly ListedEvent[]): string[] {
+  const [first, ...others] = events.map(({ publishedAt, type, aggregateType, aggregateId, eventId }) => [
+    timeText(publishedAt),
+    type,
+    `${aggregateType}/${aggregateId}`,
+    eventId,
+  ])
+  return first === undefined ? [] : textTable(first, others)
+}
+
 function missingLines({ name, missing, lostAtLeast }: ConsumerResult): string[] {
-  const [first, ...others] = missing
-    .slice(0, MAX_LISTED)
-    .map(({ publishedAt, type, aggregateType, aggregateId, eventId }) => [
-      timeText(publishedAt),
-      type,
-      `${aggregateType}/${aggregateId}`,
-      eventId,
-    ])
-  if (first === undefined) return []
   const waiting = missing.length - lostAtLeast
   const title =
     waiting === 0
@@ -113,24 +123,38 @@ function missingLines({ name, missing, lostAtLeast }: ConsumerResult): string[] 
       : `${name} missed at least ${lostAtLeast} of these, and ${waiting} may still be in its queues:`
   const more =
     missing.length > MAX_LISTED ? [`and ${missing.length - MAX_LISTED} more, which --json lists`] : []
-  return section(title, [...textTable(first, others), ...more])
+  return section(title, [...eventTable(missing.slice(0, MAX_LISTED)), ...more])
 }
 
 function unknownLines({ name, unknown }: ConsumerResult): string[] {
-  return unknown.map(({ reason, events }) => `${name}, ${plural(events, 'event')}: ${reason}.`)
+  return unknown.map(({ reason, next, events }) => `${name}, ${plural(events, 'event')}: ${reason}. ${next}.`)
 }
 
-/** The replay takes the whole range, so it also sends the events that were handled without a record in this inbox. */
-function earlierLines({ name, counts, unknown }: ConsumerResult, since: string, until: string): string[] {
-  if (counts.earlier === 0) return []
-  const mayRepeat = unknown.some(
-    ({ code }) => code === 'inboxChanged' || code === 'noRecords' || code === 'otherReader',
-  )
-  return [
-    mayRepeat
-      ? `${name}: a replay of this range could repeat its unknown events. Narrow it with --type or --since.`
-      : replayCommand(name, { from: Date.parse(since), to: Date.parse(until) - 1 }),
-  ]
+/** A type that a consumer has gained may be a real loss: the writer's stack may have gone first. */
+function gainedTypeLines({ name, earlier }: ConsumerResult): string[] {
+  return earlier
+    .filter(({ type }) => type !== null)
+    .flatMap(({ type, events, first, last, examples, replay }) =>
+      section(`${name}, ${plural(events, `${type} event`)} from ${timeText(first)} to ${timeText(last)}:`, [
+        ...eventTable(examples.slice(0, MAX_EARLIER_LISTED)),
+        replay ??
+          'A replay of that time would send dead or unknown events too. Choose single events with --event.',
+      ]),
+    )
+}
+
+function newConsumerLines({ name, earlier }: ConsumerResult): string[] {
+  return earlier
+    .filter(({ type }) => type === null)
+    .map(
+      ({ events, replay }) =>
+        `${name} was added after ${plural(events, 'event')}.${replay === null ? '' : ` If no other code handled them, you can run \`${replay}\``}`,
+    )
+}
+
+/** One example for each consumer. */
+function dropLines(consumer: ReconciledConsumer): string[] {
+  return consumer.missing.slice(0, 1).map(({ event }) => printable(dropCommand(consumer, event)))
 }
 
 function formerLines({ name, withFormerEffects }: ConsumerResult): string[] {
@@ -148,14 +172,17 @@ function conclusion({ missing, complete, errors }: Verification): string {
 const RECORDS_ONLY: string =
   'Only the inbox was checked. If you have restored it from a backup, an effect such as an email can happen again.'
 
-const NO_RECORDS: string =
-  '  WARNING: the inbox has no event of this range. If the function does not use `createConsumer`, it may have handled them all, and this repeats their effects.'
+/** Code beside `createConsumer` usually takes whole types, and light traffic can hide it from the metrics. */
+function noRecordsWarning(type: string): string {
+  return `  WARNING: the inbox has no ${type} event in this range. If code outside \`createConsumer\` handles that type, this repeats its effects.`
+}
 
 function planLines({ consumer, missing, tally }: ReconciledConsumer): string[] {
+  const types = new Set(missing.map(({ event }) => event.type))
   const late = missing.filter(({ verdict }) => verdict.kind === 'outstanding' && verdict.isOvertaken).length
   return [
     `This sends ${plural(missing.length, 'event')} to the queue of ${consumer.name}, oldest first.`,
-    ...(tally.counts.handled > 0 ? [] : [NO_RECORDS]),
+    ...[...types].filter((type) => !tally.handledTypes.has(type)).map(noRecordsWarning),
     ...(late === 0
       ? []
       : [`  The consumer has moved past ${late} of them, so its handler gets those with the order \`old\`.`]),

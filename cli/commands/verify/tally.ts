@@ -1,5 +1,6 @@
 import type { Span } from '../shared/rows/retention-periods.js'
 import type { CheckedEvent } from './checked-event.js'
+import type { ClassifiedEvent } from './consumer-snapshot.js'
 import type { UnknownCode, UnknownReason } from './unknown-reasons.js'
 import { type Counts, NO_EVENTS } from './verification.js'
 
@@ -8,6 +9,7 @@ const MAX_EXAMPLES = 20
 /** Events that have the same result. The span goes from the first publication to the last. */
 export interface EventGroup extends Span {
   readonly events: number
+  /** The oldest few. */
   readonly examples: readonly CheckedEvent[]
 }
 
@@ -15,20 +17,53 @@ export interface EventGroup extends Span {
 export class Tally {
   readonly counts: Counts = { ...NO_EVENTS }
   readonly unknown: Map<UnknownCode, EventGroup & UnknownReason> = new Map()
+  /** The `earlier` events by type. Those from before the consumer's first subscription are together under `null`. */
+  readonly earlier: Map<string | null, EventGroup> = new Map()
+  readonly handledTypes: Set<string> = new Set()
   withFormerEffects = 0
+  /** The dead and unknown events by type. A replay of their time would send them too. */
+  readonly #unsafeToReplay: Map<string, EventGroup> = new Map()
 
-  markUnknown(event: CheckedEvent, reason: UnknownReason): void {
-    this.counts.unknown += 1
-    this.unknown.set(reason.code, { ...reason, ...addToGroup(this.unknown.get(reason.code), event) })
+  /** An event that is still outstanding is counted as missing. */
+  add({ event, expectation, record, verdict }: ClassifiedEvent): void {
+    const { kind } = verdict
+    this.counts[kind === 'outstanding' ? 'missing' : kind] += 1
+    if (kind === 'handled') this.handledTypes.add(event.type)
+    if (record.kind === 'handled' && record.isOfFormerEffects) this.withFormerEffects += 1
+    if (kind === 'unknown') {
+      const { reason } = verdict
+      this.unknown.set(reason.code, { ...reason, ...addToGroup(this.unknown.get(reason.code), event) })
+    }
+    if (kind === 'earlier' && expectation.kind === 'earlier') {
+      const type = expectation.isNewConsumer ? null : event.type
+      this.earlier.set(type, addToGroup(this.earlier.get(type), event))
+    }
+    if (kind === 'dead' || kind === 'unknown')
+      this.#unsafeToReplay.set(event.type, addToGroup(this.#unsafeToReplay.get(event.type), event))
+  }
+
+  addUnknown(classified: ClassifiedEvent, reason: UnknownReason): void {
+    this.add({ ...classified, verdict: { kind: 'unknown', reason } })
+  }
+
+  /** Whether a replay of this span sends no dead or unknown event. A `type` of null stands for all types. */
+  isSafeToReplay(type: string | null, { from, to }: Span): boolean {
+    return [...this.#unsafeToReplay].every(
+      ([unsafeType, unsafe]) =>
+        (type !== null && type !== unsafeType) || unsafe.to < from || unsafe.from > to,
+    )
   }
 }
 
 function addToGroup(group: EventGroup | undefined, event: CheckedEvent): EventGroup {
   const { publishedAt } = event
   const { events = 0, examples = [], from = publishedAt, to = publishedAt } = group ?? {}
+  const isExample = publishedAt < (examples[MAX_EXAMPLES - 1]?.publishedAt ?? Number.POSITIVE_INFINITY)
   return {
     events: events + 1,
-    examples: examples.length < MAX_EXAMPLES ? [...examples, event] : examples,
+    examples: isExample
+      ? [...examples, event].sort((a, b) => a.publishedAt - b.publishedAt).slice(0, MAX_EXAMPLES)
+      : examples,
     from: Math.min(from, publishedAt),
     to: Math.max(to, publishedAt),
   }

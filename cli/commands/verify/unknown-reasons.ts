@@ -1,30 +1,94 @@
-// Every reason why `verify` cannot tell whether an event was handled.
+// Every reason why `verify` cannot tell whether an event was handled, with its next step. Scripts read the codes, so
+// never rename one. A test checks that docs/verify.md has the same table.
 
 export const UNKNOWN_REASONS = {
-  queued: 'The events may still be queued',
-  paused: 'The consumer is paused',
-  undelivered: 'The events may be in the undelivered queue',
-  subscriberBehind: 'The subscriber is stopped or behind',
-  heldWithoutMessage: 'The consumer holds more events than its queue has messages',
-  deadLettersUnread: 'Some dead letters are out of sight',
-  tooMany: 'More than 50,000 events are not handled, and a run checks only the oldest',
-  effectRunning: 'The handler has started, and has not finished yet',
-  effectUnfinished: 'The handler started and never finished',
-  noInbox: 'The consumer has no inbox',
-  bareEvent: 'The events have no metadata, so the inbox knows them by other IDs',
-  inboxUnread: 'The inbox could not be read',
-  inboxExpired: 'The inbox does not keep a record that long',
-  deadLettersExpired: 'A dead letter may have expired by now',
-  inboxChanged: 'The consumer had another name, queue or inbox at that time',
-  otherRegion: "Another Region's inbox may have the events",
-  versionsRestarted: "The aggregate's versions have started again since",
-  noRecords: 'A version of the function recorded nothing, so it may not have used `createConsumer`',
-  otherReader: 'Messages left the queue without reaching `createConsumer`',
-  filterUnclear: "The consumer's filter may exclude the events",
-  noDeployedRule: "No stack that was read has an enabled rule for the events on the outbox's bus",
-  handlersUnknown: 'The deployment does not say which types have a handler',
-  formerSource: "The consumer still listens to the outbox's former source",
-  deploying: "The consumer's stack is still being deployed",
+  queued: {
+    sentence: 'The events may still be queued',
+    next: 'Verify again in an hour, or when the queue is shorter',
+  },
+  paused: { sentence: 'The consumer is paused', next: 'Resume the consumer, and verify again' },
+  undelivered: {
+    sentence: 'The events may be in the undelivered queue',
+    next: 'Fix the cause, and run `recover`',
+  },
+  subscriberBehind: {
+    sentence: 'The subscriber is stopped or behind',
+    next: 'Start the subscriber, and let it catch up',
+  },
+  heldWithoutMessage: {
+    sentence: 'The consumer holds more events than its queue has messages',
+    next: 'Fill their gap, and verify again',
+  },
+  deadLettersUnread: {
+    sentence: 'Some dead letters are out of sight',
+    next: 'Redrive or drop the visible ones, and verify again',
+  },
+  tooMany: {
+    sentence: 'More than 50,000 events are not handled, and a run checks only the oldest',
+    next: 'Resend those, and verify again',
+  },
+  effectRunning: {
+    sentence: 'The handler has started, and has not finished yet',
+    next: 'Verify again in a few minutes',
+  },
+  effectUnfinished: {
+    sentence: 'The handler started and never finished',
+    next: 'Ask the provider whether the effect happened',
+  },
+  noInbox: { sentence: 'The consumer has no inbox', next: 'Check its effects yourself, or give it an inbox' },
+  bareEvent: {
+    sentence: 'The events have no metadata, so the inbox knows them by other IDs',
+    next: 'Check their effects yourself',
+  },
+  inboxUnread: { sentence: 'The inbox could not be read', next: 'Run `doctor`' },
+  inboxExpired: {
+    sentence: 'The inbox does not keep a record that long',
+    next: 'Use a later --since, and verify more often',
+  },
+  deadLettersExpired: {
+    sentence: 'A dead letter may have expired by now',
+    next: 'Use a later --since, and verify more often',
+  },
+  inboxChanged: {
+    sentence: 'The consumer had another name, queue or inbox at that time',
+    next: 'Run `doctor`, which names a former inbox to recover',
+  },
+  otherRegion: {
+    sentence: "Another Region's inbox may have the events",
+    next: 'Look them up there with `history`',
+  },
+  versionsRestarted: {
+    sentence: "The aggregate's versions have started again since",
+    next: 'Look them up with `history`',
+  },
+  noRecords: {
+    sentence: 'A version of the function recorded nothing, so it may not have used `createConsumer`',
+    next: 'If that version lost them, send them with `replay --subscribed`',
+  },
+  otherReader: {
+    sentence: 'Messages left the queue without reaching `createConsumer`',
+    next: 'Find out whether the other code handles or loses them',
+  },
+  filterUnclear: {
+    sentence: "The consumer's filter may exclude the events",
+    next: 'Look them up with `history`, and compare them with the filter',
+  },
+  noDeployedRule: {
+    sentence: "No stack that was read has an enabled rule for the events on the outbox's bus",
+    next: "Name the rule's stack with --consumer-stack",
+  },
+  handlersUnknown: {
+    sentence: 'The deployment does not say which types have a handler',
+    next: 'Deploy the consumer with a definition',
+  },
+  formerSource: {
+    sentence: "The consumer still listens to the outbox's former source",
+    next: "Deploy the consumer's stack, and verify again",
+  },
+  deploying: {
+    sentence: "The consumer's stack is still being deployed",
+    next: 'Verify again when the deployment has ended',
+  },
 } as const
 
 export type UnknownCode = keyof typeof UNKNOWN_REASONS
@@ -36,5 +100,5 @@ export interface UnknownReason {
 }
 
 export function describeReason({ code, detail }: UnknownReason): string {
-  return `${UNKNOWN_REASONS[code]}${detail === undefined ? '' : ` (${detail})`}`
+  return `${UNKNOWN_REASONS[code].sentence}${detail === undefined ? '' : ` (${detail})`}`
 }

@@ -15,7 +15,7 @@ export interface Verification {
   /** The stacks that were searched for consumers. */
   readonly stacks: readonly string[]
   readonly consumers: readonly ConsumerResult[]
-  /** The events that no consumer wanted. Empty unless all consumers were checked. */
+  /** The events for whose type no consumer has a handler of its own. Empty unless all consumers were checked. */
   readonly unwanted: readonly UnwantedType[]
   /** What could not be checked. */
   readonly gaps: readonly string[]
@@ -43,15 +43,16 @@ export interface ConsumerResult {
   readonly error: string | null
   readonly counts: Counts
   /** Oldest first, and an aggregate's events in the order of their versions. */
-  readonly missing: readonly MissingEvent[]
+  readonly missing: readonly ListedEvent[]
   /** The rest of `missing` may still be queued. */
   readonly lostAtLeast: number
   readonly unknown: readonly UnknownEvents[]
+  readonly earlier: readonly EarlierEvents[]
   /** How many events the consumer handled before its `effects` changed. A replay would run them again. */
   readonly withFormerEffects: number
 }
 
-export interface MissingEvent {
+export interface ListedEvent {
   readonly eventId: string
   readonly type: string
   readonly aggregateType: string
@@ -63,9 +64,24 @@ export interface MissingEvent {
 export interface UnknownEvents {
   readonly code: UnknownCode
   readonly reason: string
+  /** What to do about it. */
+  readonly next: string
   readonly events: number
   /** The first few. */
   readonly eventIds: readonly string[]
+}
+
+/** Events of one type that were published before the consumer subscribed to them. */
+export interface EarlierEvents {
+  /** Null for the events, of any type, that are older than the consumer itself. */
+  readonly type: string | null
+  readonly events: number
+  /** When the first and the last were published. */
+  readonly first: string
+  readonly last: string
+  readonly examples: readonly ListedEvent[]
+  /** The command that sends these. Null if it would send dead or unknown events too. */
+  readonly replay: string | null
 }
 
 export interface UnwantedType {

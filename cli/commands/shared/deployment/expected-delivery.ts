@@ -51,7 +51,7 @@ export type UnprovenReason =
 export type Expectation =
   | { readonly kind: 'expected' }
   /** The consumer wants the event today, but had no subscription or no handler when the event was published. */
-  | { readonly kind: 'earlier' }
+  | { readonly kind: 'earlier'; readonly isNewConsumer: boolean }
   | { readonly kind: 'maybe'; readonly reason: UnprovenReason }
   /** With `wasDue`, the event should still have arrived, and an ordered consumer waits for it. */
   | { readonly kind: 'no-handler'; readonly wasDue: boolean }
@@ -84,7 +84,7 @@ export function expectedDelivery(
   const [hasHandler, hadHandler] = [today?.handles?.(type), then?.handles?.(type)]
   if (hasHandler === false) return { kind: 'no-handler', wasDue: matchThen === 'yes' && reason === undefined }
   if (matchThen === 'no' || hadHandler === false || isDuringHandover(subscription, variants, publishedAt))
-    return { kind: 'earlier' }
+    return { kind: 'earlier', isNewConsumer: !then?.patterns.length }
   if (reason !== undefined) return { kind: 'maybe', reason }
   return hasHandler && hadHandler ? { kind: 'expected' } : { kind: 'maybe', reason: 'handlersUnknown' }
 }

@@ -64,11 +64,15 @@ it.each<[string, Partial<VerdictFacts>, string]>([
     'noHandler',
   ],
   ['it was skipped, and the consumer is no longer ordered', { skips: [skip(4, 6, 1)] }, 'skipped'],
-  ['it is older than the subscription', { expectation: { kind: 'earlier' } }, 'earlier'],
+  [
+    'it is older than the subscription',
+    { expectation: { kind: 'earlier', isNewConsumer: false } },
+    'earlier',
+  ],
   [
     'it is older, but a replay made it a dead letter',
     {
-      expectation: { kind: 'earlier' },
+      expectation: { kind: 'earlier', isNewConsumer: false },
       letter: { eventId: 'e' } as ShownLetter,
     },
     'dead',

@@ -41,8 +41,10 @@ it('repeats nothing that another consumer or a former name has dealt with', asyn
   const result = await json('verify', '--resend')
   expect.soft(countsIn(result)['Billing']).toEqual({ earlier: 1 })
   expect.soft(result.resent).toEqual([])
-  // A replay of the range would also run what Store handled as Stock.
-  expect.soft((await cli(['verify'])).out.match(/replay --to \w+/g)).toEqual(['replay --to Billing'])
+  // A replay of all types would also run what Store handled as Stock.
+  expect
+    .soft((await cli(['verify'])).out.match(/replay --to .* --type \w+/g))
+    .toEqual(['replay --to Billing --subscribed --type Moved', 'replay --to Store --subscribed --type Paid'])
   expect.soft(await fill('Post', 'sent')).toMatchObject({ sent: 0, leftOut: { maybeHandled: 1 } })
   expect.soft(await fill('Store', 'bad')).toMatchObject({ sent: 0, leftOut: { dropped: 1 } })
   const plan = await cli(['replay', '--to', 'Billing', '--subscribed', '--since', result.since, '--dry-run'])
