@@ -5,6 +5,7 @@ const schema = z.object({
   total: z.number().optional(),
   /** How Shipping and View fail: for good, or until a time in milliseconds. */
   isBad: z.boolean().optional(),
+  isBadUntil: z.number().optional(),
   failsUntil: z.number().optional(),
 })
 
@@ -27,7 +28,8 @@ export interface Declared {
 
 export function definitionOf({ name, types, effects = 'transaction', order }: Declared) {
   return defineConsumer(name, {
-    events: types.map(orderEvent),
+    events: types.filter((type) => type !== '*').map(orderEvent),
+allEvents: (types.includes('*') || undefined) as undefined,
     effects: effects as 'transaction',
     order: order as undefined,
   })

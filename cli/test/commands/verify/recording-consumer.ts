@@ -20,7 +20,7 @@ function effectOf({ aggregateId, aggregateVersion = 0 }: Event) {
 }
 
 function inTransaction(event: Event, tx: Transaction): void {
-  if (event.data.isBad) throw new PermanentError('Rejected')
+  if (event.data.isBad || Date.now() < (event.data.isBadUntil ?? 0)) throw new PermanentError('Rejected')
   if (Date.now() < (event.data.failsUntil ?? 0)) throw new Error('down')
   tx.update(effectOf(event))
 }
