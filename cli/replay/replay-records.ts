@@ -161,6 +161,11 @@ export class ReplayRecords {
   }
 }
 
+/** Leaves out items that no longer hold a valid record. */
+export function parseReplayRecords(items: readonly Readonly<Record<string, unknown>>[]): ReplayRecord[] {
+  return items.map((item) => item[ATTRIBUTE]).filter(isReplayRecord).map((record) => withMark(record, false))
+}
+
 /** Removes undefined values, which the client would reject. */
 function plain(record: ReplayRecord): unknown {
   return JSON.parse(JSON.stringify(withMark(record, true)))

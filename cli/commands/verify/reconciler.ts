@@ -1,3 +1,6 @@
+import { REPLAY_PREFIX } from '../../../lib/store/layout.js'
+import { parseReplayRecords } from '../../replay/replay-records.js'
+import { readPartition } from '../shared/aws/read-partition.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import type { ReplayRecord } from '../../replay/replay-plan.js'
 import { isDenied } from '../errors.js'
@@ -5,7 +8,7 @@ import type { Feedback } from '../operation.js'
 import { mayBypassInbox } from '../shared/deployment/consumer.js'
 import { once } from '../shared/deployment/deployment.js'
 import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
-import { type Records, readOrScanRecords, readReplayRecords } from '../shared/events/drop-records.js'
+import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
 import type { PublishedEvent } from '../shared/rows/published-rows.js'
 import { plural } from '../text.js'
 import { readBacklog } from './backlog.js'
@@ -39,7 +42,7 @@ export class Reconciler {
     const read = (): Promise<Records> => readOrScanRecords(clients, outbox)
     // Without a sort key, the drops take a scan, which costs too much to repeat for each snapshot.
     const readRecords = outbox.keys.sortKey === undefined ? once(read) : read
-    const readReplays = once(() => readReplayRecords(clients, outbox))
+    const readReplays = once(() => readPartition(clients, outbox, `${REPLAY_PREFIX}${outbox.name}`).then(parseReplayRecords))
     this.#context = context
     for (const checked of consumers)
       this.#reconcilers.set(

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { type PutCommandInput, QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { paginate } from '../../../../lib/aws/paginate.js'
+import type { PutCommandInput } from '@aws-sdk/lib-dynamodb'
 import type { Place, Position } from '../../../../lib/consumer/message/order.js'
 import { DROP_PREFIX } from '../../../../lib/store/layout.js'
 import { keyAttributes } from '../../../../lib/store/row.js'
@@ -8,7 +7,7 @@ import { isPlainObject } from '../../../../lib/util/json.js'
 import { CliError } from '../../errors.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { getItems } from '../aws/get-items.js'
+import { readPartition } from '../aws/read-partition.js'
 
 /** The `reason` of an event that was taken back with `--scheduled`. */
 export const WHILE_SCHEDULED = 'Scheduled'
@@ -51,7 +50,6 @@ export interface Records {
 const ATTRIBUTE = { drop: 'outboxDrop', skip: 'outboxSkip' } as const
 
 type Table = Pick<OutboxResources, 'name' | 'tableName' | 'keys'>
-type Item = Record<string, unknown>
 type Put = Pick<PutCommandInput, 'TableName' | 'Item'>
 
 export function putDropRecord(outbox: Table, record: DropRecord): Put {
@@ -80,22 +78,7 @@ export async function readRecords(
     throw new CliError(
       `Table ${tableName} has no sort key, so its drops cannot be listed. Scan it for keys that begin with ${DROP_PREFIX}${name}#`,
     )
-  const pages = paginate('LastEvaluatedKey', (after?: Record<string, unknown>) =>
-    documents.send(
-      new QueryCommand({
-        TableName: tableName,
-        KeyConditionExpression: '#key = :key',
-        ExpressionAttributeNames: { '#key': keys.partitionKey },
-        ExpressionAttributeValues: { ':key': `${DROP_PREFIX}${name}` },
-        ScanIndexForward: false,
-        ConsistentRead: true,
-        ExclusiveStartKey: after,
-      }),
-    ),
-  )
-  const items: Item[] = []
-  for await (const { Items = [] } of pages) items.push(...Items)
-  return recordsIn(items)
+  return readOrScanRecords({ documents }, { name, tableName, keys })
 }
 
 /**
@@ -107,27 +90,7 @@ export async function readOrScanRecords(
   clients: Pick<AwsClients, 'documents'>,
   table: Table,
 ): Promise<Records> {
-  if (table.keys.sortKey !== undefined) return readRecords(clients, table)
-  const pages = paginate('LastEvaluatedKey', (after?: Item) =>
-    clients.documents.send(
-      new ScanCommand({
-        TableName: table.tableName,
-        Select: 'SPECIFIC_ATTRIBUTES',
-        ProjectionExpression: '#key',
-        FilterExpression: 'begins_with(#key, :prefix)',
-        ExpressionAttributeNames: { '#key': table.keys.partitionKey },
-        ExpressionAttributeValues: { ':prefix': `${DROP_PREFIX}${table.name}#` },
-        ConsistentRead: true,
-        ExclusiveStartKey: after,
-      }),
-    ),
-  )
-  const keys: Item[] = []
-  for await (const { Items = [] } of pages) keys.push(...Items)
-  return recordsIn(await getItems(clients, table, keys))
-}
-
-function recordsIn(items: readonly (Item | undefined)[]): Records {
-  const all = (name: string): unknown[] => items.map((item) => item?.[name]).filter(isPlainObject)
+  const items = await readPartition(clients, table, `${DROP_PREFIX}${table.name}`)
+  const all = (name: string): unknown[] => items.map((item) => item[name]).filter(isPlainObject)
   return { drops: all(ATTRIBUTE.drop) as DropRecord[], skips: all(ATTRIBUTE.skip) as SkipRecord[] }
 }

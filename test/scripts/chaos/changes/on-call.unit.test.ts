@@ -8,21 +8,22 @@ const WINDOW: Window = { began: '2026-01-01T09:00:00.000Z', ended: '2026-01-01T0
 const NOW = '2026-01-01T09:03:00.000Z'
 
 /** Lets `verify` print its report, and returns the replays that the operator then runs. */
-function replaysFor(earlier: number, ...reasons: ('handlersUnknown' | 'inboxChanged')[]): string[] {
+function replaysFor(earlier: { type: string | null; replay: string | null }[], ...reasons: ('handlersUnknown' | 'inboxChanged')[]): string[] {
   const consumer = {
     name: 'Fifo',
     error: null,
-    counts: { ...NO_EVENTS, earlier, unknown: reasons.length },
+    counts: { ...NO_EVENTS, earlier: earlier.length, unknown: reasons.length },
     missing: [],
     lostAtLeast: 0,
-    unknown: reasons.map((code) => ({ code, reason: describeReason({ code }), events: 1, eventIds: ['e1'] })),
+    unknown: reasons.map((code) => ({ code, reason: describeReason({ code }), next: '', events: 1, eventIds: ['e1'] })),
+earlier: earlier.map((group) => ({ ...group, events: 1, first: NOW, last: NOW, examples: [] })),
     withFormerEffects: 0,
   }
   const verification = {
     outbox: 'Chaos',
     since: WINDOW.began,
     until: NOW,
-    events: earlier + reasons.length,
+    events: earlier.length + reasons.length,
     missing: 0,
     complete: false,
     stacks: ['Chaos'],
@@ -31,23 +32,22 @@ function replaysFor(earlier: number, ...reasons: ('handlersUnknown' | 'inboxChan
     gaps: [],
     errors: [],
   }
-  return replaysAfter(verifyReport({ verification }).lines, 'Fifo', WINDOW)
+  return replaysAfter(verifyReport({ verification, missed: [] }).lines, 'Fifo', WINDOW)
 }
 
 describe('after `verify --resend`, the operator', () => {
-  it('runs the replay that it prints for earlier events', () => {
-    expect(replaysFor(1)).toEqual([
-      `outbox replay --to Fifo --subscribed --since ${WINDOW.began} --until ${NOW}`,
-    ])
-  })
+it.each(['Paid', null])('runs the printed replay for earlier events of the type %s', (type) => {
+const replay = 'outbox replay --to Fifo --subscribed'
+expect(replaysFor([{ type, replay }])).toEqual([replay])
+})
 
   it('replays from the end of the deployment if the consumer has no definition', () => {
-    expect(replaysFor(0, 'handlersUnknown')).toEqual([
+    expect(replaysFor([], 'handlersUnknown')).toEqual([
       `replay --to Fifo --subscribed --since ${WINDOW.ended}`,
     ])
   })
 
   it('replays nothing that a former inbox may have handled', () => {
-    expect(replaysFor(1, 'inboxChanged')).toEqual([])
+    expect(replaysFor([{ type: null, replay: null }], 'inboxChanged')).toEqual([])
   })
 })
