@@ -163,7 +163,10 @@ export class ReplayRecords {
 
 /** Leaves out items that no longer hold a valid record. */
 export function parseReplayRecords(items: readonly Readonly<Record<string, unknown>>[]): ReplayRecord[] {
-  return items.map((item) => item[ATTRIBUTE]).filter(isReplayRecord).map((record) => withMark(record, false))
+  return items
+    .map((item) => item[ATTRIBUTE])
+    .filter(isReplayRecord)
+    .map((record) => withMark(record, false))
 }
 
 /** Removes undefined values, which the client would reject. */

@@ -13,8 +13,8 @@ import type { Subscriber } from '../shared/aws/custom-bus.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { type ReadConsumer, readConsumers } from '../shared/consumers/consumer-status.js'
-import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
-import { type ConsumerRoute, subscribedRoutes } from '../shared/deployment/routes.js'
+import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
+import { type ConsumerRoute, findSubscribedRoutes } from '../shared/deployment/routes.js'
 import { readBacklog } from '../shared/rows/read-backlog.js'
 
 /** The checks' input. Data that several checks need is read only once. */
@@ -51,7 +51,7 @@ export async function doctorContextOf(
 ): Promise<DoctorContext> {
   const region = await clients.region()
   const index = new OwnerIndex(clients.documents, outbox)
-  const deployment = deploymentOf(clients, outbox)
+  const deployment = createDeployment(clients, outbox)
   return {
     ...deployment,
     options,
@@ -60,7 +60,7 @@ export async function doctorContextOf(
     backlog: once(() => readBacklog(index, region, UNPUBLISHED_OWNERS)),
     subscribers: once(() => subscribersOf(deployment)),
     consumers: once(async () => {
-      const found = await subscribedRoutes(deployment)
+      const found = await findSubscribedRoutes(deployment)
       return { routes: found.routes, read: await readConsumers(deployment, found, { stack: outbox.stack }) }
     }),
     sample: once(() => indexSample(clients, outbox, region)),

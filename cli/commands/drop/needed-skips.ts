@@ -6,7 +6,7 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { aggregateOf, type Letter } from '../shared/consumers/letter.js'
-import { deploymentOf } from '../shared/deployment/deployment.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
 import { comparePlaces, versionText } from '../shared/events/places.js'
@@ -90,7 +90,7 @@ export function skipLines(skips: readonly NeededSkip[]): string[] {
 
 /** The consumers whose aggregates wait for a missing event. It never throws, and leaves out what it cannot read. */
 export async function waitingConsumers(clients: AwsClients, outbox: OutboxResources): Promise<string[]> {
-  const deployment = deploymentOf(clients, outbox)
+  const deployment = createDeployment(clients, outbox)
   const { routes } = await findConsumers(deployment).catch(() => ({ routes: [] }))
   const consumers = await mapConcurrently(
     routes,

@@ -8,7 +8,7 @@ import { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
-import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { explainUnsearched, findConsumers } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
@@ -30,7 +30,7 @@ interface ConsumerPlaces {
 
 /** Each consumer's dead letters and queue. It never throws: what cannot be read is a place with a gap. */
 export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Promise<ConsumerPlaces> {
-  const deployment = deploymentOf(erasure.clients, erasure.outbox)
+  const deployment = createDeployment(erasure.clients, erasure.outbox)
   const now = erasure.clock.now()
   // Without them, an event that a position has passed is reported as not checked.
   const deployed = once(() => readSubscriptions(deployment, { now, since: now }).catch(() => undefined))

@@ -3,7 +3,7 @@ import type { AggregateName } from '../arguments.js'
 import type { Feedback } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { whyUnseen } from '../shared/deployment/consumer.js'
+import { explainReadError } from '../shared/deployment/consumer.js'
 import type { Notes } from './notes.js'
 import type { EraseOptions } from './options.js'
 
@@ -47,5 +47,5 @@ export function whyFailed(
   { options }: Erasure,
   owner: 'outbox' | 'consumer' = 'outbox',
 ): string {
-  return whyUnseen(error, options, `${owner}.grantErase`)
+  return explainReadError(error, options, `${owner}.grantErase`)
 }

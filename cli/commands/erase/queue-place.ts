@@ -7,7 +7,7 @@ import { inlineCommand } from '../printed-command.js'
 import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
-import { type Consumer, whyUnseen } from '../shared/deployment/consumer.js'
+import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
 import { expectedDelivery, type Subscription } from '../shared/deployment/expected-delivery.js'
 import { restartsIn } from '../shared/events/places.js'
 import type { ConsumerEvidence } from '../shared/outcomes/evidence.js'
@@ -75,7 +75,7 @@ export function queuePlace(
       return findingOf(erasure, { held, queued, unsure }, queue.lifetime)
     } catch (error) {
       if (!isDenied(error)) throw error
-      return notChecked(whyUnseen(error, erasure.options))
+      return notChecked(explainReadError(error, erasure.options))
     }
   }
   let found = NOTHING

@@ -6,8 +6,8 @@ import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { matchPatterns } from '../shared/aws/pattern-match.js'
-import { whyUnseen } from '../shared/deployment/consumer.js'
-import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
+import { explainReadError } from '../shared/deployment/consumer.js'
+import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
@@ -51,11 +51,11 @@ export async function readHistory(
   const table = await eventsInTable(clients, outbox, options)
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
-  const deployment = deploymentOf(clients, outbox)
+  const deployment = createDeployment(clients, outbox)
   const consumers = await readConsumers(deployment, options, gaps)
   const records = await readAggregateRecords(clients, outbox, options.aggregate).catch(
     (error: unknown): undefined => {
-      gaps.add(`Cannot read what was dropped: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
+      gaps.add(`Cannot read what was dropped: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
     },
   )
   const { drops = [], skips = [] } = records ?? {}
@@ -80,7 +80,7 @@ export async function readHistory(
       )
       for (const { part, error } of unread)
         gaps.add(
-          `Cannot read the ${part === 'inbox' ? part : 'position'} of ${name}: ${whyUnseen(error, options)}.`,
+          `Cannot read the ${part === 'inbox' ? part : 'position'} of ${name}: ${explainReadError(error, options)}.`,
         )
       return {
         outcomes: outcomes.map((outcome) => toConsumerOutcome(name, outcome)),
@@ -116,14 +116,14 @@ async function readConsumers(
   gaps: Set<string>,
 ): Promise<ConsumerEvidence[]> {
   const { routes, unread } = await findConsumers(deployment).catch((error: unknown) => {
-    gaps.add(`Cannot list the consumers: ${whyUnseen(error, options, 'outbox.grantOperate')}.`)
+    gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
     return { routes: [], unread: [] }
   })
   const consumers = [
     ...(await mapConcurrently(routes, (route) => readEvidence(deployment, route, options), {
       concurrency: CONCURRENT_CONSUMERS,
     })),
-    ...unread.map(({ name, error }) => unreadConsumer(name, whyUnseen(error, options), [undefined])),
+    ...unread.map(({ name, error }) => unreadConsumer(name, explainReadError(error, options), [undefined])),
   ]
   for (const { name, error, letterGaps } of consumers) {
     if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)

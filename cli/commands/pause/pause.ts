@@ -6,9 +6,9 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { REPLACE_MAPPING } from '../shared/aws/mappings.js'
 import { consumerStatuses } from '../shared/consumers/consumer-status.js'
-import { whyUnseen } from '../shared/deployment/consumer.js'
+import { explainReadError } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
-import { deploymentOf } from '../shared/deployment/deployment.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
 import { ageText } from '../text.js'
 import type { PauseOptions } from './options.js'
@@ -53,13 +53,13 @@ export function pauseOrResume(
 ): Operation<Plan, Outcome> {
   const { consumer = null } = options
   const why = (error: unknown): string =>
-    whyUnseen(
+    explainReadError(
       error,
       options,
       `outbox.grantOperate(role)\` and \`${consumer === null ? 'outbox' : 'consumer'}.grantPause`,
     )
   const select = async (): Promise<Plan> => {
-    const deployment = deploymentOf(clients, outbox)
+    const deployment = createDeployment(clients, outbox)
     const named = consumer === null ? undefined : await namedConsumer(deployment, consumer, options)
     const { switches, limits, ...others } =
       named === undefined ? await deliveryTarget(clients, outbox, goal) : await consumerTarget(clients, named)

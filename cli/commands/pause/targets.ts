@@ -11,7 +11,7 @@ import { ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
-import { deploymentOf } from '../shared/deployment/deployment.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { type Goal, mappingSwitch, type Switch, sweeperSwitch } from './switches.js'
 
 export interface Target {
@@ -49,7 +49,7 @@ export async function deliveryTarget(
 ): Promise<Target> {
   const { stack, relayFunctionName, sweeperFunctionName, environment } = outbox
   if (stack === undefined) throw new CliError("Cannot find the sweeper's schedule. Use --stack <name>")
-  const schedule = await deploymentOf(clients, outbox).sweepSchedule()
+  const schedule = await createDeployment(clients, outbox).sweepSchedule()
   if (schedule === undefined)
     throw new CliError(
       `Stack ${stack} has no schedule that invokes the sweeper: see docs/operations.md#undo-a-manual-change`,

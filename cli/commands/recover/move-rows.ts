@@ -23,10 +23,10 @@ import { getItems } from '../shared/aws/get-items.js'
 import { hasRelay } from '../shared/leftovers/contents.js'
 import {
   describeFormerTable,
+  findSentRows,
+  findUnpublishedRows,
+  findWaitingRows,
   type RowTable,
-  rowsLeftIn,
-  sentUnder,
-  waitingUnder,
 } from '../shared/leftovers/former-rows.js'
 import type { Leftover } from '../shared/leftovers/leftover.js'
 import type { AssertPaused } from './paused-delivery.js'
@@ -59,14 +59,14 @@ export async function findRows(
 ): Promise<FormerRows | 'deleted' | 'in use'> {
   if (leftover.kind === 'source') {
     // In this order, a row that is published meanwhile is still found.
-    const waiting = await waitingUnder(clients, outbox, leftover)
-    const sent = await sentUnder(clients, outbox, leftover)
+    const waiting = await findWaitingRows(clients, outbox, leftover)
+    const sent = await findSentRows(clients, outbox, leftover)
     return { table: outbox, keys: inEventOrder([...waiting.keys, ...sent.keys]) }
   }
   const table = await describeFormerTable(clients, outbox, leftover.address)
   if (table === undefined) return 'deleted'
   if (await hasRelay(clients, table)) return 'in use'
-  return { table, keys: (await rowsLeftIn(clients, table)).keys }
+  return { table, keys: (await findUnpublishedRows(clients, table)).keys }
 }
 
 const ROWS_PER_CHECK = 50

@@ -5,7 +5,7 @@ import { inlineCommand } from '../printed-command.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
-import { deploymentOf } from '../shared/deployment/deployment.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { findConsumers, namedConsumer } from '../shared/deployment/find-consumers.js'
 import { repeatsFor } from '../shared/outcomes/repeats.js'
 import { moveFromQueue } from './move-letters.js'
@@ -48,7 +48,7 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
 }
 
 async function planOf({ clients, outbox, name, options }: RecoverRun): Promise<ClassicPlan> {
-  const deployment = deploymentOf(clients, outbox)
+  const deployment = createDeployment(clients, outbox)
   const consumer = await namedConsumer(deployment, name, options)
   const { routes } = await findConsumers(deployment)
   const route = routes.find(({ queueArn }) => queueName(queueArn) === queueName(consumer.queueUrl))

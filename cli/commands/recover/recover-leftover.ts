@@ -6,11 +6,11 @@ import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { readConsumers } from '../shared/consumers/consumer-status.js'
-import { type Consumer, whyUnseen } from '../shared/deployment/consumer.js'
+import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
 import { describeQueue, queueName } from '../shared/deployment/consumer-queue.js'
-import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
-import { type ConsumerRoute, subscribedRoutes } from '../shared/deployment/routes.js'
+import { type ConsumerRoute, findSubscribedRoutes } from '../shared/deployment/routes.js'
 import { type Contents, inspect } from '../shared/leftovers/contents.js'
 import { leftoverText } from '../shared/leftovers/describe.js'
 import {
@@ -73,8 +73,8 @@ export function recoverLeftover(run: LeftoverRun): Operation<LeftoverPlan, Lefto
 
 async function planOf(run: LeftoverRun): Promise<LeftoverPlan> {
   const { clients, outbox, name, options, clock } = run
-  const deployment = deploymentOf(clients, outbox)
-  const found = await subscribedRoutes(deployment)
+  const deployment = createDeployment(clients, outbox)
+  const found = await findSubscribedRoutes(deployment)
   const read = (await readConsumers(deployment, found, options)).flatMap(({ consumer }) => consumer ?? [])
   const consumer = name === undefined ? undefined : await chooseConsumer(deployment, options, name, read)
   const consumers = consumer === undefined || read.includes(consumer) ? read : [...read, consumer]
@@ -144,7 +144,7 @@ async function chooseLeftover(
   throw new CliError(
     unread === undefined
       ? `No deployment of ${found.stacks.join(', ')} left ${shellWord(wanted)} behind${wanted.startsWith('inbox:') ? ' for this consumer' : ''}. ${inlineCommand('doctor')} names what can be recovered. If it was in another stack, use --consumer-stack <name>`
-      : `Cannot tell whether ${shellWord(wanted)} was left behind, because ${unread.place} cannot be searched: ${whyUnseen(unread.error, options, 'grantRecover')}`,
+      : `Cannot tell whether ${shellWord(wanted)} was left behind, because ${unread.place} cannot be searched: ${explainReadError(unread.error, options, 'grantRecover')}`,
   )
 }
 
@@ -170,7 +170,7 @@ async function bringBack(
   if (rows !== undefined) {
     const needsPause = leftover.kind === 'source' && rows.keys.length > 0
     const assertPaused = needsPause
-      ? await waitForWorkers(deploymentOf(clients, outbox), clock, feedback)
+      ? await waitForWorkers(createDeployment(clients, outbox), clock, feedback)
       : undefined
     return moveRows({ ...common, assertPaused }, rows)
   }

@@ -12,9 +12,9 @@ import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { type ConsumerQueue, queueName } from '../shared/deployment/consumer-queue.js'
-import { deploymentOf } from '../shared/deployment/deployment.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
-import { subscribersOnBus } from '../shared/deployment/routes.js'
+import { listBusSubscribers } from '../shared/deployment/routes.js'
 import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
 import { plural } from '../text.js'
 import { EventFinder } from './event-finder.js'
@@ -84,9 +84,9 @@ async function findSubscription(
   { clients, outbox, name, options }: RecoverRun,
   custom: string,
 ): Promise<FoundSubscription> {
-  const deployment = deploymentOf(clients, outbox)
+  const deployment = createDeployment(clients, outbox)
   const { queue: consumer } = await namedQueue(deployment, name, options)
-  const subscriber = (await subscribersOnBus(deployment)).find(
+  const subscriber = (await listBusSubscribers(deployment)).find(
     ({ targetArn }) => queueName(targetArn) === queueName(consumer.queueUrl),
   )
   const arn = subscriber && (await deployment.subscriberDetails(subscriber)).undeliveredArn

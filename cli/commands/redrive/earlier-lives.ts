@@ -4,7 +4,7 @@ import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { aggregateOf, asEvent, type Letter, letterId } from '../shared/consumers/letter.js'
 import type { Skipped } from '../shared/consumers/report.js'
-import { whyUnseen } from '../shared/deployment/consumer.js'
+import { explainReadError } from '../shared/deployment/consumer.js'
 import { eventsInTable } from '../shared/events/find-events.js'
 import { restartsIn, type Timed } from '../shared/events/places.js'
 import type { RedriveOptions } from './options.js'
@@ -46,7 +46,7 @@ export async function ofEarlierLives(
     [...groupBy(versioned, aggregateOf).values()],
     (letters) =>
       check(letters).catch((error: unknown) => {
-        const cause = whyUnseen(error, options, 'outbox.grantOperate')
+        const cause = explainReadError(error, options, 'outbox.grantOperate')
         const why = `cannot check whether its aggregate's versions have started again (${cause}): try again, or use --force`
         return letters.map((letter) => ({ letter, why }))
       }),

@@ -17,7 +17,7 @@ import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { letterId } from '../shared/consumers/letter.js'
 import type { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
-import { whyUnseen } from '../shared/deployment/consumer.js'
+import { explainReadError } from '../shared/deployment/consumer.js'
 import type { RedriveOptions } from './options.js'
 
 /** If the process is killed, the record's `updatedAt` is at most this much older than the last send. */
@@ -113,7 +113,7 @@ export class RedriveRecorder {
   #warn(error: unknown): void {
     if (this.#hasWarned) return
     this.#hasWarned = true
-    const why = whyUnseen(error, this.#run.options, 'outbox.grantOperate')
+    const why = explainReadError(error, this.#run.options, 'outbox.grantOperate')
     this.#run.feedback.note(
       `Warning: the letters are still sent, but the record of this redrive could not be saved: ${why}`,
     )

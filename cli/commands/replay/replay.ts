@@ -20,7 +20,7 @@ import {
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { ConsumerQueue } from '../shared/deployment/consumer-queue.js'
-import { type Deployment, deploymentOf, once } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
 import { shellWord } from '../text.js'
 import { readIndexReach } from './index-reach.js'
@@ -81,7 +81,7 @@ async function planReplay(context: ReplayContext, s3: S3Client, feedback: Feedba
     options.resume === undefined
       ? undefined
       : await resumedRecord(recordsOf(context), options.resume, clock.now())
-  const deployment = deploymentOf(clients, outbox)
+  const deployment = createDeployment(clients, outbox)
   const reach = once(() =>
     readIndexReach(deployment, before?.plan.filters ?? filtersOf(options), clock.now()),
   )

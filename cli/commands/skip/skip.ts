@@ -8,8 +8,8 @@ import type { Feedback, Operation } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { gapLines } from '../shared/consumers/report.js'
-import { type Consumer, whyUnseen } from '../shared/deployment/consumer.js'
-import { deploymentOf } from '../shared/deployment/deployment.js'
+import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
 import { putSkipRecord } from '../shared/events/drop-records.js'
 import { positionText } from '../shared/events/places.js'
@@ -82,7 +82,7 @@ export function skip(
 
   return {
     select: async (feedback) => {
-      const consumer = await namedConsumer(deploymentOf(clients, outbox), options.consumer, options)
+      const consumer = await namedConsumer(createDeployment(clients, outbox), options.consumer, options)
       const { name, inbox, hasHold } = consumer
       if (inbox === undefined || hasHold !== true)
         throw new CliError(`${name} is not an ordered consumer, so it does not wait for missing events`)
@@ -95,7 +95,7 @@ export function skip(
 function refuse(error: unknown, options: SkipOptions): never {
   if (isDenied(error))
     throw new CliError(
-      `Nothing was done, because ${whyUnseen(error, options, 'consumer.grantSkip')}, and both \`grantOperate(role)\``,
+      `Nothing was done, because ${explainReadError(error, options, 'consumer.grantSkip')}, and both \`grantOperate(role)\``,
     )
   const reasons = error instanceof TransactionCanceledException ? error.CancellationReasons : undefined
   if (reasons?.[0]?.Code === 'ConditionalCheckFailed')

@@ -11,7 +11,7 @@ import { functionMetric, readMetrics } from '../shared/aws/metrics.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../shared/aws/queues.js'
 import { type ConsumerStatuses, consumerStatuses } from '../shared/consumers/consumer-status.js'
-import { type Deployment, deploymentOf } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { leftBehindText } from '../shared/leftovers/summary.js'
 import { readBacklog } from '../shared/rows/read-backlog.js'
 
@@ -70,7 +70,7 @@ export async function readStatus(
   clock: Clock,
 ): Promise<Status> {
   const region = await clients.region()
-  const deployment = deploymentOf(clients, outbox)
+  const deployment = createDeployment(clients, outbox)
   // This comes first, so that a missing table is reported as such.
   const table = await deployment.table()
   const index = new OwnerIndex(clients.documents, outbox)

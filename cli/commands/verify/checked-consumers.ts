@@ -1,9 +1,9 @@
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
-import { type Consumer, whyUnseen } from '../shared/deployment/consumer.js'
+import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
-import { CONCURRENT_CONSUMERS, subscribersOnBus } from '../shared/deployment/routes.js'
+import { CONCURRENT_CONSUMERS, listBusSubscribers } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { plural } from '../text.js'
 import type { VerifyContext, VerifyOptions } from './options.js'
@@ -25,7 +25,7 @@ export interface UncheckedConsumer {
 }
 
 export function describeFailure(error: unknown, options: VerifyOptions): string {
-  return whyUnseen(error, options, 'outbox.grantOnCall')
+  return explainReadError(error, options, 'outbox.grantOnCall')
 }
 
 /**
@@ -88,6 +88,6 @@ async function readCheckedConsumer(
       ...consumer,
       inbox: inbox && { ...inbox, ttlSeconds: Math.min(inbox.ttlSeconds, shortestMemory) },
     },
-    subscribers: (await subscribersOnBus(deployment)).filter(({ targetArn }) => targetArn === queueArn),
+    subscribers: (await listBusSubscribers(deployment)).filter(({ targetArn }) => targetArn === queueArn),
   }
 }

@@ -86,10 +86,11 @@ function replayCommand(checked: CheckedConsumer, { from, to }: Span, type: strin
 
 export function dropCommand(checked: CheckedConsumer, event: CheckedEvent): string {
   const aggregate = shellWord(`${event.aggregateType.replaceAll('/', '%2F')}/${event.aggregateId}`)
-const [id, flags] = [eventIdWords(event.eventId), `--consumer ${nameConsumer(checked)} --aggregate ${aggregate}`]
-  return outboxCommand(
-    event.eventId.startsWith('-') ? `drop ${flags} ${id}` : `drop ${id} ${flags}`,
-  )
+  const [id, flags] = [
+    eventIdWords(event.eventId),
+    `--consumer ${nameConsumer(checked)} --aggregate ${aggregate}`,
+  ]
+  return outboxCommand(event.eventId.startsWith('-') ? `drop ${flags} ${id}` : `drop ${id} ${flags}`)
 }
 
 function nameConsumer({ consumer, namedStack }: CheckedConsumer): string {

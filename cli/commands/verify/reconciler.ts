@@ -1,10 +1,10 @@
-import { REPLAY_PREFIX } from '../../../lib/store/layout.js'
-import { parseReplayRecords } from '../../replay/replay-records.js'
-import { readPartition } from '../shared/aws/read-partition.js'
 import { metadataIn } from '../../../lib/event/detail.js'
+import { REPLAY_PREFIX } from '../../../lib/store/layout.js'
 import type { ReplayRecord } from '../../replay/replay-plan.js'
+import { parseReplayRecords } from '../../replay/replay-records.js'
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
+import { readPartition } from '../shared/aws/read-partition.js'
 import { mayBypassInbox } from '../shared/deployment/consumer.js'
 import { once } from '../shared/deployment/deployment.js'
 import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
@@ -42,7 +42,9 @@ export class Reconciler {
     const read = (): Promise<Records> => readOrScanRecords(clients, outbox)
     // Without a sort key, the drops take a scan, which costs too much to repeat for each snapshot.
     const readRecords = outbox.keys.sortKey === undefined ? once(read) : read
-    const readReplays = once(() => readPartition(clients, outbox, `${REPLAY_PREFIX}${outbox.name}`).then(parseReplayRecords))
+    const readReplays = once(() =>
+      readPartition(clients, outbox, `${REPLAY_PREFIX}${outbox.name}`).then(parseReplayRecords),
+    )
     this.#context = context
     for (const checked of consumers)
       this.#reconcilers.set(

@@ -16,7 +16,7 @@ import {
   type ReadConsumer,
   readConsumers,
 } from '../../shared/consumers/consumer-status.js'
-import { whyUnseen } from '../../shared/deployment/consumer.js'
+import { explainReadError } from '../../shared/deployment/consumer.js'
 import { findConsumers } from '../../shared/deployment/find-consumers.js'
 import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem, sendMissedAdvice, unknown, warning } from '../check.js'
@@ -37,7 +37,9 @@ export const consumerMessages: Check = {
     try {
       read = (await context.consumers()).read
     } catch (error) {
-      return unknown(`Cannot list them: ${whyUnseen(error, { stack: outbox.stack }, 'outbox.grantOperate')}`)
+      return unknown(
+        `Cannot list them: ${explainReadError(error, { stack: outbox.stack }, 'outbox.grantOperate')}`,
+      )
     }
     // With a custom bus, the checks `undelivered events` and `migration` report undelivered events.
     const isClassic = outboxBuses(outbox).custom === undefined
@@ -48,7 +50,7 @@ export const consumerMessages: Check = {
     for (const consumer of consumers) findings.push(...(await backlogOf(consumer, context)))
     const others = await ofUnsubscribed(context).catch((error: unknown) => [
       unknown(
-        `Cannot look for consumers without a rule of their own: ${whyUnseen(error, context.options, 'outbox.grantOperate')}`,
+        `Cannot look for consumers without a rule of their own: ${explainReadError(error, context.options, 'outbox.grantOperate')}`,
       ),
     ])
     return [...findings, ...others]
@@ -144,7 +146,9 @@ export async function backlogOf(
     const mend = `${gap > LONG_WAIT ? unstickAdvice(consumer.name) : "read its handler's log"}; ${last.runbook}`
     return [unknown(`${backlog}. In the last ${LOOK_BACK} minutes, ${seen}`, mend)]
   } catch (error) {
-    return [unknown(`${backlog}. Cannot tell for how long: ${whyUnseen(error, {}, 'outbox.grantOperate')}`)]
+    return [
+      unknown(`${backlog}. Cannot tell for how long: ${explainReadError(error, {}, 'outbox.grantOperate')}`),
+    ]
   }
 }
 

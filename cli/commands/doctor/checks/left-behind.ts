@@ -3,8 +3,8 @@ import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError } from '../../errors.js'
 import { inlineCommand } from '../../printed-command.js'
 import { COUNT_LAG } from '../../shared/aws/unseen-messages.js'
-import { type Consumer, whyUnseen } from '../../shared/deployment/consumer.js'
-import { type ConsumerRoute, subscribedRoutes } from '../../shared/deployment/routes.js'
+import { type Consumer, explainReadError } from '../../shared/deployment/consumer.js'
+import { type ConsumerRoute, findSubscribedRoutes } from '../../shared/deployment/routes.js'
 import { RECENT } from '../../shared/deployment/stack-history.js'
 import { type Contents, inspect } from '../../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../../shared/leftovers/describe.js'
@@ -42,7 +42,7 @@ export const leftBehind: Check = {
       ...(await stillListening(leftovers, routes, context)),
       ...found.unread.map(({ place, error }) =>
         unknown(
-          `Cannot search ${place}: ${whyUnseen(error, options, 'grantOperate')}`,
+          `Cannot search ${place}: ${explainReadError(error, options, 'grantOperate')}`,
           `${PAGE}#permissions`,
         ),
       ),
@@ -79,7 +79,7 @@ async function stillListening(
   for (const { address, leftAt } of leftovers.filter(
     (one) => one.kind === 'source' && clock.now() - one.leftAt < RECENT,
   )) {
-    const { routes = [] } = (await subscribedRoutes(context, address).catch(() => undefined)) ?? {}
+    const { routes = [] } = (await findSubscribedRoutes(context, address).catch(() => undefined)) ?? {}
     for (const { name } of routes.filter((one) => !known.some(({ queueArn }) => queueArn === one.queueArn)))
       answers.push(
         problem(
@@ -131,7 +131,7 @@ async function examine(
     const mend =
       error instanceof CliError ? `${recoverText(leftover, [...more, '--dry-run'])}; ${PAGE}` : PAGE
     return unknown(
-      `Cannot check ${leftoverText(leftover)}: ${whyUnseen(error, options, 'grantOperate')}`,
+      `Cannot check ${leftoverText(leftover)}: ${explainReadError(error, options, 'grantOperate')}`,
       mend,
     )
   }

@@ -18,13 +18,36 @@ export async function readPartition(
   partition: string,
 ): Promise<Item[]> {
   const hasSortKey = table.keys.sortKey !== undefined
-  const request = { TableName: table.tableName, ExpressionAttributeNames: { '#key': table.keys.partitionKey }, ConsistentRead: true }
+  const request = {
+    TableName: table.tableName,
+    ExpressionAttributeNames: { '#key': table.keys.partitionKey },
+    ConsistentRead: true,
+  }
   const pages = paginate('LastEvaluatedKey', (ExclusiveStartKey?: Item) =>
     hasSortKey
-      ? documents.send(new QueryCommand({ ...request, KeyConditionExpression: '#key = :key', ExpressionAttributeValues: { ':key': partition }, ScanIndexForward: false, ExclusiveStartKey }))
-      : documents.send(new ScanCommand({ ...request, Select: 'SPECIFIC_ATTRIBUTES', ProjectionExpression: '#key', FilterExpression: 'begins_with(#key, :prefix)', ExpressionAttributeValues: { ':prefix': `${partition}#` }, ExclusiveStartKey })),
+      ? documents.send(
+          new QueryCommand({
+            ...request,
+            KeyConditionExpression: '#key = :key',
+            ExpressionAttributeValues: { ':key': partition },
+            ScanIndexForward: false,
+            ExclusiveStartKey,
+          }),
+        )
+      : documents.send(
+          new ScanCommand({
+            ...request,
+            Select: 'SPECIFIC_ATTRIBUTES',
+            ProjectionExpression: '#key',
+            FilterExpression: 'begins_with(#key, :prefix)',
+            ExpressionAttributeValues: { ':prefix': `${partition}#` },
+            ExclusiveStartKey,
+          }),
+        ),
   )
   const found: Item[] = []
   for await (const { Items = [] } of pages) found.push(...Items)
-  return hasSortKey ? found : (await getItems({ documents }, table, found)).filter((item) => item !== undefined)
+  return hasSortKey
+    ? found
+    : (await getItems({ documents }, table, found)).filter((item) => item !== undefined)
 }

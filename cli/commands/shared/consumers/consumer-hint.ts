@@ -2,7 +2,7 @@ import { inlineCommand } from '../../printed-command.js'
 import { printable, shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { deploymentOf } from '../deployment/deployment.js'
+import { createDeployment } from '../deployment/deployment.js'
 import { findConsumers } from '../deployment/find-consumers.js'
 
 /**
@@ -10,7 +10,7 @@ import { findConsumers } from '../deployment/find-consumers.js'
  * are no consumers, or if they cannot be listed.
  */
 export async function consumerHints(clients: AwsClients, outbox: OutboxResources): Promise<string[]> {
-  const { routes, unread } = await findConsumers(deploymentOf(clients, outbox)).catch(() => ({
+  const { routes, unread } = await findConsumers(createDeployment(clients, outbox)).catch(() => ({
     routes: [],
     unread: [],
   }))

@@ -3,7 +3,7 @@ import { mapConcurrently } from '../../../../lib/util/collections.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
-import { type Consumer, MissingPart, NoMapping, whyUnseen } from '../deployment/consumer.js'
+import { type Consumer, explainReadError, MissingPart, NoMapping } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
 import type { Deployment } from '../deployment/deployment.js'
 import { explainUnsearched, findConsumers, type NotSearched } from '../deployment/find-consumers.js'
@@ -65,7 +65,7 @@ export async function consumerStatuses(
       ...(notSearched.length > 0 && { notSearched }),
     }
   } catch (error) {
-    return { consumers: null, consumersError: whyUnseen(error, options, 'outbox.grantOperate') }
+    return { consumers: null, consumersError: explainReadError(error, options, 'outbox.grantOperate') }
   }
 }
 
@@ -86,7 +86,11 @@ export async function readConsumers(
   const read = await mapConcurrently(routes, (route) => readConsumer(deployment, route, options), {
     concurrency: CONCURRENT_CONSUMERS,
   })
-  const unknown = unread.map(({ name, error }) => ({ name, ...UNKNOWN, error: whyUnseen(error, options) }))
+  const unknown = unread.map(({ name, error }) => ({
+    name,
+    ...UNKNOWN,
+    error: explainReadError(error, options),
+  }))
   return [...read, ...unknown.map((status) => ({ status, consumer: null }))]
 }
 
@@ -103,7 +107,7 @@ async function readConsumer(
     reading.catch((cause: unknown) => {
       if (cause instanceof NoMapping) hasMapping = false
       if (cause instanceof MissingPart) missingPart ??= cause.message
-      error ??= whyUnseen(cause, options)
+      error ??= explainReadError(cause, options)
       return null
     })
   const depth = (queue: string): Promise<number | null> => orNull(countMessages(clients, queue))

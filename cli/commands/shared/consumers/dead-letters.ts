@@ -7,7 +7,7 @@ import { plural } from '../../text.js'
 import { browseQueue, browseSeconds, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
 import type { AwsClients } from '../aws/clients.js'
 import { compareWithCount } from '../aws/unseen-messages.js'
-import { type Consumer, whyUnseen } from '../deployment/consumer.js'
+import { type Consumer, explainReadError } from '../deployment/consumer.js'
 import { inVersionOrder } from './choose-letters.js'
 import { countMatches, type KeptFindings, KeptSearch, type Search } from './kept-search.js'
 import { type Letter, letterOf } from './letter.js'
@@ -111,7 +111,7 @@ export class DeadLetters {
       isQueued: queued.delete(letter.shown.messageId),
     }))
     const bucketGap =
-      kept.failure && `cannot read all of the bucket: ${whyUnseen(kept.failure.error, this.#options)}`
+      kept.failure && `cannot read all of the bucket: ${explainReadError(kept.failure.error, this.#options)}`
     return {
       letters: this.#sorted(both, [...queued.values()]),
       ...counts,
@@ -194,7 +194,7 @@ export class DeadLetters {
       const orOld = isLagging ? ", or SQS's count is behind" : ''
       return { ...found, gap: `did not see about ${plural(unseen, 'message')} of the queue: ${why}${orOld}` }
     } catch (error) {
-      const gap = `cannot read the queue: ${whyUnseen(error, this.#options)}`
+      const gap = `cannot read the queue: ${explainReadError(error, this.#options)}`
       return { queued, ...NOTHING_UNSEEN, hasEnough: hasEnough(), gap }
     }
   }

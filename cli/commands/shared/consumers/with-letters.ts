@@ -3,7 +3,7 @@ import type { ConsumerOptions } from '../../options.js'
 import type { ExitCode, Terminal } from '../../terminal.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { deploymentOf } from '../deployment/deployment.js'
+import { createDeployment } from '../deployment/deployment.js'
 import { namedConsumer } from '../deployment/find-consumers.js'
 import { withOutbox } from '../with-outbox.js'
 import { DeadLetters } from './dead-letters.js'
@@ -16,7 +16,7 @@ export function withLetters(
   work: (source: DeadLetters, outbox: OutboxResources) => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const run = async (clients: AwsClients, outbox: OutboxResources): Promise<ExitCode> => {
-    const consumer = await namedConsumer(deploymentOf(clients, outbox), name, options)
+    const consumer = await namedConsumer(createDeployment(clients, outbox), name, options)
     const source = new DeadLetters(
       clients,
       consumer,

@@ -137,7 +137,7 @@ async function describeHandler(
 }
 
 /** Says why something about a consumer could not be read. For a denial, it names the action and the grant. */
-export function whyUnseen(
+export function explainReadError(
   error: unknown,
   options: OperateOptions,
   grant: string = 'consumer.grantOperate',

@@ -59,7 +59,7 @@ export interface Deployment {
 }
 
 /** Makes no call yet. A command calls this once, and passes the result on. */
-export function deploymentOf(clients: AwsClients, outbox: OutboxResources): Deployment {
+export function createDeployment(clients: AwsClients, outbox: OutboxResources): Deployment {
   const bus = (): string | undefined => outboxBuses(outbox).classic
   const stack = onceEach((name: string) => StackContents.list(clients, name))
   return {

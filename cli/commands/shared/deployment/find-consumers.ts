@@ -7,7 +7,7 @@ import type { ConsumerOptions } from '../../options.js'
 import { shellWord } from '../../text.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import { queueUrl } from '../aws/queues.js'
-import { type Consumer, whyUnseen } from './consumer.js'
+import { type Consumer, explainReadError } from './consumer.js'
 import { type ConsumerQueue, describeQueue, queueName } from './consumer-queue.js'
 import {
   type ConsumerStacks,
@@ -17,7 +17,7 @@ import {
 } from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
 import { type BusRule, hasQueue, readBusRules } from './listeners.js'
-import { type ConsumerRoute, type FoundConsumers, subscribedRoutes } from './routes.js'
+import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import type { ConsumerConstruct } from './stack-constructs.js'
 import { findQueueInStack } from './stack-consumers.js'
 import { findUnconnected } from './unconnected-consumers.js'
@@ -50,7 +50,7 @@ export async function findConsumers(
   options: StackOptions = {},
 ): Promise<ConsumerSearch> {
   const { outbox } = deployment
-  const { routes: subscribed, unread } = await subscribedRoutes(deployment)
+  const { routes: subscribed, unread } = await findSubscribedRoutes(deployment)
   const rules = await readBusRules(deployment, ({ getsOurEvents }) => getsOurEvents)
   const shared = await findSharedConsumers(deployment, rules, subscribed)
   const connected = [...subscribed, ...shared]
@@ -94,7 +94,7 @@ async function findSharedConsumers(
     .filter((arn) => arn?.split(':')[2] === 'sqs' && !hasQueue(subscribed, arn))
   // A shared bus can have many consumers of other sources, so they are read only if a queue is unexplained.
   if (otherQueues.length === 0) return []
-  const { routes } = await subscribedRoutes(deployment, null)
+  const { routes } = await findSubscribedRoutes(deployment, null)
   return routes.filter(({ queueArn }) => otherQueues.includes(queueArn))
 }
 
@@ -123,7 +123,7 @@ export function explainUnsearched(
 ): NotSearched {
   return {
     place: `consumers without a rule in ${place}`,
-    why: whyUnseen(error, options, stack === undefined ? 'outbox.grantOperate' : stackGrant),
+    why: explainReadError(error, options, stack === undefined ? 'outbox.grantOperate' : stackGrant),
   }
 }
 
@@ -209,7 +209,7 @@ async function findQueueByRoute(
 ): Promise<string> {
   const isWanted = (one: ConsumerRoute): boolean =>
     one.name === name && (queue === undefined || queueName(queue) === queueName(one.queueArn))
-  const subscribed = await subscribedRoutes(deployment)
+  const subscribed = await findSubscribedRoutes(deployment)
   const { routes, unread }: FoundConsumers = subscribed.routes.some(isWanted)
     ? subscribed
     : await findConsumers(deployment, options)
@@ -223,13 +223,13 @@ async function findQueueByRoute(
     )
   if (route !== undefined) return route.queueArn
   if (namesake !== undefined)
-    throw new UnclearName(`Cannot read the consumer ${name}: ${whyUnseen(namesake.error, options)}`)
+    throw new UnclearName(`Cannot read the consumer ${name}: ${explainReadError(namesake.error, options)}`)
   const names = [...new Set(routes.map((one) => one.name))].join(', ') || 'none'
   const [first] = unread
   throw new CliError(
     `Found no consumer ${shellWord(name)}${queue === undefined ? '' : ` with the queue ${queue}`} on the bus of ${deployment.outbox.name}. Found: ${names}. ` +
       (first === undefined
         ? 'If it listens to another bus, use --consumer-stack <name>'
-        : `Cannot read ${unread.map((one) => one.name).join(', ')}: ${whyUnseen(first.error, options)}`),
+        : `Cannot read ${unread.map((one) => one.name).join(', ')}: ${explainReadError(first.error, options)}`),
   )
 }

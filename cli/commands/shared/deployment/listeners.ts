@@ -12,7 +12,7 @@ import type { Subscriber } from '../aws/custom-bus.js'
 import { matchPatterns } from '../aws/pattern-match.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
 import type { Deployment } from './deployment.js'
-import { CONCURRENT_CONSUMERS, type ConsumerRoute, subscribersOnBus } from './routes.js'
+import { CONCURRENT_CONSUMERS, type ConsumerRoute, listBusSubscribers } from './routes.js'
 
 interface RuleSummary {
   readonly name: string
@@ -101,7 +101,7 @@ export async function findOtherSubscribers(
   deployment: Deployment,
   routes: readonly ConsumerRoute[],
 ): Promise<Subscriber[]> {
-  return (await subscribersOnBus(deployment)).filter(({ targetArn }) => !hasQueue(routes, targetArn))
+  return (await listBusSubscribers(deployment)).filter(({ targetArn }) => !hasQueue(routes, targetArn))
 }
 
 export function hasQueue(routes: readonly ConsumerRoute[], arn: string | undefined): boolean {

@@ -45,7 +45,7 @@ export const CONCURRENT_CONSUMERS = 5
  * @param source null for all consumers on the bus. @default - the outbox's, or all if that is not known
  * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
  */
-export async function subscribedRoutes(
+export async function findSubscribedRoutes(
   deployment: Deployment,
   source: string | null = deployment.outbox.environment[ENVIRONMENT.source] ?? null,
 ): Promise<FoundConsumers> {
@@ -90,7 +90,7 @@ async function findByRules(deployment: Deployment, source: string | null): Promi
 }
 
 /** This account's subscribers on the outbox's custom bus. @throws the SDK's error */
-export async function subscribersOnBus({ outbox, accountSubscribers }: Deployment): Promise<Subscriber[]> {
+export async function listBusSubscribers({ outbox, accountSubscribers }: Deployment): Promise<Subscriber[]> {
   const { custom } = outboxBuses(outbox)
   return custom === undefined
     ? []
@@ -99,7 +99,7 @@ export async function subscribersOnBus({ outbox, accountSubscribers }: Deploymen
 
 async function findBySubscribers(deployment: Deployment, source: string | null): Promise<RouteResult[]> {
   const found = await mapConcurrently(
-    (await subscribersOnBus(deployment)).filter(({ targetArn }) => targetArn.split(':')[2] === 'sqs'),
+    (await listBusSubscribers(deployment)).filter(({ targetArn }) => targetArn.split(':')[2] === 'sqs'),
     async (subscriber): Promise<RouteResult[]> => {
       try {
         const { description, systemFilter, dataFilter, undeliveredArn } =

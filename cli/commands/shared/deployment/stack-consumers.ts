@@ -13,7 +13,7 @@ import { listMappings } from '../aws/mappings.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { Deployment } from './deployment.js'
-import { CONCURRENT_CONSUMERS, subscribedRoutes } from './routes.js'
+import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from './routes.js'
 import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
 
 /**
@@ -72,7 +72,7 @@ export async function findQueueInStack(
 
 /** Whether the consumer's rule or subscriber is known to lead to this queue. */
 function isRouted(deployment: Deployment, name: string, queueArn: string): Promise<boolean> {
-  return subscribedRoutes(deployment, null).then(
+  return findSubscribedRoutes(deployment, null).then(
     ({ routes }) => routes.some((route) => route.name === name && route.queueArn === queueArn),
     () => false,
   )

@@ -43,7 +43,7 @@ export interface DeployedConsumer extends ConsumerAddress {
   readonly stack: string
 }
 
-export function timelineOf(
+export function buildTimeline(
   histories: readonly StackHistory[],
   outbox: Pick<OutboxResources, 'sweeperFunctionName' | 'eventBusArn' | 'environment'>,
 ): Timeline {
@@ -162,7 +162,7 @@ function isConsumerFunction(change: TimelineChange, { name, queueArn, stack }: D
  * @param undeployed the patterns of the live rules that fill the consumer's queue, and that none of the stacks has
  * @returns undefined if the events do not show the consumer's function and route
  */
-export function subscriptionOf(
+export function buildSubscription(
   timeline: Timeline,
   consumer: DeployedConsumer,
   since: number,

@@ -16,16 +16,16 @@ import type { Deployment } from './deployment.js'
 import type { Subscription } from './expected-delivery.js'
 import { type ConsumerSearch, findConsumers } from './find-consumers.js'
 import { unfoundStacks } from './named-stacks.js'
-import { type FoundConsumers, subscribersOnBus } from './routes.js'
+import { type FoundConsumers, listBusSubscribers } from './routes.js'
 import { normalizePhysicalId, StackHistories } from './stack-histories.js'
 import { parseStackName, type Reach, type StackHistory } from './stack-history.js'
 import {
+  buildSubscription,
+  buildTimeline,
   type DeployedConsumer,
   listDeployedConsumers,
   listensToOutbox,
-  subscriptionOf,
   type Timeline,
-  timelineOf,
 } from './subscription-periods.js'
 
 interface SubscriptionSearch {
@@ -84,7 +84,7 @@ export async function readSubscriptions(
     onlyStack !== undefined || isChosenConnected ? [] : await readSearchedStacks(stacks, live)
 
   const routes = await readLiveRoutes(deployment, stacks)
-  const timeline = timelineOf(
+  const timeline = buildTimeline(
     stacks.histories.map((history) => restorePatternTypes(history, routes)),
     deployment.outbox,
   )
@@ -190,7 +190,7 @@ function buildSubscriptions(
       const patterns = undeployed
         .filter(({ queueArns }) => queueArns.includes(consumer.queueArn))
         .map(({ pattern }) => pattern)
-      return subscriptionOf(timeline, consumer, since, patterns) ?? []
+      return buildSubscription(timeline, consumer, since, patterns) ?? []
     })
     .sort((a, b) => a.name.localeCompare(b.name))
 }
@@ -271,7 +271,7 @@ interface LiveRoute {
  * source, which may be a manual change. `findConsumers` reports the ones that cannot be read.
  */
 async function readLiveRoutes(deployment: Deployment, stacks: StackHistories): Promise<LiveRoute[]> {
-  const { sources } = timelineOf(stacks.histories, deployment.outbox)
+  const { sources } = buildTimeline(stacks.histories, deployment.outbox)
   const isRelevant = (id: string, bus: string, pattern: unknown): boolean =>
     stacks.has(id) ||
     stacks.has(bus) ||
@@ -285,7 +285,7 @@ async function readLiveRoutes(deployment: Deployment, stacks: StackHistories): P
     const targets = rule.State === 'DISABLED' ? [] : await deployment.targets(rule).catch(() => [])
     routes.push({ id, name: consumerIn(rule.Description), pattern, queueArns: targets.map(({ Arn }) => Arn) })
   }
-  for (const subscriber of await subscribersOnBus(deployment)) {
+  for (const subscriber of await listBusSubscribers(deployment)) {
     const details = await deployment.subscriberDetails(subscriber).catch(() => undefined)
     const pattern = details && asRulePattern(details.systemFilter, details.dataFilter)
     const { arn: id, eventBusArn, targetArn } = subscriber

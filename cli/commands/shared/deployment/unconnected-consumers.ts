@@ -19,7 +19,7 @@ import { queueName } from './consumer-queue.js'
 import type { ConsumerStack, StackRelation, Unsearched } from './consumer-stacks.js'
 import type { DeployedRoute } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
-import { type ConsumerRoute, type FoundConsumers, subscribedRoutes } from './routes.js'
+import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import { type ConsumerConstruct, isPart, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
 import { findQueueReaders } from './stack-consumers.js'
 
@@ -89,7 +89,7 @@ async function judgeOwnership(
 ): Promise<'own' | 'presumed' | 'foreign'> {
   const { parent, relation } = consumer
   if (parent !== 'this outbox' && !(await mayHaveBeenOnBus(deployment, consumer))) return 'foreign'
-  const isLive = hasRoute(await subscribedRoutes(deployment, null), consumer)
+  const isLive = hasRoute(await findSubscribedRoutes(deployment, null), consumer)
   if (!isLive && parent === 'this outbox') return 'own'
   // A shared bus can have many healthy consumers of other outboxes, so their stacks' events are not read.
   if (isLive && (parent === 'another outbox' || relation === 'possible')) return 'foreign'

@@ -16,10 +16,10 @@ import { RECENT } from '../deployment/stack-history.js'
 import {
   describeFormerTable,
   type FormerTable,
+  findSentRows,
+  findUnpublishedRows,
+  findWaitingRows,
   GLANCE,
-  rowsLeftIn,
-  sentUnder,
-  waitingUnder,
 } from './former-rows.js'
 import type { Leftover } from './leftover.js'
 
@@ -125,7 +125,7 @@ async function inspectTable(
   const table = await describeFormerTable(clients, outbox, address)
   if (table === undefined) return 'deleted'
   if (await hasRelay(clients, table)) return 'in use'
-  const search = rowsLeftIn(clients, table, GLANCE)
+  const search = findUnpublishedRows(clients, table, GLANCE)
   const { keys, isComplete } = await (table.hasIndex ? search : search.catch(ignoreDeniedScan))
   if (keys.length === 0 && !isComplete && now - leftAt < RECENT)
     throw new CliError(
@@ -146,8 +146,8 @@ async function inspectSource(
   leftover: Leftover,
   now: number,
 ): Promise<Inspection> {
-  const waiting = await waitingUnder(clients, outbox, leftover, GLANCE.indexPages)
-  const sent = await sentUnder(clients, outbox, leftover, GLANCE.scanPages).catch(ignoreDeniedScan)
+  const waiting = await findWaitingRows(clients, outbox, leftover, GLANCE.indexPages)
+  const sent = await findSentRows(clients, outbox, leftover, GLANCE.scanPages).catch(ignoreDeniedScan)
   const count = waiting.keys.length + sent.keys.length
   // A role that may not scan, or a large table, must not leave `doctor` in doubt for ever.
   const retention = Number(outbox.environment[ENVIRONMENT.retentionSeconds]) * 1_000

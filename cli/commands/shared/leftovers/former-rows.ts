@@ -74,7 +74,7 @@ async function queryUnpublishedRows(
 export const GLANCE = { indexPages: 1, scanPages: 10 } as const
 
 /** A former table's unpublished rows. A table that has lost its index is scanned. @throws the SDK's error */
-export async function rowsLeftIn(
+export async function findUnpublishedRows(
   clients: AwsClients,
   table: FormerTable,
   limits?: typeof GLANCE,
@@ -94,7 +94,7 @@ export async function rowsLeftIn(
 }
 
 /** The unpublished rows that would go out under a former source. @throws the SDK's error */
-export async function waitingUnder(
+export async function findWaitingRows(
   clients: AwsClients,
   outbox: OutboxResources,
   { address: source }: Leftover,
@@ -112,7 +112,7 @@ export async function waitingUnder(
  * @param maxPages of 1 MB
  * @throws the SDK's error
  */
-export function sentUnder(
+export function findSentRows(
   clients: AwsClients,
   outbox: OutboxResources,
   { address: source, leftAt }: Leftover,

@@ -15,7 +15,7 @@ import { getItems } from '../aws/get-items.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
 import { DeadLetters } from '../consumers/dead-letters.js'
 import type { ShownLetter } from '../consumers/letter.js'
-import { whyUnseen } from '../deployment/consumer.js'
+import { explainReadError } from '../deployment/consumer.js'
 import type { Deployment } from '../deployment/deployment.js'
 import type { FoundRoute } from '../deployment/find-consumers.js'
 import type { AggregateSearch } from '../events/find-events.js'
@@ -96,7 +96,7 @@ export async function readEvidence(
       undelivered: undelivered.reduce((sum, count) => sum + count, 0),
     }
   } catch (error) {
-    return { ...unreadConsumer(name, whyUnseen(error, options), patterns), queueArn }
+    return { ...unreadConsumer(name, explainReadError(error, options), patterns), queueArn }
   } finally {
     source?.close()
   }
@@ -141,7 +141,7 @@ export async function readInbox(
     }
     return eventIds.map((id) => records.get(id) ?? { kind: 'absent' })
   } catch (error) {
-    return eventIds.map(() => ({ kind: 'unread', error: whyUnseen(error, options), cause: error }))
+    return eventIds.map(() => ({ kind: 'unread', error: explainReadError(error, options), cause: error }))
   }
 }
 

@@ -13,7 +13,7 @@ import type { DoctorContext } from '../../../commands/doctor/context.js'
 import { CHECKS, examine } from '../../../commands/doctor/doctor.js'
 import { Alarms } from '../../../commands/shared/aws/alarms.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
-import { deploymentOf } from '../../../commands/shared/deployment/deployment.js'
+import { createDeployment } from '../../../commands/shared/deployment/deployment.js'
 
 export const MINUTE = 60_000
 export const HOUR = 60 * MINUTE
@@ -143,7 +143,7 @@ export async function runCheck(
       .resolves({ Items: [{ pk: 'OUTBOX#Order#1', sk: 'e', obShard, obDue }] })
   }
   const context: DoctorContext = {
-    ...deploymentOf(clients, {
+    ...createDeployment(clients, {
       name: 'outbox',
       tableName: 'table',
       keys: { partitionKey: 'pk', sortKey: 'sk' },

@@ -5,7 +5,7 @@ import { UNATTENDED } from '../../../commands/operation.js'
 import { waitForWorkers } from '../../../commands/recover/paused-delivery.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
-import { deploymentOf } from '../../../commands/shared/deployment/deployment.js'
+import { createDeployment } from '../../../commands/shared/deployment/deployment.js'
 
 /** The relay can run for five minutes. */
 function setUp({ schedule = 'DISABLED', mappings = ['Disabled'], secondsAgo = 600 } = {}) {
@@ -28,7 +28,11 @@ function setUp({ schedule = 'DISABLED', mappings = ['Disabled'], secondsAgo = 60
     relayFunctionName: 'relay',
     sweeperFunctionName: 'sweeper',
   } as OutboxResources
-  return { clock, LastModified, wait: () => waitForWorkers(deploymentOf(clients, outbox), clock, UNATTENDED) }
+  return {
+    clock,
+    LastModified,
+    wait: () => waitForWorkers(createDeployment(clients, outbox), clock, UNATTENDED),
+  }
 }
 
 it.each([{ schedule: 'ENABLED' }, { mappings: ['Disabling'] }, { mappings: ['Disabled', 'Enabled'] }])(

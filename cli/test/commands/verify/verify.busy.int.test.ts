@@ -8,7 +8,10 @@ import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 const SHIPPING: Deployed = { name: 'Shipping', types: ['Placed', 'Refunded'] }
 const AUDIT: Deployed = { name: 'Audit', types: ['*'], effects: 'repeatable' }
 
-const { cloud, events, assembly, cli, must, verify, publish, effects } = await setUp({ sweeper: { interval: Duration.hours(1) } }, [SHIPPING, AUDIT])
+const { cloud, events, assembly, cli, must, verify, publish, effects } = await setUp(
+  { sweeper: { interval: Duration.hours(1) } },
+  [SHIPPING, AUDIT],
+)
 
 async function lose(...lost: Parameters<typeof publish>): Promise<void> {
   const [EventBusName, Name] = cloud.physicalId('Shop/Outbox/Shipping/Rule').split('|')
@@ -17,7 +20,8 @@ async function lose(...lost: Parameters<typeof publish>): Promise<void> {
   await events.send(new EnableRuleCommand({ EventBusName, Name }))
 }
 
-const failing = (id: string, minutes: number) => order('Placed', id, 1, { failsUntil: cloud.clock.now() + minutes * 60_000 })
+const failing = (id: string, minutes: number) =>
+  order('Placed', id, 1, { failsUntil: cloud.clock.now() + minutes * 60_000 })
 
 /** Fills the queue with newer messages, and returns the flags of a range that ends before them. */
 async function keepBusy(): Promise<string[]> {
@@ -63,8 +67,11 @@ it('lists a renamed type although the audit log takes it', async () => {
 
 it('names the events of a type that a consumer gained, and replays only those', async () => {
   const paid = order('Paid', 'e', 1)
-  for (const event of [paid, order('Placed', 'dead', 1, { isBad: true }), order('Paid', 'e', 2)]) await publish(event)
-  await cloud.deploy(assembly([{ ...SHIPPING, types: ['Placed', 'Paid'] }, AUDIT, { name: 'Added', types: ['Paid'] }]))
+  for (const event of [paid, order('Placed', 'dead', 1, { isBad: true }), order('Paid', 'e', 2)])
+    await publish(event)
+  await cloud.deploy(
+    assembly([{ ...SHIPPING, types: ['Placed', 'Paid'] }, AUDIT, { name: 'Added', types: ['Paid'] }]),
+  )
   await cloud.clock.advance('5s')
   const { code, out } = await cli(['verify'])
   expect(code).toBe(0)

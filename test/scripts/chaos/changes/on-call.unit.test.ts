@@ -8,15 +8,24 @@ const WINDOW: Window = { began: '2026-01-01T09:00:00.000Z', ended: '2026-01-01T0
 const NOW = '2026-01-01T09:03:00.000Z'
 
 /** Lets `verify` print its report, and returns the replays that the operator then runs. */
-function replaysFor(earlier: { type: string | null; replay: string | null }[], ...reasons: ('handlersUnknown' | 'inboxChanged')[]): string[] {
+function replaysFor(
+  earlier: { type: string | null; replay: string | null }[],
+  ...reasons: ('handlersUnknown' | 'inboxChanged')[]
+): string[] {
   const consumer = {
     name: 'Fifo',
     error: null,
     counts: { ...NO_EVENTS, earlier: earlier.length, unknown: reasons.length },
     missing: [],
     lostAtLeast: 0,
-    unknown: reasons.map((code) => ({ code, reason: describeReason({ code }), next: '', events: 1, eventIds: ['e1'] })),
-earlier: earlier.map((group) => ({ ...group, events: 1, first: NOW, last: NOW, examples: [] })),
+    unknown: reasons.map((code) => ({
+      code,
+      reason: describeReason({ code }),
+      next: '',
+      events: 1,
+      eventIds: ['e1'],
+    })),
+    earlier: earlier.map((group) => ({ ...group, events: 1, first: NOW, last: NOW, examples: [] })),
     withFormerEffects: 0,
   }
   const verification = {
@@ -36,10 +45,10 @@ earlier: earlier.map((group) => ({ ...group, events: 1, first: NOW, last: NOW, e
 }
 
 describe('after `verify --resend`, the operator', () => {
-it.each(['Paid', null])('runs the printed replay for earlier events of the type %s', (type) => {
-const replay = 'outbox replay --to Fifo --subscribed'
-expect(replaysFor([{ type, replay }])).toEqual([replay])
-})
+  it.each(['Paid', null])('runs the printed replay for earlier events of the type %s', (type) => {
+    const replay = 'outbox replay --to Fifo --subscribed'
+    expect(replaysFor([{ type, replay }])).toEqual([replay])
+  })
 
   it('replays from the end of the deployment if the consumer has no definition', () => {
     expect(replaysFor([], 'handlersUnknown')).toEqual([

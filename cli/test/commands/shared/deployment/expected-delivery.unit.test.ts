@@ -4,7 +4,10 @@ import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
 import { isSamePattern } from '../../../../commands/shared/deployment/deployed-route.js'
 import { expectedDelivery, wantsNow } from '../../../../commands/shared/deployment/expected-delivery.js'
 import { readHistory } from '../../../../commands/shared/deployment/stack-history.js'
-import { subscriptionOf, timelineOf } from '../../../../commands/shared/deployment/subscription-periods.js'
+import {
+  buildSubscription,
+  buildTimeline,
+} from '../../../../commands/shared/deployment/subscription-periods.js'
 
 const QUEUE = 'arn:aws:sqs:eu-west-1:111122223333:mail'
 const CUSTOM_BUS = 'arn:aws:events:eu-west-1:111122223333:event-busv2/shop/1'
@@ -65,8 +68,8 @@ async function setUp(shop: readonly Deployed[], other: readonly Deployed[] = [])
     await historyOf('Shop', [[0, [sweeper('shop')]], ...shop]),
     await historyOf('Other', other),
   ]
-  const timeline = timelineOf(histories, { sweeperFunctionName: 'Sweeper', environment: {} })
-  const subscription = subscriptionOf(timeline, { name: 'Mail', queueArn: QUEUE, stack: 'Shop' }, 250)
+  const timeline = buildTimeline(histories, { sweeperFunctionName: 'Sweeper', environment: {} })
+  const subscription = buildSubscription(timeline, { name: 'Mail', queueArn: QUEUE, stack: 'Shop' }, 250)
   if (subscription === undefined) throw new Error('no subscription')
   const expectations = (type: string, times: number[], more: object = {}): string[] =>
     times.map((at) =>

@@ -4,7 +4,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { RELEASES } from '../../../../../test/support/earlier-releases.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { findConsumers, namedConsumer } from '../../../../commands/shared/deployment/find-consumers.js'
 
 const outboxOf = (environment: Record<string, string>) => ({
@@ -44,7 +44,7 @@ function sharedBus() {
 }
 
 it("finds only the consumers of the outbox's source", async () => {
-  expect(await findConsumers(deploymentOf(sharedBus(), outboxOf({ OUTBOX_SOURCE: 'shop' })))).toEqual({
+  expect(await findConsumers(createDeployment(sharedBus(), outboxOf({ OUTBOX_SOURCE: 'shop' })))).toEqual({
     routes: [
       {
         name: 'Mail',
@@ -63,7 +63,7 @@ it("finds only the consumers of the outbox's source", async () => {
 })
 
 it('does not guess between two consumers with one name', async () => {
-  await expect(namedConsumer(deploymentOf(sharedBus(), outboxOf({})), 'Mail', {})).rejects.toThrow(
+  await expect(namedConsumer(createDeployment(sharedBus(), outboxOf({})), 'Mail', {})).rejects.toThrow(
     'Several consumers are named Mail: choose one with --consumer-stack <name>',
   )
 })
@@ -80,14 +80,14 @@ it.each(RELEASES)('recognises the rules that %s deployed', async (release) => {
     .resolves({ Rules })
     .on(ListTargetsByRuleCommand)
     .callsFake(({ Rule }) => ({ Targets: [{ Id: Resources[Rule].Properties.Targets[0].Id, Arn: Rule }] }))
-  const { routes } = await findConsumers(deploymentOf(clients, outboxOf({})))
+  const { routes } = await findConsumers(createDeployment(clients, outboxOf({})))
   expect(routes.map(({ name }) => name)).toEqual(['Fifo', 'Hold', 'Inbox', 'Standard'])
 })
 
 it('reads nothing until it is asked, and each part only once', async () => {
   const clients = sharedBus()
   const send = vi.spyOn(clients.events, 'send')
-  const deployment = deploymentOf(clients, outboxOf({ OUTBOX_SOURCE: 'shop' }))
+  const deployment = createDeployment(clients, outboxOf({ OUTBOX_SOURCE: 'shop' }))
   expect(send).not.toHaveBeenCalled()
   await Promise.all([findConsumers(deployment), findConsumers(deployment)])
   // The list of rules, and the targets of the two that take this source.

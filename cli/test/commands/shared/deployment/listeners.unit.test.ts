@@ -2,9 +2,9 @@ import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-even
 import { GetQueueAttributesCommand, GetQueueUrlCommand } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { withOtherRules } from '../../../../commands/shared/deployment/listeners.js'
-import { subscribedRoutes } from '../../../../commands/shared/deployment/routes.js'
+import { findSubscribedRoutes } from '../../../../commands/shared/deployment/routes.js'
 import { setUpDeadLetters } from '../consumers/set-up.js'
 
 const RULE = 'arn:aws:events:us-east-1:111111111111:rule/bus/mail'
@@ -26,12 +26,12 @@ async function unsourced(queue: string, Statement: object[] | Error) {
     return { Attributes: { Policy: JSON.stringify({ Statement }) } }
   })
   const eventBusArn = 'arn:aws:events:us-east-1:111111111111:event-bus/bus'
-  const deployment = deploymentOf(source.clients, {
+  const deployment = createDeployment(source.clients, {
     ...outbox,
     eventBusArn,
     environment: { OUTBOX_SOURCE: 'shop' },
   })
-  const [route] = (await subscribedRoutes(deployment)).routes
+  const [route] = (await findSubscribedRoutes(deployment)).routes
   return route && (await withOtherRules(deployment, route)).unsourced
 }
 

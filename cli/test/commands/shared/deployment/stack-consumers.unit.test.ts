@@ -13,7 +13,7 @@ import { CONSUMER_TARGET_ID, routeDescription } from '../../../../../lib/deploye
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 import type { ConsumerQueue } from '../../../../commands/shared/deployment/consumer-queue.js'
-import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { namedQueue } from '../../../../commands/shared/deployment/find-consumers.js'
 
 const FUNCTION = 'arn:aws:lambda:eu-west-1:111122223333:function:f'
@@ -81,7 +81,7 @@ async function findIn(
     })
   const outbox = { eventBusArn: 'arn:aws:events:eu-west-1:111122223333:event-bus/shop', environment: {} }
   const clients = { ...awsClients({}), cloudFormation, events, lambda, sqs }
-  const deployment = deploymentOf(clients, outbox as OutboxResources)
+  const deployment = createDeployment(clients, outbox as OutboxResources)
   return (
     await namedQueue(deployment, wanted.name, { consumerStack: wanted.stack, toQueue: wanted.queueUrl })
   ).queue

@@ -18,7 +18,7 @@ import { orderCancelled, orderPaid } from '../../../../../test/support/events.js
 import type { Finding } from '../../../../commands/doctor/check.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import { findOutbox } from '../../../../commands/shared/aws/find-outbox.js'
-import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { expectedDelivery } from '../../../../commands/shared/deployment/expected-delivery.js'
 import { readSubscriptions } from '../../../../commands/shared/deployment/subscriptions.js'
 import { addFunction, signIn } from '../../set-up.js'
@@ -56,7 +56,7 @@ async function setUp(stack: string, role?: string) {
   const outbox = await findOutbox(clients, { stack })
   const now = cloud.clock.now()
   const read = (search: object = {}) =>
-    readSubscriptions(deploymentOf(clients, outbox), { now, since: 0, ...search })
+    readSubscriptions(createDeployment(clients, outbox), { now, since: 0, ...search })
   const debts = async (type: string, cents: number, at: number = now) => {
     const { subscriptions, unread } = await read()
     expect(unread).toEqual([])

@@ -9,7 +9,7 @@ import { HOUR } from '../../../../../test/support/archive/waiting-rows.js'
 import { LAYOUTS, type Layout, useDynamoDbEngine } from '../../../../../test/support/dynamodb-engine.js'
 import { readIndexReach } from '../../../../commands/replay/index-reach.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
-import { deploymentOf } from '../../../../commands/shared/deployment/deployment.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { type PublishedEvent, publishedRows } from '../../../../commands/shared/rows/published-rows.js'
 
 const engine = useDynamoDbEngine()
@@ -67,7 +67,7 @@ async function setUp(history: readonly Settings[], Table: TableDescription = {},
     sweeperFunctionName: 'sweeper',
     relayFunctionName: 'relay',
   }
-  const deployment = deploymentOf(clients, { ...table, ...names, environment })
+  const deployment = createDeployment(clients, { ...table, ...names, environment })
   const clock = { now: () => NOW, sleep: vi.fn(async (): Promise<void> => undefined) }
   let serial = 0
 
