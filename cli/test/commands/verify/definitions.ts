@@ -29,7 +29,7 @@ export interface Declared {
 export function definitionOf({ name, types, effects = 'transaction', order }: Declared) {
   return defineConsumer(name, {
     events: types.filter((type) => type !== '*').map(orderEvent),
-    allEvents: (types.includes('*') || undefined) as undefined,
+    ...((types.includes('*') ? { allEvents: true } : {}) as object),
     effects: effects as 'transaction',
     order: order as undefined,
   })

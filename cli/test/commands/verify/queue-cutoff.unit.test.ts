@@ -20,7 +20,7 @@ const at = (minute: number, value: number) => (minutesAgo: number) =>
 
 /** How many minutes ago the cutoff is. */
 async function cutoffAge({ metrics, consumer, replay }: Given) {
-  const series: Series = { ApproximateAgeOfOldestMessage: () => 0, MessagesHandled: () => 5, ...metrics }
+  const series: Series = { ApproximateAgeOfOldestMessage: () => 0, EventsHandled: () => 5, ...metrics }
   const send = async ({ input }: GetMetricDataCommand) => ({
     MetricDataResults: input.MetricDataQueries?.map(({ Id, MetricStat }) => {
       const value = series[MetricStat?.Metric?.MetricName ?? ''] ?? (() => undefined)
@@ -73,7 +73,7 @@ it.each<[string, Given, number]>([
   ],
   [
     'by the retry window without reports',
-    { metrics: { MessagesHandled: () => undefined } },
+    { metrics: { EventsHandled: () => undefined } },
     DAY_MINUTES + 33,
   ],
   [
