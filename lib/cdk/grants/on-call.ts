@@ -13,9 +13,9 @@ import { member } from '../synth/final-values.js'
 import { addWarnings, invalidConfiguration } from '../synth/validation.js'
 import { grantTableKey, onlyKeys } from '../table/access.js'
 import { grantRecover, toReadEvents } from './leftovers.js'
-import { grantAtSynth, type RolePolicies } from './on-call-policies.js'
 import { grantCommands, grantDrop, type OperatedOutbox, onStack, TAKE_MESSAGES } from './operators.js'
 import { grantPause } from './pausers.js'
+import { grantAtSynth, type RolePolicies } from './role-policies.js'
 import { grantAll, type Statement } from './statements.js'
 
 /** @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account */
