@@ -10,25 +10,18 @@ import type { Construct } from 'constructs'
 import type { ConsumerDefinition } from '../consumer/setup/define-consumer.js'
 import type { KeyNames } from '../environment.js'
 import { archivePrefix } from '../store/layout.js'
-import { archiveBucket, eventArchive, validateArchive, validateEventArchive } from './archive.js'
-import { foreignBusWarnings, hasClassicBus, outboxBus, validateBusRegion, validateClassicBus } from './bus.js'
+import { archiveBucket, eventArchive } from './archive.js'
+import { hasClassicBus, outboxBus, validateBusRegion } from './bus.js'
 import type { AddConsumerProps } from './consumer/consumer-props.js'
 import { assertNoDefinitionAfterId, placeDefinition } from './consumer/definition.js'
 import type { AddDefinedConsumerProps } from './consumer/definition-props.js'
 import { defaultScope } from './consumer/handler.js'
 import { OutboxConsumer } from './consumer/outbox-consumer.js'
 import { nameConsumerStacks } from './consumer-stack-names.js'
-import {
-  type BusMigration,
-  type CustomEventBusAttributes,
-  customBusWarnings,
-  customEventBus,
-  stoppedArchiveWarnings,
-  validateCustomBus,
-} from './custom-bus.js'
+import { type BusMigration, type CustomEventBusAttributes, customEventBus } from './custom-bus.js'
 import { describeImportedTable } from './describe-imported-table.js'
-import { grantLogsKey, importedKeyWarnings, validateEncryptionKey } from './encryption-key.js'
-import { isolatedSubnetsWarnings, type NetworkProps, validateNetwork } from './function.js'
+import { grantLogsKey } from './encryption-key.js'
+import type { NetworkProps } from './function.js'
 import { grantErase } from './grants/erasers.js'
 import { grantRecover } from './grants/leftovers.js'
 import { grantOnCall } from './grants/on-call.js'
@@ -39,27 +32,19 @@ import { guardBus, guardCustomBus, validateGuardedSource } from './guards/bus-gu
 import { guardOutbox, guardTable } from './guards/guards.js'
 import { OutboxMetrics } from './monitoring/metrics.js'
 import { OutboxMonitoring } from './monitoring/outbox-monitoring.js'
+import { addOutboxWarnings, validateOutbox } from './outbox-checks.js'
 import { createRedrive, redriveQueues } from './redrive.js'
-import { createRelay, parallelizationWarnings, relayFailureQueue } from './relay.js'
+import { createRelay, relayFailureQueue } from './relay.js'
 import { createSweeper, rescueDelay } from './sweeper.js'
 import { acknowledgeFindings } from './synth/cdk-nag.js'
-import {
-  addWarnings,
-  assertPropTypes,
-  explainAbsence,
-  invalidConfiguration,
-  overrideWarnings,
-  warnAtSynth,
-} from './synth/validation.js'
-import { outboxTable, validateOneOutboxPerTable, validateTableEncryption } from './table/table.js'
+import { assertPropTypes, explainAbsence, invalidConfiguration } from './synth/validation.js'
+import { outboxTable, validateOneOutboxPerTable } from './table/table.js'
 import {
   finalSettings,
   OUTBOX_PROP_TYPES,
   type OutboxSettings,
   outboxSettings,
   type TransactionalOutboxProps,
-  validateFinalSettings,
-  validateSettings,
 } from './transactional-outbox-props.js'
 
 const NAME_MAX_CHARACTERS = 128
@@ -148,16 +133,7 @@ export class TransactionalOutbox extends OutboxMetrics {
     assertPropTypes(this, props, OUTBOX_PROP_TYPES)
     this.outboxName = Names.uniqueResourceName(this, { maxLength: NAME_MAX_CHARACTERS, separator: '-' })
     const settings = outboxSettings(this.outboxName, props)
-    const errors = [
-      ...validateSettings(settings),
-      ...validateClassicBus(props.eventBus),
-      ...validateCustomBus(this, props),
-      ...validateNetwork(props),
-      ...validateEncryptionKey(this, props.encryptionKey),
-      ...validateArchive(this, props),
-      ...validateEventArchive(this, props),
-      ...(props.table === undefined ? validateTableEncryption(this, props.encryptionKey) : []),
-    ]
+    const errors = validateOutbox(this, props, settings)
     if (errors.length > 0) throw invalidConfiguration(this, errors)
 
     // Copied, because the props are read again at synth, and the app may have changed its objects by then.
@@ -211,8 +187,7 @@ export class TransactionalOutbox extends OutboxMetrics {
       inVpc: props.vpc !== undefined,
       archivedObjects: this.archiveBucket?.arnForObjects(`${archivePrefix(this.outboxName)}*`),
     })
-    addWarnings(this, stoppedArchiveWarnings(props))
-    this.#addWarnings(settings)
+    addOutboxWarnings(this, props, this.#finalSettings)
     this.node.addValidation({ validate: () => this.#validateWithinApp() })
   }
 
@@ -368,22 +343,6 @@ export class TransactionalOutbox extends OutboxMetrics {
     const added = new OutboxConsumer(scope, consumer, { ...rest, outbox: this })
     this.monitoring?.monitorConsumer(added)
     return added
-  }
-
-  #addWarnings({ encryptionKey, network }: OutboxSettings): void {
-    addWarnings(this, [
-      ...foreignBusWarnings(this),
-      ...customBusWarnings(this, this.customEventBus),
-      ...importedKeyWarnings(encryptionKey),
-      ...isolatedSubnetsWarnings(network),
-    ])
-    warnAtSynth(this, () => {
-      const final = this.#finalSettings()
-      return [
-        ...parallelizationWarnings(final.relay),
-        ...overrideWarnings(validateFinalSettings(this, final)),
-      ]
-    })
   }
 
   #validateWithinApp(): string[] {

@@ -1,0 +1,56 @@
+// Collects the errors and warnings of an outbox's parts.
+
+import type { Construct } from 'constructs'
+import { validateArchive, validateEventArchive } from './archive.js'
+import { type Buses, foreignBusWarnings, validateClassicBus } from './bus.js'
+import { customBusWarnings, stoppedArchiveWarnings, validateCustomBus } from './custom-bus.js'
+import { importedKeyWarnings, validateEncryptionKey } from './encryption-key.js'
+import { isolatedSubnetsWarnings, validateNetwork } from './function.js'
+import { parallelizationWarnings, type Relay } from './relay.js'
+import { addWarnings, overrideWarnings, warnAtSynth } from './synth/validation.js'
+import { validateTableEncryption } from './table/table.js'
+import {
+  type OutboxSettings,
+  type TransactionalOutboxProps,
+  validateFinalSettings,
+  validateSettings,
+} from './transactional-outbox-props.js'
+
+/** Returns one error per invalid prop. */
+export function validateOutbox(
+  scope: Construct,
+  props: TransactionalOutboxProps,
+  settings: OutboxSettings,
+): string[] {
+  return [
+    ...validateSettings(settings),
+    ...validateClassicBus(props.eventBus),
+    ...validateCustomBus(scope, props),
+    ...validateNetwork(props),
+    ...validateEncryptionKey(scope, props.encryptionKey),
+    ...validateArchive(scope, props),
+    ...validateEventArchive(scope, props),
+    ...(props.table === undefined ? validateTableEncryption(scope, props.encryptionKey) : []),
+  ]
+}
+
+export function addOutboxWarnings(
+  outbox: Construct & Buses & Relay,
+  props: TransactionalOutboxProps,
+  finalSettings: () => OutboxSettings,
+): void {
+  addWarnings(outbox, [
+    ...stoppedArchiveWarnings(props),
+    ...foreignBusWarnings(outbox),
+    ...customBusWarnings(outbox, outbox.customEventBus),
+    ...importedKeyWarnings(props.encryptionKey),
+    ...isolatedSubnetsWarnings(props),
+  ])
+  warnAtSynth(outbox, () => {
+    const final = finalSettings()
+    return [
+      ...parallelizationWarnings(final.relay),
+      ...overrideWarnings(validateFinalSettings(outbox, final)),
+    ]
+  })
+}
