@@ -18,6 +18,7 @@ import { OwnerIndex } from '../lib/store/owner-index.js'
 import { LambdaRelayMapping } from '../lib/sweeper/grace.js'
 import { Sweeper } from '../lib/sweeper/sweeper.js'
 import { flushTelemetry } from '../lib/telemetry/flush.js'
+import { VERIFY_METRIC } from '../lib/telemetry/names.js'
 import { PowertoolsSink } from '../lib/telemetry/powertools-sink.js'
 import { systemClock } from '../lib/util/clock.js'
 
@@ -81,6 +82,9 @@ async function archiveOf({
 
 type Handler = (event: unknown, context: Context) => Promise<void>
 
-export const handler: Handler = middy((_event: unknown, context: Context) => sweeper.sweep(context))
+export const handler: Handler = middy((_event: unknown, context: Context) => {
+  if (environment.hasVerifier) telemetry.count(VERIFY_METRIC.expected, 1)
+  return sweeper.sweep(context)
+})
   .use(injectLambdaContext(logger, { logEvent: false }))
   .use(flushTelemetry(telemetry))

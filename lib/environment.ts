@@ -30,6 +30,11 @@ export const ENVIRONMENT = {
   giveUpAfterSeconds: 'OUTBOX_GIVE_UP_AFTER_SECONDS',
   maxPublishRate: 'OUTBOX_MAX_PUBLISH_RATE',
   consumerStacks: 'OUTBOX_CONSUMER_STACKS',
+  hasVerifier: 'OUTBOX_HAS_VERIFIER',
+  verifyStack: 'OUTBOX_VERIFY_STACK',
+  verifyOutbox: 'OUTBOX_VERIFY_OUTBOX',
+  verifyRangeSeconds: 'OUTBOX_VERIFY_RANGE_SECONDS',
+  verifyConsumers: 'OUTBOX_VERIFY_CONSUMERS',
   consumerName: 'OUTBOX_CONSUMER_NAME',
   consumerDefinition: 'OUTBOX_CONSUMER_DEFINITION',
   subscribed: 'OUTBOX_SUBSCRIBED',
@@ -133,6 +138,8 @@ export interface SweeperEnvironment extends RelayEnvironment {
   readonly giveUpAfterSeconds: number
   /** Events per second. @default - no limit */
   readonly maxPublishRate?: number
+  /** Whether the outbox has the nightly check. */
+  readonly hasVerifier: boolean
 }
 
 /** The redrive function's settings. */
@@ -187,6 +194,7 @@ export function parseSweeperEnvironment(environment: Environment): SweeperEnviro
     leaseSeconds: integer(environment, ENVIRONMENT.leaseSeconds),
     giveUpAfterSeconds: integer(environment, ENVIRONMENT.giveUpAfterSeconds),
     maxPublishRate: rate === '' ? undefined : integer(environment, ENVIRONMENT.maxPublishRate),
+    hasVerifier: environment[ENVIRONMENT.hasVerifier] === 'true',
   }
 }
 
@@ -197,6 +205,25 @@ export function parseRedriveEnvironment(environment: Environment): RedriveEnviro
     tableName: required(environment, ENVIRONMENT.tableName),
     keys: keyNames(environment),
     ttlAttribute: required(environment, ENVIRONMENT.ttlAttribute),
+  }
+}
+
+/** The nightly check's settings. */
+interface VerifierEnvironment {
+  readonly stack: string
+  readonly name: string
+  readonly rangeSeconds: number
+  /** The consumers that the outbox's app declares. */
+  readonly consumerNames: readonly string[]
+}
+
+/** @throws OutboxError INVALID_CONFIGURATION naming the variable that is missing or malformed */
+export function parseVerifierEnvironment(environment: Environment): VerifierEnvironment {
+  return {
+    stack: required(environment, ENVIRONMENT.verifyStack),
+    name: required(environment, ENVIRONMENT.verifyOutbox),
+    rangeSeconds: integer(environment, ENVIRONMENT.verifyRangeSeconds),
+    consumerNames: texts(environment, ENVIRONMENT.verifyConsumers),
   }
 }
 

@@ -8,11 +8,12 @@ export interface HandlerBundle {
   readonly metafile: Metafile
 }
 
-/** The source file of each function that the package ships, by name: the outbox's, and the acceptance run's probe. */
+/** The source file of each function that the package ships, by name. The two that need the command's code are in `cli`. */
 export function handlerEntryPoints(root: string): ReadonlyMap<string, string> {
   const files = readdirSync(join(root, 'lambdas')).filter((file) => file.endsWith('.ts'))
   return new Map([
     ...files.map((file) => [parse(file).name, `lambdas/${file}`] as const),
+    ['verifier', 'cli/verifier/handler.ts'],
     ['probe', 'cli/accept/probe/handler.ts'],
   ])
 }

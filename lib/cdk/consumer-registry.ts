@@ -1,6 +1,6 @@
 // Knows every consumer of the app, so that an outbox can find its own, whichever stack or construct they are in.
 
-import { type Stack, Stage, Token, TokenComparison } from 'aws-cdk-lib'
+import { Stack, Stage, Token, TokenComparison } from 'aws-cdk-lib'
 import type { IEventBus } from 'aws-cdk-lib/aws-events'
 import type { IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
@@ -46,6 +46,13 @@ export function consumersOf(outbox: OperatedOutbox): GrantingConsumer[] {
     .findAll()
     .flatMap((construct) => consumers.get(construct) ?? [])
     .flatMap(({ consumer, origin }) => (listens(origin) ? consumer : []))
+}
+
+/** Whether a role of the outbox's account can get a policy from the consumer's stack. */
+export function isDeployedWith(consumer: IConstruct, outbox: IConstruct): boolean {
+  return (
+    Stage.of(consumer) === Stage.of(outbox) && !differ(Stack.of(consumer).account, Stack.of(outbox).account)
+  )
 }
 
 /** The outermost stacks, other than the outbox's own, that have one of its consumers in its account and Region. */

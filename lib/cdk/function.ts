@@ -122,14 +122,14 @@ interface OutboxFunctionOptions {
   readonly invocations?: Pick<EventInvokeConfigOptions, 'retryAttempts' | 'maxEventAge'>
   /** An existing role, which is used as it is. @default - a new role that may write the function's log */
   readonly role?: IRole
+  /** The name of the new role. @default - CloudFormation chooses one */
+  readonly roleName?: string
 }
 
 /** Creates a function from a bundled handler, with its role and log group. */
-export function outboxFunction(
-  scope: Construct,
-  id: string,
-  { description, handler, timeout, settings, common, environment, invocations, role }: OutboxFunctionOptions,
-): LambdaFunction {
+export function outboxFunction(scope: Construct, id: string, options: OutboxFunctionOptions): LambdaFunction {
+  const { description, handler, timeout, settings, common, environment, invocations, role, roleName } =
+    options
   const { encryptionKey, network } = common
   const logGroup = new LogGroup(scope, `${id}Logs`, {
     retention: settings.logRetention,
@@ -149,7 +149,7 @@ export function outboxFunction(
     architecture: settings.architecture,
     memorySize: settings.memorySize,
     timeout,
-    role: role ?? functionRole(scope, `${id}Role`, { logGroup, inVpc: network.vpc !== undefined }),
+    role: role ?? functionRole(scope, `${id}Role`, { logGroup, roleName, inVpc: network.vpc !== undefined }),
     logGroup,
     environment: {
       ...environment,
@@ -206,13 +206,15 @@ const NETWORK_INTERFACES = [
   'ec2:UnassignPrivateIpAddresses',
 ]
 
+interface RoleOptions {
+  readonly logGroup: ILogGroup
+  readonly roleName?: string
+  readonly inVpc: boolean
+}
+
 /** A role that can only write its own log. The CDK's default, an AWS managed policy, allows all logs in the account. */
-function functionRole(
-  scope: Construct,
-  id: string,
-  { logGroup, inVpc }: { readonly logGroup: ILogGroup; readonly inVpc: boolean },
-): Role {
-  const role = new Role(scope, id, { assumedBy: new ServicePrincipal('lambda.amazonaws.com') })
+function functionRole(scope: Construct, id: string, { logGroup, roleName, inVpc }: RoleOptions): Role {
+  const role = new Role(scope, id, { roleName, assumedBy: new ServicePrincipal('lambda.amazonaws.com') })
   logGroup.grantWrite(role)
   // Lambda creates the interfaces with this role, and their ARNs are not known in advance.
   if (inVpc) Grant.addToPrincipal({ grantee: role, actions: NETWORK_INTERFACES, resourceArns: ['*'] })
@@ -224,6 +226,7 @@ export interface NetworkProps {
   /**
    * The VPC for the relay, the sweeper, the redrive function and the keepers of consumers in this stack. They need VPC
    * endpoints or NAT to reach DynamoDB, EventBridge, SQS and Lambda, and also S3 for an archive or a consumer's `retry`.
+   * The function of `verify` runs there too, and also needs CloudFormation and CloudWatch.
    * https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html
    * @default - no VPC, because they only call AWS's own endpoints
    */

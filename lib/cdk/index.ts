@@ -12,6 +12,7 @@ export type { TableFeatures } from './table/imported-table.js'
 export { OUTBOX_INDEX } from './table/table.js'
 export { TransactionalOutbox } from './transactional-outbox.js'
 export type { TransactionalOutboxProps } from './transactional-outbox-props.js'
+export type { NightlyCheck, VerifyProps } from './verifier.js'
 
 // Consumers
 

@@ -2,7 +2,7 @@
 
 import type { Construct } from 'constructs'
 import { validateArchive, validateEventArchive } from './archive.js'
-import { type Buses, foreignBusWarnings, validateClassicBus } from './bus.js'
+import { foreignBusWarnings, type Publisher, validateClassicBus } from './bus.js'
 import { customBusWarnings, stoppedArchiveWarnings, validateCustomBus } from './custom-bus.js'
 import { importedKeyWarnings, validateEncryptionKey } from './encryption-key.js'
 import { isolatedSubnetsWarnings, validateNetwork } from './function.js'
@@ -35,7 +35,7 @@ export function validateOutbox(
 }
 
 export function addOutboxWarnings(
-  outbox: Construct & Buses & Relay,
+  outbox: Publisher & Relay,
   props: TransactionalOutboxProps,
   finalSettings: () => OutboxSettings,
 ): void {

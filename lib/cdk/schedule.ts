@@ -16,17 +16,19 @@ export const SCHEDULED_EVENT_AGE: Duration = Duration.minutes(1)
 /** How often a consumer's keeper runs. Each run reports what the bucket holds, which the dead-letter alarm watches. */
 export const KEEPER_INTERVAL: Duration = Duration.minutes(15)
 
-interface ScheduleOptions {
+/** A time of day is `HH:MM` in UTC. */
+type Timing = { readonly interval: Duration } | { readonly timeOfDay: string }
+
+type ScheduleOptions = Timing & {
   readonly description: string
-  readonly interval: Duration
   readonly target: IFunction
 }
 
-/** Invokes a function at an interval. A run that cannot start is skipped, because the next one does the same work. */
+/** Invokes a function regularly. A run that cannot start is skipped, because the next one does the same work. */
 export function functionSchedule(
   scope: Construct,
   id: string,
-  { description, interval, target }: ScheduleOptions,
+  { description, target, ...timing }: ScheduleOptions,
 ): Schedule {
   const role = schedulerRole(scope, `${id}Role`)
   Grant.addToPrincipal({
@@ -36,7 +38,7 @@ export function functionSchedule(
   })
   const schedule = new Schedule(scope, id, {
     description,
-    schedule: ScheduleExpression.rate(interval),
+    schedule: toExpression(timing),
     timeWindow: TimeWindow.off(),
     target: new LambdaInvoke(target, {
       // Otherwise the target would grant permission to invoke all versions of the function.
@@ -45,9 +47,15 @@ export function functionSchedule(
       maxEventAge: SCHEDULED_EVENT_AGE,
     }),
   })
-  // The first run starts at once, and is not retried.
+  // With an interval, the first run starts at once, and is not retried.
   deployAfter(schedule, defaultPolicyOf(role))
   return schedule
+}
+
+function toExpression(timing: Timing): ScheduleExpression {
+  if ('interval' in timing) return ScheduleExpression.rate(timing.interval)
+  const [hour, minute] = timing.timeOfDay.split(':').map(Number).map(String)
+  return ScheduleExpression.cron({ hour, minute })
 }
 
 /**

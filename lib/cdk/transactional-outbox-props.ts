@@ -62,6 +62,13 @@ import {
 } from './synth/validation.js'
 import type { TableFeatures } from './table/imported-table.js'
 import { validateAttributeNames } from './table/table.js'
+import {
+  VERIFY_PROP_TYPES,
+  type VerifyProps,
+  type VerifySettings,
+  validateVerify,
+  verifySettings,
+} from './verifier.js'
 
 /** Props of an outbox. Invalid settings fail `cdk synth` with an error that names the prop, the rule and the value. */
 export interface TransactionalOutboxProps extends NetworkProps {
@@ -192,6 +199,12 @@ export interface TransactionalOutboxProps extends NetworkProps {
    * @default - alarms that notify nobody, no dashboard
    */
   readonly monitoring?: false | MonitoringProps
+  /**
+   * Runs `outbox verify` each night, and raises an alarm if a consumer of this app has missed an event. Each run reads
+   * every event in its range, so see docs/nightly-check.md for the cost and the limits.
+   * @default false
+   */
+  readonly verify?: boolean | VerifyProps
 }
 
 export const OUTBOX_PROP_TYPES: PropTypes = {
@@ -212,6 +225,7 @@ export const OUTBOX_PROP_TYPES: PropTypes = {
   ...RETRY_PROP_TYPES,
   ...RELAY_PROP_TYPES,
   ...SWEEPER_PROP_TYPES,
+  ...VERIFY_PROP_TYPES,
 }
 
 /** What the user asked for, with every default filled in. */
@@ -233,16 +247,18 @@ export interface OutboxSettings {
   readonly relay: RelaySettings
   readonly sweeper: SweeperSettings
   readonly redrive: FunctionSettings
+  readonly verify?: VerifySettings
 }
 
 export function outboxSettings(name: string, props: TransactionalOutboxProps): OutboxSettings {
   const relay = relaySettings(props.relay ?? {})
+  const retention = props.retention ?? Duration.days(7)
   return {
     name,
     keys: props.keys ?? DEFAULT_KEYS,
     ttlAttribute: props.ttlAttribute ?? DEFAULT_TTL_ATTRIBUTE,
     source: props.source ?? name,
-    retention: props.retention ?? Duration.days(7),
+    retention,
     metricsByEventType: props.metricsByEventType ?? [],
     hasArchive: props.archive !== undefined && props.archive !== false,
     hasCustomBus: Boolean(props.customEventBus),
@@ -257,6 +273,7 @@ export function outboxSettings(name: string, props: TransactionalOutboxProps): O
     relay,
     sweeper: sweeperSettings(props.sweeper ?? {}, relay),
     redrive: functionSettings(props.redrive ?? {}),
+    verify: verifySettings(props.verify, retention),
   }
 }
 
@@ -274,6 +291,7 @@ export function validateSettings(settings: OutboxSettings): string[] {
     ...validateSweeper(settings),
     ...validateRetry(settings.retry, settings.sweeper.giveUpAfter),
     ...validateFunction('redrive', settings.redrive),
+    ...validateVerify(settings.verify, settings.retention),
   ]
 }
 

@@ -27,6 +27,7 @@ import { grantRecover } from './grants/leftovers.js'
 import { grantOnCall } from './grants/on-call.js'
 import { grantDrop, grantOperate } from './grants/operators.js'
 import { grantPause } from './grants/pausers.js'
+import { grantVerify } from './grants/verifiers.js'
 import { grantReadOn, grantWriteOn, setWriterEnvironment, writerEnvironment } from './grants/writers.js'
 import { guardBus, guardCustomBus, validateGuardedSource } from './guards/bus-guard.js'
 import { guardOutbox, guardTable } from './guards/guards.js'
@@ -46,6 +47,7 @@ import {
   outboxSettings,
   type TransactionalOutboxProps,
 } from './transactional-outbox-props.js'
+import { createVerifier, type NightlyCheck } from './verifier.js'
 
 const NAME_MAX_CHARACTERS = 128
 
@@ -115,6 +117,8 @@ export class TransactionalOutbox extends OutboxMetrics {
   readonly sweeperFunction: LambdaFunction
   /** Processes the messages in the redrive queue. */
   readonly redriveFunction: LambdaFunction
+  /** The function that checks for missed events, if you set `verify`. */
+  readonly nightlyCheck?: NightlyCheck
   /** Time from one sweep to the next. */
   readonly sweepInterval: Duration
   /** Age at which the relay leaves an event to the sweeper. */
@@ -177,6 +181,7 @@ export class TransactionalOutbox extends OutboxMetrics {
     this.sweeperFunction = createSweeper(this, settings, this, this.#finalSettings)
     nameConsumerStacks(this, this.sweeperFunction)
     this.redriveFunction = createRedrive(this, settings, this)
+    if (settings.verify !== undefined) this.nightlyCheck = createVerifier(this, settings.verify, settings)
 
     describeImportedTable(this, { ...settings, table, tableStreamArn })
     guardOutbox(this, props)
@@ -234,6 +239,17 @@ export class TransactionalOutbox extends OutboxMetrics {
    */
   grantOnCall(role: IRole): void {
     grantOnCall(role, this)
+  }
+
+  /**
+   * Lets a role run `outbox verify`, but not `--resend`. The role can read events and dead letters, and cannot send or
+   * delete any. Like `grantOnCall`, it covers the app's consumers in every stack. If the outbox has `verify`, the role
+   * can also start the nightly check and read its log.
+   *
+   * @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account
+   */
+  grantVerify(role: IRole): void {
+    grantVerify(role, this, this.nightlyCheck?.verifierFunction)
   }
 
   /**

@@ -86,6 +86,16 @@ export const METRICS_BY_EVENT_TYPE: readonly MetricByEventType[] = [
   METRIC.givenUp,
 ]
 
+/** The metrics of the nightly check. Their dimension is the outbox's name. */
+export const VERIFY_METRIC = {
+  /** Gauge: the missing events that a run found. A run that could not check everything reports no 0. */
+  missing: 'EventsMissing',
+  /** 1 for a run without an error about the app's consumers, and 0 for any other run that ends. */
+  completed: 'VerifyCompleted',
+  /** 1 from each sweep, while the outbox has the nightly check. */
+  expected: 'VerifyExpected',
+} as const
+
 /** The metrics of a consumer. Unless a comment says otherwise, each is a count, and its dimension is the consumer's name. */
 export const CONSUMER_METRIC = {
   /** Events that were handled, each once. */

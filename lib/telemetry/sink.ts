@@ -1,7 +1,9 @@
-import type { CONSUMER_METRIC, LOG_KEYS, METRIC } from './names.js'
+import type { CONSUMER_METRIC, LOG_KEYS, METRIC, VERIFY_METRIC } from './names.js'
 
 export type MetricName =
-  (typeof METRIC)[keyof typeof METRIC] | (typeof CONSUMER_METRIC)[keyof typeof CONSUMER_METRIC]
+  | (typeof METRIC)[keyof typeof METRIC]
+  | (typeof CONSUMER_METRIC)[keyof typeof CONSUMER_METRIC]
+  | (typeof VERIFY_METRIC)[keyof typeof VERIFY_METRIC]
 
 /** The fields of a log line: IDs, codes and counts. They never contain event data. */
 export type LogFields = { readonly [Key in (typeof LOG_KEYS)[number]]?: string | number }

@@ -37,6 +37,8 @@ export function grantKey({ stackName, holder, principal, action, resource }: Gra
       .replace('UndeliveredFifoQueue', 'UndeliveredQueue')
       .replace(CONSUMER_QUEUE, 'Outbox/Consumer/$1')
   const owner = normalise(holder)
+  // This role names the resources of every consumer and stack, and a healthy one needs only some of its rights.
+  if (owner === `${OUTBOX}VerifierRole`) return `${owner}: ${action}`
   if (/\/Keeper(Schedule)?Role$/.test(owner)) {
     const ofKeeper = (path: string): string => path.replace(KEEPER_PART, 'Outbox/Consumer/$1')
     // The dead-letter queue may be the user's own.

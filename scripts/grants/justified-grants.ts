@@ -43,6 +43,8 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   'Outbox/SweeperRole: logs:PutLogEvents on Outbox/SweeperLogs': IN_MEMORY,
   'Outbox/RedriveRole: logs:CreateLogStream on Outbox/RedriveLogs': IN_MEMORY,
   'Outbox/RedriveRole: logs:PutLogEvents on Outbox/RedriveLogs': IN_MEMORY,
+  'Outbox/VerifierRole: logs:CreateLogStream': IN_MEMORY,
+  'Outbox/VerifierRole: logs:PutLogEvents': IN_MEMORY,
   'Outbox/RedriveRole: sqs:ChangeMessageVisibility on Outbox/RedriveQueue': LAMBDA_POLLS,
   'Notifications/Function/ServiceRole: dynamodb:GetItem on Outbox/Table/Consumer/Inbox': BY_POWERTOOLS,
   'Outbox/Consumer/KeeperRole: logs:CreateLogStream on Outbox/Consumer/KeeperLogs': IN_MEMORY,

@@ -130,6 +130,7 @@ describe("the sweeper's environment", () => {
       leaseSeconds: 120,
       giveUpAfterSeconds: 24 * 60 * 60,
       maxPublishRate: undefined,
+      hasVerifier: false,
       archiveBucket: undefined,
       metricsByEventType: [],
     })
@@ -171,6 +172,7 @@ describe("the sweeper's environment", () => {
         archive: true,
         metricsByEventType: ['OrderPaid'],
         sweeper: { maxPublishRate: 1 },
+        verify: true,
       }).template(),
       'OutboxSweeper',
     )

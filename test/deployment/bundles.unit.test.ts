@@ -50,8 +50,8 @@ describe.each([...handlerEntryPoints(ROOT)])('the bundle of the %s function', (n
   // Lambda reads the whole bundle at each cold start. A jump in size usually means an unwanted dependency.
   it('stays below its size limit', () => {
     // The sweeper includes the S3 client, which it needs for the archive.
-    // The probe calls every service, but only an acceptance run deploys it.
-    const limit = { sweeper: 850, probe: 970 }[name] ?? 600
+    // The probe calls every service, but only an acceptance run deploys it. The verifier does too, once a night.
+    const limit = { sweeper: 850, probe: 970, verifier: 1_050 }[name] ?? 600
     expect(bundle.code.length).toBeLessThan(limit * KIB)
   })
 

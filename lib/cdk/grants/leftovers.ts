@@ -105,7 +105,7 @@ function toTakeLetters(scope: IConstruct): Statement[] {
 }
 
 /** A scan cannot be limited to some items, only to some attributes. So it shows the keys of the user's own items. */
-function onlyReading(keys: KeyNames, attributes: readonly string[]): Condition {
+export function onlyReading(keys: KeyNames, attributes: readonly string[]): Condition {
   return {
     'ForAllValues:StringEquals': {
       'dynamodb:Attributes': [...new Set([...Object.values<string>({ ...keys }), ...attributes])],

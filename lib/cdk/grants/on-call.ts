@@ -1,39 +1,35 @@
 // What the people on call may do: everything that the operators' grants allow, for an outbox and all its consumers.
 
-import { ArnFormat, Lazy, Stack, Stage, Token } from 'aws-cdk-lib'
+import { ArnFormat, Lazy, Stack, Token } from 'aws-cdk-lib'
 import type { IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IConstruct } from 'constructs'
 import { DROP_PREFIX } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
-import { consumerStacks, consumersOf, differ, type GrantingConsumer } from '../consumer-registry.js'
+import { consumerStacks, type GrantingConsumer } from '../consumer-registry.js'
 import { functionOf } from '../function.js'
 import { markOperator } from '../guards/guarded-roles.js'
 import { member } from '../synth/final-values.js'
-import { addWarnings, invalidConfiguration } from '../synth/validation.js'
 import { grantTableKey, onlyKeys } from '../table/access.js'
 import { grantRecover, toReadEvents } from './leftovers.js'
 import { grantCommands, grantDrop, type OperatedOutbox, onStack, TAKE_MESSAGES } from './operators.js'
 import { grantPause } from './pausers.js'
-import { grantAtSynth, type RolePolicies } from './role-policies.js'
+import { grantAcrossStacks, type RoleGrant } from './role-policies.js'
 import { grantAll, type Statement } from './statements.js'
+
+const ON_CALL: RoleGrant = {
+  name: 'grantOnCall',
+  constructId: 'OnCallGrant',
+  warningPrefix: 'onCall',
+  page: 'docs/security.md#the-on-call-role',
+  wildcards:
+    'The names of former resources, objects and log streams are not known at synth, and list actions support none.',
+}
 
 /** @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account */
 export function grantOnCall(role: IRole, outbox: OperatedOutbox): void {
-  if (typeof member(role, 'roleName') !== 'string')
-    throw invalidConfiguration(outbox, [
-      'Expected a role for `grantOnCall`. For a function, pass its `role`. Let a user or group assume a role.',
-    ])
-  const { account } = Stack.of(outbox)
-  if (differ(role.env.account, account))
-    throw invalidConfiguration(outbox, [
-      `Expected a role of the account ${account} for \`grantOnCall\`, got one of ${role.env.account}. Create a role here that the other one may assume.`,
-    ])
+  grantAcrossStacks(ON_CALL, role, outbox, { grantOnOutbox, grantOnConsumer })
   markOperator(outbox, role)
-  grantAtSynth(outbox, role, (policies) => {
-    grantOnOutbox(policies.rightsIn(outbox), outbox)
-    for (const consumer of consumersOf(outbox)) grantOnConsumer(policies, consumer, outbox)
-  })
 }
 
 function grantOnOutbox(grantee: IGrantable, outbox: OperatedOutbox): void {
@@ -53,18 +49,8 @@ function grantOnOutbox(grantee: IGrantable, outbox: OperatedOutbox): void {
   ])
 }
 
-function grantOnConsumer(policies: RolePolicies, consumer: GrantingConsumer, outbox: OperatedOutbox): void {
+function grantOnConsumer(grantee: IGrantable, consumer: GrantingConsumer): void {
   const { handler, retries, inboxTable, undeliveredQueue } = consumer
-  if (
-    Stage.of(consumer) !== Stage.of(outbox) ||
-    differ(Stack.of(consumer).account, Stack.of(outbox).account)
-  ) {
-    const text = `\`grantOnCall\` does not cover '${consumer.node.path}', which is in another account or stage. Use that consumer's own grants.`
-    addWarnings(outbox, [{ id: 'onCallConsumerElsewhere', text }])
-    return
-  }
-  policies.noteOrder({ earlier: outbox, later: consumer })
-  const grantee = policies.rightsIn(consumer)
   consumer.grantOperate(grantee)
   consumer.grantReplay(grantee)
   consumer.grantPause(grantee)
@@ -80,7 +66,7 @@ function grantOnConsumer(policies: RolePolicies, consumer: GrantingConsumer, out
 }
 
 /** `--stack` names the outermost stack. */
-function toReadParents(scope: IConstruct): Statement[] {
+export function toReadParents(scope: IConstruct): Statement[] {
   const parent = Stack.of(scope).nestedStackParent
   return parent === undefined ? [] : [onStack(parent), toReadEvents(parent), ...toReadParents(parent)]
 }
@@ -89,7 +75,7 @@ function toReadParents(scope: IConstruct): Statement[] {
  * A bus's key also encrypts its rules. An imported bus does not show its key, so the statement names the bus instead.
  * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-encryption-event-bus-cmkey.html#eb-encryption-key-permissions-bus
  */
-function toReadRules(outbox: OperatedOutbox): Statement[] {
+export function toReadRules(outbox: OperatedOutbox): Statement[] {
   const bus = classicBus(outbox)
   if (bus === undefined) return []
   const keys = Stack.of(outbox).formatArn({
@@ -103,7 +89,7 @@ function toReadRules(outbox: OperatedOutbox): Statement[] {
 }
 
 /** For the `aws logs tail` that the alarms suggest. */
-function toReadLogs(handlers: readonly IFunction[]): Statement {
+export function toReadLogs(handlers: readonly IFunction[]): Statement {
   const resourceArns = handlers.map((handler) => {
     const fn = functionOf(handler) ?? handler
     // Reading `fn.logGroup` could add a custom resource. It is lazy, because an aspect can still choose the group.

@@ -313,12 +313,16 @@ export function grantOperateConsumer(grantee: IGrantable, consumer: OperatedCons
     statements.push({
       actions: ['dynamodb:BatchGetItem', 'dynamodb:GetItem'],
       resourceArns: [inboxTable.tableArn],
-      conditions: onlyKeys([`${INBOX_PREFIX}${consumerName}#*`, `${ORDER_PREFIX}${consumerName}#*`]),
+      conditions: onlyInboxKeys(consumerName),
     })
   const grant = grantOnConsumer(grantee, consumer, statements)
   grantCountLetters(grantee, consumer.mapping)
   const onKey = inboxTable?.encryptionKey?.grantDecrypt(grantee)
   return onKey === undefined ? grant : grant.combine(onKey)
+}
+
+export function onlyInboxKeys(consumerName: string): Condition {
+  return onlyKeys([`${INBOX_PREFIX}${consumerName}#*`, `${ORDER_PREFIX}${consumerName}#*`])
 }
 
 /** Allows reading and deleting the consumer's dead letters. */

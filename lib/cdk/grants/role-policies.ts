@@ -3,11 +3,13 @@
 import { Aspects, Stack, Stage } from 'aws-cdk-lib'
 import { type IGrantable, type IRole, ManagedPolicy, Role } from 'aws-cdk-lib/aws-iam'
 import { Construct, type IConstruct } from 'constructs'
+import { consumersOf, differ, type GrantingConsumer, isDeployedWith } from '../consumer-registry.js'
 import { deployedSize } from '../limits/deployed-size.js'
 import { rootStackOf } from '../monitoring/description.js'
 import { acknowledgeWildcards } from '../synth/cdk-nag.js'
-import { finalProperty } from '../synth/final-values.js'
-import { type Warning, warnAtSynth } from '../synth/validation.js'
+import { finalProperty, member } from '../synth/final-values.js'
+import { addWarnings, invalidConfiguration, type Warning, warnAtSynth } from '../synth/validation.js'
+import type { OperatedOutbox } from './operators.js'
 import { MAX_POLICY_CHARACTERS, Rights } from './rights.js'
 
 /** A role's default quota. https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html */
@@ -16,26 +18,93 @@ const MAX_POLICIES = 20
 /** IAM answers a change to such a role with `UnmodifiableEntity`. */
 const IDENTITY_CENTER_PREFIX = 'AWSReservedSSO_'
 
-const PAGE = 'docs/security.md#the-on-call-role'
-const WILDCARDS = `The names of former resources, objects and log streams are not known at synth, and list actions support none. See ${PAGE}.`
+/** One kind of grant. */
+export interface RoleGrant {
+  /** The method or prop, for messages. */
+  readonly name: string
+  /** Each kind numbers its own constructs, so that it never takes the ID of another kind's deployed policy. */
+  readonly constructId: string
+  readonly warningPrefix: string
+  readonly page: string
+  /** Tells cdk-nag why some ARNs have wildcards. */
+  readonly wildcards: string
+}
 
-type Granting = (policies: RolePolicies) => void
+interface GrantedRights {
+  readonly grantOnOutbox: (grantee: IGrantable, outbox: OperatedOutbox) => void
+  readonly grantOnConsumer: (grantee: IGrantable, consumer: GrantingConsumer) => void
+}
 
-const pending = new WeakMap<IConstruct, Map<IRole, Granting[]>>()
+/**
+ * Covers the outbox and all its consumers in the app, also those that are added later.
+ *
+ * @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account
+ */
+export function grantAcrossStacks(
+  kind: RoleGrant,
+  role: IRole,
+  outbox: OperatedOutbox,
+  { grantOnOutbox, grantOnConsumer }: GrantedRights,
+): void {
+  assertRole(kind, role, outbox)
+  grantAtSynth(outbox, {
+    kind,
+    role,
+    grant: (policies) => {
+      grantOnOutbox(policies.rightsIn(outbox), outbox)
+      for (const consumer of consumersOf(outbox)) {
+        if (isDeployedWith(consumer, outbox)) {
+          policies.noteOrder({ earlier: outbox, later: consumer })
+          grantOnConsumer(policies.rightsIn(consumer), consumer)
+        } else {
+          const text = `\`${kind.name}\` does not cover '${consumer.node.path}', which is in another account or stage. Use that consumer's own grants.`
+          addWarnings(outbox, [{ id: `${kind.warningPrefix}ConsumerElsewhere`, text }])
+        }
+      }
+    },
+  })
+}
 
-/** Runs the grant once the app is complete. All outboxes of a stage that grant to one role share its policies. */
-export function grantAtSynth(outbox: IConstruct, role: IRole, grant: Granting): void {
+function assertRole({ name }: RoleGrant, role: IRole, outbox: IConstruct): void {
+  if (typeof member(role, 'roleName') !== 'string')
+    throw invalidConfiguration(outbox, [
+      `Expected a role for \`${name}\`. For a function, pass its \`role\`. Let a user or group assume a role.`,
+    ])
+  const { account } = Stack.of(outbox)
+  if (differ(role.env.account, account))
+    throw invalidConfiguration(outbox, [
+      `Expected a role of the account ${account} for \`${name}\`, got one of ${role.env.account}. Create a role here that the other one may assume.`,
+    ])
+}
+
+interface PendingGrant {
+  readonly kind: RoleGrant
+  readonly role: IRole
+  readonly grant: (policies: RolePolicies) => void
+}
+
+const pending = new WeakMap<IConstruct, Set<PendingGrant>>()
+/** IAM's quota counts a role's policies of all kinds. */
+const policiesByRole = new WeakMap<IRole, readonly ManagedPolicy[]>()
+
+/** Runs the grant once the app is complete. All outboxes of a stage that give a role one kind of grant share its policies. */
+function grantAtSynth(outbox: IConstruct, added: PendingGrant): void {
+  const { kind, role } = added
   const stage = Stage.of(outbox) ?? outbox.node.root
-  const byRole = pending.get(stage) ?? new Map<IRole, Granting[]>()
-  pending.set(stage, byRole.set(role, [...(byRole.get(role) ?? []), grant]))
+  const waiting = pending.get(stage) ?? new Set<PendingGrant>()
+  pending.set(stage, waiting.add(added))
   const visit = (): void => {
-    const grants = byRole.get(role)
-    if (grants === undefined) return
-    byRole.delete(role)
-    const policies = new RolePolicies(role)
-    for (const one of grants) one(policies)
+    if (!waiting.has(added)) return
+    const policies = new RolePolicies(kind, role)
+    for (const one of waiting) {
+      if (one.kind !== kind || one.role !== role) continue
+      waiting.delete(one)
+      one.grant(policies)
+    }
     const created = policies.create()
-    warnAtSynth(outbox, () => warningsOf(role, created))
+    const all = [...(policiesByRole.get(role) ?? []), ...created]
+    policiesByRole.set(role, all)
+    warnAtSynth(outbox, () => [...quotaWarnings(kind, role, all), ...policyWarnings(kind, role, created)])
   }
   // It visits the stage before any stack, so the app's own aspects see the policies.
   Aspects.of(stage).add({ visit }, { priority: 0 })
@@ -46,12 +115,14 @@ interface Order {
   readonly later: IConstruct
 }
 
-export class RolePolicies {
+class RolePolicies {
+  readonly #kind: RoleGrant
   readonly #role: IRole
   readonly #rights = new Map<Stack, Rights>()
   readonly #orders: Order[] = []
 
-  constructor(role: IRole) {
+  constructor(kind: RoleGrant, role: IRole) {
+    this.#kind = kind
     this.#role = role
   }
 
@@ -69,16 +140,17 @@ export class RolePolicies {
   }
 
   create(): ManagedPolicy[] {
+    const { constructId, wildcards, page } = this.#kind
     return [...this.#rights].flatMap(([stack, rights]) => {
       // Beside the outbox and its consumers, so that whatever depends on those does not wait for the policies.
-      const scope = new Construct(stack, freeId(stack))
+      const scope = new Construct(stack, freeId(stack, constructId))
       return rights.documents().map((statements, index) => {
         const policy = new ManagedPolicy(scope, `Policy${index + 1}`, { statements })
         const arns = new Set(statements.flatMap(({ resources }) => resources))
         acknowledgeWildcards(
           policy,
           [...arns].filter((arn) => arn.includes('*')),
-          WILDCARDS,
+          `${wildcards} See ${page}.`,
           policy,
         )
         this.#attach(policy)
@@ -108,40 +180,55 @@ export class RolePolicies {
 }
 
 /** It does not depend on the role's path. Replacing the policies would need twice the quota for a moment. */
-function freeId({ node }: Stack): string {
+function freeId({ node }: Stack, prefix: string): string {
   let count = 1
-  while (node.tryFindChild(`OnCallGrant${count}`) !== undefined) count += 1
-  return `OnCallGrant${count}`
+  while (node.tryFindChild(`${prefix}${count}`) !== undefined) count += 1
+  return `${prefix}${count}`
 }
 
-function warningsOf(role: IRole, policies: readonly ManagedPolicy[]): Warning[] {
+function policyWarnings(
+  { name, warningPrefix, page }: RoleGrant,
+  role: IRole,
+  policies: readonly ManagedPolicy[],
+): Warning[] {
   const warnings: Warning[] = []
-  const attached = policies.filter((policy) => lengthOf(policy, 'roles') > 0).length
+  const attached = countAttached(policies)
   if (!Role.isRole(role) && attached === 0)
     warnings.push({
-      id: 'onCallNotAttached',
-      text: `This app may not change the role '${role.node.path}', so attach these managed policies yourself: ${policies.map(({ node }) => node.path).join(', ')}. See ${PAGE}.`,
+      id: `${warningPrefix}NotAttached`,
+      text: `This app may not change the role '${role.node.path}', so attach these managed policies yourself: ${policies.map(({ node }) => node.path).join(', ')}. See ${page}.`,
     })
   if (attached > 0 && role.roleName.startsWith(IDENTITY_CENTER_PREFIX))
     warnings.push({
-      id: 'onCallProtectedRole',
-      text: `The role '${role.node.path}' belongs to IAM Identity Center. IAM refuses to attach policies to such a role, so the deployment will roll back. Create a role that your people assume, and pass that one to \`grantOnCall\`. See ${PAGE}.`,
-    })
-  const count = Role.isRole(role) ? attached + lengthOf(role, 'managedPolicyArns') : policies.length
-  if (count > MAX_POLICIES)
-    warnings.push({
-      id: 'onCallPolicyCount',
-      text: `The role '${role.node.path}' needs ${count} managed policies, and IAM allows ${MAX_POLICIES} by default. Raise that quota, or put the consumers into fewer stacks. See ${PAGE}.`,
+      id: `${warningPrefix}ProtectedRole`,
+      text: `The role '${role.node.path}' belongs to IAM Identity Center. IAM refuses to attach policies to such a role, so the deployment will roll back. Create a role that your people assume, and pass that one to \`${name}\`. See ${page}.`,
     })
   for (const policy of policies) {
     const { characters } = deployedSize(policy, policy.document)
     if (characters > MAX_POLICY_CHARACTERS)
       warnings.push({
-        id: 'onCallPolicySize',
+        id: `${warningPrefix}PolicySize`,
         text: `The policy '${policy.node.path}' will use about ${characters} characters, and the deployment fails above ${MAX_POLICY_CHARACTERS}. An aspect has made the names in it longer: shorten them, or set them in the props.`,
       })
   }
   return warnings
+}
+
+function quotaWarnings(
+  { warningPrefix, page }: RoleGrant,
+  role: IRole,
+  policies: readonly ManagedPolicy[],
+): Warning[] {
+  const count = Role.isRole(role)
+    ? countAttached(policies) + lengthOf(role, 'managedPolicyArns')
+    : policies.length
+  if (count <= MAX_POLICIES) return []
+  const text = `The role '${role.node.path}' needs ${count} managed policies, and IAM allows ${MAX_POLICIES} by default. Raise that quota, or put the consumers into fewer stacks. See ${page}.`
+  return [{ id: `${warningPrefix}PolicyCount`, text }]
+}
+
+function countAttached(policies: readonly ManagedPolicy[]): number {
+  return policies.filter((policy) => lengthOf(policy, 'roles') > 0).length
 }
 
 function lengthOf(construct: IConstruct, property: string): number {

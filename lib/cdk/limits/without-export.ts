@@ -29,7 +29,7 @@ export function referWithoutExport(alarm: Alarm): void {
         if (!needsExport(scope, home)) return reference
         const name = finalProperty(standInFor(alarm), 'alarmName')
         if (typeof name !== 'string') return reference
-        deployAfter(rootStackOf(scope), rootStackOf(home))
+        deployStackAfter(rootStackOf(scope), rootStackOf(home))
         noteUserElsewhere(alarm, scope)
         return fromName[property](name)
       },
@@ -39,7 +39,7 @@ export function referWithoutExport(alarm: Alarm): void {
 }
 
 /** Across accounts and Regions, the CDK uses the name itself. */
-function needsExport(scope: IConstruct, home: Stack): boolean {
+export function needsExport(scope: IConstruct, home: Stack): boolean {
   const stack = Stack.of(scope)
   return (
     rootStackOf(stack) !== rootStackOf(home) &&
@@ -50,7 +50,7 @@ function needsExport(scope: IConstruct, home: Stack): boolean {
 }
 
 /** The oldest CDK that we support has only the second method, and newer ones deprecate it. */
-function deployAfter(stack: Stack, earlier: Stack): void {
+export function deployStackAfter(stack: Stack, earlier: Stack): void {
   if (stack.dependencies.includes(earlier)) return
   if (typeof stack.addStackDependency === 'function') stack.addStackDependency(earlier)
   else stack.addDependency(earlier)

@@ -7,8 +7,12 @@ export interface AlarmPlan {
   readonly meaning: string
   /** The `outbox` command to run first, without the flags that name the outbox. @default 'doctor' */
   readonly command?: string
+  /** What to do after the fix, in full sentences. */
+  readonly lastStep?: string
   /** The function whose log explains the alarm. @default - a consumer's handler */
   readonly logOf?: IFunction
+  /** How far back to read that log. @default '1h' */
+  readonly logSince?: string
   /** The `outcome` of the log lines that name the events. Only our own consumer writes them. */
   readonly outcome?: 'failed' | 'stuck'
   /** The metric to watch, with its period already set. */

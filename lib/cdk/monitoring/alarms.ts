@@ -69,6 +69,10 @@ export type OutboxAlarms = Readonly<Record<OutboxAlarmName, Alarm>> & {
   readonly archiveDelay?: Alarm
   /** EventBridge could not encrypt or decrypt an event. Only if the outbox creates the bus with your key. */
   readonly busDeadLetters?: Alarm
+  /** The nightly check found events that a consumer has missed. Only with `verify`. */
+  readonly eventsMissing?: Alarm
+  /** The nightly check has not checked all of the app's consumers for two days. Only with `verify`. */
+  readonly verifyFailing?: Alarm
 }
 
 /** For metrics that do not depend on the sweeper's interval. */

@@ -34,7 +34,8 @@ export function describeAlarm(
   anchor: string,
   plan: AlarmPlan,
 ): string {
-  const { meaning, command = 'doctor', logOf = owner.handler, outcome } = plan
+  const { meaning, command = 'doctor', logOf = owner.handler, logSince = '1h', outcome } = plan
+  const lastStep = plan.lastStep === undefined ? '' : `${plan.lastStep} `
   const fn = logOf && functionOf(logOf)
   const filter =
     outcome === undefined
@@ -43,9 +44,10 @@ export function describeAlarm(
   return Lazy.uncachedString({
     produce: () => {
       const text = (log: string): string =>
-        `${meaning} Run \`npx outbox ${command} ${outboxFlags(owner.outbox())}\`. ${log}${RUNBOOK}#${anchor}`
+        `${meaning} Run \`npx outbox ${command} ${outboxFlags(owner.outbox())}\`. ${log}${lastStep}${RUNBOOK}#${anchor}`
       if (fn === undefined) return text('')
-      const withLog = (group: string): string => text(`Log: \`aws logs tail ${group} --since 1h\`. ${filter}`)
+      const withLog = (group: string): string =>
+        text(`Log: \`aws logs tail ${group} --since ${logSince}\`. ${filter}`)
       const group = logGroupOf(fn, alarm())
       const longest = Token.isUnresolved(group) ? 'x'.repeat(LONGEST_LOG_GROUP) : group
       return withLog(longest).length <= MAX_CHARACTERS ? withLog(group) : text('')

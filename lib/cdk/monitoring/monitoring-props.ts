@@ -20,6 +20,7 @@ import {
   validateDuration,
   validateInteger,
 } from '../synth/validation.js'
+import type { NightlyCheck } from '../verifier.js'
 import type { ConsumerPace } from './consumer-pace.js'
 import type { ConsumerMetrics, OutboxMetrics } from './metrics.js'
 import { validateTopic } from './topic.js'
@@ -107,6 +108,8 @@ export interface MonitoredOutbox extends OutboxMetrics {
   readonly sweeperFunction: IFunction
   /** Processes the messages in the redrive queue. */
   readonly redriveFunction: IFunction
+  /** The function that checks for missed events, if the outbox has `verify`. */
+  readonly nightlyCheck?: NightlyCheck
   /** The time between sweeps. Each sweep reports the gauges and sends a heartbeat. */
   readonly sweepInterval: Duration
   /** Age at which the relay leaves an event to the sweeper. */

@@ -27,6 +27,7 @@ import {
 } from './monitoring-props.js'
 import { reportSilentAlarms } from './silent-alarms.js'
 import { allowAlarms } from './topic-policy.js'
+import { verifyAlarms } from './verify-alarms.js'
 
 /**
  * Creates the alarms for an outbox and its consumers, and an optional dashboard. `TransactionalOutbox` creates one for
@@ -70,6 +71,9 @@ export class OutboxMonitoring extends Construct {
         : makeAlarms(this, owner, {
             busDeadLetters: busDeadLettersAlarm(outbox.eventBusDeadLetterQueue),
           })),
+      ...(outbox.nightlyCheck === undefined
+        ? {}
+        : makeAlarms(this, owner, verifyAlarms(outbox.outboxName, outbox.nightlyCheck))),
     }
     this.alarms = {
       ...permanent,

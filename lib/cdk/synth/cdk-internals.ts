@@ -11,7 +11,6 @@ import {
   Stack,
   Tokenization,
 } from 'aws-cdk-lib'
-import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch'
 import { Role } from 'aws-cdk-lib/aws-iam'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
@@ -73,9 +72,13 @@ export function beforeTemplate(scope: IConstruct, id: string, onSynthesize: () =
   attachCustomSynthesis(new Construct(scope, id), { onSynthesize })
 }
 
-/** Replaces a read-only attribute, also for the alarm's own methods. */
-export function replaceAttribute(alarm: Alarm, name: 'alarmArn' | 'alarmName', value: string): void {
-  Object.defineProperty(alarm, name, { value })
+/** Replaces a read-only attribute, also for the resource's own methods. */
+export function replaceAttribute<Resource extends IConstruct>(
+  resource: Resource,
+  name: keyof Resource,
+  value: string,
+): void {
+  Object.defineProperty(resource, name, { value })
 }
 
 /** `exportValue` creates the same outputs as an import does: an export, and one in each nested stack on the way. */

@@ -55,6 +55,7 @@ const MAPPED_FUNCTION: Findings = {
 const HEARTBEATS =
   'Heartbeats are counted when the rule matches them. Nobody reads them, so none needs to be kept.'
 
+const NEXT_RUN = 'If a run fails, the next one does its work. An alarm fires if no run succeeds.'
 const NEXT_SWEEP = 'If a sweep fails, the next one does its work. An alarm fires if no sweep succeeds.'
 
 /** The findings by construct ID. The constructs belong to the outbox, its monitoring and its consumers. */
@@ -74,9 +75,14 @@ const FINDINGS: Readonly<Record<string, Findings>> = {
     'Serverless-LambdaDLQ': NEXT_SWEEP,
     'Serverless-LambdaAsyncFailureDestination': NEXT_SWEEP,
   },
+  Verifier: {
+    ...EVERY_FUNCTION,
+    'Serverless-LambdaDLQ': NEXT_RUN,
+    'Serverless-LambdaAsyncFailureDestination': NEXT_RUN,
+  },
   Keeper: {
     ...EVERY_FUNCTION,
-    'Serverless-LambdaDLQ': 'If a run fails, the next one does its work. An alarm fires if no run succeeds.',
+    'Serverless-LambdaDLQ': NEXT_RUN,
   },
   HeartbeatRule: { 'Serverless-EventBusDLQ': HEARTBEATS },
   HeartbeatQueue: { 'AwsSolutions-SQS3': HEARTBEATS, 'Serverless-SQSRedrivePolicy': HEARTBEATS },
@@ -117,7 +123,8 @@ export function acknowledgeFindings(scope: Construct, wildcards?: Wildcards): vo
   for (const [id, findings] of Object.entries(FINDINGS)) acknowledge(scope, id, findings)
   if (wildcards === undefined) return
   if (wildcards.inVpc)
-    for (const id of ['RelayRole', 'SweeperRole', 'RedriveRole']) acknowledgeInterfaces(scope, id)
+    for (const id of ['RelayRole', 'SweeperRole', 'RedriveRole', 'VerifierRole'])
+      acknowledgeInterfaces(scope, id)
   if (wildcards.archivedObjects !== undefined)
     acknowledgeObjects(scope, 'SweeperRole', wildcards.archivedObjects)
 }

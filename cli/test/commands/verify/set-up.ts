@@ -6,9 +6,10 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
-import { App, Duration, Stack } from 'aws-cdk-lib'
+import { App, Duration, NestedStack, Stack } from 'aws-cdk-lib'
 import { AttributeType, BillingMode, Table } from 'aws-cdk-lib/aws-dynamodb'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
+import { Key } from 'aws-cdk-lib/aws-kms'
 import { build } from 'esbuild'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
@@ -27,25 +28,34 @@ export interface Deployed extends Declared {
   /** Its construct and function keep this name. */
   readonly formerName?: string
   readonly isInTeam?: boolean
+  /** It is in a stack of its own, inside `Team`. */
+  readonly isNested?: boolean
   readonly hasOwnInbox?: boolean
   readonly fifo?: boolean
   readonly filter?: Record<string, unknown>
+}
+
+interface Props extends TransactionalOutboxProps {
+  /** Gives the outbox a customer key. */
+  readonly isEncrypted?: boolean
 }
 
 /** `Shop` has the outbox, and `Team` some of its consumers. The role `Stranger` may operate only the outbox. */
 function synth(
   outdir: string,
   code: string,
-  props: TransactionalOutboxProps,
+  { isEncrypted, ...props }: Props,
   consumers: readonly Deployed[],
 ) {
   const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
-  const [shop, team] = [new Stack(app, 'Shop'), new Stack(app, 'Team')]
+  const env = isEncrypted ? { region: 'us-east-1' } : undefined
+  const [shop, team] = [new Stack(app, 'Shop', { env }), new Stack(app, 'Team', { env })]
   const sweeper = { interval: Duration.minutes(5) }
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
     source: 'shop',
     monitoring: false,
     sweeper,
+    encryptionKey: isEncrypted ? new Key(shop, 'Key') : undefined,
     ...props,
   })
   const table = new Table(shop, 'Work', {
@@ -59,18 +69,18 @@ function synth(
   const writer = addFunction(shop, 'Writer').addEnvironment('RELEASE', basename(outdir))
   for (const one of consumers) {
     const id = one.formerName ?? one.name
-    const handler = addFunction(one.isInTeam ? team : shop, `${id}Handler`, code)
+    const scope = one.isNested ? new NestedStack(team, `${id}Stack`) : one.isInTeam ? team : undefined
+    // A busy machine can use up the default of 3 seconds. More than 16 would lengthen the visibility timeout.
+    const handler = addFunction(scope ?? shop, `${id}Handler`, code, Duration.seconds(15))
     handler.addEnvironment('DECLARED', JSON.stringify(one)).addEnvironment('EFFECTS', table.tableName)
     table.grantReadWriteData(handler)
     const inbox = one.effects === 'repeatable' || one.hasOwnInbox ? undefined : { table }
     const settings = { id, handler, inbox, fifo: one.fifo, filter: one.filter }
-    const consumer = outbox.addConsumer(definitionOf(one), {
-      ...settings,
-      scope: one.isInTeam ? team : undefined,
-    })
+    const consumer = outbox.addConsumer(definitionOf(one), { ...settings, scope })
     for (const part of [consumer, handler]) part.node.addDependency(writer)
   }
   outbox.grantOnCall(addFunction(shop, 'OnCall').role as IRole)
+  if (props.verify !== undefined) outbox.grantVerify(addFunction(shop, 'Pipeline').role as IRole)
   outbox.grantOperate(addFunction(shop, 'Stranger'))
   return app.synth().directory
 }
@@ -105,7 +115,7 @@ export function countsIn({ consumers }: Verification): Record<string, object> {
 }
 
 /** Starts one cloud for a file. `verify` covers only the events of the test that calls it. */
-export async function setUp(props: TransactionalOutboxProps, consumers: readonly Deployed[]) {
+export async function setUp(props: Props, consumers: readonly Deployed[]) {
   useShortPolls()
   const folder = await mkdtemp(join(tmpdir(), 'outbox-verify-'))
   await build({
@@ -121,8 +131,8 @@ export async function setUp(props: TransactionalOutboxProps, consumers: readonly
     logLevel: 'error',
   })
   let versions = 0
-  const assembly = (some: readonly Deployed[]) =>
-    synth(join(folder, String(++versions)), join(folder, 'code'), props, some)
+  const assembly = (some: readonly Deployed[], changed: TransactionalOutboxProps = {}) =>
+    synth(join(folder, String(++versions)), join(folder, 'code'), { ...props, ...changed }, some)
   const cloud = await startEnforcedCloud({ assembly: assembly(consumers) })
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   const sqs = new SQSClient(cloud.clientConfig)

@@ -1,0 +1,141 @@
+// What `outbox verify` needs without `--resend`. It reads events and dead letters, and cannot send, write or delete any.
+
+import { Stack } from 'aws-cdk-lib'
+import type { IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
+import type { IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { IConstruct } from 'constructs'
+import {
+  ATTRIBUTE,
+  DROP_PREFIX,
+  KEPT_PREFIX,
+  OWNER_INDEX,
+  PARTITION_PREFIX,
+  REPLAY_PREFIX,
+} from '../../store/layout.js'
+import { classicBus } from '../bus.js'
+import { consumerStacks, type GrantingConsumer } from '../consumer-registry.js'
+import { onlyKeys } from '../table/access.js'
+import { onlyReading, toReadEvents } from './leftovers.js'
+import { toReadLogs, toReadParents, toReadRules } from './on-call.js'
+import { type OperatedOutbox, onlyInboxKeys, onStack, toFindConsumer } from './operators.js'
+import { grantAcrossStacks, type RoleGrant } from './role-policies.js'
+import { grantAll, type Statement } from './statements.js'
+
+const VERIFY: RoleGrant = {
+  name: 'grantVerify',
+  constructId: 'VerifyGrant',
+  warningPrefix: 'verify',
+  page: 'docs/nightly-check.md#permissions',
+  wildcards:
+    'The keys of dead letters, the IDs of stacks and the names of log streams are not known at synth, and list actions support none.',
+}
+
+/** It has its own ID, so that adding or removing the prop changes no policy of another role. */
+const NIGHTLY: RoleGrant = { ...VERIFY, name: 'verify', constructId: 'VerifierGrant' }
+
+/**
+ * @param verifier the nightly check's function, which the role may then start
+ * @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account
+ */
+export function grantVerify(role: IRole, outbox: OperatedOutbox, verifier?: IFunction): void {
+  grantAcrossStacks(VERIFY, role, outbox, {
+    grantOnOutbox: (grantee) => {
+      grantOnOutbox(grantee, outbox)
+      if (verifier !== undefined)
+        grantAll(grantee, [
+          { actions: ['lambda:InvokeFunction'], resourceArns: [verifier.functionArn] },
+          toReadLogs([verifier]),
+        ])
+    },
+    grantOnConsumer,
+  })
+}
+
+/** For the role of the nightly check's own function. */
+export function grantVerifier(role: IRole, outbox: OperatedOutbox): void {
+  grantAcrossStacks(NIGHTLY, role, outbox, { grantOnOutbox, grantOnConsumer })
+}
+
+function grantOnOutbox(grantee: IGrantable, outbox: OperatedOutbox): void {
+  const { relayFunction, sweeperFunction, redriveFunction, table, customEventBus } = outbox
+  grantAll(grantee, [
+    ...toReadStack(outbox),
+    // A stack that is not deployed has no policy of its own yet, and a denial would not show that it has no consumer.
+    ...consumerStacks(outbox).map(toReadEvents),
+    {
+      actions: ['lambda:GetFunctionConfiguration'],
+      resourceArns: [relayFunction, sweeperFunction, redriveFunction].map(({ functionArn }) => functionArn),
+    },
+    toSearch(outbox),
+    ...toReadRules(outbox),
+    ...toReadRows(outbox),
+  ])
+  for (const key of [table.encryptionKey, customEventBus?.encryptionKey]) key?.grantDecrypt(grantee)
+}
+
+/** These calls find the consumers and read their metrics, so they cannot name a resource. */
+function toSearch(outbox: OperatedOutbox): Statement {
+  const actions = [
+    'cloudformation:DescribeStackResources',
+    'cloudwatch:DescribeAlarms',
+    'cloudwatch:GetMetricData',
+    'lambda:ListEventSourceMappings',
+    ...(classicBus(outbox) === undefined ? [] : ['events:ListRules', 'events:ListTargetsByRule']),
+    ...(outbox.customEventBus === undefined ? [] : ['events:ListSubscribers']),
+  ]
+  return { actions, resourceArns: ['*'] }
+}
+
+function toReadRows({ table, keys }: OperatedOutbox): Statement[] {
+  const resourceArns = [table.tableArn]
+  return [
+    { actions: ['dynamodb:DescribeTable'], resourceArns },
+    {
+      actions: ['dynamodb:BatchGetItem', 'dynamodb:Query'],
+      resourceArns,
+      conditions: onlyKeys([PARTITION_PREFIX, DROP_PREFIX, REPLAY_PREFIX].map((prefix) => `${prefix}*`)),
+    },
+    {
+      actions: ['dynamodb:Query', 'dynamodb:Scan'],
+      resourceArns: [`${table.tableArn}/index/${OWNER_INDEX}`],
+    },
+    // The index lacks the rows that were published without an archive, even if the outbox has one now.
+    { actions: ['dynamodb:Scan'], resourceArns, conditions: onlyReading(keys, [ATTRIBUTE.publishedAt]) },
+  ]
+}
+
+function grantOnConsumer(grantee: IGrantable, consumer: GrantingConsumer): void {
+  const { consumerName, inboxTable, deadLetterQueue, deadLetterBucket } = consumer
+  const statements: Statement[] = [
+    ...toReadStack(consumer),
+    ...toFindConsumer(consumer),
+    // Receiving a dead letter hides it, so the check makes it visible again.
+    {
+      actions: ['sqs:ChangeMessageVisibility', 'sqs:ReceiveMessage'],
+      resourceArns: [deadLetterQueue.queueArn],
+    },
+  ]
+  if (deadLetterBucket !== undefined)
+    statements.push({
+      actions: ['s3:GetObject'],
+      resourceArns: [deadLetterBucket.arnForObjects(`${KEPT_PREFIX}*`)],
+    })
+  if (inboxTable !== undefined) {
+    const resourceArns = [inboxTable.tableArn]
+    statements.push(
+      { actions: ['dynamodb:DescribeTable'], resourceArns },
+      { actions: ['dynamodb:BatchGetItem'], resourceArns, conditions: onlyInboxKeys(consumerName) },
+    )
+  }
+  grantAll(grantee, statements)
+  const keys = [
+    deadLetterQueue.encryptionMasterKey,
+    deadLetterBucket?.encryptionKey,
+    inboxTable?.encryptionKey,
+  ]
+  for (const key of keys) key?.grantDecrypt(grantee)
+}
+
+function toReadStack(scope: IConstruct): Statement[] {
+  return [onStack(Stack.of(scope)), toReadEvents(scope), ...toReadParents(scope)]
+}

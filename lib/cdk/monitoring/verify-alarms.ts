@@ -1,0 +1,66 @@
+// The two alarms of the nightly check.
+
+import { Duration } from 'aws-cdk-lib'
+import {
+  ComparisonOperator,
+  MathExpression,
+  Metric,
+  Stats,
+  TreatMissingData,
+} from 'aws-cdk-lib/aws-cloudwatch'
+import { METRICS_DIMENSION, METRICS_NAMESPACE, VERIFY_METRIC } from '../../telemetry/names.js'
+import { HOUR, seconds } from '../synth/validation.js'
+import type { NightlyCheck } from '../verifier.js'
+import type { AlarmPlan } from './alarm-plan.js'
+
+/**
+ * These make 50 hours, so one failed night raises no alarm, even if the next run is slow. Each period has a sweep.
+ * CloudWatch allows more than a day only with periods of at least an hour.
+ * https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html
+ */
+const FAILING = { period: Duration.hours(2), periods: 25 } as const
+
+export function verifyAlarms(
+  outboxName: string,
+  { verifierFunction, range }: NightlyCheck,
+): Readonly<Record<'eventsMissing' | 'verifyFailing', AlarmPlan>> {
+  const metric = (metricName: string): Metric =>
+    new Metric({
+      namespace: METRICS_NAMESPACE,
+      metricName,
+      dimensionsMap: { [METRICS_DIMENSION]: outboxName },
+      statistic: Stats.MAXIMUM,
+    })
+  const advice = {
+    command: `verify --since ${Math.ceil(seconds(range) / HOUR)}h`,
+    lastStep: `A good run ends this alarm. To start one: \`aws lambda invoke --function-name ${verifierFunction.functionName} --invocation-type Event /dev/null\`.`,
+    logOf: verifierFunction,
+    logSince: '3d',
+  }
+  return {
+    eventsMissing: {
+      ...advice,
+      meaning: 'The nightly check found events that a consumer has missed.',
+      metric: metric(VERIFY_METRIC.missing),
+      missing: TreatMissingData.IGNORE,
+    },
+    verifyFailing: {
+      ...advice,
+      meaning: 'The nightly check has not checked all consumers for two days.',
+      // Only the time since the check was turned on has data, so a new alarm is quiet. The sweeper reports that time,
+      // because a verifier whose schedule is broken reports nothing.
+      metric: new MathExpression({
+        label: 'Completed checks',
+        expression: 'IF(FILL(expected, 0) + FILL(completed, 0) > 0, FILL(completed, 0))',
+        usingMetrics: {
+          expected: metric(VERIFY_METRIC.expected),
+          completed: metric(VERIFY_METRIC.completed),
+        },
+        period: FAILING.period,
+      }),
+      comparison: ComparisonOperator.LESS_THAN_THRESHOLD,
+      threshold: 1,
+      periods: FAILING.periods,
+    },
+  }
+}

@@ -1,0 +1,174 @@
+// The nightly check: a scheduled function that runs `outbox verify`. Its handler is in cli/verifier.
+
+import { Aws, Duration, Lazy, Names, Stack, Token } from 'aws-cdk-lib'
+import type { IRole } from 'aws-cdk-lib/aws-iam'
+import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import type { Construct } from 'constructs'
+import { ENVIRONMENT } from '../environment.js'
+import { isPlainObject } from '../util/json.js'
+import { consumersOf, isDeployedWith } from './consumer-registry.js'
+import { type CommonFunctionOptions, functionSettings, outboxFunction } from './function.js'
+import type { OperatedOutbox } from './grants/operators.js'
+import { grantVerifier } from './grants/verifiers.js'
+import { deployStackAfter, needsExport } from './limits/without-export.js'
+import { rootStackOf } from './monitoring/description.js'
+import { functionSchedule } from './schedule.js'
+import { replaceAttribute } from './synth/cdk-internals.js'
+import { finalProperty } from './synth/final-values.js'
+import {
+  DAY,
+  DURATION,
+  HOUR,
+  type PropTypes,
+  seconds,
+  validateDuration,
+  validationError,
+} from './synth/validation.js'
+
+/** Settings of the nightly check. */
+export interface VerifyProps {
+  /**
+   * How far back each run checks, from 26 hours to `retention`. A shorter range costs less. But a loss can take the
+   * consumer's retry window to show, and the alarm ends when a missing event leaves the range.
+   * @default - 6 days, or `retention` if that is shorter
+   */
+  readonly range?: Duration
+  /**
+   * When the check starts each day, as `HH:MM` in UTC.
+   * @default '03:00'
+   */
+  readonly timeOfDay?: string
+}
+
+/** The nightly check of an outbox. */
+export interface NightlyCheck {
+  /** Runs the check. Invoke it without a payload to start a run by hand. */
+  readonly verifierFunction: LambdaFunction
+  /** How far back each run checks. */
+  readonly range: Duration
+}
+
+export type VerifySettings = Required<VerifyProps>
+
+export const VERIFY_PROP_TYPES: PropTypes = {
+  verify: {
+    expected: '`true` or `{ range, timeOfDay }`',
+    accepts: (value) => typeof value === 'boolean' || isPlainObject(value),
+  },
+  'verify.range': DURATION,
+  'verify.timeOfDay': {
+    expected: "a string, for example '03:00'",
+    accepts: (value) => typeof value === 'string',
+  },
+}
+
+const DEFAULT_RANGE_SECONDS = 6 * DAY
+/** A busy queue can hide the last hour's losses from a run, so the next run must cover that hour again. */
+const MIN_RANGE_SECONDS = 26 * HOUR
+const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/
+/** A run holds several hundred events at a time, and each can have 400 KB. */
+const MEMORY_MIB = 2_048
+/** All variables of a function share 4 KB. */
+const MAX_NAMES_CHARACTERS = 3_500
+/** A role's name has at most 64 characters, and the rest is for `-Verifier-` and the Region. */
+const ROLE_PREFIX_CHARACTERS = 36
+
+export function verifySettings(
+  verify: boolean | VerifyProps | undefined,
+  retention: Duration,
+): VerifySettings | undefined {
+  if (!verify) return undefined
+  const { range, timeOfDay } = verify === true ? {} : verify
+  return {
+    range: range ?? Duration.seconds(Math.min(DEFAULT_RANGE_SECONDS, seconds(retention))),
+    timeOfDay: timeOfDay ?? '03:00',
+  }
+}
+
+export function validateVerify(settings: VerifySettings | undefined, retention: Duration): string[] {
+  if (settings === undefined) return []
+  if (seconds(retention) < MIN_RANGE_SECONDS)
+    return ['Expected `retention` to be at least 26 hours with `verify`, so that one run overlaps the next']
+  const { range, timeOfDay } = settings
+  const reason = '26 hours to `retention`: the runs must overlap, and older events have left the table'
+  return [
+    ...validateDuration('verify.range', range, MIN_RANGE_SECONDS, seconds(retention), reason),
+    ...(TIME_OF_DAY.test(timeOfDay)
+      ? []
+      : [validationError('verify.timeOfDay', "be HH:MM in UTC, such as '03:00'", timeOfDay)]),
+  ]
+}
+
+/** Creates the function, its permissions in every stack that has a consumer, and its schedule. */
+export function createVerifier(
+  outbox: OperatedOutbox & { readonly sweeperFunction: LambdaFunction },
+  { range, timeOfDay }: VerifySettings,
+  common: CommonFunctionOptions,
+): NightlyCheck {
+  const verifierFunction = outboxFunction(outbox, 'Verifier', {
+    description: `Checks that no consumer has missed an event of outbox ${outbox.outboxName}`,
+    handler: 'verifier',
+    timeout: Duration.minutes(15),
+    settings: functionSettings({ memorySize: MEMORY_MIB }),
+    common,
+    roleName: chooseRoleName(outbox),
+    // A run that timed out would do so again, at the same cost.
+    invocations: { retryAttempts: 0 },
+    // The commands of every release would take a function with OUTBOX_NAME for the redrive function.
+    environment: {
+      [ENVIRONMENT.verifyStack]: Aws.STACK_NAME,
+      [ENVIRONMENT.verifyOutbox]: outbox.outboxName,
+      [ENVIRONMENT.verifyRangeSeconds]: String(seconds(range)),
+      [ENVIRONMENT.verifyConsumers]: Lazy.uncachedString({ produce: () => listConsumerNames(outbox) }),
+    },
+  })
+  verifierFunction.node.addValidation({ validate: () => validateNames(listConsumerNames(outbox)) })
+  const role = verifierFunction.role as IRole
+  referByName(role)
+  grantVerifier(role, outbox)
+  outbox.sweeperFunction.addEnvironment(ENVIRONMENT.hasVerifier, 'true')
+  // A rate would start the first run at once, before the consumers' stacks have granted anything.
+  functionSchedule(outbox, 'VerifySchedule', {
+    description: 'Starts the nightly check',
+    timeOfDay,
+    target: verifierFunction,
+  })
+  return { verifierFunction, range }
+}
+
+function listConsumerNames(outbox: OperatedOutbox): string {
+  const covered = consumersOf(outbox).filter((consumer) => isDeployedWith(consumer, outbox))
+  return JSON.stringify(covered.map(({ consumerName }) => consumerName).sort())
+}
+
+function validateNames({ length }: string): string[] {
+  if (length <= MAX_NAMES_CHARACTERS) return []
+  return [
+    `Expected the consumers' names to fit into ${MAX_NAMES_CHARACTERS} characters with \`verify\`, got ${length}. Run the check in CI instead: see docs/nightly-check.md`,
+  ]
+}
+
+/** Roles are global, and one stack can be deployed to several Regions. */
+function chooseRoleName(outbox: Construct): string {
+  const prefix = Names.uniqueResourceName(outbox, { maxLength: ROLE_PREFIX_CHARACTERS, separator: '-' })
+  return `${prefix}-Verifier-${Stack.of(outbox).region}`
+}
+
+/**
+ * The policies in other stacks get the role's name as text. If they imported it, removing `verify` would fail: the
+ * outbox's stack is deployed first, and CloudFormation refuses to delete an export that is in use.
+ */
+function referByName(role: IRole): void {
+  const reference = role.roleName
+  const name = Lazy.uncachedString({
+    produce: ({ scope }) => {
+      if (!needsExport(scope, role.stack)) return reference
+      // An aspect may have changed the name.
+      const finalName = finalProperty(role, 'roleName')
+      if (finalName === undefined) return reference
+      deployStackAfter(rootStackOf(scope), rootStackOf(role))
+      return Token.asString(finalName)
+    },
+  })
+  replaceAttribute(role, 'roleName', name)
+}

@@ -1,0 +1,171 @@
+import { App, Duration, NestedStack, Stack, type StackProps } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { Vpc } from 'aws-cdk-lib/aws-ec2'
+import { EventBus } from 'aws-cdk-lib/aws-events'
+import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
+import { Key } from 'aws-cdk-lib/aws-kms'
+import { Topic } from 'aws-cdk-lib/aws-sns'
+import { defineConsumer } from 'serverless-outbox'
+import { OutboxConsumer, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
+import { describe, expect, it } from 'vitest'
+import { parseVerifierEnvironment } from '../../lib/environment.js'
+import { findingsIn } from '../deployment/company/findings.js'
+import { alarmHistory } from '../support/cdk/alarm-history.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { alarmsOf, descriptionText } from '../support/cdk/monitored-stack.js'
+import { override, resource, setUpOutboxStack, variables } from '../support/cdk/outbox-stack.js'
+import { orderPaid } from '../support/events.js'
+
+const POLICY = 'AWS::IAM::ManagedPolicy'
+
+/** Two stacks and a nested one, with customer keys and a role for each grant. */
+function setUpApp(verify: boolean, stackProps?: StackProps) {
+  const app = new App()
+  const [shop, team] = [new Stack(app, 'Shop', stackProps), new Stack(app, 'Team', stackProps)]
+  const outbox = new TransactionalOutbox(shop, 'Outbox', {
+    verify,
+    archive: true,
+    encryptionKey: new Key(shop, 'Key'),
+    vpc: new Vpc(shop, 'Vpc'),
+  })
+  const createRole = (id: string) => new Role(shop, id, { assumedBy: new AccountRootPrincipal() })
+  outbox.grantOnCall(createRole('OnCall'))
+  outbox.grantVerify(createRole('Pipeline'))
+  for (const [name, scope] of Object.entries({ Mail: team, Audit: new NestedStack(team, 'Nested') }))
+    outbox.addConsumer(defineConsumer(name, { events: [orderPaid], effects: 'transaction' }), {
+      scope,
+      encryptionKey: outbox.encryptionKey,
+      handler: handlerFunction(scope, `${name}Function`),
+    })
+  return { app, shop: Template.fromStack(shop), team: Template.fromStack(team) }
+}
+
+it.each<[TransactionalOutboxProps, number, string]>([
+  [{ verify: true }, 6, 'cron(0 3 * * ? *)'],
+  [{ verify: true, retention: Duration.days(2) }, 2, 'cron(0 3 * * ? *)'],
+  [{ verify: { range: Duration.days(3), timeOfDay: '23:05' } }, 3, 'cron(5 23 * * ? *)'],
+])('sets the range and the schedule (%#)', (props, days, ScheduleExpression) => {
+  const template = setUpOutboxStack(props).template()
+  const environment = variables(template, 'OutboxVerifier')
+  expect(parseVerifierEnvironment(environment)).toMatchObject({
+    rangeSeconds: days * 86_400,
+    consumerNames: [],
+  })
+  // The commands recognise the other functions by their variables.
+  expect(Object.keys(environment).filter((name) => /^OUTBOX_(?!VERIFY_)/.test(name))).toEqual([])
+  template.hasResourceProperties('AWS::Scheduler::Schedule', { ScheduleExpression })
+})
+
+it.each<[object, string]>([
+  [{ verify: 'nightly' }, '`verify` to be `true` or'],
+  [{ verify: Duration.days(2) }, '`verify` to be `true` or'],
+  [{ verify: { range: '6d' } }, '`verify.range` to be a Duration'],
+  [{ verify: { range: Duration.days(1) } }, '`verify.range` to be 93600 to 604800 seconds'],
+  [{ verify: { range: Duration.days(8) } }, '`verify.range` to be 93600 to 604800 seconds'],
+  [{ verify: true, retention: Duration.hours(25) }, '`retention` to be at least 26 hours'],
+  [{ verify: { timeOfDay: '24:00' } }, '`verify.timeOfDay` to be HH:MM in UTC'],
+  [{ verify: { timeOfDay: 3 } }, '`verify.timeOfDay` to be a string'],
+])('refuses %j', (props, message) => {
+  expect(() => setUpOutboxStack(props)).toThrow(message)
+})
+
+it('adds nothing without the prop', () => {
+  expect(JSON.stringify(setUpOutboxStack().template())).not.toMatch(/verif/i)
+})
+
+describe.each<[string, StackProps]>([
+  ['without', { env: { region: 'ap-southeast-1' } }],
+  ['with', { env: { account: '111122223333', region: 'ap-southeast-1' } }],
+])('in several stacks %s an account', (_, stackProps) => {
+  const [before, after] = [setUpApp(false, stackProps), setUpApp(true, stackProps)]
+
+  it.each(['shop', 'team'] as const)('changes no export and no on-call policy of %s', (stack) => {
+    expect(after[stack].findOutputs('*')).toEqual(before[stack].findOutputs('*'))
+    expect(resource(after[stack], POLICY, 'OnCallGrant1Policy1')).toEqual(
+      resource(before[stack], POLICY, 'OnCallGrant1Policy1'),
+    )
+  })
+
+  it("attaches the other stack's policy by the role's name", () => {
+    const { RoleName } = resource(after.shop, 'AWS::IAM::Role', 'OutboxVerifierRole').Properties
+    expect(resource(after.team, POLICY, 'VerifierGrant').Properties['Roles']).toEqual([RoleName])
+    expect(variables(after.shop, 'OutboxVerifier')['OUTBOX_VERIFY_CONSUMERS']).toBe('["Audit","Mail"]')
+  })
+
+  it.each([
+    ['VerifierGrant', 'shop', ['kms:Decrypt']],
+    ['VerifyGrant', 'shop', ['kms:Decrypt', 'lambda:InvokeFunction', 'logs:FilterLogEvents']],
+    ['VerifierGrant', 'team', ['kms:Decrypt', 'sqs:ChangeMessageVisibility', 'sqs:ReceiveMessage']],
+    ['VerifyGrant', 'team', ['kms:Decrypt', 'sqs:ChangeMessageVisibility', 'sqs:ReceiveMessage']],
+  ] as const)('%s in %s allows reads, and %j', (id, stack, others) => {
+    const { Statement } = resource(after[stack], POLICY, id).Properties['PolicyDocument'] as {
+      Statement: { Action: string | string[] }[]
+    }
+    const actions = new Set(Statement.flatMap(({ Action }) => Action))
+    expect(
+      [...actions].filter((action) => !/:(BatchGet|Describe|Get|List|Query|Scan)/.test(action)).sort(),
+    ).toEqual(others)
+    expect(JSON.stringify(Statement.filter(({ Action }) => Action === 'kms:Decrypt'))).toContain(
+      'Key961B73FD',
+    )
+  })
+
+  it('gives cdk-nag nothing to find', () => {
+    expect(findingsIn(after.app)[3].filter((finding) => /Verif/.test(finding))).toEqual([])
+  })
+})
+
+it("follows a renamed role, and deploys a consumer's stack after it even without a reference", () => {
+  const { stack, outbox } = setUpOutboxStack((shop) => ({
+    verify: true,
+    source: 'shop',
+    eventBus: EventBus.fromEventBusName(shop, 'Bus', 'orders'),
+  }))
+  const team = new Stack(stack.node.root, 'Team')
+  const eventBus = EventBus.fromEventBusName(team, 'Bus', 'orders')
+  new OutboxConsumer(team, 'Mail', {
+    eventBus,
+    source: 'shop',
+    events: ['Paid'],
+    handler: handlerFunction(team, 'Function'),
+  })
+  override(outbox.node.findChild('VerifierRole'), 'RoleName', 'company-verifier')
+  Template.fromStack(team).hasResourceProperties(POLICY, { Roles: ['company-verifier'] })
+  expect(team.dependencies.map(({ stackName }) => stackName)).toEqual(['Shop'])
+})
+
+describe('the alarms', () => {
+  const alarms = alarmsOf(
+    setUpOutboxStack((stack) => ({
+      verify: true,
+      monitoring: { topic: new Topic(stack, 'Topic') },
+    })).template(),
+  )
+
+  it.each(['events-missing', 'verify-failing'])(
+    '%s notifies the topic, and says how to start a run',
+    (name) => {
+      expect(alarms.get(name)?.['AlarmActions']).toEqual([{ Ref: expect.stringMatching(/^Topic/) }])
+      expect(descriptionText(alarms.get(name)?.AlarmDescription ?? '')).toMatch(
+        /outbox verify --since 144h --stack Shop`.*aws logs tail.*aws lambda invoke.*OutboxVerifier/,
+      )
+    },
+  )
+
+  it.each<[string, number[], number[]]>([
+    ['every run succeeds', [23, 47, 71, 95], []],
+    ['the first run fails', [47, 71, 95], []],
+    ['one run fails', [23, 71, 95], []],
+    ['two runs fail', [23, 95], [74, 95]],
+    ['no run starts', [], [49, 100]],
+  ])('verify-failing, if %s', (_, goodHours, firstAndLast) => {
+    const history = alarmHistory(alarms.get('verify-failing'), 100 * 60, (minute) => ({
+      VerifyExpected: minute >= 0 && minute % 60 === 0 && 1,
+      VerifyCompleted: goodHours.includes(minute / 60) && 1,
+    }))
+    const firing = Array.from({ length: 101 }, (_, hour) => hour).filter(
+      (hour) => history.at(hour * 60).state === 'ALARM',
+    )
+    expect([...firing.slice(0, 1), ...firing.slice(-1)]).toEqual(firstAndLast)
+  })
+})
