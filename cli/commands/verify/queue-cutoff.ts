@@ -9,7 +9,8 @@
 // 2. The arrival in the queue. Until that first try, SQS's age of the oldest message covered the message.
 // 3. The publication. On a custom bus, the subscriber's backlog age covers the time before the queue.
 //
-// A redrive, resend or replay puts an old event into a new message. While such a message can be queued, there is no cutoff.
+// A redrive, resend, replay or recovery puts an old event into a new message. While such a message can be queued,
+// there is no cutoff.
 
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import type { ReplayRecord } from '../../replay/replay-plan.js'
@@ -41,24 +42,29 @@ type Context = Pick<VerifyContext, 'clients' | 'clock'>
  */
 export async function readQueueCutoff(
   context: Context,
-  { consumer, subscribers }: Omit<CheckedConsumer, 'subscription'>,
+  { consumer, subscribers, subscription }: CheckedConsumer,
   readReplays: () => Promise<readonly ReplayRecord[]>,
 ): Promise<number | undefined> {
   const now = context.clock.now()
-  const readAges = async (ages: Metric, from: number): Promise<Datapoint[]> =>
-    (await readMetrics(context.clients, { from, to: now }, { ages })).ages
+  const readSince = async (metric: Metric, from: number): Promise<Datapoint[]> =>
+    (await readMetrics(context.clients, { from, to: now }, { metric })).metric
 
   const firstTry = await readEarliestTry(context, consumer)
-  const queueAges = await readAges(
+  const queueAges = await readSince(
     queueMetric(queueName(consumer.queueUrl), 'ApproximateAgeOfOldestMessage', 'Maximum'),
     firstTry,
   )
   if (!queueAges.some(({ at }) => at >= now - REPORT_WINDOW_MS)) return undefined
   const arrival = findEarliestStart(firstTry, queueAges, 1_000)
   if ((await readReplays()).some((replay) => mayHaveSent(replay, consumer, arrival))) return undefined
+  // `recover` leaves no record, but it deletes what it has moved.
+  for (const arn of subscription.undeliveredArns) {
+    const recovered = await readSince(queueMetric(queueName(arn), 'NumberOfMessagesDeleted', 'Sum'), arrival)
+    if (sumValues(recovered) > 0) return undefined
+  }
 
   const busAges = await Promise.all(
-    subscribers.map((subscriber) => readAges(subscriberAgeMetric(subscriber), arrival)),
+    subscribers.map((subscriber) => readSince(subscriberAgeMetric(subscriber), arrival)),
   )
   return findEarliestStart(arrival, busAges.flat(), 1)
 }

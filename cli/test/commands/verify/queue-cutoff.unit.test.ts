@@ -41,6 +41,7 @@ async function cutoffAge({ metrics, consumer, replay }: Given) {
       receives: { count: 1_000, seconds: 96 },
       ...consumer,
     },
+    subscription: { undeliveredArns: ['arn:undelivered'] },
     subscribers: [{ arn: 'arn:subscriber/s', eventBusArn: 'arn:event-busv2/b' }],
   }
   const replays = (replay ? [replay] : []).map(({ minutesAgo, to }) => ({
@@ -71,11 +72,7 @@ it.each<[string, Given, number]>([
     { metrics: { ApproximateBacklogAge: at(10, 300 * MINUTE) } },
     313,
   ],
-  [
-    'by the retry window without reports',
-    { metrics: { EventsHandled: () => undefined } },
-    DAY_MINUTES + 33,
-  ],
+  ['by the retry window without reports', { metrics: { EventsHandled: () => undefined } }, DAY_MINUTES + 33],
   [
     'by the retry window if a failing event may have been held',
     { consumer: { hasHold: true }, metrics: { ConsumerRetryAge: at(1, 600) } },
@@ -97,6 +94,7 @@ it.each<[string, Given, number]>([
 
 it.each<[string, Given]>([
   ["without SQS's age", { metrics: { ApproximateAgeOfOldestMessage: () => undefined } }],
+  ['soon after `recover`', { metrics: { NumberOfMessagesDeleted: at(6, 1) } }],
   ['soon after a redrive', { replay: { minutesAgo: 20, to: 'Mail' } }],
   ['soon after a replay to the bus', { replay: { minutesAgo: 20 } }],
   [
