@@ -140,5 +140,5 @@ export class EventFinder {
 }
 
 function explainUnpublished(): string {
-  return `Its row is not PUBLISHED. Try again when it is; ${inlineCommand('show')} says what it waits for`
+  return `Its row is not PUBLISHED. Try again when it is; ${inlineCommand('show <eventId>')} says what it waits for`
 }

@@ -38,7 +38,7 @@ export async function ofEarlierLives(
     const mentions: Timed[] = [...(others.get(aggregateOf(first)) ?? []).map(asEvent), ...rows]
     const events = [...new Map(mentions.map((event) => [event.eventId, event])).values()]
     const earlier = new Set(restartsIn(events).before.map(({ eventId }) => eventId))
-    const why = `its aggregate's versions seem to have started again, so it could take a new event's place: look at ${inlineCommand('history')}, then use --force or drop it`
+    const why = `its aggregate's versions seem to have started again, so it could take a new event's place: look at ${inlineCommand('history <Type/id>')}, then use --force or drop it`
     return letters.filter(({ shown }) => earlier.has(letterId(shown))).map((letter) => ({ letter, why }))
   }
   const versioned = found.filter(({ position }) => position !== undefined)
