@@ -14,6 +14,7 @@ import pMap from 'p-map'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Query } from '../operation.js'
+import { limitProvisionedReads } from '../shared/aws/provisioned-reads.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
 import { publishedRows } from '../shared/rows/published-rows.js'
 import { plural } from '../text.js'
@@ -41,6 +42,7 @@ export function verify(context: VerifyContext): Query<Findings> {
 async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Findings> {
   const { clients, outbox, options, clock } = context
   const { since, until } = resolveRange(context)
+  limitProvisionedReads(clients.dynamodb)
   const deployment = createDeployment(clients, outbox)
   // This comes first, because an event that is published during the check is past the range.
   const unpublished = await findUnpublishedGaps(new OwnerIndex(clients.documents, outbox), {

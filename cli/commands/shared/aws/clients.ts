@@ -72,7 +72,7 @@ export function awsClients(
     ...(hasSqsEndpoint ? { useQueueUrlAsEndpoint: false } : {}),
     ...connectionSettings(limits),
   }
-  const dynamodb = withCallNames(new DynamoDBClient(settings))
+  const dynamodb = withPatientReads(withCallNames(new DynamoDBClient(settings)))
   const cloudFormation = withPatientReads(withCallNames(new CloudFormationClient(settings)))
   const cloudWatch = withPatientReads(withCallNames(new CloudWatchClient(settings)))
   const events = withPatientReads(withCallNames(new EventBridgeClient(settings)))

@@ -3,7 +3,7 @@ import { isThrottlingError } from '@smithy/core/retry'
 import { backoff } from '../../../../lib/util/backoff.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 
-const READ = /^(Describe|Get|List)/
+const READ = /^(BatchGet|Describe|Get|List|Query|Scan)/
 /** The pauses between these tries add up to between 11 and 23 seconds. Each try has the SDK's own attempts. */
 const MAX_TRIES = 7
 const BASE_DELAY = 1_000
@@ -11,7 +11,8 @@ const MAX_DELAY = 5_000
 
 /**
  * Makes a client wait while its reads are throttled. The whole account shares the small quota of a control plane, so a
- * deployment can use it up for longer than the SDK waits. Raising `maxAttempts` would also repeat every time-out.
+ * deployment can use it up for longer than the SDK waits. A busy app can do the same to a table.
+ * Raising `maxAttempts` would also repeat every time-out.
  */
 export function withPatientReads<Client extends { readonly middlewareStack: object }>(
   client: Client,
@@ -35,6 +36,6 @@ export function withPatientReads<Client extends { readonly middlewareStack: obje
   return client
 }
 
-function isThrottled(error: unknown): boolean {
+export function isThrottled(error: unknown): boolean {
   return error instanceof Error && isThrottlingError(error as Parameters<typeof isThrottlingError>[0])
 }

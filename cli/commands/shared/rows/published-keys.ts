@@ -1,10 +1,11 @@
-// The two ways to find the rows that were published in a time range. Both read in parallel, and keep no order.
+// The two ways to find the rows that were published in a time range. Both can read in parallel, and keep no order.
 
 import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
 import { indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
 import { dueBy, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
 import { scanPages } from '../../../../lib/store/scan-rows.js'
 import { CliError, isDenied } from '../../errors.js'
+import { isProvisioned } from '../aws/provisioned-reads.js'
 import type { Deployment } from '../deployment/deployment.js'
 import type { Span } from './retention-periods.js'
 
@@ -51,10 +52,12 @@ export async function* keysInTable(
     names: { '#publishedAt': ATTRIBUTE.publishedAt },
     values: { ':from': new Date(from).toISOString(), ':to': new Date(to).toISOString() },
   }
-  const segments = Array.from({ length: CONCURRENT_READS }, (_, index) =>
-    scanPages(clients.documents, outbox, { filter, segment: { index, of: CONCURRENT_READS } }),
+  const description = await table()
+  const readers = isProvisioned(description) ? 1 : CONCURRENT_READS
+  const segments = Array.from({ length: readers }, (_, index) =>
+    scanPages(clients.documents, outbox, { filter, segment: { index, of: readers } }),
   )
-  const { ItemCount = 0 } = await table()
+  const { ItemCount = 0 } = description
   let scanned = 0
   try {
     for await (const page of interleaved(segments)) {
