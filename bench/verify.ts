@@ -36,6 +36,7 @@ interface Setting {
 interface Measured {
   readonly rate: number
   readonly calls: number
+  readonly readUnits: number
   readonly megabytes: number
 }
 
@@ -104,6 +105,7 @@ async function compare(setting: Setting, rounds: number): Promise<Figure[]> {
   const name = `${setting.events} events`
   return [
     figure(`${name}: calls per 100 events`, (100 * median(all(own, 'calls'))) / setting.events),
+    figure(`${name}: read units per event`, median(all(own, 'readUnits')) / setting.events),
     figure(`${name}: verify`, median(all(own, 'rate')), 'events/s'),
     figure(`${name}: only reading`, median(all(bare, 'rate')), 'events/s'),
     figure(`${name}: rate, verify / only reading`, ratio(all(own, 'rate'), all(bare, 'rate')), '×'),
@@ -132,5 +134,10 @@ async function measure(program: string, setting: Setting): Promise<Measured> {
   const seconds = (performance.now() - start) / 1_000
   if (counts.rows < events || counts.records < events)
     throw new Error(`Expected ${program} to read ${events} rows and records, got ${JSON.stringify(counts)}`)
-  return { rate: events / seconds, calls: counts.calls, megabytes: Number(stdout) }
+  return {
+    rate: events / seconds,
+    calls: counts.calls,
+    readUnits: counts.readUnits,
+    megabytes: Number(stdout),
+  }
 }

@@ -16,14 +16,20 @@ const CONCURRENT_CALLS = 16
 
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}))
 const index = new OwnerIndex(documents, { tableName: 'bench', keys, ttlAttribute: 'expiresAt' })
-const read = (Keys: Record<string, string>[]): Promise<unknown> =>
-  documents.send(new BatchGetCommand({ RequestItems: { bench: { Keys, ConsistentRead: true } } }))
+const read = (Keys: Record<string, string>[], ConsistentRead: boolean): Promise<unknown> =>
+  documents.send(new BatchGetCommand({ RequestItems: { bench: { Keys, ConsistentRead } } }))
 
 async function readShard(shard: string): Promise<void> {
   for await (const { entries } of indexPages(index, { shard, limit: 1_000 }))
     for (const batch of chunk(entries, BATCH_GET_MAX_KEYS)) {
-      await read(batch.map(({ key }) => keyAttributes(key, keys)))
-      await read(batch.map(({ key }) => ({ pk: `${INBOX_PREFIX}Counter#${key.sort}`, sk: 'INBOX' })))
+      await read(
+        batch.map(({ key }) => keyAttributes(key, keys)),
+        true,
+      )
+      await read(
+        batch.map(({ key }) => ({ pk: `${INBOX_PREFIX}Counter#${key.sort}`, sk: 'INBOX' })),
+        false,
+      )
     }
 }
 

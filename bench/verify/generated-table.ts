@@ -15,9 +15,15 @@ import { SOURCE } from '../shared/environment.js'
 import { sampleEvent } from '../shared/rows.js'
 
 export const LATENCY = 20
+const READ_UNIT_BYTES = 4_096
 const RETENTION = 7 * 86_400_000
 
 type Item = Record<string, AttributeValue>
+
+interface Page {
+  readonly Items: readonly Item[]
+  readonly LastEvaluatedKey?: Item
+}
 
 interface GeneratedTable {
   readonly events: number
@@ -29,13 +35,13 @@ interface GeneratedTable {
 
 interface Served {
   readonly endpoint: string
-  readonly counts: { calls: number; rows: number; records: number }
+  readonly counts: { calls: number; rows: number; records: number; readUnits: number }
   readonly stop: () => void
 }
 
 /** Starts an endpoint whose index has these events, and whose inbox has a record of each. */
 export async function serveTable(table: GeneratedTable): Promise<Served> {
-  const counts = { calls: 0, rows: 0, records: 0 }
+  const counts = { calls: 0, rows: 0, records: 0, readUnits: 0 }
   const rowOf = rowMaker(table)
   const record = { [INBOX_ATTRIBUTE.handledAt]: { S: new Date(table.publishedAt).toISOString() } }
   const itemOf = (key: Item): Item => {
@@ -44,13 +50,18 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
     return isRow ? rowOf(key) : { ...key, ...record }
   }
   const generated = (target: string, body: Buffer): object | undefined => {
-    if (target.endsWith('.Query') && body.includes(OWNER_INDEX))
-      return indexPage(table, JSON.parse(body.toString()))
-    if (target.endsWith('.Scan') && body.includes(OWNER_INDEX))
-      return scanPage(table, JSON.parse(body.toString()))
+    if (/\.(Query|Scan)$/.test(target) && body.includes(OWNER_INDEX)) {
+      const page = (target.endsWith('.Scan') ? scanPage : indexPage)(table, JSON.parse(body.toString()))
+      counts.readUnits += countReadUnits(page.Items, false)
+      return page
+    }
     if (!target.endsWith('.BatchGetItem')) return undefined
     const { RequestItems = {} }: BatchGetItemInput = JSON.parse(body.toString())
-    const items = Object.entries(RequestItems).map(([name, { Keys = [] }]) => [name, Keys.map(itemOf)])
+    const items = Object.entries(RequestItems).map(([name, { Keys = [], ConsistentRead = false }]) => {
+      const found = Keys.map(itemOf)
+      for (const item of found) counts.readUnits += countReadUnits([item], ConsistentRead)
+      return [name, found]
+    })
     return { Responses: Object.fromEntries(items) }
   }
   const respond = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -79,8 +90,18 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
   }
 }
 
+/**
+ * DynamoDB rounds up each page of a query or scan, and each item of a batch. All values here are ASCII strings.
+ * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/read-write-operations.html
+ */
+function countReadUnits(items: readonly Item[], isConsistent: boolean): number {
+  let bytes = 0
+  for (const item of items) for (const name in item) bytes += name.length + (item[name]?.S?.length ?? 0)
+  return Math.max(1, Math.ceil(bytes / READ_UNIT_BYTES)) * (isConsistent ? 1 : 0.5)
+}
+
 /** A scan only has to show how large the index is, so one shard stands for all. */
-function scanPage(table: GeneratedTable, input: QueryInput): object {
+function scanPage(table: GeneratedTable, input: QueryInput): Page {
   const ExpressionAttributeValues = { ':shard': { S: shardKey(OWNER.archive, table.cloud.region, '00') } }
   return indexPage({ ...table, events: table.events * SHARD_COUNT }, { ...input, ExpressionAttributeValues })
 }
@@ -89,7 +110,7 @@ function scanPage(table: GeneratedTable, input: QueryInput): object {
 function indexPage(
   { events, publishedAt }: GeneratedTable,
   { ExpressionAttributeValues: values = {}, ExclusiveStartKey: after, Limit = 0 }: QueryInput,
-): object {
+): Page {
   const shard = values[':shard']?.S ?? ''
   if (UNPUBLISHED_OWNERS.some((owner) => shard.startsWith(owner))) return { Items: [] }
   const due = newFence(publishedAt + RETENTION)

@@ -4,7 +4,7 @@ import { heldKey } from '../../../lib/consumer/inbox/held-copies.js'
 import { orderKey, readPosition } from '../../../lib/consumer/inbox/inbox-store.js'
 import { groupBy } from '../../../lib/util/collections.js'
 import { CliError } from '../errors.js'
-import { getItems } from '../shared/aws/get-items.js'
+import { type Consistency, getItems } from '../shared/aws/get-items.js'
 import { queueAttributes } from '../shared/aws/queues.js'
 import { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { heldIdsAt } from '../shared/consumers/held-events.js'
@@ -46,7 +46,8 @@ export class ConsumerSnapshot {
 
   /** Returns the events in the same order. @throws CliError, the SDK's error */
   async classify(batch: readonly SubscribedEvent[]): Promise<ClassifiedEvent[]> {
-    const records = await this.#readInbox(batch)
+    // A stale answer does no harm here, because whatever seems unhandled is read again.
+    const records = await this.#readInbox(batch, { isConsistent: false })
     const unhandled = await this.#classifyUnhandled(batch.filter((_, at) => records[at]?.kind !== 'handled'))
     return batch.map(
       (one, at) =>
@@ -81,10 +82,10 @@ export class ConsumerSnapshot {
     )
   }
 
-  async #readInbox(batch: readonly SubscribedEvent[]): Promise<InboxRecord[]> {
+  async #readInbox(batch: readonly SubscribedEvent[], consistency?: Consistency): Promise<InboxRecord[]> {
     const { clients, options } = this.#context
     const ids = batch.map(({ event }) => event.eventId)
-    const records = await readInbox(clients, this.#consumer, ids, options)
+    const records = await readInbox(clients, this.#consumer, ids, options, consistency)
     if (records[0]?.kind === 'unread') throw records[0].cause
     return records
   }

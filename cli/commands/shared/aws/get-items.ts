@@ -14,8 +14,13 @@ const BASE_DELAY = 50
 const MAX_DELAY = 2_000
 const CONCURRENT_READS = 10
 
+export interface Consistency {
+  /** An eventually consistent read costs half, but can miss the latest writes. @default true */
+  readonly isConsistent?: boolean
+}
+
 /**
- * Reads items consistently, in batches. Returns the item of each key, in the keys' order.
+ * Reads items in batches. Returns the item of each key, in the keys' order.
  *
  * @param attributes what to read besides the keys. @default - everything
  * @throws the SDK's error
@@ -25,11 +30,12 @@ export async function getItems(
   table: { readonly tableName: string; readonly keys: KeyNames },
   keys: readonly Item[],
   attributes?: readonly string[],
+  { isConsistent = true }: Consistency = {},
 ): Promise<(Item | undefined)[]> {
   const { partitionKey, sortKey = partitionKey } = table.keys
   const idOf = (item: Item): string => JSON.stringify([item[partitionKey], item[sortKey]])
   const request = {
-    ConsistentRead: true,
+    ConsistentRead: isConsistent,
     ...(attributes && projection([partitionKey, sortKey, ...attributes])),
   }
   const ids = keys.map(idOf)

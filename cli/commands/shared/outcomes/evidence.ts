@@ -11,7 +11,7 @@ import type { Position } from '../../../../lib/consumer/message/order.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
-import { getItems } from '../aws/get-items.js'
+import { type Consistency, getItems } from '../aws/get-items.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
 import { DeadLetters } from '../consumers/dead-letters.js'
 import type { ShownLetter } from '../consumers/letter.js'
@@ -124,6 +124,7 @@ export async function readInbox(
   { name, inbox, effects }: Pick<ConsumerEvidence, 'name' | 'inbox' | 'effects'>,
   eventIds: readonly string[],
   options: OperateOptions,
+  consistency?: Consistency,
 ): Promise<InboxRecord[]> {
   if (inbox === undefined) return eventIds.map(() => ({ kind: 'absent' }))
   const records = new Map<string, InboxRecord>()
@@ -134,7 +135,7 @@ export async function readInbox(
         kind === 'outside' ? [effectKey, parseEffectRecord] : [inboxKey, parseTransactionRecord]
       const ids = eventIds.filter((id) => records.get(id)?.kind !== 'handled')
       const keys = ids.map((id) => toKey(name, id, inbox.keys))
-      const items = await getItems(clients, inbox, keys, RECORDED)
+      const items = await getItems(clients, inbox, keys, RECORDED, consistency)
       const mark = effects === undefined || effects === kind ? {} : ({ isOfFormerEffects: true } as const)
       for (const [at, id] of ids.entries())
         if (items[at]) records.set(id, { ...parseRecord(items[at]), ...mark })
