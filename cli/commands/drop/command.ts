@@ -6,13 +6,13 @@ import { inlineCommand } from '../printed-command.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import type { DropOptions } from './options.js'
 
-/** `outbox drop`: discards dead letters or scheduled events, and records who did it. */
+/** `outbox drop`: discards dead letters, missing events or scheduled ones, and records who did it. */
 export function dropCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
   const command = new Command('drop')
     .description(
-      "Discards the outbox's or a consumer's dead letters, or a scheduled event, and records who did it. This cannot be undone.",
+      "Discards the outbox's or a consumer's dead letters, a missing event or a scheduled one, and records who did it. This cannot be undone.",
     )
-    .argument('[eventId...]', 'the dead letters to drop')
+    .argument('[eventId...]', 'the events to drop')
   withConsumerOptions(withDeadSelection(command))
     .addOption(
       new Option('--scheduled', 'the IDs name scheduled events instead of dead letters').conflicts([

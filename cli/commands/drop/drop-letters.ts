@@ -1,9 +1,9 @@
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
-import type { Operation, Printer } from '../operation.js'
+import type { Operation, Printer, Report } from '../operation.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { matching, unseenMatches } from '../shared/consumers/choose-letters.js'
+import { matching, missingIds, unseenMatches } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
-import type { Letter } from '../shared/consumers/letter.js'
+import type { Letter, ListedEvent } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
 import {
   type ChosenLetters,
@@ -14,21 +14,33 @@ import {
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
+import { LostEvents } from './lost-events.js'
 import { type NeededSkip, neededSkips, skipLines } from './needed-skips.js'
 import type { DropOptions } from './options.js'
 
-interface DroppedLetters extends RemovedLetters {
+interface Refusals {
+  /** Why the IDs without a dead letter cannot be dropped as lost events. */
+  readonly refusals: readonly string[]
+}
+
+type ChosenDrops = ChosenLetters & Refusals
+
+interface DroppedLetters extends RemovedLetters, Refusals {
   readonly skips?: readonly NeededSkip[]
 }
 
-/** Discards a consumer's dead letters, each after its record is written. It leaves those that died after it looked. */
+/**
+ * Discards a consumer's dead letters, each after its record is written. It leaves those that died after it looked.
+ * With `--aggregate`, an ID can also name a lost event.
+ */
 export function dropLetters(
   source: DeadLetters,
   outbox: OutboxResources,
   ids: readonly string[],
   options: DropOptions,
-): Operation<ChosenLetters, DroppedLetters> {
+): Operation<ChosenDrops, DroppedLetters> {
   const { clients, consumer, clock } = source
+  const lostEvents = new LostEvents(source, outbox, options)
   const search = { ids, filters: options, withNeighbours: consumer.hasHold }
   const select = (letters: readonly Letter[]): Letter[] => matching(letters, ids, options)
   const planOf = (seen: Survey, chosen: readonly Letter[]): Plan => ({
@@ -37,7 +49,7 @@ export function dropLetters(
     gaps: seen.gaps,
     unseen: unseenMatches(seen, ids),
   })
-  const record = async ({ shown }: Letter, droppedBy: string): Promise<void> => {
+  const record = async ({ shown }: ListedEvent, droppedBy: string): Promise<void> => {
     const { messageId, eventId, type: eventType, aggregateType, aggregateId, reason } = shown
     const event = { messageId, eventId, eventType, aggregateType, aggregateId, reason }
     const droppedAt = new Date(clock.now()).toISOString()
@@ -49,12 +61,20 @@ export function dropLetters(
     select: async () => {
       const lookedAt = clock.now()
       const survey = await source.survey(search)
-      return { consumer: consumer.name, ids, survey, plan: planOf(survey, select(survey.letters)), lookedAt }
+      const plan = planOf(survey, select(survey.letters))
+      // An ID may belong to a letter that is out of sight, which a record alone would not remove.
+      const hasSeenAll = plan.gaps.length + plan.unseen === 0
+      const { lost, refusals } = await lostEvents.find(hasSeenAll ? missingIds(survey.letters, ids) : [])
+      return { consumer: consumer.name, ids, survey, plan: { ...plan, lost }, lookedAt, refusals }
     },
-    explain: ({ survey }) => explainLetters(consumer.name, survey, ids, options),
-    apply: async ({ survey, plan, lookedAt }, { isInterrupted, progress }) => {
-      if (plan.chosen.length === 0) return { plan }
+    explain: ({ survey, plan }) =>
+      plan.lost?.length ? { hints: [] } : explainLetters(consumer.name, survey, ids, options),
+    apply: async ({ survey, plan, lookedAt, refusals }, { isInterrupted, progress }) => {
+      const lostIds = (plan.lost ?? []).map(({ shown }) => shown.eventId)
+      if (plan.chosen.length + lostIds.length === 0) return { plan, refusals }
       const droppedBy = await clients.caller()
+      // The consumer may have handled one of them while the user was asked.
+      const recorded = await lostEvents.find(lostIds, (event) => record(event, droppedBy))
       const removal = new Removal(source, {
         first: (letter) => record(letter, droppedBy),
         keepsOrder: false,
@@ -63,24 +83,36 @@ export function dropLetters(
       })
       const isNew = ({ sentAt }: Letter): boolean => Date.parse(sentAt) > lookedAt
       const rounds = { survey, plan, search, select, planOf, isNew, whyNew: 'it died during this run' }
-      const last = await removeInRounds(source, removal, rounds, options)
+      const last = plan.chosen.length === 0 ? plan : await removeInRounds(source, removal, rounds, options)
       const stillDead = survey.letters.filter(({ shown }) => !removal.removed.has(shown.messageId))
       return {
-        plan: last,
+        plan: { ...last, lost: recorded.lost },
+        refusals: [...refusals, ...recorded.refusals],
         removal,
-        skips: await neededSkips(source, [...removal.removed.values()], stillDead),
+        skips: await neededSkips(source, [...recorded.lost, ...removal.removed.values()], stillDead),
       }
     },
   }
 }
 
-export function droppedPrinter(options: DropOptions): Printer<ChosenLetters, DroppedLetters> {
+export function droppedPrinter(options: DropOptions): Printer<ChosenDrops, DroppedLetters> {
   const printer = lettersPrinter('dropped', options)
   return {
     ...printer,
+    intro: ({ consumer, plan }) =>
+      plan.lost?.length
+        ? [
+            `Dropping a missing event only writes a record. If a copy is still queued, ${consumer} will run it.`,
+          ]
+        : [],
+    dryRun: (chosen) => addRefusals(printer.dryRun(chosen), chosen),
     result: ({ skips = [], ...removed }, chosen) => {
-      const { json, hints = [], ...report } = printer.result(removed, chosen)
+      const { json, hints = [], ...report } = addRefusals(printer.result(removed, chosen), removed)
       return { ...report, json: { ...json, skips }, hints: [...hints, ...skipLines(skips)] }
     },
   }
+}
+
+function addRefusals(report: Report, { refusals }: Refusals): Report {
+  return { ...report, warnings: [...refusals, ...(report.warnings ?? [])] }
 }

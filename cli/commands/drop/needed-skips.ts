@@ -5,7 +5,7 @@ import { outboxCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
-import { aggregateOf, type Letter } from '../shared/consumers/letter.js'
+import { aggregateOf, type Letter, type ListedEvent } from '../shared/consumers/letter.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
@@ -29,14 +29,16 @@ const CONCURRENT_AGGREGATES = 10
 /** It never throws. @param stillDead the letters that are left, which may include another copy of a dropped event */
 export async function neededSkips(
   { clients, consumer: { name, inbox, hasHold } }: DeadLetters,
-  dropped: readonly Letter[],
+  dropped: readonly ListedEvent[],
   stillDead: readonly Letter[],
 ): Promise<NeededSkip[]> {
   if (hasHold !== true || inbox === undefined) return []
   const store = new InboxStore(clients.documents, name, inbox)
   const canCome = new Set(stillDead.map(({ shown }) => shown.eventId))
   const gone = dropped.filter(({ shown, position }) => position !== undefined && !canCome.has(shown.eventId))
-  const skipsOf = async ([aggregate, letters]: [string | undefined, Letter[]]): Promise<NeededSkip[]> => {
+  const skipsOf = async ([aggregate, letters]: [string | undefined, ListedEvent[]]): Promise<
+    NeededSkip[]
+  > => {
     const { aggregateType, aggregateId } = letters[0]?.shown ?? {}
     if (aggregate === undefined || !aggregateType || !aggregateId) return []
     const from = await store.position({ aggregateType, aggregateId }).catch(() => undefined)

@@ -4,7 +4,7 @@ import type { Consumer } from '../deployment/consumer.js'
 import { livesOf } from '../events/places.js'
 import { meantIds } from '../rows/event-ids.js'
 import { isOneOf } from '../rows/select-rows.js'
-import { aggregateOf, asEvent, type Letter } from './letter.js'
+import { aggregateOf, asEvent, type Letter, type ListedEvent } from './letter.js'
 
 /** The letters that pass the filters. If there are IDs, they must also have one of those as event or message ID. */
 export function matching(
@@ -28,7 +28,7 @@ export function matching(
 }
 
 /** The IDs that none of the letters has. */
-export function missingIds(letters: readonly Letter[], typedIds: readonly string[]): string[] {
+export function missingIds(letters: readonly ListedEvent[], typedIds: readonly string[]): string[] {
   const known = knownIds(letters)
   return idsAmong(letters, typedIds).filter((id) => !known.has(id))
 }
@@ -41,12 +41,12 @@ export function unseenMatches(
   return typedIds.length > 0 && missingIds(letters, typedIds).length === 0 ? 0 : unseen
 }
 
-function idsAmong(letters: readonly Letter[], typedIds: readonly string[]): string[] {
+function idsAmong(letters: readonly ListedEvent[], typedIds: readonly string[]): string[] {
   const known = knownIds(letters)
   return meantIds(typedIds, (id) => known.has(id))
 }
 
-function knownIds(letters: readonly Letter[]): Set<string | null> {
+function knownIds(letters: readonly ListedEvent[]): Set<string | null> {
   return new Set(letters.flatMap(({ shown }) => [shown.eventId, shown.messageId]))
 }
 

@@ -44,6 +44,14 @@ export interface Letter {
   readonly twinKeys?: readonly string[]
 }
 
+/** A published event that never reached the consumer. `drop` lists it like a dead letter, but it has no message. */
+export interface LostEvent {
+  readonly shown: Omit<ShownLetter, 'messageId'> & { readonly messageId: null; readonly eventId: string }
+  readonly position?: Position
+}
+
+export type ListedEvent = Letter | LostEvent
+
 /** @param key the object's key, for a letter from the bucket */
 export function letterOf(kept: KeptLetter, key?: string): Letter {
   const { messageId, sentAt, body, groupId, sequenceNumber, attributes, sourceQueueArn } = kept
@@ -90,12 +98,12 @@ function aggregateIn(
 }
 
 /** The ID by which a user names the letter. A message that is not an event has only its message ID. */
-export function letterId({ eventId, messageId }: ShownLetter): string {
-  return eventId ?? messageId
+export function letterId({ eventId, messageId }: ListedEvent['shown']): string {
+  return messageId === null ? eventId : (eventId ?? messageId)
 }
 
 /** The letter's aggregate as `Type/id`. Undefined if the message is not an event. */
-export function aggregateOf({ shown: { aggregateType, aggregateId } }: Letter): string | undefined {
+export function aggregateOf({ shown: { aggregateType, aggregateId } }: ListedEvent): string | undefined {
   return aggregateType === null ? undefined : `${aggregateType}/${aggregateId}`
 }
 
@@ -106,7 +114,7 @@ export function asEvent(letter: Letter): Timed & { readonly letter: Letter } {
 }
 
 /** Formats letters as a text table. */
-export function letterLines(letters: readonly Letter[], now: number): string[] {
+export function letterLines(letters: readonly ListedEvent[], now: number): string[] {
   const age = (time: string | null): string => {
     const at = Date.parse(time ?? '')
     return Number.isNaN(at) ? '-' : ageText(Math.max(0, Math.round((now - at) / 1_000)))

@@ -6,7 +6,7 @@ import type { OperateOptions } from '../../options.js'
 import { plural, printable } from '../../text.js'
 import { missingIds } from './choose-letters.js'
 import type { Survey } from './dead-letters.js'
-import { type Letter, letterId, letterLines } from './letter.js'
+import { type Letter, type LostEvent, letterId, letterLines } from './letter.js'
 import type { Removal } from './remove-letters.js'
 import { vagueReasonWarnings } from './vague-reasons.js'
 
@@ -18,6 +18,8 @@ export interface Skipped {
 
 export interface Plan {
   readonly chosen: readonly Letter[]
+  /** Only for `drop`: the named events that never reached the consumer. */
+  readonly lost?: readonly LostEvent[]
   readonly skipped: readonly Skipped[]
   /** Why there may be more dead letters. */
   readonly gaps: readonly string[]
@@ -52,7 +54,7 @@ export function lettersPrinter(
 ): Printer<ChosenLetters, RemovedLetters> {
   return {
     dryRun: (chosen) => report({ verb, options, isDryRun: true }, chosen, { plan: chosen.plan }),
-    preview: (chosen) => (chosen.plan.chosen.length === 0 ? undefined : preview(verb, chosen)),
+    preview: (chosen) => preview(verb, chosen),
     result: (removed, chosen) => report({ verb, options, isDryRun: false }, chosen, removed),
   }
 }
@@ -60,12 +62,18 @@ export function lettersPrinter(
 /** The number of letters shown before asking for confirmation. */
 const SHOWN = 20
 
-function preview(verb: Verb, { consumer, plan }: ChosenLetters): Preview {
-  const { chosen, unseen } = plan
-  const lines = letterLines(chosen.slice(0, SHOWN), systemClock.now())
-  if (chosen.length > SHOWN) lines.push(`and ${chosen.length - SHOWN} more`)
+function preview(verb: Verb, { consumer, plan }: ChosenLetters): Preview | undefined {
+  const { chosen, lost = [], unseen } = plan
+  const all = [...lost, ...chosen]
+  if (all.length === 0) return undefined
+  const lines = letterLines(all.slice(0, SHOWN), systemClock.now())
+  if (all.length > SHOWN) lines.push(`and ${all.length - SHOWN} more`)
   if (unseen > 0) lines.push(`About ${unseen} more cannot be listed yet. Those that match are included.`)
-  const letters = `${plural(chosen.length, 'dead letter')} of ${consumer}`
+  const kinds = [
+    chosen.length > 0 && plural(chosen.length, 'dead letter'),
+    lost.length > 0 && plural(lost.length, 'missing event'),
+  ]
+  const letters = `${kinds.filter(Boolean).join(' and ')} of ${consumer}`
   const question = verb === 'dropped' ? `Drop ${letters} for good` : `Redrive ${letters}`
   return { lines, question: `${question}${andUnseen(plan)}` }
 }
@@ -91,7 +99,9 @@ function report(
   { consumer, ids, survey }: ChosenLetters,
   { plan, removal, outOfOrder }: RemovedLetters,
 ): Report {
-  const done = isDryRun ? plan.chosen : [...(removal?.removed.values() ?? [])]
+  const { lost = [] } = plan
+  const removed = isDryRun ? plan.chosen : [...(removal?.removed.values() ?? [])]
+  const done = [...lost, ...removed]
   const failed = [...(removal?.failures.values() ?? [])].map(({ letter, error, isHalfDone }) => ({
     letter,
     why: `${isHalfDone ? `it was ${verb === 'dropped' ? 'recorded' : 'sent'}, but not deleted: ` : ''}${errorLine(error, options)}`,
@@ -100,7 +110,7 @@ function report(
   const left = plan.chosen.filter(({ shown }) => !tried.has(shown.messageId))
   const stayed = plan.skipped.filter(({ letter }) => !tried.has(letter.shown.messageId))
   // A letter that dies again has a new message ID, but it is the same event.
-  const sent = new Set(verb === 'redriven' && !isDryRun ? done.map(({ bodyHash }) => bodyHash) : [])
+  const sent = new Set(verb === 'redriven' && !isDryRun ? removed.map(({ bodyHash }) => bodyHash) : [])
   const again = stayed.filter(({ letter }) => sent.has(letter.bodyHash))
   const skipped = stayed.filter(({ letter }) => !sent.has(letter.bodyHash))
   const whyLate = (letter: Letter): string | null => {
@@ -109,8 +119,10 @@ function report(
       ? null
       : `out of order: it was sent after the newer event ${letterId(newer.shown)}`
   }
+  const outcome = isDryRun ? 'chosen' : verb
   const events = [
-    ...done.map((letter) => ({ ...letter.shown, outcome: isDryRun ? 'chosen' : verb, why: whyLate(letter) })),
+    ...lost.map(({ shown }) => ({ ...shown, outcome, why: null })),
+    ...removed.map((letter) => ({ ...letter.shown, outcome, why: whyLate(letter) })),
     ...again.map(({ letter, why }) => ({ ...letter.shown, outcome: 'dead', why })),
     ...skipped.map(({ letter, why }) => ({ ...letter.shown, outcome: 'skipped', why })),
     ...failed.map(({ letter, why }) => ({ ...letter.shown, outcome: 'failed', why })),

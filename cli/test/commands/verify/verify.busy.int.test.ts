@@ -2,19 +2,23 @@
 
 import { DisableRuleCommand, EnableRuleCommand } from '@aws-sdk/client-eventbridge'
 import { Duration } from 'aws-cdk-lib'
-import { expect, it } from 'vitest'
+import { jsonResponse } from 'serverless-outbox/local'
+import { expect, it, onTestFinished } from 'vitest'
 import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 
 const SHIPPING: Deployed = { name: 'Shipping', types: ['Placed', 'Refunded'] }
 const AUDIT: Deployed = { name: 'Audit', types: ['*'], effects: 'repeatable' }
+const VIEW: Deployed = { name: 'View', types: ['Placed'], order: 'fromFirst' }
 
-const { cloud, events, assembly, cli, must, verify, publish, effects } = await setUp(
+const { cloud, events, assembly, cli, must, verify, commit, publish, effects } = await setUp(
   { sweeper: { interval: Duration.hours(1) } },
   [SHIPPING, AUDIT],
 )
 
-async function lose(...lost: Parameters<typeof publish>): Promise<void> {
-  const [EventBusName, Name] = cloud.physicalId('Shop/Outbox/Shipping/Rule').split('|')
+const lose = (...lost: Parameters<typeof publish>) => loseFor('Shipping', ...lost)
+
+async function loseFor(consumer: string, ...lost: Parameters<typeof publish>): Promise<void> {
+  const [EventBusName, Name] = cloud.physicalId(`Shop/Outbox/${consumer}/Rule`).split('|')
   await events.send(new DisableRuleCommand({ EventBusName, Name }))
   await publish(...lost)
   await events.send(new EnableRuleCommand({ EventBusName, Name }))
@@ -60,6 +64,97 @@ it('warns before it resends a type that the inbox has never recorded', async () 
   expect(error.match(/WARNING: the inbox has no \w+/g)).toEqual(['WARNING: the inbox has no Refunded'])
 })
 
+it('reads the inbox at half the price, and does not believe a stale answer', async () => {
+  await publish(order('Placed', 'stale', 1))
+  const consistent: unknown[] = []
+  onTestFinished(
+    cloud.intercept(async ({ operation, input }, next) => {
+      if (operation !== 'BatchGetItem') return next()
+      consistent.push(JSON.stringify(input).includes('"ConsistentRead":true'))
+      return consistent.at(-1) ? next() : jsonResponse({ Responses: {} })
+    }),
+  )
+  expect(countsIn(await verify(['--consumer', 'Shipping']))).toEqual({ Shipping: { handled: 1 } })
+  // The row, both kinds of inbox record, and the inbox again.
+  expect(consistent).toEqual([true, false, false, true])
+})
+
+const ON_CALL = { role: 'Shop/OnCall' }
+
+async function readPrintedDrop(...flags: string[]): Promise<string[]> {
+  const { out, error } = await cli(['verify', ...flags], ON_CALL)
+  return /outbox (drop [^`\n]*)/.exec(`${out}\n${error}`)?.[1]?.split(' ') ?? []
+}
+
+it('drops a missing event with the printed command, and only once', async () => {
+  const event = order('Placed', 'by/hand', 1)
+  await lose(event)
+  const drop = await readPrintedDrop()
+  expect(await cli([...drop, '--dry-run'], ON_CALL)).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('1 would be dropped'),
+    error: expect.stringContaining('If a copy is still queued, Shipping will run it'),
+  })
+  expect(await cli(drop, { ...ON_CALL, ask: async () => 'n' })).toMatchObject({ code: 1 })
+  const { code, out } = await cli([...drop, '--yes', '--json'], ON_CALL)
+  const record = { eventId: event.eventId, messageId: null, reason: 'Missing' }
+  expect({ code, ...JSON.parse(out) }).toMatchObject({ code: 0, dropped: 1, missing: [], events: [record] })
+  expect(await cli([...drop, '--yes'], ON_CALL)).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('already dropped'),
+  })
+  expect(JSON.parse((await cli(['drop', '--history', '--json'])).out).drops).toMatchObject([record])
+  expect(await verify(['--resend', '--yes'])).toMatchObject({ code: 0, missing: 0, resent: [] })
+})
+
+it('does not drop an event that is handled while it asks', async () => {
+  await lose(order('Placed', 'late', 1))
+  const ask = async (): Promise<string> => {
+    await verify(['--resend', '--yes'])
+    await cloud.clock.advance('2s')
+    return 'y'
+  }
+  expect(await cli(await readPrintedDrop(), { ...ON_CALL, ask })).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('Shipping has already handled it'),
+  })
+})
+
+it('drops nothing that is not shown to be missing', async () => {
+  const event = order('Placed', 'kept', 1)
+  const expectRefusal = async (consumer: string, aggregate: string, why: string): Promise<void> =>
+    expect(
+      await cli(['drop', event.eventId, '--consumer', consumer, '--aggregate', aggregate, '--yes'], ON_CALL),
+    ).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('0 dropped'),
+      error: expect.stringContaining(why),
+    })
+  await must('pause')
+  await commit(event)
+  await expectRefusal('Shipping', 'Order/kept', 'has not published it')
+  await must('resume')
+  await cloud.clock.advance('5s')
+  await expectRefusal('Shipping', 'Order/other', 'has no row with this ID')
+  await expectRefusal('Audit', 'Order/kept', 'Audit may have handled it')
+})
+
+it('does not take a dead letter that is out of sight for a missing event', async () => {
+  const event = order('Placed', 'hidden', 1, { isBad: true })
+  await publish(event)
+  onTestFinished(
+    cloud.intercept(async ({ operation }, next) =>
+      operation === 'ReceiveMessage' ? jsonResponse({}) : next(),
+    ),
+  )
+  expect(
+    await cli(['drop', event.eventId, '--consumer', 'Shipping', '--aggregate', 'Order/hidden', '--yes']),
+  ).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('There may be more dead letters'),
+  })
+})
+
 it('lists a renamed type although the audit log takes it', async () => {
   await publish(order('Placed', 'c', 1), order('Created', 'd', 1))
   expect((await verify()).unwanted).toMatchObject([{ type: 'Created' }])
@@ -70,13 +165,23 @@ it('names the events of a type that a consumer gained, and replays only those', 
   for (const event of [paid, order('Placed', 'dead', 1, { isBad: true }), order('Paid', 'e', 2)])
     await publish(event)
   await cloud.deploy(
-    assembly([{ ...SHIPPING, types: ['Placed', 'Paid'] }, AUDIT, { name: 'Added', types: ['Paid'] }]),
+    assembly([{ ...SHIPPING, types: ['Placed', 'Paid'] }, AUDIT, VIEW, { name: 'Added', types: ['Paid'] }]),
   )
   await cloud.clock.advance('5s')
   const { code, out } = await cli(['verify'])
   expect(code).toBe(0)
   expect(out).toMatch(new RegExp(`Shipping, 2 Paid events from .*\n.*Order/e  ${paid.eventId}`))
-  expect(out).toMatch(/^Added was added after 2 events\..*\n\n/m)
+  expect(out).toMatch(/^Added was added after 2 events\..*\nView was added .*\n\n/m)
   const replay = /outbox (replay --to Shipping .*)/.exec(out)?.[1]?.split(' ') ?? []
   expect(JSON.parse((await cli([...replay, '--yes', '--json'])).out)).toMatchObject({ sent: 2 })
+})
+
+it('prints the skip that an ordered consumer needs after a missing event is dropped', async () => {
+  await publish(order('Placed', 'gap', 1))
+  await loseFor('View', order('Placed', 'gap', 2))
+  await publish(order('Placed', 'gap', 3))
+  const { error } = await cli([...(await readPrintedDrop('--consumer', 'View')), '--yes'], ON_CALL)
+  await must(...(/now waits .*outbox (skip [^`]*)/.exec(error)?.[1]?.split(' ') ?? []))
+  await cloud.clock.advance('2m')
+  expect(await effects('View', 'gap')).toEqual([1, 3])
 })

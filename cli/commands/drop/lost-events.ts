@@ -1,0 +1,129 @@
+// Finds the named events that were published, but never reached a consumer. They have no dead letter, so their rows
+// describe them. Dropping one only writes the record.
+
+import { metadataIn } from '../../../lib/event/detail.js'
+import { keyAttributes, rowKey } from '../../../lib/store/row.js'
+import { detailOf, EVENT_ATTRIBUTES, rowItem } from '../../replay/row-source.js'
+import type { AggregateName } from '../arguments.js'
+import { CliError, errorLine } from '../errors.js'
+import { eventIdWords, inlineCommand } from '../printed-command.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { getItems } from '../shared/aws/get-items.js'
+import type { DeadLetters } from '../shared/consumers/dead-letters.js'
+import type { LostEvent } from '../shared/consumers/letter.js'
+import { once } from '../shared/deployment/deployment.js'
+import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
+import { positionIn } from '../shared/events/places.js'
+import { findArrival } from '../shared/outcomes/arrival.js'
+import { type InboxRecord, readInbox } from '../shared/outcomes/evidence.js'
+import { describeDrop, type EventFacts, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
+import type { DropOptions } from './options.js'
+
+export interface LostSelection {
+  readonly lost: readonly LostEvent[]
+  /** A sentence for each of the other IDs. */
+  readonly refusals: readonly string[]
+}
+
+export class LostEvents {
+  readonly #source: DeadLetters
+  readonly #outbox: OutboxResources
+  readonly #options: DropOptions
+  /** Read only once, because that takes a scan in a table without a sort key. */
+  readonly #records: () => Promise<Records>
+
+  constructor(source: DeadLetters, outbox: OutboxResources, options: DropOptions) {
+    this.#source = source
+    this.#outbox = outbox
+    this.#options = options
+    this.#records = once(() => readOrScanRecords(source.clients, outbox))
+  }
+
+  /**
+   * Finds nothing without `--aggregate`. An error becomes that event's refusal.
+   *
+   * @param onLost runs right after an event's check
+   */
+  async find(
+    eventIds: readonly string[],
+    onLost?: (event: LostEvent) => Promise<void>,
+  ): Promise<LostSelection> {
+    const { aggregate } = this.#options
+    const [lost, refusals]: [LostEvent[], string[]] = [[], []]
+    if (aggregate === undefined) return { lost, refusals }
+    for (const eventId of eventIds)
+      try {
+        const event = await this.#read(eventId, aggregate)
+        await onLost?.(event)
+        lost.push(event)
+      } catch (error) {
+        refusals.push(`Cannot drop ${eventId}: ${errorLine(error, this.#options)}`)
+      }
+    return { lost, refusals }
+  }
+
+  /** @throws CliError unless the event is lost, the SDK's error */
+  async #read(eventId: string, aggregate: AggregateName): Promise<LostEvent> {
+    const { keys } = this.#outbox
+    const { aggregateType, aggregateId } = aggregate
+    const key = rowKey({ ...aggregate, eventId }, keys)
+    const [row] = await getItems(
+      this.#source.clients,
+      this.#outbox,
+      [keyAttributes(key, keys)],
+      EVENT_ATTRIBUTES,
+    )
+    if (row === undefined)
+      throw new CliError(
+        `${aggregateType}/${aggregateId} has no row with this ID. Check --aggregate, and write a slash in its type as %2F`,
+      )
+    const detail = detailOf(row)
+    const item = rowItem(key, row, '', detail)
+    if (item.kind === 'malformed') throw new CliError(`its row was edited: ${item.reason}`)
+    if (item.kind !== 'event')
+      throw new CliError(
+        `the outbox has not published it: see ${inlineCommand(`show ${eventIdWords(eventId)}`)}`,
+      )
+    const { eventType: type, occurredAt, publishedAt = occurredAt } = item.event
+    const position = positionIn(metadataIn(detail))
+    const event = { eventId, type, aggregateType, aggregateId, occurredAt }
+    await this.#assertLost({
+      ...event,
+      position,
+      detail,
+      status: 'published',
+      publishedAt: Date.parse(publishedAt),
+    })
+    const place = { aggregateVersion: position?.version ?? null, eventIndex: position?.index ?? null }
+    return {
+      shown: {
+        messageId: null,
+        ...event,
+        ...place,
+        diedAt: null,
+        attempts: null,
+        reason: 'Missing',
+        missing: null,
+      },
+      position,
+    }
+  }
+
+  async #assertLost(event: EventFacts): Promise<void> {
+    const { clients, consumer, clock } = this.#source
+    const { name } = consumer
+    const { drops } = await this.#records()
+    const drop = drops.find((one) => one.consumer === name && one.eventId === event.eventId)
+    const [record] = (await readInbox(clients, consumer, [event.eventId], this.#options)) as [InboxRecord]
+    if (record.kind === 'unread') throw new CliError(`cannot read the inbox: ${record.error}`)
+    const now = clock.now()
+    // A held copy does not count, because it outlives a purged message.
+    const arrival = findArrival({ record, drop, isHeld: false, now })
+    if (arrival?.kind === 'handled') throw new CliError(`${name} has already handled it`)
+    if (arrival?.kind === 'running') throw new CliError(`${name} is handling it right now`)
+    if (arrival?.kind === 'dropped')
+      throw new CliError(`it was already dropped ${describeDrop(arrival.drop)}`)
+    if (whyInboxIsInconclusive({ event, consumer, record, now }) !== undefined)
+      throw new CliError(`${name} may have handled it, because no inbox would have a record of it`)
+  }
+}
