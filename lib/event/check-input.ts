@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../errors.js'
-import { DETAIL_TYPE_MAX_CHARACTERS } from '../limits.js'
+import { DETAIL_TYPE_MAX_CHARACTERS, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
 import type { EventDefinitionOptions, EventInput } from './define-event.js'
@@ -15,6 +15,7 @@ const OPTIONS: Readonly<Record<keyof EventDefinitionOptions<StandardSchemaV1>, t
   transforms: true,
   shape: true,
   aggregateIdPath: true,
+  source: true,
 }
 
 /** @throws OutboxError INVALID_EVENT naming the invalid option */
@@ -26,7 +27,7 @@ export function assertDefinition(type: unknown, options: EventDefinitionOptions<
     throw expected('options', 'be an object with `version`, `aggregateType` and `schema`', options, type)
   for (const name of Object.keys(options))
     if (!Object.hasOwn(OPTIONS, name))
-      throw expected(name, `be one of the options ${Object.keys(OPTIONS).join(', ')}`, name, type)
+      throw expected(name, `be one of the options ${suggestOptions(name).join(', ')}`, name, type)
   const { version, aggregateType, schema, upcast, denyFields, transforms } = options
   if (!Number.isSafeInteger(version) || version < 1)
     throw expected('version', 'be a whole number from 1', version, type)
@@ -42,6 +43,32 @@ export function assertDefinition(type: unknown, options: EventDefinitionOptions<
   if (transforms !== undefined && transforms !== 'writer' && transforms !== 'consumer')
     throw expected('transforms', "be `'writer'` or `'consumer'`", transforms, type)
   assertShapeOptions(type, options)
+  assertSource(type, options)
+}
+
+/** Most apps need no `source`, so it is only suggested for a name that looks like it. */
+function suggestOptions(unknownName: string): string[] {
+  return Object.keys(OPTIONS).filter((name) => name !== 'source' || /^s|source/i.test(unknownName))
+}
+
+function assertSource(
+  type: string,
+  { source, aggregateIdPath }: EventDefinitionOptions<StandardSchemaV1>,
+): void {
+  if (source === undefined) return
+  if (Array.isArray(source))
+    throw expected('source', "be one string (list several in the consumer's prop `sources`)", source, type)
+  if (typeof source !== 'string' || source.length === 0 || source.length > SOURCE_MAX_CHARACTERS)
+    throw expected('source', `be a string of 1 to ${SOURCE_MAX_CHARACTERS} characters`, source, type)
+  assertWellFormed('source', source, type)
+  if (RESERVED_SOURCE.test(source) && aggregateIdPath === undefined)
+    throw expected(
+      'source',
+      'not begin with `aws.`, which EventBridge reserves for AWS',
+      undefined,
+      type,
+      `${describe(source)}. To consume an event of AWS or a partner, also set \`aggregateIdPath\``,
+    )
 }
 
 function assertShapeOptions(type: string, options: EventDefinitionOptions<StandardSchemaV1>): void {

@@ -31,6 +31,7 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
     transforms,
     shape,
     aggregateIdPath,
+    source,
     denyFields = [],
   } = options
   return {
@@ -42,6 +43,7 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
     ...(transforms === undefined ? {} : { transforms }),
     ...(shape === undefined ? {} : { shape }),
     ...(aggregateIdPath === undefined ? {} : { aggregateIdPath }),
+    ...(source === undefined ? {} : { source }),
     create(input) {
       if (transforms === 'consumer') throw onlyForConsumers(type)
       assertEventInput(type, input)
@@ -72,7 +74,7 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
       // The path is for events without metadata, which count as version 1.
       if (shape !== undefined && version === 1 && aggregateIdPath !== undefined)
         warnOfMissingAggregateId(type, dataText, aggregateIdPath)
-      return markValidated({ eventId, ...fields, dataText }, { hashes, shape })
+      return markValidated({ eventId, ...fields, dataText }, { hashes, shape, source })
     },
   }
 }
@@ -135,6 +137,8 @@ export interface EventDefinition<
   readonly shape?: 'flat' | 'bare'
   /** Where the data has the aggregate's ID. With it, consumers also accept events without the outbox's metadata. */
   readonly aggregateIdPath?: string
+  /** EventBridge's `source` of these events. Without it, they have the outbox's. */
+  readonly source?: string
   /**
    * Creates an event. It validates `data`, assigns the ID and time, and serialises the data. The event is only
    * published if you add it to a transaction that commits.
@@ -192,6 +196,13 @@ export interface EventDefinitionOptions<Schema extends StandardSchemaV1> {
    * @default - consumers reject events without metadata
    */
   readonly aggregateIdPath?: string
+  /**
+   * EventBridge's `source` of these events: 1 to 256 characters. Writers publish under it, and consumers subscribe to it.
+   * If your outbox publishes the event, list the source in the construct's `additionalSources`. A source that starts
+   * with `aws.` can only be consumed, and needs `aggregateIdPath`.
+   * @default - the outbox's `source`
+   */
+  readonly source?: string
 }
 
 interface CommonInput<Data> {
@@ -291,5 +302,13 @@ export type ConsumedDefinition<
   Schema extends StandardSchemaV1 = StandardSchemaV1,
 > = Pick<
   EventDefinition<Type, Schema>,
-  'type' | 'version' | 'aggregateType' | 'schema' | 'upcast' | 'transforms' | 'shape' | 'aggregateIdPath'
+  | 'type'
+  | 'version'
+  | 'aggregateType'
+  | 'schema'
+  | 'upcast'
+  | 'transforms'
+  | 'shape'
+  | 'aggregateIdPath'
+  | 'source'
 >

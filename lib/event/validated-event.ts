@@ -15,6 +15,8 @@ export interface Findings {
   readonly oversizedBytes?: number
   /** The definition's `shape`. */
   readonly shape?: EventDefinition['shape']
+  /** The definition's `source`. */
+  readonly source?: string
 }
 
 /** Marks an event as one that its definition has validated. */

@@ -6,7 +6,7 @@ import type { EventPosition } from '../event/detail.js'
 import { type CurrentRequest, withRequestContext } from '../event/request-context.js'
 import { wellFormedTraceparent } from '../event/trace.js'
 import { eventWith, findingsOf, isValidatedEvent } from '../event/validated-event.js'
-import { ITEM_MAX_BYTES } from '../limits.js'
+import { ITEM_MAX_BYTES, RESERVED_SOURCE } from '../limits.js'
 import { newRow, type RowOrigin } from '../store/row.js'
 import { groupBy } from '../util/collections.js'
 import { warnOnce } from '../util/warn-once.js'
@@ -25,7 +25,7 @@ export interface OutboxRowsOptions extends Omit<RowOrigin, 'correlationId' | 'co
  *
  * @throws OutboxError DUPLICATE_EVENT when an event is given twice
  * @throws OutboxError EVENT_TOO_LARGE when `create` stopped counting an event's bytes
- * @throws OutboxError INVALID_EVENT for a value that does not come from a definition's `create`
+ * @throws OutboxError INVALID_EVENT for a value that does not come from a definition's `create`, or has a source of AWS
  */
 export async function outboxRows(
   events: readonly OutboxEvent[],
@@ -35,6 +35,7 @@ export async function outboxRows(
   for (const [index, event] of events.entries()) {
     assertValidatedEvent(event, index)
     assertNotOversized(event)
+    assertPublishableSource(event, index)
     if (seen.has(event.eventId))
       throw new OutboxError(
         'DUPLICATE_EVENT',
@@ -59,7 +60,8 @@ export async function outboxRows(
     const correlationId = event.correlationId ?? chain ?? event.eventId
     const contextSignature =
       event.context === undefined ? undefined : await signature(contextSigner, event, event.context)
-    rows.push(newRow(event, position, { ...origin, correlationId, contextSignature }))
+    const { source = origin.source } = findingsOf(event)
+    rows.push(newRow(event, position, { ...origin, source, correlationId, contextSignature }))
   }
   return rows
 }
@@ -100,6 +102,18 @@ function assertNotOversized(event: OutboxEvent): void {
     'EVENT_TOO_LARGE',
     `The event \`${eventType}\` has at least ${actual} bytes of data; a DynamoDB item holds at most ${ITEM_MAX_BYTES}. Store the payload elsewhere (S3) and publish a reference`,
     { path: 'data', eventId, eventType, actual, maximum: ITEM_MAX_BYTES },
+  )
+}
+
+/** `create` accepts a source of AWS, so that a consumer's test can make such an event. */
+function assertPublishableSource(event: OutboxEvent, index: number): void {
+  const { source } = findingsOf(event)
+  if (source === undefined || !RESERVED_SOURCE.test(source)) return
+  const { eventId, eventType } = event
+  throw new OutboxError(
+    'INVALID_EVENT',
+    `The event \`${eventType}\` has the source \`${source}\`, which only AWS can publish under. Define an event with a source of your own`,
+    { path: `events[${index}].source`, eventId, eventType },
   )
 }
 

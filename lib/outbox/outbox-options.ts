@@ -31,6 +31,7 @@ export interface OutboxOptions {
   readonly tableName: string
   /**
    * The `source` that EventBridge rules match. It has 1 to 256 characters and must not start with `aws.`.
+   * An event whose definition has a `source` is published under that one instead.
    * https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutEventsRequestEntry.html
    */
   readonly source: string

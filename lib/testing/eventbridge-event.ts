@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { expected } from '../event/check-input.js'
 import type { OutboxEvent } from '../event/define-event.js'
 import { detailText } from '../event/detail.js'
+import { findingsOf } from '../event/validated-event.js'
 import { REPLAY_MARK } from '../store/layout.js'
 
 /** The details of a delivery that a consumer can see. */
@@ -17,7 +18,7 @@ export interface DeliveredAs {
   readonly versionIndex?: number
   /** An ID shared by a whole chain of events. @default - the event's correlation ID, or else its ID */
   readonly correlationId?: string
-  /** EventBridge's `source`. @default 'test' */
+  /** EventBridge's `source`. @default - the definition's `source`, or else 'test' */
   readonly source?: string
   /** Marks the event as a replay. @default false */
   readonly isReplay?: boolean
@@ -31,7 +32,7 @@ export interface EventBridgeEvent {
   readonly id: string
   /** The type of the event. */
   readonly 'detail-type': string
-  /** The `source` of the outbox. */
+  /** The `source` that the event was published under. */
   readonly source: string
   /** The AWS account of the bus: `111122223333`. */
   readonly account: string
@@ -56,7 +57,8 @@ export interface EventBridgeEvent {
 export function eventBridgeEvent(event: OutboxEvent, as: DeliveredAs = {}): EventBridgeEvent {
   if (typeof event?.dataText !== 'string')
     throw expected('event', 'be what `create` of a definition returns', event)
-  const { eventIndex = 0, eventCount = 1, versionIndex, source = 'test', isReplay = false } = as
+  const { eventIndex = 0, eventCount = 1, versionIndex, isReplay = false } = as
+  const source = as.source ?? findingsOf(event).source ?? 'test'
   const correlationId = as.correlationId ?? event.correlationId ?? event.eventId
   return {
     version: '0',

@@ -184,7 +184,7 @@ function record(
     async deliver(...events) {
       for (const event of events) {
         const errors: unknown[] = []
-        await reportingTo(errors)(sqsEvent([isMessageBody(event) ? event : eventBridgeEvent(event)]))
+        await reportingTo(errors)(sqsEvent([toMessageBody(event)]))
         if (errors.length > 0) throw errors[0]
       }
     },
@@ -206,6 +206,18 @@ class RecorderReport extends ConsumerReport {
 
   override lateWrite(error: OutboxError): void {
     logLateWrite(error)
+  }
+}
+
+/** A recorded event gets an envelope, because that is where a consumer reads the source. */
+function toMessageBody(event: OutboxEvent | RecordedEvent | EventBridgeEvent): object {
+  if (!isMessageBody(event)) return eventBridgeEvent(event)
+  if ('detail' in event || event.source === undefined) return event
+  const { source, eventType, metadata, data } = event
+  return {
+    source,
+    'detail-type': eventType,
+    detail: { metadata, data, secondRun: Reflect.get(event, 'secondRun') },
   }
 }
 

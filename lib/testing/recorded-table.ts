@@ -33,6 +33,8 @@ export interface RecordedEvent {
   readonly data: unknown
   /** The full `metadata`: IDs, version, position in the transaction, correlation, causation and context. */
   readonly metadata: Readonly<Record<string, unknown>>
+  /** The source that the event is published under. It is not enumerable, so `toEqual` ignores it. */
+  readonly source?: string
 }
 
 /**
@@ -221,12 +223,9 @@ function partsOf(row: Readonly<Record<string, string>>, keys: KeyNames): DetailP
 function eventOf(row: Readonly<Record<string, string>>, keys: KeyNames): RecordedEvent {
   const { metadata, data, secondRun } = partsOf(row, keys)
   const { eventType, aggregateType, aggregateId } = metadata
-  // Not enumerable, so that tests which compare an event don't see the hashes. `sqsEvent` sends them.
-  return Object.defineProperty(
+  // Not enumerable, so that tests which compare a whole event need not name them. `deliver` sends them.
+  return Object.defineProperties(
     { eventType, aggregateType, aggregateId, data, metadata: { ...metadata } },
-    'secondRun',
-    {
-      value: secondRun,
-    },
+    { secondRun: { value: secondRun }, source: { value: row[ATTRIBUTE.source] } },
   )
 }

@@ -30,6 +30,8 @@ export interface Delivery {
    * example after crashes.
    */
   readonly isLastTry?: boolean
+  /** EventBridge's `source` of the event. It is undefined if only `$.detail` arrives, as with `fifo` on a classic bus. */
+  readonly source?: string
   /** The context that Lambda passed to the function. It is undefined if a test passed none. */
   readonly lambdaContext: LambdaContext | undefined
 }
@@ -43,7 +45,8 @@ function deliveries(): WeakMap<object, Delivery> {
 }
 
 /**
- * Returns the abort signal, the attempt number, `isLastTry` and Lambda's context for the event that a handler is working on.
+ * Returns the abort signal, the attempt number, `isLastTry`, the source and Lambda's context for the event that a
+ * handler is working on.
  *
  *     OrderPaid: (event) => fetch(url, { signal: deliveryOf(event).signal })
  *

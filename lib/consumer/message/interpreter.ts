@@ -23,6 +23,7 @@ export type Task =
   | {
       readonly kind: 'handle'
       readonly metadata: Metadata
+      readonly source?: string
       readonly event: ConsumedEvent
       /** Builds the event again as it was published, whatever a handler has done to `event`. */
       readonly rebuildEvent: () => ConsumedEvent
@@ -58,7 +59,7 @@ export class Interpreter {
    * @throws OutboxError UNKNOWN_EVENT, UNSUPPORTED_VERSION
    */
   async interpret(message: Message): Promise<Task> {
-    const { metadata, isReplay } = message
+    const { metadata, isReplay, source } = message
     const { onReplay, onUnknown, contextSigner, onGuessedTransform } = this.#options
     if (isReplay && onReplay === 'ignore') return { kind: 'ignore', metadata, reason: 'replay' }
     // Verify before the inbox records anything, so that a forged event never counts as handled.
@@ -74,6 +75,7 @@ export class Interpreter {
       return {
         kind: 'handle',
         metadata,
+        source,
         event: eventOf(message, message.data),
         rebuildEvent,
         handler: onUnknown,
@@ -92,6 +94,7 @@ export class Interpreter {
     return {
       kind: 'handle',
       metadata,
+      source,
       event: eventOf(message, data),
       rebuildEvent,
       handler,

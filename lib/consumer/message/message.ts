@@ -15,6 +15,8 @@ export interface Message {
   /** What the writer's schema changes in the data if it runs again. */
   readonly secondRun?: FieldHashes
   readonly isReplay: boolean
+  /** EventBridge's `source`. A message without an envelope has none. */
+  readonly source?: string
 }
 
 /** The `detail.metadata` that every event has. */
@@ -134,6 +136,7 @@ export function readMessage(
     data: detail['data'],
     ...(isTexts(detail['secondRun']) ? { secondRun: detail['secondRun'] as FieldHashes } : {}),
     isReplay: isEnvelope && isMarkedAsReplay(outer),
+    source: isEnvelope ? readSource(outer) : undefined,
   }
 }
 
@@ -175,7 +178,12 @@ function readWithoutMetadata(envelope: Members, definition: ConsumedDefinition):
     }),
     data,
     isReplay: isMarkedAsReplay(envelope),
+    source: readSource(envelope),
   }
+}
+
+function readSource({ source }: Members): string | undefined {
+  return typeof source === 'string' ? source : undefined
 }
 
 /** The metadata of an event that has none: it is version 1, unordered, and the only one of its transaction. */

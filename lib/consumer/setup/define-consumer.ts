@@ -66,7 +66,7 @@ export interface ConsumerDefinitionOptions<
    * @default - events are handled as they arrive, and have no `order`
    */
   readonly order?: Order
-  /** Also receives every other event of the outbox, in the handler `'*'`. @default - only `events` */
+  /** Also receives every other event of the consumer's sources, in the handler `'*'`. @default - only `events` */
   readonly allEvents?: AllEvents
   /** Also receives every other event of this aggregate type, in the handler `'*'`. @default - only `events` */
   readonly allEventsOf?: AllEventsOf
@@ -177,6 +177,11 @@ function assertSelection({ events = [], allEvents, allEventsOf }: ConsumerDefini
       )
     if (event.type === OTHER_TYPES)
       throw invalidOption(path, "have another type than '*', which names the handler for all other types")
+    if (events.slice(0, index).some(({ type, source }) => type === event.type && source !== event.source))
+      throw invalidOption(
+        path,
+        `be the only definition of \`${event.type}\`, because a type has one handler: keep one, and list both sources in the \`sources\` of \`addConsumer\`. If their data differs, define two consumers`,
+      )
     if (events.findIndex(({ type }) => type === event.type) < index)
       throw invalidOption(path, `be the only definition of \`${event.type}\`: list the newest version`)
     if (allEventsOf !== undefined && event.aggregateType !== allEventsOf)
