@@ -48,8 +48,17 @@ export class ContractsError extends Error {
 /** The parts of an event definition that go into its contract. */
 export type DescribedEvent = Pick<
   EventDefinition,
-  'type' | 'version' | 'aggregateType' | 'schema' | 'transforms' | 'shape' | 'upcast'
+  'type' | 'version' | 'aggregateType' | 'schema' | 'transforms' | 'shape' | 'upcast' | 'source'
 >
+
+/** A contract names its source in `$comment`, because strict validators refuse an unknown keyword. */
+export const SOURCE_COMMENT = 'EventBridge source: '
+
+/** Returns undefined if the event's definition names no source. */
+export function readContractSource({ $comment }: JsonSchema): string | undefined {
+  const hasSource = typeof $comment === 'string' && $comment.startsWith(SOURCE_COMMENT)
+  return hasSource ? $comment.slice(SOURCE_COMMENT.length) : undefined
+}
 
 /** The names of the files of one version of an event. */
 interface ContractFiles {

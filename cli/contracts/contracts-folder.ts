@@ -4,7 +4,13 @@ import { decodeText, EncodingError } from '../../lib/util/decode-text.js'
 import { isPlainObject, parseJson } from '../../lib/util/json.js'
 import { type Change, compatible, incompatible } from './compare/rule.js'
 import { compareSchemas } from './compare/schemas.js'
-import { type Contract, ContractsError, contractFiles, contractNames } from './contract.js'
+import {
+  type Contract,
+  ContractsError,
+  contractFiles,
+  contractNames,
+  readContractSource,
+} from './contract.js'
 import { type ContractWarning, rejectedData, rejectedVersion } from './earlier-events.js'
 import type { JsonSchema } from './schema.js'
 import { typeDeclarations } from './type-declarations.js'
@@ -122,8 +128,20 @@ function judge(contract: Contract, text: string, published: Published): Judgemen
 function changesOf(before: unknown, schema: Contract['schema']): readonly Change[] {
   if (before instanceof EncodingError) return [incompatible('', 'the published file cannot be read')]
   if (!isPlainObject(before)) return [incompatible('', 'the published file is not a JSON Schema: restore it')]
-  const changes = compareSchemas(before, schema)
+  const changes = [
+    ...compareSources(readContractSource(before), readContractSource(schema)),
+    ...compareSchemas(before, schema),
+  ]
   return changes.length > 0 ? changes : [compatible('', 'only descriptions or formatting changed')]
+}
+
+/** Rules match the source. A contract without one has the outbox's, which only the stack knows. */
+function compareSources(before: string | undefined, now: string | undefined): readonly Change[] {
+  if (before === now) return []
+  const name = (source?: string): string => (source === undefined ? "the outbox's" : JSON.stringify(source))
+  return before === undefined
+    ? [compatible('', `source named: ${name(now)}; check that the event was already published under it`)]
+    : [incompatible('', `source changed from ${name(before)} to ${name(now)}`)]
 }
 
 const SCHEMA_FILE = /^(.+)\.v([1-9]\d*)\.schema\.json$/

@@ -10,6 +10,7 @@ import {
   contractFiles,
   contractNames,
   type DescribedEvent,
+  readContractSource,
 } from './contract.js'
 import { acceptedSchema } from './data-schema.js'
 import { detailSchema } from './detail-schema.js'
@@ -30,6 +31,10 @@ export function contractsOf(definitions: readonly DescribedEvent[]): readonly Co
     const other = contracts.find((contract) => contract.type === type && contract.version === version)
     if (other === undefined)
       contracts.push({ type, version, names, schema, accepted, hasUpcast: upcast !== undefined })
+    else if (readContractSource(other.schema) !== definition.source)
+      throw new ContractsError(
+        `Expected one definition of event \`${type}\` v${version}, got two with different sources: export one from another module, and use a separate --out`,
+      )
     else if (!isDeepStrictEqual(other.schema, schema))
       throw new ContractsError(
         `Expected one definition of event \`${type}\` v${version}, got two with different schemas: raise the \`version\` of the newer one`,

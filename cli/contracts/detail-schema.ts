@@ -1,6 +1,6 @@
 import { FLAT_FIELD } from '../../lib/event/detail.js'
 import { isPlainObject } from '../../lib/util/json.js'
-import type { DescribedEvent } from './contract.js'
+import { type DescribedEvent, SOURCE_COMMENT } from './contract.js'
 import { dataSchema } from './data-schema.js'
 import type { JsonSchema } from './schema.js'
 
@@ -22,6 +22,7 @@ export function detailSchema(
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     $id: id,
     title: definition.type,
+    ...(definition.source === undefined ? {} : { $comment: SOURCE_COMMENT + definition.source }),
     description: `\`detail\` of the EventBridge event ${definition.type}, version ${definition.version}.`,
     type: 'object',
     ...(Object.keys(shared).length === 0 ? {} : moved({ $defs: shared }, dataAt)),
