@@ -13,6 +13,7 @@ export const ENVIRONMENT = {
   sortKey: 'OUTBOX_SORT_KEY',
   ttlAttribute: 'OUTBOX_TTL_ATTRIBUTE',
   source: 'OUTBOX_SOURCE',
+  additionalSources: 'OUTBOX_ADDITIONAL_SOURCES',
   maxEventBytes: 'OUTBOX_MAX_EVENT_BYTES',
   eventBusArn: 'OUTBOX_EVENT_BUS_ARN',
   deadLetterQueueUrl: 'OUTBOX_DEAD_LETTER_QUEUE_URL',
@@ -253,6 +254,17 @@ export function parseKeeperEnvironment(environment: Environment): KeeperEnvironm
     ruleArn: environment[ENVIRONMENT.keeperRuleArn],
     subscriberArn: environment[ENVIRONMENT.keeperSubscriberArn],
   }
+}
+
+/**
+ * Reads the outbox's sources from the sweeper's variables. The default source comes first. The list is empty if the
+ * deployment names no source.
+ *
+ * @throws OutboxError INVALID_CONFIGURATION naming the variable that is malformed
+ */
+export function parseSources(environment: Environment): readonly string[] {
+  const source = environment[ENVIRONMENT.source]
+  return source === undefined ? [] : [source, ...texts(environment, ENVIRONMENT.additionalSources)]
 }
 
 function keyNames(environment: Environment): KeyNames {

@@ -155,6 +155,7 @@ function validateDays(path: string, retention: Duration | undefined): string[] {
 interface ArchivedBus {
   readonly eventBus: IEventBus
   readonly source: string
+  readonly sources: readonly string[]
   readonly encryptionKey?: IKey
 }
 
@@ -162,13 +163,13 @@ interface ArchivedBus {
 export function eventArchive(
   scope: Construct,
   { retention }: EventArchiveProps,
-  { eventBus, source, encryptionKey }: ArchivedBus,
+  { eventBus, source, sources, encryptionKey }: ArchivedBus,
 ): Archive {
   const archive = new Archive(scope, 'EventArchive', {
     sourceEventBus: eventBus,
     description: `Events of the outbox with the source ${source}`,
     // EventBridge adds the clause that excludes its own replays.
-    eventPattern: { source: [source], ...noOutboxReplay() },
+    eventPattern: { source: [...sources], ...noOutboxReplay() },
     retention,
   })
   if (encryptionKey !== undefined) encrypt(archive, eventBus, encryptionKey)

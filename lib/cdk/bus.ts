@@ -6,13 +6,12 @@ import { type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
 import { PART } from '../deployed-names.js'
 import { MIGRATION_BUS_VARIABLE } from '../environment.js'
-import { RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { REPLAY_MARK } from '../store/layout.js'
 import type { BusMigration, CustomEventBusAttributes } from './custom-bus.js'
 import { allowDescribeKey } from './encryption-key.js'
 import { encryptedQueue, NO_DEAD_LETTERS, QUEUE_RETENTION } from './queue.js'
 import { finalProperty } from './synth/final-values.js'
-import { validateEnvironment, validationError, type Warning } from './synth/validation.js'
+import { validateEnvironment, type Warning } from './synth/validation.js'
 
 /** An outbox has a classic bus or a custom bus. During a migration it has both. */
 export interface Buses {
@@ -101,21 +100,9 @@ export function validateClassicBus(eventBus: IEventBus | undefined): string[] {
     : []
 }
 
-export function validateSource(source: string): string[] {
-  if (Token.isUnresolved(source)) return []
-  if (source.length < 1 || source.length > SOURCE_MAX_CHARACTERS)
-    return [validationError('source', `have 1 to ${SOURCE_MAX_CHARACTERS} characters`, source)]
-  if (/\p{Surrogate}/u.test(source))
-    return [
-      'Expected `source` to be valid Unicode, got half of a surrogate pair. Check where the text was cut.',
-    ]
-  return RESERVED_SOURCE.test(source)
-    ? [validationError('source', 'not begin with `aws.`, which EventBridge reserves for AWS', source)]
-    : []
-}
-
 export interface Publisher extends IConstruct, Buses {
   readonly source: string
+  readonly sources: readonly string[]
 }
 
 /** PutEvents reaches buses of its own Region only. https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-cross-region.html */

@@ -23,7 +23,9 @@ export interface GrantingConsumer extends Construct, OperatedConsumer, ConsumerG
 
 /** Where a consumer's events come from. */
 interface Origin {
-  readonly source: string
+  /** The outbox that the consumer was given, if any. */
+  readonly outbox?: object
+  readonly sources: readonly string[]
   readonly eventBus?: IEventBus
   readonly customEventBus?: CustomEventBusAttributes
 }
@@ -35,17 +37,25 @@ export function noteConsumer(consumer: GrantingConsumer, origin: Origin): void {
   consumers.set(consumer, { consumer, origin })
 }
 
-/** A consumer may know only the bus and the source, so it is found by those, as the commands do. */
+/**
+ * A consumer may know only the bus and a source, so it is found by those, as the commands do. A consumer that was added
+ * to the outbox counts even if all its sources are other services'.
+ */
 export function consumersOf(outbox: OperatedOutbox): GrantingConsumer[] {
   const [classic, custom] = [classicBus(outbox), outbox.customEventBus?.eventBusArn]
-  const listens = ({ source, eventBus, customEventBus }: Origin): boolean =>
-    source === outbox.source &&
+  const listens = ({ sources, eventBus, customEventBus }: Origin): boolean =>
+    sources.some((source) => outbox.sources.includes(source)) &&
     ((custom !== undefined && customEventBus?.eventBusArn === custom) ||
       (classic !== undefined && eventBus !== undefined && namesBus(eventBus, classic)))
   return outbox.node.root.node
     .findAll()
     .flatMap((construct) => consumers.get(construct) ?? [])
-    .flatMap(({ consumer, origin }) => (listens(origin) ? consumer : []))
+    .flatMap(({ consumer, origin }) => (origin.outbox === outbox || listens(origin) ? consumer : []))
+}
+
+/** False for a consumer that gets only other services' events, for which this outbox has no rows. */
+export function receivesFrom(consumer: IConstruct, outbox: OperatedOutbox): boolean {
+  return outbox.sources.some((source) => consumers.get(consumer)?.origin.sources.includes(source))
 }
 
 /** Whether a role of the outbox's account can get a policy from the consumer's stack. */

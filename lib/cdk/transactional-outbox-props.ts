@@ -7,7 +7,7 @@ import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE, type KeyNames } from '../environment.js'
 import { CUSTOM_BUS_MAX_EVENT_BYTES, DEFAULT_MAX_EVENT_BYTES, PUT_EVENTS_MAX_BYTES } from '../limits.js'
 import type { EventArchiveProps } from './archive.js'
-import { publishesToCustomBus, validateSource } from './bus.js'
+import { publishesToCustomBus } from './bus.js'
 import {
   type BusMigration,
   CUSTOM_BUS,
@@ -40,6 +40,7 @@ import {
   validateRelay,
   withFinalRetryAttempts,
 } from './relay.js'
+import { validatePublishedSources } from './sources.js'
 import {
   finalSweeperProps,
   SWEEPER_PROP_TYPES,
@@ -122,11 +123,18 @@ export interface TransactionalOutboxProps extends NetworkProps {
    */
   readonly migration?: BusMigration
   /**
-   * The `source` of every event, which rules match. It has 1 to 256 characters and must not start with `aws.`. Set it
+   * The `source` of your events, which rules match. It has 1 to 256 characters and must not start with `aws.`. Set it
    * to your service's name, because the default changes if you move the construct.
    * @default - the outbox's name, made of stack name and construct path
    */
   readonly source?: string
+  /**
+   * Other sources that this outbox publishes under, because event definitions name them. The bus's guard,
+   * `eventArchive`, the operators' grants and the commands then cover them too. On a guarded bus, nobody else can send
+   * under a listed source, so never list one that you only consume.
+   * @default - none
+   */
+  readonly additionalSources?: readonly string[]
   /**
    * How long a published event stays in the table, at least 24 hours plus `relay.maxRecordAge`. Then the sweeper moves
    * it to the `archive`. Without an archive, DynamoDB deletes it within days.
@@ -217,6 +225,7 @@ export const OUTBOX_PROP_TYPES: PropTypes = {
   encryptionKey: CONSTRUCT,
   vpc: CONSTRUCT,
   archive: FLAG_OR_CONSTRUCT,
+  additionalSources: ARRAY,
   metricsByEventType: ARRAY,
   securityGroups: ARRAY,
   retention: DURATION,
@@ -234,6 +243,8 @@ export interface OutboxSettings {
   readonly keys: KeyNames
   readonly ttlAttribute: string
   readonly source: string
+  /** Without repeats, and without `source`. */
+  readonly additionalSources: readonly string[]
   readonly retention: Duration
   readonly hasArchive: boolean
   readonly hasCustomBus: boolean
@@ -253,11 +264,13 @@ export interface OutboxSettings {
 export function outboxSettings(name: string, props: TransactionalOutboxProps): OutboxSettings {
   const relay = relaySettings(props.relay ?? {})
   const retention = props.retention ?? Duration.days(7)
+  const source = props.source ?? name
   return {
     name,
     keys: props.keys ?? DEFAULT_KEYS,
     ttlAttribute: props.ttlAttribute ?? DEFAULT_TTL_ATTRIBUTE,
-    source: props.source ?? name,
+    source,
+    additionalSources: [...new Set(props.additionalSources)].filter((other) => other !== source),
     retention,
     metricsByEventType: props.metricsByEventType ?? [],
     hasArchive: props.archive !== undefined && props.archive !== false,
@@ -283,7 +296,7 @@ const MIN_EVENT_BYTES = 1024
 export function validateSettings(settings: OutboxSettings): string[] {
   return [
     ...validateAttributeNames('', settings),
-    ...validateSource(settings.source),
+    ...validatePublishedSources(settings),
     ...validateMaxEventBytes(settings),
     ...validateMetricsByEventType(settings.metricsByEventType),
     ...validateRelay(settings.relay, settings.strictOrder),

@@ -69,8 +69,10 @@ export class TransactionalOutbox extends OutboxMetrics {
    * characters.
    */
   readonly outboxName: string
-  /** EventBridge's `source` of every event. */
+  /** EventBridge's `source` of every event whose definition names none. */
   readonly source: string
+  /** All sources that the outbox publishes under: `source`, and then `additionalSources`. */
+  readonly sources: readonly string[]
   /** Holds the aggregates and the outbox rows. */
   readonly table: ITable
   /** Names of the table's key attributes. */
@@ -149,6 +151,7 @@ export class TransactionalOutbox extends OutboxMetrics {
     }
     this.#finalSettings = () => finalSettings(this, given)
     this.source = settings.source
+    this.sources = [settings.source, ...settings.additionalSources]
     this.strictOrder = settings.strictOrder
     this.keys = settings.keys
     this.encryptionKey = settings.encryptionKey
@@ -307,14 +310,14 @@ export class TransactionalOutbox extends OutboxMetrics {
 
   /**
    * Protects your own bus from forged events. Only the roles of the relay, the sweeper and operators can then send
-   * events with this outbox's source. A bus that the outbox creates is already protected.
+   * events with this outbox's sources. A bus that the outbox creates is already protected.
    * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-event-bus-perms.html
    *
    * @throws OutboxError INVALID_CONFIGURATION for a custom bus that no outbox of this stack creates. During a
    * migration that is only a warning, and the classic bus is still guarded
    */
   guardEventBus(): void {
-    const guard = { source: this.source, publishers: [this.relayFunction, this.sweeperFunction] }
+    const guard = { sources: this.sources, publishers: [this.relayFunction, this.sweeperFunction] }
     if (hasClassicBus(this)) guardBus(this, { ...guard, eventBus: this.eventBus })
     if (this.customEventBus !== undefined) guardCustomBus(this, { ...guard, eventBus: this.customEventBus })
   }

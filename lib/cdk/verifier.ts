@@ -6,7 +6,7 @@ import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
 import { ENVIRONMENT } from '../environment.js'
 import { isPlainObject } from '../util/json.js'
-import { consumersOf, isDeployedWith } from './consumer-registry.js'
+import { consumersOf, isDeployedWith, receivesFrom } from './consumer-registry.js'
 import { type CommonFunctionOptions, functionSettings, outboxFunction } from './function.js'
 import type { OperatedOutbox } from './grants/operators.js'
 import { grantVerifier } from './grants/verifiers.js'
@@ -137,7 +137,9 @@ export function createVerifier(
 }
 
 function listConsumerNames(outbox: OperatedOutbox): string {
-  const covered = consumersOf(outbox).filter((consumer) => isDeployedWith(consumer, outbox))
+  const covered = consumersOf(outbox).filter(
+    (consumer) => isDeployedWith(consumer, outbox) && receivesFrom(consumer, outbox),
+  )
   return JSON.stringify(covered.map(({ consumerName }) => consumerName).sort())
 }
 

@@ -31,6 +31,13 @@ export interface ConsumerCommonProps {
    */
   readonly consumerName?: string
   /**
+   * Every source that the consumer receives events from: the outbox's, another service's, or those of AWS or a partner.
+   * It gets each of its event types from all of them. The list replaces the default, so include the outbox's source if
+   * you need it.
+   * @default - the `source` of each event's definition; for all other events, the outbox's source or the prop `source`
+   */
+  readonly sources?: readonly string[]
+  /**
    * Whether the consumer receives replayed events, from either the outbox or an EventBridge archive.
    * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-archive.html
    * @default false
@@ -144,7 +151,7 @@ export interface AllEventsProps {
   readonly hold?: never
 }
 
-/** Subscribes to every event of the outbox's source, for example for an audit log. */
+/** Subscribes to every event of the consumer's sources, for example for an audit log. */
 export interface SourceEventsProps {
   readonly events?: never
   readonly allEventsOf?: never
@@ -247,7 +254,7 @@ export interface BusOriginProps {
    */
   readonly eventBus: IEventBus
   readonly customEventBus?: never
-  /** EventBridge's `source` of the events: the `source` of the outbox. 1 to 256 characters. */
+  /** EventBridge's `source` of the events whose definition names none. 1 to 256 characters. */
   readonly source: string
 }
 
@@ -261,7 +268,7 @@ export interface CustomBusOriginProps {
   readonly customEventBus: CustomEventBusAttributes
   /** The classic bus, while the outbox migrates. The consumer then listens to both. @default - none */
   readonly eventBus?: IEventBus
-  /** EventBridge's `source` of the events: the `source` of the outbox. 1 to 256 characters. */
+  /** EventBridge's `source` of the events whose definition names none. 1 to 256 characters. */
   readonly source: string
 }
 
@@ -291,8 +298,10 @@ export interface EventOrigin {
   readonly migration?: BusMigration
   /** Whether each call carries at most one event per aggregate. */
   readonly strictOrder?: boolean
-  /** EventBridge's `source` of every event. */
+  /** EventBridge's `source` of every event whose definition names none. */
   readonly source: string
+  /** All sources that the outbox publishes under. If not set, it has only `source`. */
+  readonly sources?: readonly string[]
   /**
    * How long after its commit the sweeper picks up an event that the relay gave up on. If not set, 76 minutes is
    * assumed.

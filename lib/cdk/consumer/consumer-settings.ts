@@ -55,6 +55,7 @@ import {
   validateOrigin,
 } from './rule.js'
 import { validateShapes } from './shapes.js'
+import { chooseSources, validateSources } from './sources.js'
 import { validateStartFrom } from './subscriber.js'
 
 /** The props as untyped code may pass them: every prop is optional, and any combination is possible. */
@@ -64,6 +65,7 @@ export interface GivenConsumerProps extends GivenQueueProps {
   readonly customEventBus?: CustomEventBusAttributes
   readonly startFrom?: string
   readonly source?: string
+  readonly sources?: readonly string[]
   readonly handler?: IFunction
   readonly consumerName?: string
   readonly events?: readonly (TypedEvent | string)[]
@@ -88,6 +90,7 @@ export const CONSUMER_PROP_TYPES: PropTypes = {
   rule: CONSTRUCT,
   'inbox.table': CONSTRUCT,
   events: ARRAY,
+  sources: ARRAY,
   retention: DURATION,
   visibilityTimeout: DURATION,
   maxBatchingWindow: DURATION,
@@ -144,7 +147,7 @@ export function consumerSettings(
     eventBus: props.eventBus ?? (props.outbox && classicBus(props.outbox)),
     customEventBus: props.customEventBus ?? props.outbox?.customEventBus,
     startFrom: props.startFrom ?? 'latest',
-    source: props.source ?? props.outbox?.source ?? '',
+    sources: chooseSources(props, props.definition),
     eventTypes: props.events?.map((event) => (typeof event === 'string' ? event : event?.type)),
     allEvents: props.allEvents === true,
     allEventsOf: props.allEventsOf,
@@ -187,6 +190,7 @@ export function validateConsumer(
 ): string[] {
   return [
     ...validateOrigin(consumer, props, settings),
+    ...validateSources(props, settings),
     ...validateStartFrom(settings.startFrom, settings.customEventBus),
     ...validateEvents(settings),
     ...validateCombination(props, settings),

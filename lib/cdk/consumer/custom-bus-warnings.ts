@@ -8,6 +8,7 @@ import type { EventOrigin } from './consumer-props.js'
 import type { HoldSettings } from './hold.js'
 import type { InboxSettings } from './inbox.js'
 import type { OriginOptions, Selection } from './rule.js'
+import { listPublishedSources } from './sources.js'
 
 interface SubscribedConsumer extends OriginOptions, Pick<Selection, 'definition'> {
   readonly fifo: boolean
@@ -76,7 +77,7 @@ function startFromWarnings({
 /** A consumer that is given a bus instead of the outbox does not follow the outbox's migration by itself. */
 function migrationWarnings(
   consumer: IConstruct,
-  { eventBus, customEventBus, source }: OriginOptions,
+  { eventBus, customEventBus, sources }: OriginOptions,
 ): Warning[] {
   if (eventBus !== undefined && customEventBus !== undefined) return []
   const constructs: readonly (IConstruct & Partial<EventOrigin>)[] = consumer.node.root.node.findAll()
@@ -84,7 +85,7 @@ function migrationWarnings(
     .filter(
       (outbox) =>
         outbox.migration !== undefined &&
-        outbox.source === source &&
+        listPublishedSources(outbox).some((source) => sources.includes(source)) &&
         (outbox.eventBus === eventBus || outbox.customEventBus?.eventBusArn === customEventBus?.eventBusArn),
     )
     .map(({ node }) => ({

@@ -92,6 +92,19 @@ interface OwnAlarmsProps {
   readonly monitoring?: ConsumerMonitoringProps | false
 }
 
+interface DefaultSourceProps {
+  /**
+   * EventBridge's `source` of the events whose definition names none. 1 to 256 characters.
+   * @default - none, so you need `sources`, or a `source` in each event's definition
+   */
+  readonly source?: string
+}
+
 /** Props of a standalone consumer with a definition: its infrastructure, and the outbox or bus that it listens to. */
 export type DefinedOutboxConsumerProps = DefinedConsumerProps &
-  ((OutboxOriginProps & OutboxAlarmsProps) | ((BusOriginProps | CustomBusOriginProps) & OwnAlarmsProps))
+  (
+    | (OutboxOriginProps & OutboxAlarmsProps)
+    | ((Omit<BusOriginProps, 'source'> | Omit<CustomBusOriginProps, 'source'>) &
+        DefaultSourceProps &
+        OwnAlarmsProps)
+  )

@@ -70,7 +70,8 @@ export function placeDefinition(
       : [`Expected \`id\` ${of} to be a string that is not empty`]),
     ...ORIGIN_PROPS.filter((name) => member(props, name) !== undefined).map(
       (name) =>
-        `Expected no \`${name}\` in the props ${of}: \`addConsumer\` uses the outbox's. Leave it out.`,
+        `Expected no \`${name}\` in the props ${of}: \`addConsumer\` uses the outbox's. Leave it out.` +
+        (name === 'source' ? ' To receive other sources, list them in `sources`.' : ''),
     ),
   ]
   if (errors.length > 0) throw invalidConfiguration(outbox, errors)
@@ -109,7 +110,7 @@ const PROPS = [
   ...ORIGIN_PROPS,
   ...['handler', 'consumerName', 'inbox', 'retry', 'hold', 'fifo', 'filter', 'queue', 'rule', 'replays'],
   ...['startFrom', 'retention', 'visibilityTimeout', 'batchSize', 'maxBatchingWindow', 'maxConcurrency'],
-  ...['backlogAlarmAfter', 'encryptionKey'],
+  ...['backlogAlarmAfter', 'encryptionKey', 'sources'],
 ]
 
 const NESTED_PROPS: Readonly<Record<string, readonly string[]>> = {

@@ -62,7 +62,8 @@ import {
 import { ownRuleWarnings } from './own-rule.js'
 import { consumerMapping, consumerQueues, validateFinalQueue } from './queues.js'
 import { consumerPattern, consumerRule, validatePattern } from './rule.js'
-import { missedShapeWarnings, noteShapes } from './shapes.js'
+import { missedShapeWarnings, noteShapes, plainEventWarnings } from './shapes.js'
+import { sourceWarnings } from './sources.js'
 import { type ConsumerSubscriber, consumerSubscriber, validateSubscriberFilters } from './subscriber.js'
 
 /**
@@ -133,14 +134,14 @@ export class OutboxConsumer extends ConsumerMetrics {
         : { props: first }
     assertPropTypes(this, props, { ...CONSUMER_PROP_TYPES, backlogAlarmAfter: DURATION })
     const settings = consumerSettings(id, { ...props, definition, encryptionKey: consumerKey(this, props) })
-    const { name, eventBus, customEventBus, handlerFunction, inbox, retry, source } = settings
+    const { name, eventBus, customEventBus, handlerFunction, inbox, retry, sources } = settings
     const errors = validateConsumer(this, props, settings)
     if (errors.length > 0 || handlerFunction === undefined) throw invalidConfiguration(this, errors)
     const eventPattern = consumerPattern(settings)
     const paced = { ...props, ...settings, ...(props.queue && ownQueueProps(props.queue)) }
     const lateErrors = [
       ...validatePace(paced),
-      ...(eventBus === undefined ? [] : validatePattern(this, source, eventPattern)),
+      ...(eventBus === undefined ? [] : validatePattern(this, sources, eventPattern)),
       ...(customEventBus === undefined ? [] : validateSubscriberFilters(this, eventPattern)),
       ...claimHandler(handlerFunction, this.node.path),
     ]
@@ -211,7 +212,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (mapping === undefined) fitReservedConcurrency(this.mapping, handlerFunction)
     if (ownQueue !== undefined)
       this.node.addValidation({ validate: () => validateFinalOwnQueue(ownQueue, this.handler, final()) })
-    noteConsumer(this, settings)
+    noteConsumer(this, { ...settings, outbox: props.outbox })
     noteShapes(this, props, settings)
     reportDataFilter(this, props, settings)
     warnAtSynth(this, () => [
@@ -221,6 +222,8 @@ export class OutboxConsumer extends ConsumerMetrics {
       ...(ownRule === undefined
         ? missedShapeWarnings(this.#allConsumers(), settings)
         : ownRuleWarnings(ownRule, queues, settings)),
+      ...plainEventWarnings(given, settings),
+      ...sourceWarnings(given, settings),
       ...movingLettersWarnings(this.deadLetterQueue, retry !== undefined),
       ...customBusConsumerWarnings(this, settings, given.outbox),
       ...holdWarnings(final(), given.outbox),

@@ -135,12 +135,13 @@ function fieldsOf(pattern: unknown, prefix = ''): string[] {
 
 function mismatchOf(
   rule: IRule,
-  { eventBus, source, eventTypes, allEventsOf, definition }: WantedEvents,
+  { eventBus, sources, eventTypes, allEventsOf, definition }: WantedEvents,
 ): string | undefined {
   if (eventBus !== undefined && !namesBus(rule, eventBus))
     return `does not name the outbox's bus at '${eventBus.node.path}'`
   const pattern = finalProperty(rule, 'eventPattern')
-  if (excludes(member(pattern, 'source'), source)) return `does not match the source \`${source}\``
+  const source = sources.find((each) => excludes(member(pattern, 'source'), each))
+  if (source !== undefined) return `does not match the source \`${source}\``
   const listed = eventTypes ?? definition?.events.map(({ type }) => type) ?? []
   const missing = listed.find((type) => excludes(member(pattern, 'detail-type'), type))
   if (missing !== undefined) return `does not match the type \`${missing}\``

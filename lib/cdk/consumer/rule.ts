@@ -14,7 +14,7 @@ import type { ConsumerDefinition } from '../../consumer/setup/define-consumer.js
 import { PART, routeDescription } from '../../deployed-names.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../../limits.js'
 import { HEARTBEAT } from '../../telemetry/names.js'
-import { allowEventBridge, noReplay, validateClassicBus, validateSource } from '../bus.js'
+import { allowEventBridge, noReplay, validateClassicBus } from '../bus.js'
 import { type CustomEventBusAttributes, validateCustomBusArn } from '../custom-bus.js'
 import { allowEventBridgeKey } from '../encryption-key.js'
 import { resourceOf } from '../synth/resource-type.js'
@@ -124,8 +124,8 @@ const BY_AGGREGATE = {
 
 /** Which events a consumer receives. */
 export interface Selection {
-  readonly source: string
-  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`, or of the source. */
+  readonly sources: readonly string[]
+  /** If not set, the consumer receives all events of the aggregate type in `allEventsOf`, or of its sources. */
   readonly eventTypes?: readonly string[]
   readonly allEvents: boolean
   readonly allEventsOf?: string
@@ -137,10 +137,10 @@ export interface Selection {
 
 /** What the consumer's rule or subscriber matches. */
 export function consumerPattern(selection: Selection): EventPattern {
-  const { source, eventTypes, allEvents, replays } = selection
+  const { sources, eventTypes, allEvents, replays } = selection
   const detail = detailPattern(selection)
   return {
-    source: [source],
+    source: [...sources],
     ...(eventTypes === undefined ? {} : { detailType: [...eventTypes] }),
     // A heartbeat could have the same source.
     ...(allEvents ? { detailType: Match.anythingBut(HEARTBEAT.detailType) } : {}),
@@ -166,25 +166,21 @@ function detailPattern({ allEventsOf, filter = {} }: Selection): Record<string, 
 export interface OriginOptions {
   readonly eventBus?: IEventBus
   readonly customEventBus?: CustomEventBusAttributes
-  readonly source: string
+  readonly sources: readonly string[]
 }
 
 export function validateOrigin(
   consumer: IConstruct,
-  props: Partial<OriginOptions> & { readonly outbox?: object },
-  { eventBus, customEventBus, source }: OriginOptions,
+  props: Partial<OriginOptions> & { readonly outbox?: object; readonly source?: string },
+  { eventBus, customEventBus, sources }: OriginOptions,
 ): string[] {
   const busProp = props.customEventBus === undefined ? 'eventBus' : 'customEventBus'
   const expected = `Expected \`outbox\`, or \`${busProp}\` and \`source\``
   if (props.outbox !== undefined && (props[busProp] !== undefined || props.source !== undefined))
     return [`${expected}, got both. Leave one out.`]
-  if (
-    (eventBus ?? customEventBus) === undefined ||
-    (props.outbox === undefined && props.source === undefined)
-  )
+  if ((eventBus ?? customEventBus) === undefined || (sources.length === 0 && !props.sources))
     return [`${expected}, got an incomplete set. Pass one or the other to say where the events come from.`]
   return [
-    ...validateSource(source),
     ...validateClassicBus(eventBus),
     ...(customEventBus === undefined ? [] : validateCustomBusArn(consumer, customEventBus)),
     ...(eventBus === undefined
@@ -267,8 +263,12 @@ function validateFilterShape(path: string, filter: unknown): string[] {
 const PATTERN_MAX_CHARACTERS = 2048
 
 /** Patterns with values that are only known at deployment are not checked. */
-export function validatePattern(consumer: IConstruct, source: string, pattern: EventPattern): string[] {
-  if (Token.isUnresolved(source)) return []
+export function validatePattern(
+  consumer: IConstruct,
+  sources: readonly string[],
+  pattern: EventPattern,
+): string[] {
+  if (sources.some((source) => Token.isUnresolved(source))) return []
   const { length } = JSON.stringify(Stack.of(consumer).resolve(pattern))
   return length <= PATTERN_MAX_CHARACTERS
     ? []

@@ -1,14 +1,15 @@
 // The construct's patterns look at `detail.metadata` and `detail.data`. An event with a `shape` has neither, so only its
-// type can choose it.
+// type can choose it. The same goes for a plain event, which was sent without an outbox.
 
 import type { IConstruct } from 'constructs'
 import { orderedAggregateType } from '../../consumer/setup/define-consumer.js'
 import { member } from '../synth/final-values.js'
 import type { Warning } from '../synth/validation.js'
 import type { OriginOptions, Selection } from './rule.js'
+import { readEventSource } from './sources.js'
 
 interface ShapedEvent {
-  readonly source: string
+  readonly sources: readonly string[]
   readonly type: unknown
   readonly aggregateType: unknown
 }
@@ -23,10 +24,17 @@ interface RuleOptions extends Selection, OriginOptions {
   readonly fifo: boolean
 }
 
-function shapedEvents({ events = [] }: ListedEvents, { source, definition }: Selection): ShapedEvent[] {
+function shapedEvents({ events = [] }: ListedEvents, { sources, definition }: Selection): ShapedEvent[] {
   return (definition?.events ?? events)
     .filter((event) => ['flat', 'bare'].includes(String(member(event, 'shape'))))
-    .map((event) => ({ source, type: member(event, 'type'), aggregateType: member(event, 'aggregateType') }))
+    .map((event) => {
+      const source = readEventSource(event)
+      return {
+        sources: source === undefined ? sources : [source],
+        type: member(event, 'type'),
+        aggregateType: member(event, 'aggregateType'),
+      }
+    })
 }
 
 export function validateShapes(props: ListedEvents, settings: RuleOptions): string[] {
@@ -52,6 +60,34 @@ export function validateShapes(props: ListedEvents, settings: RuleOptions): stri
   ]
 }
 
+/** `aggregateIdPath` lets a handler read plain events, but the construct's rule may keep them from arriving. */
+export function plainEventWarnings({ events = [], rule }: ListedEvents, settings: RuleOptions): Warning[] {
+  const { definition, filter, allEventsOf, fifo, eventBus } = settings
+  const event = (definition?.events ?? events).find((each) => member(each, 'aggregateIdPath') !== undefined)
+  if (event === undefined || rule !== undefined) return []
+  const obstacles: readonly (readonly [boolean, string])[] = [
+    [filter !== undefined, '`filter` finds no `detail.metadata` or `detail.data` in it'],
+    [
+      allEventsOf !== undefined,
+      `${waits(settings) ? '`order`' : '`allEventsOf`'} finds no aggregate type in it`,
+    ],
+    // On a custom bus, a bare event from an outbox has a message group.
+    [
+      fifo && member(event, 'shape') !== 'bare',
+      '`fifo` finds no message group for it, so it goes to the undelivered queue',
+    ],
+  ]
+  const [, obstacle] = obstacles.find(([applies]) => applies) ?? []
+  if (obstacle === undefined) return []
+  const alternative = eventBus === undefined ? '' : ', or pass your own `queue` and `rule`'
+  return [
+    {
+      id: 'missesPlainEvents',
+      text: `This consumer does not get \`${member(event, 'type')}\` if it is sent without an outbox: ${obstacle}. Leave that setting out${alternative}. If only outboxes send the event, acknowledge this warning.`,
+    },
+  ]
+}
+
 function waits({ definition }: Selection): boolean {
   return definition !== undefined && orderedAggregateType(definition) !== undefined
 }
@@ -64,11 +100,11 @@ export function noteShapes(consumer: IConstruct, props: ListedEvents, settings: 
 }
 
 export function missedShapeWarnings(consumers: readonly IConstruct[], settings: RuleOptions): Warning[] {
-  const { source, allEvents, allEventsOf, filter, fifo, eventBus } = settings
+  const { sources, allEvents, allEventsOf, filter, fifo, eventBus } = settings
   const looksIntoDetail = filter !== undefined || (fifo && eventBus !== undefined)
   const missed = consumers
     .flatMap((consumer) => shapedEventsOf.get(consumer) ?? [])
-    .filter((event) => event.source === source)
+    .filter((event) => event.sources.some((source) => sources.includes(source)))
     .find(
       ({ aggregateType }) =>
         (allEvents && looksIntoDetail) || (allEventsOf !== undefined && aggregateType === allEventsOf),

@@ -29,7 +29,7 @@ import { grantAll, type Statement } from './statements.js'
 
 export interface OperatedOutbox extends Construct, Buses {
   readonly outboxName: string
-  readonly source: string
+  readonly sources: readonly string[]
   readonly keys: KeyNames
   readonly table: ITable
   readonly deadLetterQueue: IQueue
@@ -169,7 +169,7 @@ function onFunctions(outbox: OperatedOutbox): Statement[] {
 }
 
 function onBus(outbox: OperatedOutbox): Statement[] {
-  const { source, customEventBus } = outbox
+  const { sources, customEventBus } = outbox
   const resourceArns = [classicBus(outbox), customEventBus].flatMap((bus) => bus?.eventBusArn ?? [])
   return [
     { actions: ['events:DescribeEventBus'], resourceArns },
@@ -182,7 +182,7 @@ function onBus(outbox: OperatedOutbox): Statement[] {
     {
       actions: ['events:PutEvents'],
       resourceArns,
-      conditions: { StringEquals: { 'events:source': [source, HEARTBEAT.source] } },
+      conditions: { StringEquals: { 'events:source': [...sources, HEARTBEAT.source] } },
     },
   ]
 }

@@ -18,24 +18,24 @@ const BUS_GUARD_ID = 'DenyForgedEvents'
 
 interface GuardedBus<Bus = IEventBus> {
   readonly eventBus: Bus
-  /** EventBridge's `source` of the outbox's events. */
-  readonly source: string
+  /** The sources that the outbox publishes under. */
+  readonly sources: readonly string[]
   readonly publishers: readonly IFunction[]
 }
 
 /**
- * Lets only these functions and operators publish with the outbox's source, so consumers can trust that its events were
+ * Lets only these functions and operators publish with the outbox's sources, so consumers can trust that its events were
  * committed. Other sources, including heartbeats, are not affected, so outboxes can share a bus.
  * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-event-bus-perms.html
  *
  * @throws OutboxError INVALID_CONFIGURATION if the bus is in another account, or only one of the two accounts is known
  */
-export function guardBus(scope: Construct, { eventBus, source, publishers }: GuardedBus): void {
+export function guardBus(scope: Construct, { eventBus, sources, publishers }: GuardedBus): void {
   const errors = validateBusAccount(scope, eventBus)
   if (errors.length > 0) throw invalidConfiguration(scope, errors)
   denyOnBus(scope, BUS_GUARD_ID, eventBus, {
     ...fromOtherRoles(scope, publishers),
-    'ForAnyValue:StringEquals': { 'events:source': [source] },
+    'ForAnyValue:StringEquals': { 'events:source': [...sources] },
   })
 }
 
@@ -50,7 +50,7 @@ const guardedOnCustomBus = new WeakSet<Construct>()
  */
 export function guardCustomBus(
   scope: Construct & Pick<Publisher, 'migration'>,
-  { eventBus, source, publishers }: GuardedBus<CustomEventBusAttributes>,
+  { eventBus, sources, publishers }: GuardedBus<CustomEventBusAttributes>,
 ): void {
   if (!(eventBus instanceof CustomEventBus) || Stack.of(eventBus) !== Stack.of(scope)) {
     // An error would force the user to unguard the classic bus, which is still in use.
@@ -82,7 +82,10 @@ export function guardCustomBus(
         principals: [new AnyPrincipal()],
         actions: [action],
         resources: [eventBus.eventBusArn],
-        conditions: { ...fromOtherRoles(scope, publishers), 'ForAnyValue:StringEquals': { [key]: [source] } },
+        conditions: {
+          ...fromOtherRoles(scope, publishers),
+          'ForAnyValue:StringEquals': { [key]: [...sources] },
+        },
       }),
     )
 }
@@ -108,14 +111,20 @@ function validateBusAccount(scope: Construct, eventBus: IEventBus): string[] {
   }
 }
 
-/** A guard only accepts its source from its own outbox. Another outbox's events would wait forever. */
+/** A guard only accepts its sources from its own outbox. Another outbox's events would wait forever. */
 export function validateGuardedSource(outbox: Publisher, all: readonly Publisher[]): string[] {
   return all
-    .filter((other) => other !== outbox && other.source === outbox.source && guardsBusOf(other, outbox))
-    .map(
-      (other) =>
-        `Expected \`source\` to differ from the source of the outbox at '${other.node.path}', got \`${outbox.source}\` ` +
-        'twice: their shared bus only accepts that source from the other outbox. Give each its own `source`.',
+    .filter((other) => other !== outbox && guardsBusOf(other, outbox))
+    .flatMap((other) =>
+      outbox.sources
+        .filter((source) => other.sources.includes(source))
+        .map((source) => {
+          const prop = source === outbox.source ? 'source' : 'additionalSources'
+          return (
+            `Expected \`${prop}\` to differ from the source of the outbox at '${other.node.path}', got \`${source}\` ` +
+            `twice: their shared bus only accepts that source from the other outbox. Give each its own \`${prop}\`.`
+          )
+        }),
     )
 }
 

@@ -32,12 +32,12 @@ interface GivenResources {
  * queue needs no guard: its messages only name a dead row.
  */
 export function guardOutbox(outbox: OperatedOutbox, props: GivenResources): void {
-  const { relayFunction, sweeperFunction, redriveFunction, customEventBus, source } = outbox
+  const { relayFunction, sweeperFunction, redriveFunction, customEventBus, sources } = outbox
   const publishers = [relayFunction, sweeperFunction]
   guardQueue(outbox.deadLetterQueue, publishers)
   guardQueue(outbox.relayFailureQueue, [relayFunction])
   if (customEventBus !== undefined && customEventBus !== props.customEventBus)
-    guardCustomBus(outbox, { eventBus: customEventBus, source, publishers })
+    guardCustomBus(outbox, { eventBus: customEventBus, sources, publishers })
   if (props.eventBus === undefined && classicBus(outbox) !== undefined) {
     guardBus(outbox, { ...outbox, publishers })
     denyOnBus(outbox, 'DenyUnencrypted', outbox.eventBus, { Bool: { 'aws:SecureTransport': 'false' } })

@@ -1,0 +1,133 @@
+// A consumer has one list of sources, and receives each of its event types from all of them.
+
+import { Token } from 'aws-cdk-lib'
+import { CfnEventBus } from 'aws-cdk-lib/aws-events'
+import type { ConsumerDefinition } from '../../consumer/setup/define-consumer.js'
+import { RESERVED_SOURCE } from '../../limits.js'
+import { validateSource } from '../sources.js'
+import { finalProperty, member } from '../synth/final-values.js'
+import { resourceOf } from '../synth/resource-type.js'
+import type { Warning } from '../synth/validation.js'
+import type { EventOrigin } from './consumer-props.js'
+import type { OriginOptions, Selection } from './rule.js'
+
+interface SourceProps {
+  readonly outbox?: EventOrigin
+  readonly source?: string
+  readonly sources?: readonly string[]
+  readonly events?: readonly unknown[]
+  /** The user's own rule. */
+  readonly rule?: object
+}
+
+interface SourceSettings extends Selection, OriginOptions {
+  readonly fifo: boolean
+  readonly hold?: object
+}
+
+/** Returns an empty list if the consumer needs a default source, and the props have none. */
+export function chooseSources(props: SourceProps, definition: ConsumerDefinition | undefined): string[] {
+  if (props.sources) return [...new Set(props.sources)]
+  const defaultSource = props.source ?? props.outbox?.source
+  const events = definition?.events ?? props.events ?? []
+  const sources = events.map((event) => readEventSource(event) ?? defaultSource)
+  if (definition?.takesOtherTypes || events.length === 0) sources.unshift(defaultSource)
+  return sources.every((source) => source !== undefined) ? [...new Set(sources)] : []
+}
+
+/** The older form takes any object with a `type`. Only an event definition's `source` counts. */
+export function readEventSource(event: unknown): string | undefined {
+  const source = member(event, 'source')
+  return typeof source === 'string' && member(event, 'schema') !== undefined ? source : undefined
+}
+
+export function listPublishedSources(outbox: Partial<EventOrigin> | undefined): readonly string[] {
+  return outbox?.source === undefined ? [] : (outbox.sources ?? [outbox.source])
+}
+
+export function validateSources(props: SourceProps, settings: SourceSettings): string[] {
+  if (props.sources?.length === 0)
+    return [
+      'Expected `sources` to name at least one source, got none. Leave it out to use those of the events.',
+    ]
+  const defaultSource = props.source ?? props.outbox?.source
+  const errors = [
+    ...(defaultSource === undefined ? [] : validateSource('source', defaultSource)),
+    ...(props.sources ?? []).flatMap((source, index) => validateSource(`sources[${index}]`, source)),
+  ]
+  if (errors.length > 0 || settings.sources.length === 0) return errors
+  return [...validateNamedSources(props, settings), ...validateOneService(props, settings)]
+}
+
+/** A source that the app names, but that the rule would not match, is a mistake. */
+function validateNamedSources(props: SourceProps, { sources, definition }: SourceSettings): string[] {
+  if (sources.some((source) => Token.isUnresolved(source))) return []
+  const isMissing = (source: string | undefined): boolean =>
+    source !== undefined && !Token.isUnresolved(source) && !sources.includes(source)
+  const errors = (definition?.events ?? props.events ?? [])
+    .filter((event) => isMissing(readEventSource(event)))
+    .map(
+      (event) =>
+        `Expected \`sources\` to include \`${readEventSource(event)}\`, the source of \`${member(event, 'type')}\`. Add it: \`sources\` is the whole list.`,
+    )
+  if (isMissing(props.source))
+    errors.push(
+      `Expected \`source\` to be one of this consumer's sources (${quoteAll(sources)}), got \`${props.source}\`. Correct it, or list every source in \`sources\`.`,
+    )
+  return errors
+}
+
+/** Positions and message groups have no source, so two services' aggregates could be taken for one. */
+function keepsOrder({ rule }: SourceProps, { definition, hold, fifo }: SourceSettings): boolean {
+  return (definition?.order ?? hold) !== undefined || (fifo && rule === undefined)
+}
+
+function validateOneService(props: SourceProps, settings: SourceSettings): string[] {
+  const published = listPublishedSources(props.outbox)
+  const foreign = settings.sources.filter((source) => !published.includes(source))
+  const isMixed = foreign.length > 0 && foreign.length < settings.sources.length
+  if (!isMixed || !keepsOrder(props, settings)) return []
+  return [
+    `Expected an ordered or FIFO consumer to receive the events of one service, got the outbox's and those of ${quoteAll(foreign)}. Make one consumer for each service. If the outbox publishes them all, list them in its \`additionalSources\`.`,
+  ]
+}
+
+export function sourceWarnings(props: SourceProps, settings: SourceSettings): Warning[] {
+  const { sources, eventTypes } = settings
+  const published = listPublishedSources(props.outbox)
+  const unheard = published.filter((source) => !sources.includes(source))
+  const hearsOutbox = unheard.length < published.length
+  const warnings = awsBusWarnings(settings)
+  if (!hearsOutbox && sources.length > 1 && keepsOrder(props, settings))
+    warnings.push({
+      id: 'orderAcrossSources',
+      text: `This consumer orders events by aggregate, whatever their source. If ${quoteAll(sources)} are different services, their aggregates can be mixed up, so make one consumer for each. If one outbox publishes them all, acknowledge this warning.`,
+    })
+  if (hearsOutbox && unheard.length > 0 && (eventTypes ?? props.sources ?? props.rule) === undefined)
+    warnings.push({
+      id: 'missesSources',
+      text: `This consumer needs all events, or all of an aggregate type, but gets none that the outbox publishes under ${quoteAll(unheard)}. Set \`sources: outbox.sources\`, or list the sources that it needs.`,
+    })
+  return warnings
+}
+
+/** https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-event-bus.html */
+function awsBusWarnings({ sources, eventBus }: SourceSettings): Warning[] {
+  const busName =
+    eventBus && (resourceOf(eventBus, CfnEventBus) ? finalProperty(eventBus, 'name') : eventBus.eventBusName)
+  const elsewhere = sources.filter(
+    (source) =>
+      RESERVED_SOURCE.test(source) && busName !== (source.startsWith('aws.partner/') ? source : 'default'),
+  )
+  if (elsewhere.length === 0) return []
+  return [
+    {
+      id: 'sourceOnOtherBus',
+      text: `The events of ${quoteAll(elsewhere)} may never reach this consumer's bus: AWS sends its events to the default bus, and a partner to the partner's bus. Pass that bus to \`new OutboxConsumer\`, or forward the events with a rule and acknowledge this warning.`,
+    },
+  ]
+}
+
+function quoteAll(sources: readonly string[]): string {
+  return sources.map((source) => `\`${source}\``).join(', ')
+}
