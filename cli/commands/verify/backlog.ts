@@ -25,7 +25,7 @@ export interface Backlog {
 }
 
 /** How many of the outstanding events are certainly lost. Each held event explains one of the queue's messages. */
-export function compareWithQueueDepth(outstanding: number, held: number, backlog: Backlog): number {
+export function countShortfall(outstanding: number, held: number, backlog: Backlog): number {
   const { queued, undelivered, isOnBus } = backlog
   return isOnBus ? 0 : Math.max(0, outstanding - Math.max(0, queued - held) - undelivered)
 }

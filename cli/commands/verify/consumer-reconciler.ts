@@ -12,7 +12,7 @@ import type { Clock } from '../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { compareTimes } from '../shared/events/places.js'
-import { type Backlog, compareWithQueueDepth, explainBacklog } from './backlog.js'
+import { type Backlog, countShortfall, explainBacklog } from './backlog.js'
 import { sortForSending } from './checked-event.js'
 import type { ClassifiedEvent, ConsumerSnapshot, SubscribedEvent } from './consumer-snapshot.js'
 import type { InboxUse } from './inbox-use.js'
@@ -137,7 +137,7 @@ export class ConsumerReconciler {
   #findLoss(round: Round): Loss {
     const outstanding = this.#open.filter(isOutstanding)
     const tooOld = outstanding.filter(({ event }) => event.publishedAt < (round.cutoff ?? 0))
-    const shortfall = compareWithQueueDepth(
+    const shortfall = countShortfall(
       this.#countPastTransit('outstanding', round),
       this.#countPastTransit('held', round),
       round.backlog,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import type { SkipRecord } from '../../../commands/shared/events/drop-records.js'
-import { compareWithQueueDepth } from '../../../commands/verify/backlog.js'
+import { countShortfall } from '../../../commands/verify/backlog.js'
 import { classifyEvent, type VerdictFacts } from '../../../commands/verify/verdict.js'
 
 const DAY = 86_400_000
@@ -108,7 +108,5 @@ it.each([
   [3, { undelivered: 8 }, 0],
   [0, { isOnBus: true }, 0],
 ])('with 8 outstanding, %i held and the backlog %j, proves a loss of %s', (held, backlog, atLeast) => {
-  expect(compareWithQueueDepth(8, held, { queued: 0, undelivered: 0, isOnBus: false, ...backlog })).toEqual(
-    atLeast,
-  )
+  expect(countShortfall(8, held, { queued: 0, undelivered: 0, isOnBus: false, ...backlog })).toEqual(atLeast)
 })
