@@ -91,7 +91,9 @@ function resultReport(
     warnings:
       noticesError === null
         ? []
-        : [`Their notices may be left. Delete them with ${inlineCommand('orphans drop')}. ${noticesError}`],
+        : [
+            `Their notices may be left. Delete them with ${inlineCommand('orphans drop <eventId...>')}. ${noticesError}`,
+          ],
     isFailed: dropped < rows.length || missing.length > 0 || noticesError !== null,
   }
 }
