@@ -82,7 +82,7 @@ export class ConsumerReconciler {
     if (this.#open.length === 0) return { tally: this.#tally, missing: [], lostAtLeast: 0 }
     const last = await this.#poll(clock, onWait)
     const round = { ...last, cutoff: await this.#readCutoff(last) }
-    // The metrics are approximate, so they may only withdraw a loss, and never fail a healthy consumer.
+    // The comparison with SQS's receives is approximate, so it may only withdraw a loss, and never fail a healthy consumer.
     if (this.#findLoss(round).lostAtLeast > 0) {
       const since = await this.#reader.inboxUse.soleReaderSince(this.#oldestOutstanding())
       this.#markUnknown('otherReader', (publishedAt) => publishedAt < since)
@@ -126,9 +126,9 @@ export class ConsumerReconciler {
     await mapConcurrently(chunk(events, BATCH_SIZE), classifyBatch, { concurrency: CONCURRENT_BATCHES })
   }
 
-  /** The cutoff says nothing about events that wait outside the queue, and a paused consumer reports no retries. */
+  /** The cutoff says nothing about events that are still on the bus, and a paused consumer reports no retries. */
   async #readCutoff({ backlog, startedAt }: Round): Promise<number | undefined> {
-    const isBusy = backlog.queued > 0 && explainBacklog(backlog).code === 'queued'
+    const isBusy = backlog.queued > 0 && !backlog.isOnBus && !backlog.isPaused
     return isBusy && this.#oldestOutstanding() < startedAt - REPORT_WINDOW_MS
       ? this.#reader.cutoff()
       : undefined
@@ -142,8 +142,12 @@ export class ConsumerReconciler {
       this.#countPastTransit('held', round),
       round.backlog,
     )
+    // An undelivered message can be of any age, so each may explain one old event.
+    const lostByAge = tooOld.length - round.backlog.undelivered
+    const lostAtLeast = Math.max(shortfall, lostByAge)
+    if (lostAtLeast === 0) return { missing: [], lostAtLeast }
     // Counts cannot say which of the outstanding events are lost, so a shortfall lists all of them.
-    return { missing: shortfall > 0 ? outstanding : tooOld, lostAtLeast: Math.max(shortfall, tooOld.length) }
+    return { missing: shortfall > 0 ? outstanding : tooOld, lostAtLeast }
   }
 
   /** Gives each open event its final verdict. */

@@ -4,7 +4,7 @@
 export const UNKNOWN_REASONS = {
   queued: {
     sentence: 'The events may still be queued',
-    next: 'Verify again in an hour, or when the queue is shorter',
+    next: 'Verify this range in an hour, or in 2 days if the handler fails',
   },
   paused: { sentence: 'The consumer is paused', next: 'Resume the consumer, and verify again' },
   undelivered: {

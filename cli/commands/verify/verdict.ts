@@ -2,7 +2,8 @@
 //
 // An event is accounted for if the consumer has a trace of it, an operator skipped it, or the consumer has no handler
 // for it. Without a trace, the event is `outstanding`, but only if its delivery was expected and a trace would still
-// exist. Everything else is `unknown`. `backlog.ts` then decides whether outstanding events are queued or lost.
+// exist. Everything else is `unknown`. `consumer-reconciler.ts` then decides whether outstanding events are queued
+// or lost.
 
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Expectation } from '../shared/deployment/expected-delivery.js'

@@ -110,6 +110,14 @@ it('names only the events that are older than everything in a busy queue', async
   })
 })
 
+it('lets an undelivered message explain only one of the old events', async () => {
+  const events = [eventOf('a', 4 * HOUR), eventOf('b', 3 * HOUR), eventOf('waits')]
+  expect(await reconcile(events, { ...BUSY, backlog: { undelivered: 1 } })).toMatchObject({
+    missing: ['a', 'b'],
+    lostAtLeast: 1,
+  })
+})
+
 it.each([
   ['paused', { backlog: { isPaused: true } }],
   ['subscriberBehind', { backlog: { isOnBus: true } }],
