@@ -1,6 +1,7 @@
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import type { Clock } from '../../../lib/util/clock.js'
 import type { LeftOut, ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
+import { REDRIVE_FILTER, RESEND_FILTER } from '../../replay/replay-records.js'
 import { filterText } from '../filter-options.js'
 import type { Printer, Report } from '../operation.js'
 import type { OperateOptions } from '../options.js'
@@ -217,15 +218,16 @@ export function resumeHint(id: string, options: OperateOptions): string {
 export function historyReport({ records, unreadable, hasMore, limit }: ReplayHistory): Report {
   const rows = records.map((record) => {
     const { startedAt, id, state, from, to, sent, failed, by } = replayResult(record)
+    const isRedrive = record.plan.filters.context?.['command'] === REDRIVE_FILTER.context.command
     return [
       startedAt,
       id,
       state,
-      from,
+      isRedrive ? 'dead letters' : from,
       record.plan.consumer === undefined ? (to.split('/').at(isCustomBusArn(to) ? -2 : -1) ?? to) : to,
       sent === null ? '-' : String(sent),
       String(failed),
-      `${filterText(record.plan.filters)}${record.plan.subscribed ? ', subscribed' : ''}`,
+      describeEvents(record.plan),
       by,
     ]
   })
@@ -243,4 +245,13 @@ export function historyReport({ records, unreadable, hasMore, limit }: ReplayHis
       ...(hasMore ? [`Only the latest ${limit} are shown. Use --limit <n> to see more`] : []),
     ],
   }
+}
+
+/** The context in the record of a resend or a redrive is no filter. It only names the command. */
+function describeEvents({ filters, subscribed }: ReplayPlan): string {
+  const { context, ...range } = filters
+  const command = context?.['command']
+  if (command === REDRIVE_FILTER.context.command) return command
+  if (command === RESEND_FILTER.context.command) return `${command}, ${filterText(range)}`
+  return `${filterText(filters)}${subscribed ? ', subscribed' : ''}`
 }
