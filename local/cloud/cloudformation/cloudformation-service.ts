@@ -39,10 +39,15 @@ function describeStackEvents(stacks: StackRegistry, input: JsonRecord): JsonReco
       DriftInformation: undefined,
       EventId: event.eventId,
       OperationId: event.operationId,
-      ResourceProperties: event.properties && JSON.stringify(event.properties),
+      ResourceProperties: event.properties && JSON.stringify(event.properties, scalarAsText),
     })),
     ...next,
   }
+}
+
+/** On AWS, an event's properties have numbers and booleans as text. */
+function scalarAsText(_name: string, value: unknown): unknown {
+  return typeof value === 'number' || typeof value === 'boolean' ? String(value) : value
 }
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_DescribeStackResource.html */

@@ -1,4 +1,4 @@
-import type { DescribeStackEventsOutput } from '@aws-sdk/client-cloudformation'
+import { DescribeStackEventsCommand } from '@aws-sdk/client-cloudformation'
 import {
   DeleteRuleCommand,
   DescribeRuleCommand,
@@ -82,15 +82,10 @@ it("adds the app's own rule from a third stack", async () => {
   })
 })
 
-it("takes a filter's numbers from the live rule, if the stack's events have them as text", async () => {
-  const { cloudFormation, debts } = await setUp('Shop')
-  const asText = (_: string, value: unknown) => (typeof value === 'object' ? value : String(value))
-  cloudFormation.middlewareStack.add((next) => async (call) => {
-    const result = await next(call)
-    for (const event of (result.output as DescribeStackEventsOutput).StackEvents ?? [])
-      event.ResourceProperties &&= JSON.stringify(JSON.parse(event.ResourceProperties), asText)
-    return result
-  })
+it("takes a filter's numbers from the live rule, because the stack's events have them as text", async () => {
+  const { debts, cloudFormation } = await setUp('Shop')
+  const { StackEvents = [] } = await cloudFormation.send(new DescribeStackEventsCommand({ StackName: 'Far' }))
+  expect(StackEvents.map((event) => event.ResourceProperties).join()).toContain('[{"numeric":[">","5"]},"1"]')
   expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'expected', Edited: 'expected', Full: 'expected' })
 })
 
