@@ -89,7 +89,7 @@ export const deadLetters: Check = {
     const owed = noticesWaiting === 0 ? '' : `, ${noticesWaiting} without a notice yet`
     return problem(
       `${dead} ${dead === 1 ? 'event is' : 'events are'} dead${owed}`,
-      `${inlineCommand('list --status dead')}, fix the cause, then ${inlineCommand('redrive')}`,
+      `${inlineCommand('list --status dead')}, fix the cause, then ${inlineCommand('redrive --all')}`,
     )
   },
 }

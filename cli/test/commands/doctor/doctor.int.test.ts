@@ -188,7 +188,7 @@ it('finds manual changes, and says how to fix each', async () => {
     'problem  pending events  1 waits, the oldest for 1 h <age>',
     '→ docs/operations.md#oldest-pending-age; `outbox list --status pending --local <folder> --bus gone`',
     'problem  dead letters  1 event is dead, 1 without a notice yet',
-    '→ `outbox list --status dead --local <folder> --bus gone`, fix the cause, then `outbox redrive --local <folder> --bus gone`',
+    '→ `outbox list --status dead --local <folder> --bus gone`, fix the cause, then `outbox redrive --all --local <folder> --bus gone`',
     'warning  alarms  The outbox: alarms notify nobody',
     '→ set `monitoring: { topic }` on the outbox',
     '12 ok, 12 problems, 1 unknown, 1 warning',
