@@ -24,7 +24,12 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
         options,
         terminal,
         (clients, outbox) =>
-          runQuery({ select: () => diagnose(clients, outbox, options) }, doctorReport, options, terminal),
+          runQuery(
+            { select: (feedback) => diagnose(clients, outbox, options, feedback) },
+            doctorReport,
+            options,
+            terminal,
+          ),
         { usesKeys: false },
       ),
     )

@@ -15,6 +15,7 @@ import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { type ReadConsumer, readConsumers } from '../shared/consumers/consumer-status.js'
 import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
 import { type ConsumerRoute, findSubscribedRoutes } from '../shared/deployment/routes.js'
+import type { ReadFeedback } from '../shared/deployment/stack-events.js'
 import { readBacklog } from '../shared/rows/read-backlog.js'
 
 /** The checks' input. Data that several checks need is read only once. */
@@ -48,10 +49,11 @@ export async function doctorContextOf(
   clients: AwsClients,
   outbox: OutboxResources,
   options: ConsumerOptions = {},
+  feedback?: ReadFeedback,
 ): Promise<DoctorContext> {
   const region = await clients.region()
   const index = new OwnerIndex(clients.documents, outbox)
-  const deployment = createDeployment(clients, outbox)
+  const deployment = createDeployment(clients, outbox, feedback)
   return {
     ...deployment,
     options,

@@ -2,6 +2,7 @@ import { deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import type { ReadFeedback } from '../shared/deployment/stack-events.js'
 import { type Answer, type Check, type Finding, unknown } from './check.js'
 import { archiveBucket, archiveDelay } from './checks/archive.js'
 import { busPolicy, customBus, customBusPolicy, eventBus } from './checks/bus.js'
@@ -44,8 +45,9 @@ export async function diagnose(
   clients: AwsClients,
   outbox: OutboxResources,
   options: OperateOptions,
+  feedback: ReadFeedback,
 ): Promise<Diagnosis> {
-  const findings = await examine(CHECKS, await doctorContextOf(clients, outbox, options), options)
+  const findings = await examine(CHECKS, await doctorContextOf(clients, outbox, options, feedback), options)
   return {
     outbox: outbox.name,
     ok: findings.every(({ result }) => result !== 'problem'),

@@ -8,9 +8,9 @@ import { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
-import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
+import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
-import { explainUnsearched, findConsumers } from '../shared/deployment/find-consumers.js'
+import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
@@ -29,8 +29,11 @@ interface ConsumerPlaces {
 }
 
 /** Each consumer's dead letters and queue. It never throws: what cannot be read is a place with a gap. */
-export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Promise<ConsumerPlaces> {
-  const deployment = createDeployment(erasure.clients, erasure.outbox)
+export async function consumerPlaces(
+  erasure: Erasure,
+  deployment: Deployment,
+  feedback: Feedback,
+): Promise<ConsumerPlaces> {
   const now = erasure.clock.now()
   // Without them, an event that a position has passed is reported as not checked.
   const deployed = once(() => readSubscriptions(deployment, { now, since: now }).catch(() => undefined))
@@ -59,7 +62,7 @@ export async function consumerPlaces(erasure: Erasure, feedback: Feedback): Prom
 }
 
 async function fullRoutes(erasure: Erasure, deployment: Deployment): Promise<FoundConsumers<FullRoute>> {
-  const { routes, unread, unsearched } = await findConsumers(deployment, erasure.options)
+  const { routes, unread, unsearched } = await findProvenConsumers(deployment, erasure.options)
   for (const failure of unsearched)
     erasure.notes.notChecked.push(explainUnsearched(failure, erasure.options, 'consumer.grantErase'))
   await noteOtherTargets(erasure, deployment, routes)

@@ -1,6 +1,7 @@
 import type { AggregateName } from '../arguments.js'
 import type { Feedback, Operation } from '../operation.js'
 import { hasArchive } from '../shared/aws/archive.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { archivePlace, otherFoldersPlace } from './archive-places.js'
 import { consumerPlaces } from './consumer-places.js'
 import { formerPlaces } from './former-places.js'
@@ -36,7 +37,8 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
   const ofConsumers: Place[] = []
   return {
     select: async (feedback) => {
-      const { letters, queues, routes, consumers } = await consumerPlaces(erasure, feedback)
+      const deployment = createDeployment(erasure.clients, outbox)
+      const { letters, queues, routes, consumers } = await consumerPlaces(erasure, deployment, feedback)
       ofConsumers.push(...letters, ...queues)
       const table = tablePlace(erasure)
       const archives = hasArchive(outbox) ? [archivePlace, otherFoldersPlace] : []
@@ -45,7 +47,7 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         ...letters,
         ...archives.map((place) => place(erasure, feedback)),
         ...queues,
-        ...(await formerPlaces(erasure, routes, consumers)),
+        ...(await formerPlaces(erasure, deployment, routes, consumers)),
       ]
       places.push(table, ...others)
       const found: Named<Finding>[] = [{ place: table.name, ...(await table.find()) }]

@@ -3,6 +3,7 @@
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { isDenied } from '../errors.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
 import type { FullRoute } from '../shared/deployment/listeners.js'
 import { type Inspection, inspect } from '../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../shared/leftovers/describe.js'
@@ -16,11 +17,12 @@ const TTL_DELAY = 3 * 24 * 3_600_000
 /** What the role may not look at is only `not checked`, because that is no sign that anything is there. */
 export async function formerPlaces(
   erasure: Erasure,
+  deployment: Deployment,
   routes: readonly FullRoute[],
   consumers: readonly Consumer[],
 ): Promise<Place[]> {
-  const { clients, outbox, options, clock, notes } = erasure
-  const search = { clients, outbox, routes, consumers, options, now: clock.now() }
+  const { options, clock, notes } = erasure
+  const search = { deployment, routes, consumers, options, now: clock.now() }
   const { leftovers, unread, cutAt } = await findLeftovers(search)
   for (const { place, error } of unread)
     notes.notChecked.push({

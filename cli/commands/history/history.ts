@@ -16,6 +16,8 @@ export interface History {
   readonly complete: boolean
   /** What could not be seen, and how to see it. */
   readonly gaps: readonly string[]
+  /** What was not searched, without any sign that something is there. Absent if there is nothing to say. */
+  readonly hints?: readonly string[]
 }
 
 export interface HistoryPosition {

@@ -2,13 +2,14 @@ import type { Place, Position } from '../../../lib/consumer/message/order.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { eventTime } from '../../../lib/event/event-time.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
+import { inlineCommand } from '../printed-command.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { explainReadError } from '../shared/deployment/consumer.js'
 import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
-import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
@@ -52,7 +53,8 @@ export async function readHistory(
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
   const deployment = createDeployment(clients, outbox)
-  const consumers = await readConsumers(deployment, options, gaps)
+  const hints: string[] = []
+  const consumers = await readConsumers(deployment, options, gaps, hints)
   const records = await readAggregateRecords(clients, outbox, options.aggregate).catch(
     (error: unknown): undefined => {
       gaps.add(`Cannot read what was dropped: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
@@ -69,7 +71,7 @@ export async function readHistory(
   const restarts = new Set<FoundEvent | undefined>(restartsIn(found).firsts)
   const facts = { aggregate: options.aggregate, events, records, hasRestarted: restarts.size > 0, now }
   const answers = await mapConcurrently(
-    await withDeployedPatterns(deployment, consumers, events, now),
+    await withDeployedPatterns(deployment, consumers, events, now, hints),
     async (consumer) => {
       const { name } = consumer
       const { outcomes, position, positionHistory, unread } = await readOutcomes(
@@ -106,19 +108,25 @@ export async function readHistory(
     skips: skips.map(toHistorySkip).reverse(),
     complete: gaps.size === 0,
     gaps: [...gaps],
+    ...(hints.length > 0 && { hints }),
   }
 }
 
-/** Adds what cannot be read to `gaps`. */
+/** Adds what cannot be read to `gaps`, and where more consumers could be to `hints`. */
 async function readConsumers(
   deployment: Deployment,
   options: AggregateSearch,
   gaps: Set<string>,
+  hints: string[],
 ): Promise<ConsumerEvidence[]> {
-  const { routes, unread } = await findConsumers(deployment).catch((error: unknown) => {
-    gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
-    return { routes: [], unread: [] }
-  })
+  const { routes, unread, unsearched } = await findProvenConsumers(deployment, {}, 'brief').catch(
+    (error: unknown) => {
+      gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
+      return { routes: [], unread: [], unsearched: [] }
+    },
+  )
+  for (const { place, why } of unsearched.map((failure) => explainUnsearched(failure, options)))
+    hints.push(`Cannot look for ${place}: ${why}.`)
   const consumers = [
     ...(await mapConcurrently(routes, (route) => readEvidence(deployment, route, options), {
       concurrency: CONCURRENT_CONSUMERS,
@@ -133,19 +141,29 @@ async function readConsumers(
 }
 
 /**
- * Someone may have edited a live pattern, so an event is meant for a consumer if the deployed one takes it too. A role
- * that cannot read the stack's events has only the live patterns to go by.
+ * Someone may have edited a live pattern, so an event is meant for a consumer if the deployed one takes it too. Only the
+ * live pattern counts if the role cannot read the stack's events, or if the rule was last deployed long ago.
  */
 async function withDeployedPatterns(
   deployment: Deployment,
   consumers: readonly ConsumerEvidence[],
   events: readonly FoundEvent[],
   now: number,
+  hints: string[],
 ): Promise<readonly ConsumerEvidence[]> {
   const excludesOne = ({ patterns }: ConsumerEvidence): boolean =>
     events.some((event) => matchPatterns(patterns, event) === 'no')
   if (!consumers.some(excludesOne)) return consumers
-  const found = await readSubscriptions(deployment, { now, since: now }).catch(() => undefined)
+  const found = await readSubscriptions(deployment, { now, since: now, reach: 'brief' }).catch(
+    () => undefined,
+  )
+  const liveOnly = consumers.filter(
+    (one) => excludesOne(one) && found?.unread.some(({ name }) => name === one.name),
+  )
+  if (liveOnly.length > 0)
+    hints.push(
+      `Only the live pattern was used for ${liveOnly.map(({ name }) => name).join(', ')}. ${inlineCommand('doctor')} compares it with the deployed one.`,
+    )
   return consumers.map((consumer) => {
     const deployed = found?.subscriptions.find(({ queueArn }) => queueArn === consumer.queueArn)
     return { ...consumer, patterns: [...consumer.patterns, ...(deployed?.patterns ?? [])] }

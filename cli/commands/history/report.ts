@@ -4,7 +4,7 @@ import { printable, textTable } from '../text.js'
 import { type History, type HistoryEvent, noEventsText, stateText, versionLabel } from './history.js'
 
 export function historyReport(history: History): Report {
-  const { events, skips, positions, gaps } = history
+  const { events, skips, positions, gaps, hints = [] } = history
   const listed = events.flatMap((event, place) => [
     ...(place > 0 ? [''] : []),
     ...(event.startsAgain ? ['The versions start again here.'] : []),
@@ -18,7 +18,7 @@ export function historyReport(history: History): Report {
       ...(events.length === 0 ? [printable(noEventsText(history))] : listed),
       ...(notes.length > 0 ? ['', ...notes] : []),
     ],
-    hints: [...typos, ...gaps],
+    hints: [...typos, ...gaps, ...hints],
   }
 }
 

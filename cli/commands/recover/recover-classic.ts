@@ -5,7 +5,7 @@ import { inlineCommand } from '../printed-command.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
-import { createDeployment } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { findConsumers, namedConsumer } from '../shared/deployment/find-consumers.js'
 import { repeatsFor } from '../shared/outcomes/repeats.js'
 import { moveFromQueue } from './move-letters.js'
@@ -21,8 +21,9 @@ interface ClassicPlan extends RecoverPlan {
 /** Empties a rule's undelivered queue, which holds whole events, into its consumer's queue. */
 export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovered> {
   const { clients, outbox } = run
+  const deployment = createDeployment(clients, outbox)
   return {
-    select: () => planOf(run),
+    select: () => planOf(run, deployment),
     apply: async ({ consumer, patterns, undeliveredUrl }, feedback) => {
       const { isInterrupted, progress } = feedback
       const tally = new Tally(progress)
@@ -31,7 +32,7 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
         leftover: { kind: 'undelivered queue', address: undeliveredUrl },
         consumer,
         patterns,
-        findRepeats: await repeatsFor(run, consumer, feedback),
+        findRepeats: await repeatsFor({ deployment, options: run.options }, consumer, feedback),
         eventBusArn: outbox.eventBusArn,
         // However old they are, the consumer would have got them if its queue had been reachable.
         includesOld: true,
@@ -47,10 +48,12 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
   }
 }
 
-async function planOf({ clients, outbox, name, options }: RecoverRun): Promise<ClassicPlan> {
-  const deployment = createDeployment(clients, outbox)
+async function planOf(
+  { clients, outbox, name, options }: RecoverRun,
+  deployment: Deployment,
+): Promise<ClassicPlan> {
   const consumer = await namedConsumer(deployment, name, options)
-  const { routes } = await findConsumers(deployment)
+  const { routes } = await findConsumers(deployment, options)
   const route = routes.find(({ queueArn }) => queueName(queueArn) === queueName(consumer.queueUrl))
   const [arn] = route?.undeliveredArns ?? []
   if (route === undefined || arn === undefined)

@@ -60,27 +60,26 @@ export interface LeftoverResult {
 
 /** Brings back what a deployment left behind. It stores no progress, so a second run finishes the first. */
 export function recoverLeftover(run: LeftoverRun): Operation<LeftoverPlan, LeftoverResult> {
+  const deployment = createDeployment(run.clients, run.outbox)
   return {
-    select: () => planOf(run),
+    select: () => planOf(run, deployment),
     apply: async (plan, feedback) => {
       const tally = new Tally(feedback.progress)
-      await bringBack(run, plan, tally, feedback)
+      await bringBack(run, deployment, plan, tally, feedback)
       const { moved, left, reasons } = tally
       return { moved, left, reasons, complete: left === 0 && !feedback.isInterrupted() }
     },
   }
 }
 
-async function planOf(run: LeftoverRun): Promise<LeftoverPlan> {
+async function planOf(run: LeftoverRun, deployment: Deployment): Promise<LeftoverPlan> {
   const { clients, outbox, name, options, clock } = run
-  const deployment = createDeployment(clients, outbox)
   const found = await findSubscribedRoutes(deployment)
   const read = (await readConsumers(deployment, found, options)).flatMap(({ consumer }) => consumer ?? [])
   const consumer = name === undefined ? undefined : await chooseConsumer(deployment, options, name, read)
   const consumers = consumer === undefined || read.includes(consumer) ? read : [...read, consumer]
   const leftover = await chooseLeftover(run, {
-    clients,
-    outbox,
+    deployment,
     routes: found.routes,
     consumers,
     options,
@@ -162,6 +161,7 @@ function stillInUse(name: string): CliError {
 
 async function bringBack(
   { clients, outbox, options, clock }: LeftoverRun,
+  deployment: Deployment,
   { leftover, consumer, patterns, heir, rows }: LeftoverPlan,
   tally: Tally,
   feedback: Feedback,
@@ -177,7 +177,7 @@ async function bringBack(
   if (consumer === undefined || leftover.kind === 'inbox') return copyInbox(common)
   const includesOld = options.includeOld === true
   const { eventBusArn } = outbox
-  const findRepeats = await repeatsFor({ clients, outbox, options }, consumer, feedback)
+  const findRepeats = await repeatsFor({ deployment, options }, consumer, feedback)
   const move = {
     ...common,
     ...feedback,

@@ -12,7 +12,7 @@ import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { type ConsumerQueue, queueName } from '../shared/deployment/consumer-queue.js'
-import { createDeployment } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
 import { listBusSubscribers } from '../shared/deployment/routes.js'
 import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
@@ -67,24 +67,25 @@ export function recover(
   run: RecoverRun,
   custom: string,
 ): Operation<RecoverPlan & FoundSubscription, Recovered> {
+  const deployment = createDeployment(run.clients, run.outbox)
   return {
     select: async () => {
-      const subscription = await findSubscription(run, custom)
+      const subscription = await findSubscription(run, deployment, custom)
       const records = (await queueDepth(run.clients, Promise.resolve(subscription.undeliveredUrl))) ?? 0
       return { ...subscription, name: run.name, records }
     },
     apply: async (plan, feedback) => {
-      const findRepeats = await repeatsFor(run, plan.describe(), feedback)
+      const findRepeats = await repeatsFor({ deployment, options: run.options }, plan.describe(), feedback)
       return sendUndelivered(run, { ...plan, findRepeats }, feedback)
     },
   }
 }
 
 async function findSubscription(
-  { clients, outbox, name, options }: RecoverRun,
+  { clients, name, options }: RecoverRun,
+  deployment: Deployment,
   custom: string,
 ): Promise<FoundSubscription> {
-  const deployment = createDeployment(clients, outbox)
   const { queue: consumer } = await namedQueue(deployment, name, options)
   const subscriber = (await listBusSubscribers(deployment)).find(
     ({ targetArn }) => queueName(targetArn) === queueName(consumer.queueUrl),

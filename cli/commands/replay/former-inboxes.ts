@@ -18,7 +18,7 @@ export type FindFormerlyHandled = (events: readonly Candidate[]) => Promise<Cand
  * @throws the SDK's error
  */
 export async function openFormerInboxes(
-  { clients, outbox }: Deployment,
+  deployment: Deployment,
   { subscription, consumer }: { readonly subscription: Subscription; readonly consumer: Consumer },
   since: number,
   feedback: Feedback,
@@ -29,7 +29,7 @@ export async function openFormerInboxes(
     isAnyUnreadable = true
   }
   const options = { consumerStack: subscription.stack }
-  const findRepeats = await repeatsFor({ clients, outbox, options, since, onUnreadable }, consumer, feedback)
+  const findRepeats = await repeatsFor({ deployment, options, since, onUnreadable }, consumer, feedback)
   return async (events) => {
     const repeats = await findRepeats(events.map(({ eventId }) => eventId))
     return events.filter(

@@ -94,7 +94,7 @@ export async function readStatus(
     iteratorAge: await iteratorAge(clients, outbox, clock),
     customBus: await customBusStatus(deployment),
     ...(await consumerStatuses(deployment, options)),
-    leftBehind: await leftBehindText(clients, outbox, clock.now()),
+    leftBehind: await leftBehindText(deployment, clock.now()),
     table: { name: outbox.tableName, ...size(table) },
   }
 }

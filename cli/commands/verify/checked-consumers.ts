@@ -43,12 +43,16 @@ export async function findCheckedConsumers(
   readonly gaps: readonly string[]
 }> {
   const { consumer, consumerStack } = options
-  const { subscriptions, unread, stacks, unfoundStacks } = await readSubscriptions(deployment, {
-    now: clock.now(),
-    since,
-    consumer,
-    consumerStack,
-  })
+  const { subscriptions, unread, stacks, unfoundStacks, edited, masked } = await readSubscriptions(
+    deployment,
+    {
+      now: clock.now(),
+      since,
+      reach: { stateAt: since },
+      consumer,
+      consumerStack,
+    },
+  )
   const found = await mapConcurrently(
     subscriptions,
     (one) =>
@@ -65,12 +69,21 @@ export async function findCheckedConsumers(
       ...unread.map(({ name, error }) => ({ name, error: error.message })),
     ],
     stacks,
-    gaps:
-      unfoundStacks === 0
+    gaps: [
+      ...edited.map(
+        ({ consumer: { name }, id, stack }) =>
+          `The live pattern of ${name} (${id}) is not the one in the events of ${stack}, so events that only the live one takes were not checked. Undo a manual change, or replace a dynamic reference in the filter with its value.`,
+      ),
+      ...masked.map(
+        ({ consumer: { name }, id, stack }) =>
+          `The events of ${stack} may not show the whole filter of ${name}, and ${id} is gone or cannot be read. See docs/operations.md#reconnect-a-consumer.`,
+      ),
+      ...(unfoundStacks === 0
         ? []
         : [
             `Did not find ${plural(unfoundStacks, 'stack')} in which the outbox's app has a consumer. Use --consumer-stack <name>.`,
-          ],
+          ]),
+    ],
   }
 }
 

@@ -43,7 +43,7 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
   const { clients, outbox, options, clock } = context
   const { since, until } = resolveRange(context)
   limitProvisionedReads(clients.dynamodb)
-  const deployment = createDeployment(clients, outbox)
+  const deployment = createDeployment(clients, outbox, feedback)
   // This comes first, because an event that is published during the check is past the range.
   const unpublished = await findUnpublishedGaps(new OwnerIndex(clients.documents, outbox), {
     region: await clients.region(),

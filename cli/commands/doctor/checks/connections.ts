@@ -10,7 +10,7 @@ import { matchPatterns } from '../../shared/aws/pattern-match.js'
 import type { StackContents } from '../../shared/aws/stack-contents.js'
 import type { Consumer } from '../../shared/deployment/consumer.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
-import { explainUnsearched, findConsumers } from '../../shared/deployment/find-consumers.js'
+import { explainUnsearched, findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { readBusRules } from '../../shared/deployment/listeners.js'
 import { listConsumerConstructs } from '../../shared/deployment/stack-constructs.js'
 import { type Answer, type Check, problem, sendMissedAdvice, unknown, warning } from '../check.js'
@@ -86,7 +86,7 @@ async function declaresItsRule({ deadLetterQueueUrl }: Consumer, context: Doctor
 /** The bus no longer knows a deleted rule or subscriber, but its stack does. */
 async function findDeletedRoutes(context: DoctorContext): Promise<Answer[]> {
   const { outbox, options } = context
-  const { stacks, constructs, unsearched } = await findConsumers(context, options)
+  const { stacks, constructs, unsearched } = await findProvenConsumers(context, options)
   const ownRoutes = constructs.flatMap(({ ruleName, subscriberArn }) => [ruleName, subscriberArn])
   const answers: Answer[] = []
   for (const { name, contents } of stacks) {

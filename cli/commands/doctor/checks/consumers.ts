@@ -17,7 +17,7 @@ import {
   readConsumers,
 } from '../../shared/consumers/consumer-status.js'
 import { explainReadError } from '../../shared/deployment/consumer.js'
-import { findConsumers } from '../../shared/deployment/find-consumers.js'
+import { findConsumers, findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem, sendMissedAdvice, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
@@ -59,20 +59,32 @@ export const consumerMessages: Check = {
 
 /** These may get their events from another outbox, so their trouble is only a warning for this one. */
 async function ofUnsubscribed(context: DoctorContext): Promise<Answer[]> {
-  const routes = (await findConsumers(context, context.options)).routes.filter(
+  const routes = (await findProvenConsumers(context, context.options)).routes.filter(
     ({ link }) => link !== 'subscribed',
   )
   const read = await readConsumers(context, { routes, unread: [] }, context.options)
-  return read.flatMap(({ status, missingPart }) => {
-    const findings = findingsOf(status, true, missingPart)
+  // The commands in the advice search less far than `doctor`, so they may need the consumer's stack.
+  const { routes: foundByName } = await findConsumers(context, { stack: context.options.stack })
+  return read.flatMap(({ status, missingPart }, at) => {
+    const found = foundByName.find(({ queueArn }) => queueArn === routes[at]?.queueArn)
+    const stack = found === undefined ? context.options.consumerStack : found.presumedInStack
+    const findings = findingsOf(status, true, missingPart, stack)
     if (findings.length === 0) return ok(`${status.name}: no dead letters`)
     return findings.map((one) => (one.result === 'problem' ? warning(one.what, one.mend ?? '') : one))
   })
 }
 
-export function findingsOf(consumer: ConsumerStatus, isClassic: boolean, missingPart?: string): Answer[] {
+export function findingsOf(
+  consumer: ConsumerStatus,
+  isClassic: boolean,
+  missingPart?: string,
+  consumerStack?: string,
+): Answer[] {
   const { name, dead, isDeadLowerBound, undelivered, mapping, hasHold, error } = consumer
-  const flag = `--consumer ${shellWord(name)}`
+  const target = [name, ...(consumerStack === undefined ? [] : ['--consumer-stack', consumerStack])]
+    .map(shellWord)
+    .join(' ')
+  const flag = `--consumer ${target}`
   const findings: Answer[] = []
   if (dead !== null && dead > 0)
     findings.push(
@@ -85,7 +97,7 @@ export function findingsOf(consumer: ConsumerStatus, isClassic: boolean, missing
     findings.push(
       problem(
         `EventBridge could not deliver ${plural(undelivered, 'event')} to ${name}`,
-        `fix the cause, then ${inlineCommand(`recover ${shellWord(name)}`)}, before they expire; docs/operations.md#consumer-undelivered`,
+        `fix the cause, then ${inlineCommand(`recover ${target}`)}, before they expire; docs/operations.md#consumer-undelivered`,
       ),
     )
   if (mapping === 'Disabled')

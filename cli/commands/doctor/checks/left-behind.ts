@@ -27,12 +27,12 @@ const CONCURRENT_LEFTOVERS = 5
 export const leftBehind: Check = {
   name: 'left behind',
   run: async (context) => {
-    const { clients, outbox, options, clock } = context
+    const { options, clock } = context
     // The check `consumers` says why they cannot be read.
     const { routes = [], read = [] } = (await context.consumers().catch(() => undefined)) ?? {}
     const consumers = read.flatMap(({ consumer }) => consumer ?? [])
     const now = clock.now()
-    const found = await findLeftovers({ clients, outbox, routes, consumers, options, now })
+    const found = await findLeftovers({ deployment: context, routes, consumers, options, now })
     const leftovers = found.leftovers.filter((one) => isRecoverable(one) && now < reportedUntil(one))
     const results = await mapConcurrently(leftovers, (one) => examine(one, consumers, context), {
       concurrency: CONCURRENT_LEFTOVERS,

@@ -10,7 +10,7 @@ import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { matchPatterns } from '../../shared/aws/pattern-match.js'
 import { asRulePattern } from '../../shared/deployment/deployed-route.js'
 import type { Deployment } from '../../shared/deployment/deployment.js'
-import { findConsumers } from '../../shared/deployment/find-consumers.js'
+import { findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { findOtherRules, findOtherSubscribers } from '../../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
@@ -24,7 +24,7 @@ export const otherRules: Check = {
     const consumers = await context.consumers().catch(() => undefined)
     // After `migration: 'publish'`, the check `migration` reports the rules that are left.
     if (classic === undefined || migration === 'publish' || consumers === undefined) return []
-    const { routes } = await findConsumers(context, context.options)
+    const { routes } = await findProvenConsumers(context, context.options)
     const rules = (await findOtherRules(context, routes)).filter(({ isEnabled }) => isEnabled)
     const findings = rules.flatMap(({ name, targets = [] }) =>
       targets.map(({ Arn = '' }) => ofRule(name, Arn)),

@@ -4,7 +4,7 @@ import { isNarrower, subscribedBy } from '../../../../lib/subscribed-variable.js
 import { CliError } from '../../errors.js'
 import { inlineCommand } from '../../printed-command.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
-import { findConsumers } from '../../shared/deployment/find-consumers.js'
+import { findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { readSubscriptions } from '../../shared/deployment/subscriptions.js'
 import { shellWord } from '../../text.js'
 import { type Answer, type Check, sendMissedAdvice, undoManualChange, unknown, warning } from '../check.js'
@@ -39,10 +39,10 @@ async function againstStacks(context: DoctorContext): Promise<{ answers: Answer[
   const { outbox, options, clock } = context
   const now = clock.now()
   try {
-    const search = { now, since: now, consumerStack: options.consumerStack, reach: 'usual' } as const
+    const search = { now, since: now, consumerStack: options.consumerStack, reach: { stateAt: now } }
     const { edited, unread } = await readSubscriptions(context, search)
     // The check `connections` reports the stacks that cannot be searched.
-    const { unsearched } = await findConsumers(context, options)
+    const { unsearched } = await findProvenConsumers(context, options)
     const unreported = unread.filter(({ name }) => !unsearched.some(({ place }) => place === name))
     const answers = edited.map(({ id, stack, consumer }) =>
       warning(

@@ -2,7 +2,7 @@
 // parents, the stacks that the user or the outbox names, and the stack of each consumer's alarm whose queue has no rule.
 // The search lists resources, so it takes no longer in a stack with many deployments.
 
-import { DescribeStackEventsCommand } from '@aws-sdk/client-cloudformation'
+import { systemClock } from '../../../../lib/util/clock.js'
 import { isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { isNoStack, type StackContents } from '../aws/stack-contents.js'
@@ -107,11 +107,11 @@ class StackSearch {
 
   /** The right to list a stack comes with its deployment. Until then, `grantOnCall` can only ask for its events. */
   async addIfDeployed(name: string): Promise<void> {
-    const { stack, clients } = this.#deployment
+    const { stack, history } = this.#deployment
     try {
       await stack(name).catch(async (error: unknown) => {
         if (!isDenied(error)) throw error
-        await clients.cloudFormation.send(new DescribeStackEventsCommand({ StackName: name }))
+        await history(name, { now: systemClock.now(), reach: 'glance' })
       })
     } catch (error) {
       if (isNoStack(error)) return

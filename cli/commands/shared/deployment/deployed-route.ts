@@ -2,6 +2,7 @@
 //
 // CloudFormation may record a pattern's numbers and booleans as text. An operator such as `numeric` shows its operand's
 // type, so that type is restored. A plain value such as "1" is marked `UNTYPED`, until the live pattern shows its type.
+// A character outside ASCII may be recorded as `?`, and the live pattern shows that character too.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
@@ -111,11 +112,44 @@ function restoreEntryType(entry: unknown): unknown {
   }
 }
 
-/** Uses the live pattern if the deployed one differs from it only in the types that CloudFormation dropped. */
-export function copyLiveTypes(live: unknown, route: DeployedRoute): DeployedRoute {
-  const lacksTypes = (value: unknown): boolean =>
+/**
+ * Replaces each value that CloudFormation may have altered with the live value of the same field that would be recorded
+ * like that. It works field by field, so that it also restores a pattern from before the consumer gained a type.
+ */
+export function restoreValues(deployed: unknown, live: unknown): unknown {
+  if (Array.isArray(deployed) && Array.isArray(live))
+    return [...new Set(deployed.flatMap((entry) => restoreEntry(entry, deployed, live)))]
+  if (!isPlainObject(deployed) || !isPlainObject(live)) return deployed
+  return Object.fromEntries(
+    Object.entries(deployed).map(([recorded, inner]) => {
+      const name = String(restoreEntry(recorded, [recorded], Object.keys(live))[0])
+      return [name, restoreValues(inner, live[name])]
+    }),
+  )
+}
+
+/** Several values can be recorded alike. They are restored only if the live list has just as many. */
+function restoreEntry(entry: unknown, deployed: readonly unknown[], live: readonly unknown[]): unknown[] {
+  if (!lacksTypes(entry) && !mayBeMasked(entry)) return [entry]
+  const isAlike = (other: unknown): boolean =>
+    isSamePattern(entry, other) || isSamePattern(entry, maskNonAscii(other))
+  const originals = live.filter(isAlike)
+  return originals.length === deployed.filter(isAlike).length ? originals : [entry]
+}
+
+function lacksTypes(value: unknown): boolean {
+  return (
     typeof value === 'object' && value !== null && (UNTYPED in value || Object.values(value).some(lacksTypes))
-  return lacksTypes(route.pattern) && isSamePattern(route.pattern, live) ? { ...route, pattern: live } : route
+  )
+}
+
+function maskNonAscii(value: unknown): unknown {
+  return parseJson(JSON.stringify(value).replace(/\P{ASCII}/gu, '?'))
+}
+
+/** Whether a recorded pattern may stand for a character outside ASCII, a dynamic reference or a hidden parameter. */
+export function mayBeMasked(pattern: unknown): boolean {
+  return /\?|\{\{resolve:|\*{4}/.test(JSON.stringify(pattern))
 }
 
 /** Ignores the order of fields and values, and whether a value is text. */

@@ -11,7 +11,6 @@ import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aw
 import type { ScheduleSummary } from '@aws-sdk/client-scheduler'
 import { paginate } from '../../../../lib/aws/paginate.js'
 import { isNotFound } from '../../../../lib/errors.js'
-import { systemClock } from '../../../../lib/util/clock.js'
 import { CliError } from '../../errors.js'
 import { Alarms } from '../aws/alarms.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -22,7 +21,8 @@ import { outboxBuses } from '../aws/outbox-buses.js'
 import { findOwningStack, isNoStack, StackContents } from '../aws/stack-contents.js'
 import { findSweepSchedule } from '../aws/sweep-schedule.js'
 import { type Consumer, type ConsumerAddress, describeConsumer } from './consumer.js'
-import { readHistory, type StackHistory } from './stack-history.js'
+import { openStackEvents, type ReadFeedback } from './stack-events.js'
+import { buildHistory, parseStackName, type Reach, type StackHistory } from './stack-history.js'
 
 /**
  * Each part is read when it is first asked for, and only once. So a command needs only the permissions for the parts
@@ -44,8 +44,8 @@ export interface Deployment {
   readonly stack: (name: string) => Promise<StackContents>
   /** The ID of the stack that has this resource, if there is one. */
   readonly owningStack: (physicalId: string) => Promise<string | undefined>
-  /** What a stack's last few hundred events show. */
-  readonly latestHistory: (stack: string) => Promise<StackHistory>
+  /** What a stack's events show. All calls share the pages. @param stack its name, or its ID if it may have been deleted */
+  readonly history: (stack: string, reach: Reach) => Promise<StackHistory>
   /** The rules of the classic bus. There are none without one, or if it was deleted. */
   readonly rules: () => Promise<readonly Rule[]>
   readonly targets: (rule: Rule) => Promise<readonly Target[]>
@@ -59,9 +59,14 @@ export interface Deployment {
 }
 
 /** Makes no call yet. A command calls this once, and passes the result on. */
-export function createDeployment(clients: AwsClients, outbox: OutboxResources): Deployment {
+export function createDeployment(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  feedback?: ReadFeedback,
+): Deployment {
   const bus = (): string | undefined => outboxBuses(outbox).classic
   const stack = onceEach((name: string) => StackContents.list(clients, name))
+  const stackEvents = onceEach((name: string) => openStackEvents(clients, name, feedback), parseStackName)
   return {
     clients,
     outbox,
@@ -80,9 +85,7 @@ export function createDeployment(clients: AwsClients, outbox: OutboxResources): 
         if (!isNoStack(error)) throw error
       }),
     ),
-    latestHistory: onceEach((name: string) =>
-      readHistory(clients, name, { now: systemClock.now(), reach: 'glance' }),
-    ),
+    history: async (name, reach) => buildHistory(await stackEvents(name), reach),
     alarms: once(() => Alarms.read(clients)),
     rules: once(() => listRules(clients, bus())),
     // A rule has at most five targets, so there is one page.

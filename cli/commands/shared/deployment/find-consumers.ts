@@ -2,6 +2,7 @@
 // whatever its stack. For the others, `consumer-stacks.ts` finds the stacks that can have one, and
 // `unconnected-consumers.ts` decides which of their consumers are this outbox's.
 
+import { systemClock } from '../../../../lib/util/clock.js'
 import { CliError, isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { shellWord } from '../../text.js'
@@ -20,6 +21,7 @@ import { type BusRule, hasQueue, readBusRules } from './listeners.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import type { ConsumerConstruct } from './stack-constructs.js'
 import { findQueueInStack } from './stack-consumers.js'
+import type { Reach } from './stack-history.js'
 import { findUnconnected } from './unconnected-consumers.js'
 
 export interface FoundRoute extends ConsumerRoute {
@@ -43,11 +45,13 @@ export interface ConsumerSearch extends FoundConsumers<FoundRoute>, ConsumerStac
  * The outbox's consumers in this account.
  *
  * @param options more stacks to search
+ * @param reach how far to read a stack's events, to learn which outbox a consumer without a rule belongs to
  * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
  */
 export async function findConsumers(
   deployment: Deployment,
   options: StackOptions = {},
+  reach: Reach['reach'] = 'glance',
 ): Promise<ConsumerSearch> {
   const { outbox } = deployment
   const { routes: subscribed, unread } = await findSubscribedRoutes(deployment)
@@ -63,7 +67,12 @@ export async function findConsumers(
     intact.map(({ queueArn }) => queueName(queueArn)),
     options,
   )
-  const inStacks = await findUnconnected(deployment, stacks, { routes: connected, unread })
+  const inStacks = await findUnconnected(
+    deployment,
+    stacks,
+    { routes: connected, unread },
+    { now: systemClock.now(), reach },
+  )
   const unconnected = inStacks.routes.filter(({ queueArn }) => !hasQueue(connected, queueArn))
 
   // Every grant can list the outbox's own stack, so a call that fails there makes the result incomplete.
@@ -82,6 +91,24 @@ export async function findConsumers(
     constructs: inStacks.constructs,
     unsearched: failures.filter((failure) => !ownFailures.includes(failure)),
   }
+}
+
+/** Like `findConsumers`, but reads further, and reports a consumer that may still be another outbox's as `unsearched`. */
+export async function findProvenConsumers(
+  deployment: Deployment,
+  options: StackOptions,
+  reach: Reach['reach'] = { stateAt: systemClock.now() },
+): Promise<ConsumerSearch> {
+  const found = await findConsumers(deployment, options, reach)
+  const presumed = found.routes.flatMap(({ name, presumedInStack: stack }): Unsearched[] => {
+    const why = `${name} has lost its rule or subscriber, and the stack events that could be read do not show its outbox: see docs/operations.md#reconnect-a-consumer`
+    return stack === undefined ? [] : [{ place: `stack ${stack}`, stack, error: new CliError(why) }]
+  })
+  return { ...withoutPresumed(found), unsearched: [...found.unsearched, ...presumed] }
+}
+
+export function withoutPresumed(found: ConsumerSearch): ConsumerSearch {
+  return { ...found, routes: found.routes.filter(({ presumedInStack }) => presumedInStack === undefined) }
 }
 
 async function findSharedConsumers(

@@ -1,13 +1,11 @@
 import { isDenied } from '../../errors.js'
 import { busName } from '../aws/outbox-buses.js'
 import type { Deployment } from './deployment.js'
-import { NESTED_STACK, parseStackName, type Reach, readHistory, type StackHistory } from './stack-history.js'
+import { NESTED_STACK, parseStackName, type Reach, type StackHistory } from './stack-history.js'
 
 /** Collects the histories of stacks. Reads one stack at a time, because CloudFormation throttles early. */
 export class StackHistories {
   readonly histories: StackHistory[] = []
-  /** By the stack's name. A stack is tried once, so every caller gets the same error. */
-  readonly #failures: Map<string, unknown> = new Map()
   readonly #deployment: Deployment
   readonly #reach: Reach
 
@@ -19,13 +17,7 @@ export class StackHistories {
   /** Reads a stack, its parents and its nested stacks, as far as the role may. @throws the SDK's error */
   async read(stack: string): Promise<void> {
     if (this.histories.some(({ name }) => name === parseStackName(stack))) return
-    if (this.#failures.has(parseStackName(stack))) throw this.#failures.get(parseStackName(stack))
-    const history = await readHistory(this.#deployment.clients, stack, this.#reach).catch(
-      (error: unknown) => {
-        this.#failures.set(parseStackName(stack), error)
-        throw error
-      },
-    )
+    const history = await this.#deployment.history(stack, this.#reach)
     this.histories.push(history)
     for (const { type, physicalId } of history.resources)
       if (type === NESTED_STACK && physicalId) await this.read(physicalId).catch(ignoreDenial)

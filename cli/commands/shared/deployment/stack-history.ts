@@ -1,19 +1,10 @@
 // A stack's events are the only record of what it had before its last deployment. This file reads the events, newest
 // first, and groups the changes to resources by deployment.
 //
-// A stack can have years of events, so `reach` limits the pages. Within that limit, reading continues while the events
-// are recent. In a stack with an outbox or a consumer, it also covers `USUAL_PAGES`, and the state before each recent
-// update of a function. `cutAt` tells the caller that older events were left unread.
-// https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_DescribeStackEvents.html
+// A stack can have years of events, so each caller chooses a `reach`. `cutAt` says that older events were left unread.
 
-import { DescribeStackEventsCommand, type StackEvent } from '@aws-sdk/client-cloudformation'
-import { paginate } from '../../../../lib/aws/paginate.js'
 import { CONSUMER_MARK, OUTBOX_MARK } from '../../../../lib/deployed-names.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
-import type { AwsClients } from '../aws/clients.js'
-import { StackContents } from '../aws/stack-contents.js'
-import { type DeployedRoute, parseDeployedRoute, RULE, SUBSCRIBER } from './deployed-route.js'
+import { type DeployedRoute, RULE, SUBSCRIBER } from './deployed-route.js'
 
 export interface Resource {
   readonly logicalId: string
@@ -56,60 +47,77 @@ export interface StackHistory {
   readonly cutAt?: number
 }
 
+export interface ParsedEvent {
+  readonly at?: number
+  /** Only for an event of the stack itself. */
+  readonly stackStatus?: string
+  readonly change?: Omit<Change, 'at' | 'deployment'>
+}
+
+export interface EventPage {
+  readonly events: readonly ParsedEvent[]
+  /** Absent on the last page. */
+  readonly readNext?: () => Promise<EventPage>
+}
+
+export interface StackEvents extends Pick<StackHistory, 'name' | 'id' | 'resources'> {
+  readonly firstPage: EventPage
+}
+
 export interface Reach {
   readonly now: number
-  /** `glance` reads only the last few hundred events, and `all` reads every one. @default 'usual' */
-  readonly reach?: 'glance' | 'usual' | 'all'
+  /**
+   * - `usual` reads the recent events. In a stack with an outbox or a consumer, it also covers `USUAL_PAGES`, and the
+   *   state before each recent update of a function.
+   * - `glance` and `brief` do the same, with a lower limit on the pages.
+   * - `{ stateAt }` reads as far as `usual`, and then until the events show each rule and function as it was at that time.
+   * - `all` reads every event.
+   *
+   * @default 'usual'
+   */
+  readonly reach?: 'glance' | 'brief' | 'usual' | { readonly stateAt: number } | 'all'
 }
 
 export const NESTED_STACK = 'AWS::CloudFormation::Stack'
 export const FUNCTION = 'AWS::Lambda::Function'
-const KEPT_TYPES = /^AWS::(SQS::Queue|S3::Bucket|DynamoDB::(Global)?Table|CloudFormation::Stack)$/
+/** The resources that decide what a consumer is subscribed to. */
+export const SUBSCRIPTION_TYPES: readonly string[] = [FUNCTION, RULE, SUBSCRIBER]
 
 /** An inbox forgets an event after this time by default, and a queue much sooner. Milliseconds. */
 export const RECENT: number = 35 * 24 * 3_600_000
 /** A page has about 100 events. A stack with an outbox or a consumer is read at least this far. */
-const USUAL_PAGES = 30
-const MAX_PAGES = { glance: 5, usual: 300 } as const
+export const USUAL_PAGES = 30
+const MAX_PAGES = { glance: 5, brief: USUAL_PAGES, usual: 300 } as const
+/** A nested stack's change counts from the end of its parent's deployment, so allow this long for that. Milliseconds. */
+const LONGEST_DEPLOYMENT = 2 * 24 * 3_600_000
 
-/** @param stack its name, or its ID if it may have been deleted @throws the SDK's error */
-export async function readHistory(
-  clients: AwsClients,
-  stack: string,
+/** @throws the SDK's error */
+export async function buildHistory(
+  { firstPage, ...stack }: StackEvents,
   { now, reach = 'usual' }: Reach,
 ): Promise<StackHistory> {
   const log = new DeploymentLog(now)
   const { changes, deployments } = log
-  const pages = paginate('NextToken', (NextToken?: string) =>
-    clients.cloudFormation.send(new DescribeStackEventsCommand({ StackName: stack, NextToken })),
-  )
-  let resources: Resource[] | undefined
-  let id: string | undefined
-  let [pageCount, at] = [0, now]
-  for await (const { StackEvents = [], NextToken } of pages) {
-    resources ??= await listCurrentResources(clients, stack)
-    for (const event of StackEvents) {
-      at = event.Timestamp?.getTime() ?? at
-      id = event.StackId
+  const history = { ...stack, changes, deployments }
+  let at = now
+  for (let page = firstPage, pageCount = 1; ; page = await page.readNext(), pageCount += 1) {
+    for (const event of page.events) {
+      at = event.at ?? at
       log.add(event, at)
     }
-    pageCount += 1
-    if (!NextToken || reach === 'all') continue
-    const hasOutboxOrConsumer = [...resources, ...changes].some(marksOutboxOrConsumer)
+    if (page.readNext === undefined) return history
+    if (reach === 'all') continue
+    if (typeof reach === 'object') {
+      const time = reach.stateAt - LONGEST_DEPLOYMENT
+      if (at >= time || !showsStateAt(time, history)) continue
+    }
+    const hasOutboxOrConsumer = [...stack.resources, ...changes].some(marksOutboxOrConsumer)
     const needsOlderEvents =
       now - at < RECENT ||
       (hasOutboxOrConsumer && (pageCount < USUAL_PAGES || lacksEarlierState(changes, now)))
-    if (!needsOlderEvents || pageCount >= MAX_PAGES[reach])
-      return {
-        name: parseStackName(stack),
-        id,
-        resources,
-        changes,
-        deployments,
-        cutAt: hasOutboxOrConsumer || needsOlderEvents ? at : undefined,
-      }
+    if (!needsOlderEvents || pageCount >= MAX_PAGES[typeof reach === 'object' ? 'usual' : reach])
+      return { ...history, cutAt: hasOutboxOrConsumer || needsOlderEvents ? at : undefined }
   }
-  return { name: parseStackName(stack), id, resources: resources ?? [], changes, deployments }
 }
 
 type Draft<T> = { -readonly [Key in keyof T]: T[Key] }
@@ -126,9 +134,9 @@ class DeploymentLog {
     this.#deployment = { startedAt: now }
   }
 
-  add(event: StackEvent, at: number): void {
-    if (event.PhysicalResourceId === event.StackId) this.#addStatus(event.ResourceStatus ?? '', at)
-    else this.changes.push(...parseChange(event, at, this.#deployment))
+  add({ stackStatus, change }: ParsedEvent, at: number): void {
+    if (stackStatus !== undefined) this.#addStatus(stackStatus, at)
+    if (change !== undefined) this.changes.push({ ...change, at, deployment: this.#deployment })
     this.#deployment.startedAt = at
   }
 
@@ -161,41 +169,23 @@ function lacksEarlierState(changes: readonly Change[], now: number): boolean {
   return [...oldest.values()].some(({ status, at }) => status !== 'CREATE_COMPLETE' && now - at < RECENT)
 }
 
-async function listCurrentResources(clients: AwsClients, stack: string): Promise<Resource[]> {
-  const { resources } = await StackContents.list(clients, stack)
-  return resources
-    .filter(
-      ({ ResourceStatus }) => ResourceStatus !== 'DELETE_COMPLETE' && ResourceStatus !== 'DELETE_SKIPPED',
-    )
-    .map(({ LogicalResourceId = '', PhysicalResourceId = '', ResourceType = '' }) => ({
-      logicalId: LogicalResourceId,
-      physicalId: PhysicalResourceId,
-      type: ResourceType,
-    }))
+/**
+ * Whether the changes show what each rule, subscriber and function was like at this time, including those that were
+ * deleted since. Without that state, a later update would look like the start of a subscription.
+ */
+function showsStateAt(time: number, { resources, changes }: StackHistory): boolean {
+  const isBefore = ({ deployment: { endedAt = time } }: Change): boolean => endedAt < time
+  const known = new Set<string>()
+  for (const change of changes)
+    if (isBefore(change) && !change.status.startsWith('DELETE_') && !isRolledBack(change.deployment))
+      known.add(change.logicalId)
+  const later = changes.filter((change) => !isBefore(change))
+  const firstStatus = new Map(later.map(({ logicalId, status }) => [logicalId, status]))
+  return [...resources, ...later]
+    .filter(({ type }) => SUBSCRIPTION_TYPES.includes(type))
+    .every(({ logicalId }) => known.has(logicalId) || firstStatus.get(logicalId) === 'CREATE_COMPLETE')
 }
 
-function parseChange(event: StackEvent, at: number, deployment: StackDeployment): Change[] {
-  const { LogicalResourceId = '', PhysicalResourceId, ResourceType: type = '', ResourceStatus = '' } = event
-  if (!PhysicalResourceId || !/_(COMPLETE|SKIPPED)$/.test(ResourceStatus)) return []
-  if (![FUNCTION, RULE, SUBSCRIBER].includes(type) && !KEPT_TYPES.test(type)) return []
-  const variables = type === FUNCTION ? parseOutboxVariables(event.ResourceProperties) : undefined
-  const route = parseDeployedRoute(type, event.ResourceProperties)
-  const resource = { logicalId: LogicalResourceId, physicalId: PhysicalResourceId, type }
-  return [{ ...resource, status: ResourceStatus, at, deployment, variables, route }]
-}
-
-/** The function's other variables may be secrets, so they are not kept. */
-function parseOutboxVariables(properties: string | undefined): Record<string, string> | undefined {
-  const variables = ['Environment', 'Variables'].reduce<unknown>(
-    (outer, name) => (isPlainObject(outer) ? outer[name] : undefined),
-    parseJson(properties),
-  )
-  if (!isPlainObject(variables)) return undefined
-  const marks = [ENVIRONMENT.consumerName, ENVIRONMENT.keeperQueueName, ENVIRONMENT.relayMappingId]
-  if (!marks.some((name) => name in variables)) return undefined
-  return Object.fromEntries(
-    Object.values(ENVIRONMENT).flatMap((name) =>
-      name in variables ? [[name, String(variables[name])]] : [],
-    ),
-  )
+export function isRolledBack({ status = '' }: StackDeployment): boolean {
+  return status.includes('ROLLBACK')
 }

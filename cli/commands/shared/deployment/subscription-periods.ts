@@ -17,6 +17,7 @@ import type { DeployedRoute } from './deployed-route.js'
 import type { Period, Subscription } from './expected-delivery.js'
 import {
   type Change,
+  isRolledBack,
   NESTED_STACK,
   parseStackName,
   type StackDeployment,
@@ -97,7 +98,6 @@ function findOutermostDeployment(
   return findOutermostDeployment(histories, parent.name, outer)
 }
 
-const isRolledBack = ({ status = '' }: StackDeployment): boolean => status.includes('ROLLBACK')
 const getEndTime = ({ endedAt }: StackDeployment): number => endedAt ?? Number.POSITIVE_INFINITY
 const isRemoval = ({ status }: TimelineChange): boolean => status.startsWith('DELETE_')
 const getResourceKey = ({ stack, logicalId }: TimelineChange): string => `${stack} ${logicalId}`

@@ -11,10 +11,10 @@ import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import { matchPatterns } from '../aws/pattern-match.js'
 import type { ConsumerAddress } from './consumer.js'
 import { isWorthReporting } from './consumer-stacks.js'
-import { asRulePattern, copyLiveTypes, isSamePattern } from './deployed-route.js'
+import { asRulePattern, isSamePattern, mayBeMasked, restoreValues } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import type { Subscription } from './expected-delivery.js'
-import { type ConsumerSearch, findConsumers } from './find-consumers.js'
+import { type ConsumerSearch, findConsumers, withoutPresumed } from './find-consumers.js'
 import { unfoundStacks } from './named-stacks.js'
 import { type FoundConsumers, listBusSubscribers } from './routes.js'
 import { normalizePhysicalId, StackHistories } from './stack-histories.js'
@@ -36,7 +36,7 @@ interface SubscriptionSearch {
   readonly consumer?: string
   /** Another stack to search. With `consumer`, that consumer must be in this stack. */
   readonly consumerStack?: string
-  /** A rule that has never changed is only in the stack's oldest events. @default 'all' */
+  /** With `{ stateAt }`, the subscriptions say nothing about earlier times. With less, only today's patterns count. @default 'all' */
   readonly reach?: Reach['reach']
 }
 
@@ -45,17 +45,21 @@ interface UnreadHistory {
   readonly error: CliError
 }
 
+interface UnconfirmedRoute {
+  readonly id: string
+  readonly stack: string
+  readonly consumer: ConsumerAddress
+}
+
 export interface FoundSubscriptions {
   /** Sorted by name. */
   readonly subscriptions: readonly Subscription[]
   /** The consumers and stacks whose history could not be read. */
   readonly unread: readonly UnreadHistory[]
   /** The rules and subscribers whose live pattern is not the deployed one. */
-  readonly edited: readonly {
-    readonly id: string
-    readonly stack: string
-    readonly consumer: ConsumerAddress
-  }[]
+  readonly edited: readonly UnconfirmedRoute[]
+  /** Those whose deployed pattern may have masked values, and that have no live pattern to show them. */
+  readonly masked: readonly UnconfirmedRoute[]
   /** The stacks that were read. A consumer of another app is not found if it has lost its rule, and has no alarms. */
   readonly stacks: readonly string[]
   /** The outbox has room for only so many stack names. This counts the other stacks, if no rule or alarm led to them. */
@@ -75,7 +79,7 @@ export async function readSubscriptions(
   const onlyStack = consumer === undefined ? undefined : consumerStack
 
   const stacks = await readRequiredStacks(deployment, search)
-  const live = await findConsumers(deployment, { consumerStack })
+  const live = withoutPresumed(await findConsumers(deployment, { consumerStack }))
   const errors = await readConsumerStacks(deployment, stacks, live, isChosen)
   const isChosenConnected = live.routes.some(
     (route) => route.name === consumer && route.link !== 'unconnected',
@@ -85,7 +89,7 @@ export async function readSubscriptions(
 
   const routes = await readLiveRoutes(deployment, stacks)
   const timeline = buildTimeline(
-    stacks.histories.map((history) => restorePatternTypes(history, routes)),
+    stacks.histories.map((history) => restorePatterns(history, routes)),
     deployment.outbox,
   )
   const deployed = listDeployedConsumers(timeline).filter((one) =>
@@ -105,7 +109,7 @@ export async function readSubscriptions(
   return {
     subscriptions,
     unread: consumer === undefined ? [...unread, ...unreported] : unread,
-    edited: findEditedRoutes(timeline, subscriptions, routes),
+    ...compareWithLive(timeline, subscriptions, routes),
     stacks: stacks.histories.map(({ name }) => name),
     unfoundStacks: consumer === undefined ? unfoundStacks(deployment.outbox, stacks) : 0,
   }
@@ -174,7 +178,8 @@ async function readSearchedStacks(
   // A stack's whole history can show a consumer that the search could not identify.
   for (const { place, stack, error } of unsearched)
     if (stack === undefined) errors.set(place, error)
-    else await histories.read(stack).catch((cause: unknown) => errors.set(place, cause))
+    else if (!stacks.some(({ name }) => name === stack))
+      await histories.read(stack).catch((cause: unknown) => errors.set(place, cause))
   return [...errors].map(([name, error]) => ({ name, error: explainUnreadable(name, error) }))
 }
 
@@ -208,27 +213,39 @@ function listUnreadConsumers(
   return listNames(lacking).map((name) => ({ name, error: explainUnreadable(name, errors.get(name)) }))
 }
 
-function restorePatternTypes(history: StackHistory, live: readonly LiveRoute[]): StackHistory {
-  const patterns = new Map(live.map(({ id, pattern }) => [id, pattern]))
-  const changes = history.changes.map((change) => ({
-    ...change,
-    route: change.route && copyLiveTypes(patterns.get(normalizePhysicalId(change.physicalId)), change.route),
-  }))
+function restorePatterns(history: StackHistory, live: readonly LiveRoute[]): StackHistory {
+  const changes = history.changes.map((change) => {
+    const { route, physicalId } = change
+    if (route === undefined) return change
+    // A route that was replaced has a successor with the same consumer and queue.
+    const today =
+      live.find(({ id }) => id === normalizePhysicalId(physicalId)) ??
+      live.find(
+        ({ name, queueArns }) => name && name === route.consumer && queueArns.includes(route.targets[0]?.arn),
+      )
+    return { ...change, route: { ...route, pattern: restoreValues(route.pattern, today?.pattern) } }
+  })
   return { ...history, changes }
 }
 
-function findEditedRoutes(
+function compareWithLive(
   { current }: Timeline,
   consumers: readonly ConsumerAddress[],
   live: readonly LiveRoute[],
-): FoundSubscriptions['edited'] {
-  return current.flatMap(({ physicalId, stack, route }) => {
+): Pick<FoundSubscriptions, 'edited' | 'masked'> {
+  const edited: UnconfirmedRoute[] = []
+  const masked: UnconfirmedRoute[] = []
+  for (const { physicalId, stack, route } of current) {
+    if (!route?.isOn) continue
     const id = normalizePhysicalId(physicalId)
     const pattern = live.find((one) => one.id === id)?.pattern
-    if (!route?.isOn || pattern === undefined || isSamePattern(route.pattern, pattern)) return []
-    const served = consumers.filter(({ queueArn }) => route.targets.some(({ arn }) => arn === queueArn))
-    return served.map((consumer) => ({ id, stack, consumer }))
-  })
+    const served = consumers
+      .filter(({ queueArn }) => route.targets.some(({ arn }) => arn === queueArn))
+      .map((consumer) => ({ id, stack, consumer }))
+    if (pattern === undefined && mayBeMasked(route.pattern)) masked.push(...served)
+    if (pattern !== undefined && !isSamePattern(route.pattern, pattern)) edited.push(...served)
+  }
+  return { edited, masked }
 }
 
 function listNames(consumers: readonly { readonly name: string }[]): string[] {

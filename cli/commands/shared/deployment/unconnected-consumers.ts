@@ -3,10 +3,10 @@
 // is judged by the first of these rules that applies:
 //
 // 1. Without a live route, a consumer inside the outbox's construct is the outbox's.
-// 2. If the stack's latest events show the deployed route, that route's bus and source decide.
+// 2. If the stack's events show the deployed route, that route's bus and source decide.
 // 3. Without a live route, a consumer that was deployed on the outbox's bus counts, unless another outbox's construct
-//    contains it. Leaving it out could hide its dead letters from `erase`, which checks each letter's source. Unless
-//    the outbox is the only one in that stack, this is a presumption, and no command acts on the consumer by name alone.
+//    contains it. Unless the outbox is the only one in that stack, this is a presumption. `status` lists such a
+//    consumer, but no command fails because of it, or acts on it by name alone.
 
 import { OUTBOX_MARK, PART } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
@@ -22,15 +22,18 @@ import type { Deployment } from './deployment.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import { type ConsumerConstruct, isPart, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
 import { findQueueReaders } from './stack-consumers.js'
+import type { Reach } from './stack-history.js'
 
 interface Candidate extends ConsumerConstruct {
   readonly stack: StackContents
   readonly relation: StackRelation
+  /** How far to search the stack's events for the consumer's route. */
+  readonly reach: Reach
 }
 
 interface UnconnectedConsumers {
   readonly routes: ConsumerRoute[]
-  /** All of the outbox's consumers in the stacks, including the connected ones. */
+  /** All of the outbox's consumers in the stacks, including the connected ones, but no presumed one. */
   readonly constructs: ConsumerConstruct[]
   readonly unsearched: Unsearched[]
 }
@@ -40,6 +43,7 @@ export async function findUnconnected(
   deployment: Deployment,
   stacks: readonly ConsumerStack[],
   connected: FoundConsumers,
+  reach: Reach,
 ): Promise<UnconnectedConsumers> {
   const found: UnconnectedConsumers = { routes: [], constructs: [], unsearched: [] }
   for (const { name, relation, contents } of stacks) {
@@ -48,6 +52,7 @@ export async function findUnconnected(
         ...construct,
         stack,
         relation,
+        reach,
       })),
     )
     const isBesideOnlyOutbox =
@@ -60,12 +65,11 @@ export async function findUnconnected(
           ? 'connected'
           : await judgeOwnership(deployment, candidate)
         if (ownership === 'foreign') continue
-        found.constructs.push(candidate)
+        const isPresumed = ownership === 'presumed' && !isBesideOnlyOutbox
+        if (!isPresumed) found.constructs.push(candidate)
         if (ownership === 'connected') continue
         const route = await describeRoute(deployment, candidate)
-        found.routes.push(
-          ownership === 'presumed' && !isBesideOnlyOutbox ? { ...route, presumedInStack: name } : route,
-        )
+        found.routes.push(isPresumed ? { ...route, presumedInStack: name } : route)
       } catch (error) {
         errors.push(error)
       }
@@ -108,12 +112,12 @@ async function mayHaveBeenOnBus(
   return live === undefined || live.eventBusArn === outboxBuses(deployment.outbox).custom
 }
 
-/** Undefined if the route has not changed for many deployments, or the role may not read the stack's events. */
+/** Undefined if the route was last deployed beyond the reach, or the role may not read the stack's events. */
 async function readDeployedRoute(
   deployment: Deployment,
-  { stack, undeliveredQueueNames }: Candidate,
+  { stack, undeliveredQueueNames, reach }: Candidate,
 ): Promise<DeployedRoute | undefined> {
-  const history = await deployment.latestHistory(stack.name).catch((error: unknown): undefined => {
+  const history = await deployment.history(stack.name, reach).catch((error: unknown): undefined => {
     if (!isDenied(error)) throw error
   })
   return history?.changes

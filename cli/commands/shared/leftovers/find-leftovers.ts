@@ -4,26 +4,18 @@
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { CliError } from '../../errors.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
 import { findOwningStack, isNoStack } from '../aws/stack-contents.js'
 import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
+import type { Deployment } from '../deployment/deployment.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
-import {
-  NESTED_STACK,
-  parseStackName,
-  type Reach,
-  readHistory,
-  type StackHistory,
-} from '../deployment/stack-history.js'
+import { NESTED_STACK, parseStackName, type Reach, type StackHistory } from '../deployment/stack-history.js'
 import { findFormerInboxes, findFormerSources, findFormerTables, type Renamed } from './former-names.js'
 import { KINDS, type Leftover } from './leftover.js'
 import { findRetained } from './retained.js'
 
 export interface LeftoverSearch extends Reach {
-  readonly clients: AwsClients
-  readonly outbox: OutboxResources
+  readonly deployment: Deployment
   /** Today's consumers. One that cannot be read has only a route. */
   readonly routes: readonly ConsumerRoute[]
   readonly consumers: readonly Consumer[]
@@ -50,7 +42,11 @@ export interface FoundLeftovers {
  * @throws CliError when the outbox's stack is not known
  */
 export async function findLeftovers(search: LeftoverSearch): Promise<FoundLeftovers> {
-  const { outbox, routes, consumers } = search
+  const {
+    deployment: { outbox },
+    routes,
+    consumers,
+  } = search
   const { histories, unread } = await readHistories(search)
   const inUse = listNamesInUse(histories, search)
   const tables = findFormerTables(histories, outbox)
@@ -75,7 +71,7 @@ export async function findLeftovers(search: LeftoverSearch): Promise<FoundLeftov
 
 function listNamesInUse(
   histories: readonly StackHistory[],
-  { outbox, routes, consumers }: LeftoverSearch,
+  { deployment: { outbox }, routes, consumers }: LeftoverSearch,
 ): Set<string> {
   return new Set(
     [
@@ -96,7 +92,8 @@ function listNamesInUse(
 async function readHistories(
   search: LeftoverSearch,
 ): Promise<{ histories: StackHistory[]; unread: FoundLeftovers['unread'] }> {
-  const { clients, outbox, consumers, options } = search
+  const { deployment, consumers, options } = search
+  const { clients, outbox } = deployment
   if (outbox.stack === undefined) throw new CliError("Cannot find the stack's events. Use --stack <name>")
   const histories: StackHistory[] = []
   const unread: { place: string; error: unknown }[] = []
@@ -104,7 +101,7 @@ async function readHistories(
   const read = async (stack: string | undefined, isFormer = false): Promise<void> => {
     if (stack === undefined || tried.has(parseStackName(stack))) return
     tried.add(parseStackName(stack))
-    const history = await readHistory(clients, stack, search).catch((error: unknown) => {
+    const history = await deployment.history(stack, search).catch((error: unknown) => {
       // CloudFormation forgets a stack 90 days after its deletion.
       if (!isFormer || !isNoStack(error)) unread.push({ place: `stack ${parseStackName(stack)}`, error })
     })

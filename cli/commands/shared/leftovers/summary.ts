@@ -1,7 +1,6 @@
 import { inlineCommand } from '../../printed-command.js'
 import { plural } from '../../text.js'
-import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
+import type { Deployment } from '../deployment/deployment.js'
 import { inspect } from './contents.js'
 import { findLeftovers } from './find-leftovers.js'
 import { isRecoverable } from './leftover.js'
@@ -10,12 +9,9 @@ import { isRecoverable } from './leftover.js'
  * Says in a few words what deployments of the outbox's stack and its nested stacks have left in former queues, buckets
  * and tables. Undefined if nothing was found. Never throws, because `doctor` says what cannot be read.
  */
-export async function leftBehindText(
-  clients: AwsClients,
-  outbox: OutboxResources,
-  now: number,
-): Promise<string | undefined> {
-  const search = { clients, outbox, now, routes: [], consumers: [], options: {}, reach: 'glance' } as const
+export async function leftBehindText(deployment: Deployment, now: number): Promise<string | undefined> {
+  const { clients, outbox } = deployment
+  const search = { deployment, now, routes: [], consumers: [], options: {}, reach: 'glance' } as const
   const { leftovers = [] } = (await findLeftovers(search).catch(() => undefined)) ?? {}
   const counts: number[] = []
   for (const leftover of leftovers.filter((one) => isRecoverable(one) && one.kind !== 'source')) {

@@ -12,9 +12,9 @@ import { CliError, errorLine, isDenied } from '../../errors.js'
 import type { Feedback } from '../../operation.js'
 import type { ConsumerOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
 import { projection } from '../aws/get-items.js'
 import type { Consumer } from '../deployment/consumer.js'
+import type { Deployment } from '../deployment/deployment.js'
 import { inspect } from '../leftovers/contents.js'
 import { leftoverText } from '../leftovers/describe.js'
 import { findLeftovers } from '../leftovers/find-leftovers.js'
@@ -28,8 +28,7 @@ export type FindRepeats = (eventIds: readonly string[]) => Promise<ReadonlyMap<s
 const LOOK_BACK = 3_600_000
 
 interface Search {
-  readonly clients: AwsClients
-  readonly outbox: OutboxResources
+  readonly deployment: Deployment
   readonly options: ConsumerOptions
   /** No event is older than this. Milliseconds since the epoch. @default - when the former inbox was replaced */
   readonly since?: number
@@ -81,13 +80,13 @@ async function uncopiedInboxes(
   onError: (error: unknown) => void,
 ): Promise<Leftover[]> {
   if (consumer.inbox === undefined) return []
+  const { clients, outbox } = search.deployment
   const now = systemClock.now()
   const { leftovers, unread } = await findLeftovers({ ...search, routes: [], consumers: [consumer], now })
   for (const { error } of unread) onError(error)
   const uncopied: Leftover[] = []
   for (const leftover of leftovers.filter((one) => one.kind === 'inbox')) {
-    const contents =
-      now < reportedUntil(leftover) ? await inspect(search.clients, search.outbox, leftover, now) : 'expired'
+    const contents = now < reportedUntil(leftover) ? await inspect(clients, outbox, leftover, now) : 'expired'
     if (typeof contents !== 'object') search.onUnreadable?.()
     else if (contents.count !== 0) uncopied.push(leftover)
   }
@@ -95,12 +94,11 @@ async function uncopiedInboxes(
 }
 
 /** An event that today's inbox has too is harmless, because the consumer skips it. */
-export function repeatsIn(
-  search: Omit<Search, 'outbox'>,
-  leftover: Leftover,
-  feedback: Feedback,
-): FindRepeats {
-  const { clients, options } = search
+export function repeatsIn(search: Search, leftover: Leftover, feedback: Feedback): FindRepeats {
+  const {
+    deployment: { clients },
+    options,
+  } = search
   const { address, consumer = '', inboxes } = leftover
   const why =
     `only ${leftoverText(leftover)} knows that it was handled, so it would take effect again. First run ${recoverText(leftover)}. ` +
@@ -128,7 +126,7 @@ type WasHandled = (eventId: string) => boolean
 
 /** The grants allow reading by key only under today's name, but `grantRecover` allows a scan. */
 async function scanFormerInbox(
-  { clients, since, onUnreadable }: Omit<Search, 'outbox'>,
+  { deployment: { clients }, since, onUnreadable }: Search,
   leftover: Leftover,
   { note, isInterrupted }: Feedback,
 ): Promise<WasHandled> {

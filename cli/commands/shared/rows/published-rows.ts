@@ -15,7 +15,6 @@ import { bytesText, isoTime, plural } from '../../text.js'
 import { hasArchive } from '../aws/archive.js'
 import { getItems } from '../aws/get-items.js'
 import type { Deployment } from '../deployment/deployment.js'
-import { readHistory } from '../deployment/stack-history.js'
 import { type KeyPages, keysInIndex, keysInTable, type OnProgress } from './published-keys.js'
 import {
   dueSpans,
@@ -79,11 +78,11 @@ export async function publishedRows(
 
 /** @throws CliError without a stack, the SDK's error */
 export async function readRetentionPeriods(
-  { clients, outbox, functions }: Deployment,
+  { outbox, functions, history: readHistory }: Deployment,
   now: number,
 ): Promise<RetentionPeriod[]> {
   if (outbox.stack === undefined) throw new CliError("Cannot read the outbox's history. Use --stack <name>")
-  const [history, { relay }] = await Promise.all([readHistory(clients, outbox.stack, { now }), functions()])
+  const [history, { relay }] = await Promise.all([readHistory(outbox.stack, { now }), functions()])
   return retentionPeriods(history, outbox, relay?.Environment?.Variables)
 }
 

@@ -136,7 +136,12 @@ describe('finds and repairs', () => {
     await put(EventPattern.replace('Placed', 'Plaiced'))
     onTestFinished(async () => void (await put(EventPattern)))
     await publish(order('Placed', 'f', 1))
-    expect(missingIn(await verify())).toEqual({ Shipping: ['f1'] })
+    const result = await verify()
+    expect(missingIn(result)).toEqual({ Shipping: ['f1'] })
+    expect(result).toMatchObject({
+      complete: false,
+      gaps: [expect.stringContaining('live pattern of Shipping')],
+    })
     const history = JSON.parse((await cli(['history', 'Order/f', '--json'])).out)
     expect(history.events[0].consumers).toMatchObject([
       { state: 'notMeant' },

@@ -71,3 +71,10 @@ it('suggests `skip` only for a consumer with `hold`', () => {
   expect(findingsOf({ ...mail, hasHold: true }, true)[0]?.mend).toMatch(/GapNotFilled.*outbox skip/)
   expect(findingsOf(mail, true)[0]?.mend).not.toContain('skip')
 })
+
+it("names the consumer's stack in each command, if that is needed to find the consumer", () => {
+  const findings = findingsOf({ ...mail, undelivered: 1, mapping: 'Disabled' }, true, undefined, 'Team')
+  expect(findings.flatMap(({ mend }) => mend?.match(/`.*?`/g))).toEqual(
+    Array(4).fill(expect.stringContaining('Mail --consumer-stack Team')),
+  )
+})

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { subscribedText } from '../../../../../lib/subscribed-variable.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 import { isSamePattern } from '../../../../commands/shared/deployment/deployed-route.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { expectedDelivery, wantsNow } from '../../../../commands/shared/deployment/expected-delivery.js'
-import { readHistory } from '../../../../commands/shared/deployment/stack-history.js'
 import {
   buildSubscription,
   buildTimeline,
@@ -60,7 +61,9 @@ function historyOf(StackId: string, deployments: readonly Deployed[]) {
     .reverse()
   const StackResourceSummaries = deployments.flatMap(([, resources]) => resources)
   const clients = { cloudFormation: { send: async () => ({ StackEvents, StackResourceSummaries }) } }
-  return readHistory(clients as unknown as AwsClients, StackId, { now: 1_000 })
+  return createDeployment(clients as unknown as AwsClients, {} as OutboxResources).history(StackId, {
+    now: 1_000,
+  })
 }
 
 async function setUp(shop: readonly Deployed[], other: readonly Deployed[] = []) {
@@ -72,11 +75,10 @@ async function setUp(shop: readonly Deployed[], other: readonly Deployed[] = [])
   const subscription = buildSubscription(timeline, { name: 'Mail', queueArn: QUEUE, stack: 'Shop' }, 250)
   if (subscription === undefined) throw new Error('no subscription')
   const expectations = (type: string, times: number[], more: object = {}): string[] =>
-    times.map((at) =>
-      Object.values(expectedDelivery(subscription, { source: 'shop', type, detail: {}, ...more }, at)).join(
-        ' ',
-      ),
-    )
+    times.map((at) => {
+      const expectation = expectedDelivery(subscription, { source: 'shop', type, detail: {}, ...more }, at)
+      return expectation.kind === 'earlier' ? expectation.kind : Object.values(expectation).join(' ')
+    })
   return { subscription, expectations }
 }
 

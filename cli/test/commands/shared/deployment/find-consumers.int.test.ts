@@ -75,6 +75,15 @@ const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
     granting.grantOperate(limited)
     granting.grantErase(limited)
   }
+  const guesser = grant('Guesser', 'grantErase')
+  for (const granting of [outbox, ...consumers]) granting.grantOperate(guesser)
+  guesser.addToRolePolicy(
+    new PolicyStatement({
+      effect: Effect.DENY,
+      actions: ['cloudformation:DescribeStackEvents'],
+      resources: ['arn:aws:cloudformation:*:*:stack/Mailing/*'],
+    }),
+  )
   grant('Blind', 'grantReplay').addToRolePolicy(
     new PolicyStatement({ effect: Effect.DENY, actions: ['events:List*', 'lambda:List*'], resources: ['*'] }),
   )
@@ -213,8 +222,30 @@ it('reports a stack that the role may not read once, and does not fail', async (
     code: 0,
     json: { notChecked: expect.arrayContaining([report]) },
   })
+  expect((await run('Limited', `history ${AGGREGATE}`)).json).toMatchObject({
+    complete: true,
+    hints: [expect.stringContaining(report.place)],
+  })
   const findings: Finding[] = (await run('Limited', 'doctor')).json.findings
   expect(findings.filter(({ what }) => what.includes('Mailing'))).toMatchObject([{ result: 'unknown' }])
+})
+
+it("neither erases from a consumer that may be another outbox's, nor fails because of it", async () => {
+  const MessageBody = JSON.stringify(eventBridgeEvent({ ...event, aggregateId: '2' }, { source: 'bank' }))
+  await queues.send(
+    new SendMessageCommand({ QueueUrl: cloud.physicalId('Mailing/ForeignCut/DeadLetterQueue'), MessageBody }),
+  )
+  const { code, json } = await run('Guesser', `erase ${event.aggregateType}/2 --dry-run`)
+  expect(code).toBe(0)
+  expect(JSON.stringify(json.places)).not.toContain('ForeignCut')
+  expect(JSON.stringify(json.notChecked)).toContain('ForeignCut has lost its rule')
+
+  const findings: Finding[] = (await run('Guesser', 'doctor')).json.findings
+  expect(findings.filter(({ what }) => what.includes('ForeignCut'))).toMatchObject([{ result: 'unknown' }])
+  expect((await run('Guesser', `history ${event.aggregateType}/2`)).json).toMatchObject({
+    events: [],
+    complete: true,
+  })
 })
 
 it('lets `doctor` report each part of a consumer that is gone as a problem', async () => {

@@ -8,6 +8,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { ENVIRONMENT } from '../../../../../lib/environment.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { Consumer } from '../../../../commands/shared/deployment/consumer.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { findLeftovers, type LeftoverSearch } from '../../../../commands/shared/leftovers/find-leftovers.js'
 
 const NOW = Date.parse('2026-11-30T12:00:00Z')
@@ -75,8 +76,7 @@ async function find(stacks: Stacks, search: Partial<LeftoverSearch> = {}) {
     environment: {},
   }
   const found = await findLeftovers({
-    clients,
-    outbox,
+    deployment: createDeployment(clients, outbox),
     routes: [],
     consumers: [],
     options: {},

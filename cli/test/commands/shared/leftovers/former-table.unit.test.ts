@@ -13,6 +13,8 @@ import { formerPlaces } from '../../../../commands/erase/former-places.js'
 import { Notes } from '../../../../commands/erase/notes.js'
 import type { Erasure } from '../../../../commands/erase/place.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
+import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 
 const LEFT_AT = Date.parse('2026-11-30T12:00:00Z')
 const DAY = 24 * 3_600_000
@@ -58,9 +60,10 @@ async function look({ days = 0, rows = [], reader, mayNot }: Options) {
   const outbox = { tableName: 'own', stack: 'Shop', sweeperFunctionName: 'sweeper', environment }
   const notes = new Notes({ aggregateType: 'Order', aggregateId: '42' })
   const clock = { now: () => LEFT_AT + days * DAY }
-  const context = { clients, outbox, options: {}, clock, notes, consumers: async () => ({}) }
+  const deployment = createDeployment(clients, outbox as unknown as OutboxResources)
+  const context = { ...deployment, options: {}, clock, notes, consumers: async () => ({}) }
   const [finding] = [await leftBehind.run(context as unknown as DoctorContext)].flat()
-  const [place] = await formerPlaces(context as unknown as Erasure, [], [])
+  const [place] = await formerPlaces(context as unknown as Erasure, deployment, [], [])
   return { ...finding, gaps: (await place?.find())?.gaps, notChecked: notes.notChecked.length }
 }
 

@@ -6,6 +6,7 @@ import { UNATTENDED } from '../../../../commands/operation.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 import type { Consumer } from '../../../../commands/shared/deployment/consumer.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import type { Leftover } from '../../../../commands/shared/leftovers/leftover.js'
 import { repeatsFor, repeatsIn } from '../../../../commands/shared/outcomes/repeats.js'
 
@@ -32,7 +33,11 @@ function setUp() {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(clients.close)
   const note = vi.fn()
-  const find = repeatsIn({ clients, options: {} }, FORMER, { ...UNATTENDED, note })
+  const find = repeatsIn(
+    { deployment: createDeployment(clients, {} as OutboxResources), options: {} },
+    FORMER,
+    { ...UNATTENDED, note },
+  )
   return {
     table: mockClient(clients.documents).rejects(DENIED),
     note,
@@ -78,10 +83,14 @@ describe('the search for a former inbox', () => {
     mockClient(clients.cloudFormation).rejects({ name })
     const outbox = { stack, environment: {} } as OutboxResources
     const note = vi.fn()
-    await repeatsFor({ clients, outbox, options: {} }, { name: 'New', inbox } as Consumer, {
-      ...UNATTENDED,
-      note,
-    })
+    await repeatsFor(
+      { deployment: createDeployment(clients, outbox), options: {} },
+      { name: 'New', inbox } as Consumer,
+      {
+        ...UNATTENDED,
+        note,
+      },
+    )
     return note.mock.calls
   }
 
