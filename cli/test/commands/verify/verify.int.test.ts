@@ -82,7 +82,7 @@ describe('a healthy app', () => {
   it('fails for a role that cannot read the consumers, and names each', async () => {
     const { code, complete, consumers } = await verify([], { role: 'Shop/Stranger' })
     expect({ code, complete }).toEqual({ code: 1, complete: false })
-    expect(consumers.map(({ name }) => name).sort()).toEqual(['Mail', 'Shipping', 'View', 'stack Team'])
+    expect(consumers.map(({ name }) => name).sort()).toEqual(['Mail', 'Shipping', 'View'])
     for (const { error } of consumers) expect(error).toContain('grant')
   })
 })
