@@ -120,10 +120,16 @@ function unknownTransform({ eventId, eventType }: Metadata): OutboxError {
   )
 }
 
-/** Runs the schema again, because its result can contain objects that cannot be copied, such as a class's instances. */
+/**
+ * Runs the schema again, because its result can contain objects that cannot be copied, such as a class's instances. The
+ * result is copied too, because a schema can give every event the same default value.
+ */
 function buildFreshEvent(published: Message, definition: ConsumedDefinition | undefined): ConsumedEvent {
   const message = copyOf(published) as Message
-  return eventOf(message, definition === undefined ? message.data : readData(definition, message).data)
+  return eventOf(
+    message,
+    definition === undefined ? message.data : copyOf(readData(definition, message).data),
+  )
 }
 
 /** Copies known fields only, so that a publisher cannot set the consumer's own fields, such as `order`. */

@@ -131,6 +131,21 @@ describe('`attempts` in recordConsumer', () => {
     expect(writes).toMatchObject([{ Update: { Key: { pk: 'last' } } }])
   })
 
+  it("keeps a handler's change to a schema's default from reaching the next event", async () => {
+    const names = { version: 1, aggregateType: 'Note' } as const
+    const written = defineEvent('Noted', { ...names, schema: z.object({}) })
+    const labels = z.object({ tags: z.array(z.string()) }).default({ tags: [] })
+    const read = defineEvent('Noted', { ...names, transforms: 'consumer', schema: z.object({ labels }) })
+    const lengths: number[] = []
+    const { deliver } = recordConsumer(
+      defineConsumer('Tags', { events: [read], effects: 'transaction' }),
+      { Noted: ({ data }, _tx) => void lengths.push(data.labels.tags.push('seen')) },
+      options,
+    )
+    await deliver(...['a', 'b'].map((aggregateId) => written.create({ aggregateId, data: {} })))
+    expect(lengths).toEqual([1, 1])
+  })
+
   it('gives each run its own context and its own objects from the schema, and upcasts once for each', async () => {
     const names = { aggregateType: 'Invoice' } as const
     const written = defineEvent('Invoiced', { ...names, version: 1, schema: z.any() })
