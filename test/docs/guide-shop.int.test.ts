@@ -12,7 +12,7 @@ import { Outbox } from 'serverless-outbox'
 import { LocalCloud, loadIamSimulator } from 'serverless-outbox/local'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { codeBlocks } from '../support/docs/pages.js'
-import { CONSUME, FAILURES, guideShop } from './guide-shop.js'
+import { FAILURES, guideShop } from './guide-shop.js'
 import { orderPlaced } from './guide-shop-events.js'
 
 let app: App
@@ -78,7 +78,9 @@ describe('a service with a plain rule', () => {
   it('gets the event that the page shows, and skips its duplicate', async () => {
     const before = await revenue()
     const eventId = await placeOrder('42')
-    const shown = JSON.parse(codeBlocks(CONSUME).find(({ language }) => language === 'json')?.code ?? '')
+    const shown = JSON.parse(
+      codeBlocks('docs/cookbook.md').find(({ language }) => language === 'json')?.code ?? '',
+    )
     shown.detail.metadata.eventId = eventId
     const detail = cloud.events().find(({ detailText }) => detailText.includes(eventId))?.detailText ?? ''
     expect(JSON.parse(detail)).toMatchObject(shown.detail)

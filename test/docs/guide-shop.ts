@@ -10,7 +10,7 @@ import { codeBlocks } from '../support/docs/pages.js'
 import { bundleQuietly } from '../support/output.js'
 import { mail, shipping } from './guide-shop-events.js'
 
-export const CONSUME = 'docs/guide/03-consume.md'
+const CONSUME = 'docs/guide/03-consume.md'
 export const FAILURES = 'docs/guide/04-failures.md'
 const COOKBOOK = 'docs/cookbook.md'
 const DEPLOY = 'docs/guide/08-deploy.md'

@@ -3,6 +3,7 @@ import type { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 
 export { invoiceIssued, outbox, shippingFunction } from '../consumers.js'
 export { orderPlaced } from '../idempotency.js'
+export { topic } from '../sources.js'
 
 export declare const db: DynamoDBDocument
 export declare const TableName: string

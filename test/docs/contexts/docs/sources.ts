@@ -1,0 +1,15 @@
+import type { IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { ITopic } from 'aws-cdk-lib/aws-sns'
+import { defineConsumer } from 'serverless-outbox'
+import { orderPlaced } from './idempotency.js'
+
+export const receipts = defineConsumer('Receipts', { events: [orderPlaced], effects: 'outside' })
+export const fulfilment = defineConsumer('Fulfilment', { events: [orderPlaced], effects: 'outside' })
+
+export declare const handler: IFunction
+export declare const topic: ITopic
+export declare const stateMachineArn: string
+/** The project does not depend on the client of Step Functions. */
+export declare const sfn: {
+  startExecution(input: { stateMachineArn: string; name: string; input: string }): Promise<unknown>
+}
