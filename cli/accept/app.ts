@@ -62,9 +62,8 @@ export function synthesise(
   })
   suite.addResources(stack)
 
-  const resources = stack.node.findAll().filter(CfnResource.isCfnResource)
   const buckets: string[] = []
-  for (const resource of resources) {
+  for (const resource of listResources(stack)) {
     resource.applyRemovalPolicy(RemovalPolicy.DESTROY)
     // With point-in-time recovery, deleting a table leaves a backup for 35 days that nobody can delete.
     if (resource instanceof CfnGlobalTable)
@@ -76,8 +75,14 @@ export function synthesise(
       buckets.push(resource.bucketName)
     }
   }
-  const resourceTypes = resources.map((resource) => resource.cfnResourceType)
-  return { ...suite, stackName, assembly: app.synth().directory, resourceTypes, buckets }
+  const assembly = app.synth().directory
+  // Synth adds the nightly check's policies.
+  const resourceTypes = listResources(stack).map((resource) => resource.cfnResourceType)
+  return { ...suite, stackName, assembly, resourceTypes, buckets }
+}
+
+function listResources(stack: Stack): CfnResource[] {
+  return stack.node.findAll().filter(CfnResource.isCfnResource)
 }
 
 /** All stacks that a suite can create, in the order in which they must be deleted. */

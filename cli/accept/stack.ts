@@ -64,6 +64,8 @@ function mainOutbox(stack: Stack): TransactionalOutbox {
     hold: { deadline: Duration.minutes(80), retryAfter: Duration.seconds(5) },
   })
   recordEffects(standard)
+  // A check looks at what the stack's events make of a letter that is not ASCII.
+  standard.rule.addEventPattern({ source: ['Zürich'] })
   addOutputs(stack, {
     MainSweeper: outbox.sweeperFunction.functionName,
     StandardRule: standard.rule.ruleArn,
@@ -112,11 +114,22 @@ function brokenOutbox(stack: Stack): TransactionalOutbox {
 
 /** A check stops its sweeper for four minutes. */
 function pausedOutbox(stack: Stack): TransactionalOutbox {
-  const outbox = new TransactionalOutbox(stack, 'Paused', { source: SOURCE, monitoring: false })
+  const outbox = new TransactionalOutbox(stack, 'Paused', { source: SOURCE, verify: true })
+  addVerifiedConsumer(stack, outbox)
   outbox.grantPause(probeFunction(stack, 'Pauser'))
   const schedule = outbox.node.findChild('SweepSchedule') as Schedule
   addOutputs(stack, { PausedTable: outbox.table.tableName, PausedSchedule: schedule.scheduleName })
   return outbox
+}
+
+/** No other check uses this consumer, because the nightly check hides the dead letters that it reads. */
+function addVerifiedConsumer(stack: Stack, outbox: TransactionalOutbox): void {
+  const handler = probeFunction(stack, 'VerifiedConsumer')
+  recordEffects(outbox.addConsumer('Verified', { handler, events: ['Fifo'], inbox: true }))
+  addOutputs(stack, {
+    Verifier: outbox.nightlyCheck?.verifierFunction.functionName,
+    EventsMissing: outbox.monitoring?.alarms.eventsMissing?.alarmName,
+  })
 }
 
 /** A check breaks its rule. It has `retry`, because that gives it a keeper. */

@@ -12,10 +12,7 @@ import { findOutbox } from '../commands/shared/aws/find-outbox.js'
 import { printable } from '../commands/text.js'
 import { verifyReport } from '../commands/verify/report.js'
 import { verify } from '../commands/verify/verify.js'
-import { emitMetrics, type RunSummary, summarizeRun } from './run-summary.js'
-
-/** The next run checks the newest events, so this one need not wait for them. */
-const SKIPPED_MS = 5 * 60_000
+import { emitMetrics, type RunSummary, SKIPPED_MS, summarizeRun } from './run-summary.js'
 
 const { stack, name, rangeSeconds, consumerNames } = parseVerifierEnvironment(process.env)
 const target = { stack, outbox: name, region: process.env['AWS_REGION'] }

@@ -4,6 +4,9 @@ import { VERIFY_METRIC } from '../../lib/telemetry/names.js'
 import type { TelemetrySink } from '../../lib/telemetry/sink.js'
 import type { Verification } from '../commands/verify/verification.js'
 
+/** A run leaves the newest events to the next one, so that it need not wait for them. */
+export const SKIPPED_MS: number = 5 * 60_000
+
 /** What the function returns, and its last log line. */
 export interface RunSummary {
   readonly events: number

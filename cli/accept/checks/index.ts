@@ -6,6 +6,7 @@ import { CONSUMER_ALARM_CHECKS } from './consumer-alarms.js'
 import { CONSUMER_CHECKS } from './consumers.js'
 import { DELIVERY_CHECKS } from './delivery.js'
 import { KEEPER_CHECKS } from './keeper.js'
+import { NIGHTLY_CHECK } from './nightly.js'
 import { OUTAGE_CHECKS } from './outages.js'
 import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
@@ -33,6 +34,7 @@ export const CHECKS: readonly Check[] = [
   PURGE_METRIC,
   ...KEEPER_CHECKS,
   ...PAUSE_CHECKS,
+  NIGHTLY_CHECK,
   STACK_EVENT_VARIABLES,
   STACK_EVENT_RULE,
   ...REDEPLOYMENT_CHECKS,

@@ -22,7 +22,7 @@ export const PURGE_METRIC: Check = {
   id: 'metric-purge',
   kind: 'observation',
   assumption: 'SQS counts a deleted message once, and does not count a purged one as deleted.',
-  dependents: ['cli/commands/verify/departures.ts', 'docs/verify.md'],
+  dependents: ['cli/commands/verify/queue-metrics.ts', 'docs/verify.md'],
   expected: '1 of 3 counted',
   run: async (context) => {
     const url = context.output('PurgedQueue')

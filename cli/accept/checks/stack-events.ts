@@ -82,8 +82,8 @@ export const STACK_EVENT_VARIABLES: Check = {
 
 const ROUTE_DEPENDENTS = ['cli/commands/shared/deployment/deployed-route.ts', 'docs/guarantees.md']
 
-function compared(recorded: readonly unknown[], live: readonly unknown[]): Finding | string {
-  if (sameAsText(recorded, live)) return 'as deployed'
+function compared(recorded: readonly unknown[], live: readonly unknown[]): Finding {
+  if (sameAsText(recorded, live)) return { actual: 'as deployed' }
   return { actual: 'other values', detail: `${JSON.stringify(recorded)} instead of ${JSON.stringify(live)}` }
 }
 
@@ -91,7 +91,7 @@ export const STACK_EVENT_RULE: Check = {
   id: 'stack-event-rule',
   kind: 'requirement',
   assumption:
-    "The stack's event for a consumer's rule has the ID `<bus>|<rule>`, and its bus, pattern and queue.",
+    "The stack's event for a consumer's rule has the ID `<bus>|<rule>`, and its bus, pattern and queue. A letter that is not ASCII may become `?`.",
   dependents: ROUTE_DEPENDENTS,
   expected: 'as deployed',
   run: async (context) => {
@@ -101,10 +101,16 @@ export const STACK_EVENT_RULE: Check = {
     const event = events.find(({ PhysicalResourceId }) => PhysicalResourceId === `${EventBusName}|${Name}`)
     if (event === undefined) return 'no event'
     const live = await client(EventBridgeClient).send(new DescribeRuleCommand({ EventBusName, Name }))
-    return compared(
+    const recorded = JSON.stringify(
       ['EventBusName', 'Description', 'EventPattern', 'Targets.0.Arn'].map((path) => propertyOf(event, path)),
-      [EventBusName, live.Description, parseJson(live.EventPattern), output('StandardQueueArn')],
     )
+    const finding = compared(JSON.parse(recorded.replace('Z?rich', 'Zürich')), [
+      EventBusName,
+      live.Description,
+      parseJson(live.EventPattern),
+      output('StandardQueueArn'),
+    ])
+    return { detail: `Zürich is recorded as ${/Z.rich/.exec(recorded)?.[0]}.`, ...finding }
   },
 }
 

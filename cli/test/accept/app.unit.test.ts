@@ -9,7 +9,7 @@ import { SUITES } from '../../accept/suites.js'
 
 interface Resource {
   readonly Type: string
-  readonly DeletionPolicy: string
+  readonly DeletionPolicy?: string
   readonly Properties?: Readonly<Record<string, unknown>>
 }
 
@@ -23,6 +23,7 @@ const NAMING: Readonly<Record<string, readonly [string, string]>> = {
   'AWS::Events::Rule': ['events:r:a:rule/', 'Name'],
   'AWS::EventsV2::EventBus': ['events:r:a:event-busv2/', 'Name'],
   'AWS::EventsV2::Subscriber': ['events:r:a:subscriber/', 'Name'],
+  'AWS::IAM::ManagedPolicy': ['iam::a:policy/', 'ManagedPolicyName'],
   'AWS::IAM::Role': ['iam::a:role/', 'RoleName'],
   'AWS::Lambda::Function': ['lambda:r:a:function:', 'FunctionName'],
   'AWS::Logs::LogGroup': ['logs:r:a:log-group:', 'LogGroupName'],
@@ -48,7 +49,7 @@ describe.each(SUITES)('the acceptance stack $id', (suite) => {
   const resources = Object.values<Resource>(JSON.parse(template).Resources)
 
   it('retains only the buckets that the clean-up deletes', () => {
-    const retained = resources.filter(({ DeletionPolicy }) => DeletionPolicy !== 'Delete')
+    const retained = resources.filter(({ DeletionPolicy = 'Delete' }) => DeletionPolicy !== 'Delete')
     expect(retained.map(({ Properties }) => Properties?.['BucketName'])).toEqual(buckets)
   })
 
@@ -65,7 +66,7 @@ describe.each(SUITES)('the acceptance stack $id', (suite) => {
   it('only has names that the documented policy covers', () => {
     const patterns: string[] = policy.Statement[0].Resource
     const arns = resources
-      .filter(({ Type }) => !/(Policy|EventInvokeConfig|EventSourceMapping)$/.test(Type))
+      .filter(({ Type }) => !/((?<!Managed)Policy|EventInvokeConfig|EventSourceMapping)$/.test(Type))
       .map(({ Type, Properties }) => {
         const [prefix, property] = NAMING[Type] ?? [Type, '']
         return `arn:aws:${prefix}${Properties?.[property] ?? name}`

@@ -50,6 +50,7 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['keeper-rule-intact', 'fail', 'disconnected'],
   ['schedule-pause', 'fail', 'did not wait'],
   ['schedule-settings', 'fail', 'changed Description'],
+  ['nightly-check', 'fail', 'the run failed'],
   ['stack-event-variables', 'fail', 'MainSweeper: other values'],
   ['stack-event-rule', 'fail', 'other values'],
   ['stack-event-updates', 'fail', 'other patterns'],
@@ -96,6 +97,8 @@ const misbehave: Interceptor = async ({ operation, caller, input }, next) => {
     const MD5OfMessageBody = createHash('md5').update(String(input['MessageBody'])).digest('hex')
     return caller.kind === 'user' ? jsonResponse({ MD5OfMessageBody }) : next(rest)
   }
+  if (operation === 'BatchGetItem' && caller.name.startsWith('PausedVerifier'))
+    throw new AwsError('AccessDeniedException', 'Not with these keys.')
   if (operation === 'StartMessageMoveTask')
     throw new AwsError('InvalidParameterValue', 'Not a dead-letter queue.')
   if (operation === 'GetQueueAttributes' && caller.name.startsWith('Neighbour'))
