@@ -24,6 +24,7 @@ export class OrdersStack extends Stack {
       source: 'orders',
       customEventBus: bus === 'custom',
       monitoring: { topic },
+      verify: true,
     })
 
     const api = exampleFunction(this, 'OrdersApi', { entry: 'orders-api.ts' })

@@ -14,6 +14,7 @@ const alarms = alarmsOf(
   setUpMonitoredStack(
     (stack) => ({
       archive: true,
+      verify: true,
       customEventBus: true,
       migration: 'listen',
       encryptionKey: new Key(stack, 'Key'),
@@ -33,10 +34,10 @@ describe.each([...alarms])('the alarm %s', (name, { AlarmDescription: descriptio
   it('has a description with one sentence, a command, and a link to its section', () => {
     const text = descriptionText(description)
     expect(text).toMatch(
-      /^[A-Z][^.]+\. Run `npx outbox [^`]+ --stack Shop`\. (Log: `[^`]+`\. (To see the events, add `[^`]+`\. )?)?docs\S+$/,
+      /^[A-Z][^.]+\. Run `npx outbox [^`]+ --stack Shop`\. (Log: `[^`]+`\. (To see the events, add `[^`]+`\. )?)?(A good run [^`]+`[^`]+`\. )?docs\S+$/,
     )
     expect(text.endsWith(` docs/operations.md#${name}`)).toBe(true)
-    expect(text.includes('Log: ')).toBe(/^(consumer|keeper|subscriber)-/.test(name))
+    expect(text.includes('Log: ')).toBe(/^(consumer|keeper|subscriber|events|verify)-/.test(name))
   })
 
   it('has a section with Meaning, Look, Fix and Fixed when', () => {
