@@ -10,6 +10,7 @@ import { OUTBOX_INDEX } from '../../lib/cdk/table/table.js'
 import { TransactionalOutbox } from '../../lib/cdk/transactional-outbox.js'
 import { DEFAULT_TTL_ATTRIBUTE } from '../../lib/environment.js'
 import { GIVE_UP_SECONDS, SOURCE } from './probe/protocol.js'
+import { VERIFIED } from './probe/service.js'
 import { addOutputs, allow, probeFunction, recordEffects } from './stack-probe.js'
 
 /** Every way to write an item. */
@@ -125,7 +126,7 @@ function pausedOutbox(stack: Stack): TransactionalOutbox {
 /** No other check uses this consumer, because the nightly check hides the dead letters that it reads. */
 function addVerifiedConsumer(stack: Stack, outbox: TransactionalOutbox): void {
   const handler = probeFunction(stack, 'VerifiedConsumer')
-  recordEffects(outbox.addConsumer('Verified', { handler, events: ['Fifo'], inbox: true }))
+  recordEffects(outbox.addConsumer(VERIFIED, { handler }))
   addOutputs(stack, {
     Verifier: outbox.nightlyCheck?.verifierFunction.functionName,
     EventsMissing: outbox.monitoring?.alarms.eventsMissing?.alarmName,

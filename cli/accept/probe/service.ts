@@ -3,6 +3,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { createConsumer } from '../../../lib/consumer/create-consumer.js'
 import { RetryLaterError } from '../../../lib/consumer/message/handler-errors.js'
 import { type ConsumedEvent, on } from '../../../lib/consumer/message/subscription.js'
+import { type ConsumerDefinition, defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { defineEvent, type OutboxEvent } from '../../../lib/event/define-event.js'
 import { Outbox } from '../../../lib/outbox/outbox.js'
@@ -30,6 +31,11 @@ const DEFINITIONS = {
   Standard: defineEvent('Standard', { version: 1, aggregateType: 'Standard', schema }),
   Fifo: defineEvent('Fifo', { version: 1, aggregateType: 'Fifo', schema }),
 }
+
+const verified = defineConsumer('Verified', { events: [DEFINITIONS.Fifo], effects: 'transaction' })
+
+/** The nightly check's consumer. `verify` can prove a loss only for a consumer with a definition. */
+export const VERIFIED: ConsumerDefinition = verified
 
 export async function commit(
   client: DynamoDBDocumentClient,
@@ -77,6 +83,8 @@ export type QueueHandler = (batch: QueueBatch, context: InvocationContext) => Pr
 
 /** Creates a consumer that records each event it handles. It holds early events back if its construct has `hold`. */
 export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler {
+  if (process.env[ENVIRONMENT.consumerName] === verified.name)
+    return createConsumer(verified, { Fifo: recordEffect })
   const inbox = { effects: 'transaction', client } as const
   const standard = on(DEFINITIONS.Standard, recordEffect)
   const consume =
