@@ -78,7 +78,7 @@ export const REDEPLOYMENT_CHECKS: readonly Check[] = [
     kind: 'observation',
     assumption: "Do a pattern's numbers and booleans keep their types in the stack's events?",
     dependents: DEPENDENTS,
-    expected: 'number, boolean',
+    expected: 'string, string',
     run: async (context) => {
       const { count, flag } = Object(Object((await redeployment(context)).patterns[0]).detail)
       if (![count, flag].every(Array.isArray))

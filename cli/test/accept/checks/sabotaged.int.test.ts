@@ -54,7 +54,7 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['stack-event-variables', 'fail', 'MainSweeper: other values'],
   ['stack-event-rule', 'fail', 'other values'],
   ['stack-event-updates', 'fail', 'other patterns'],
-  ['stack-event-types', 'differs', 'string, boolean'],
+  ['stack-event-types', 'differs', 'number, string'],
   ['mapping-pause-tagged', 'differs', 'Disabled'],
   ['transaction-conflicts', 'differs', 'some'],
 ]
@@ -120,7 +120,7 @@ const misreport: Interceptor = async ({ operation, caller, input }, next) => {
     const body = String(response.body)
       .replace(mappingId, '$1****')
       .replaceAll('aggregateType', '****')
-      .replaceAll('[5]', '["5"]')
+      .replaceAll(/\[("|&quot;)5\1]/g, '[5]')
     return { ...response, body: Buffer.from(body) }
   }
   // Like a deployment that leaves the mapping alone, and records nothing new for the rule.
