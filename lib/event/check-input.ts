@@ -27,7 +27,7 @@ export function assertDefinition(type: unknown, options: EventDefinitionOptions<
     throw expected('options', 'be an object with `version`, `aggregateType` and `schema`', options, type)
   for (const name of Object.keys(options))
     if (!Object.hasOwn(OPTIONS, name))
-      throw expected(name, `be one of the options ${suggestOptions(name).join(', ')}`, name, type)
+      throw expected(name, `be one of the options ${Object.keys(OPTIONS).join(', ')}`, name, type)
   const { version, aggregateType, schema, upcast, denyFields, transforms } = options
   if (!Number.isSafeInteger(version) || version < 1)
     throw expected('version', 'be a whole number from 1', version, type)
@@ -44,11 +44,6 @@ export function assertDefinition(type: unknown, options: EventDefinitionOptions<
     throw expected('transforms', "be `'writer'` or `'consumer'`", transforms, type)
   assertShapeOptions(type, options)
   assertSource(type, options)
-}
-
-/** Most apps need no `source`, so it is only suggested for a name that looks like it. */
-function suggestOptions(unknownName: string): string[] {
-  return Object.keys(OPTIONS).filter((name) => name !== 'source' || /^s|source/i.test(unknownName))
 }
 
 function assertSource(

@@ -87,7 +87,7 @@ describe('defineEvent', () => {
       'an unknown option',
       { ...valid, denyField: ['password'] },
       'denyField',
-      'be one of the options version, aggregateType, schema, upcast, denyFields, transforms, shape, aggregateIdPath, got `denyField` (string)',
+      'be one of the options version, aggregateType, schema, upcast, denyFields, transforms, shape, aggregateIdPath, source, got `denyField` (string)',
     ],
     [
       'no options',

@@ -53,9 +53,14 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: 'The message for an unknown option lists the options that were added.',
     releases: ['0.1.0', '0.2.0'],
     edits: [
-      ['event/definition-options.unit', 'upcast, denyFields, got', 'upcast, denyFields, transforms, shape, aggregateIdPath, got'],
+      ['event/definition-options.unit', 'upcast, denyFields, got', 'upcast, denyFields, transforms, shape, aggregateIdPath, source, got'],
       ['outbox/options.unit', 'keys, maxEventBytes, traceHeader, contextKeys', 'keys, ttlAttribute, maxEventBytes, traceHeader, tracing, requestContext, contextKeys'],
     ],
+  },
+  {
+    why: 'The message for an unknown option lists the options that were added.',
+    releases: ['0.3.0', '0.4.0', '0.5.0'],
+    edits: [['event/check-input.unit', 'aggregateIdPath, got', 'aggregateIdPath, source, got']],
   },
   {
     why: '`create` refused a schema that cannot read its own result, which broke writers that worked in 0.1.0.',
