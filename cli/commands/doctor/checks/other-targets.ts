@@ -8,12 +8,14 @@ import { isDenied } from '../../errors.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { matchPatterns } from '../../shared/aws/pattern-match.js'
+import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { asRulePattern } from '../../shared/deployment/deployed-route.js'
-import type { Deployment } from '../../shared/deployment/deployment.js'
 import { findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { findOtherRules, findOtherSubscribers } from '../../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
+import type { DoctorContext } from '../context.js'
+import { describeUncovered } from './uncovered-events.js'
 
 const ADD_CONSUMER = 'declare a consumer with `defineConsumer`, and call `outbox.addConsumer(definition, '
 
@@ -26,9 +28,10 @@ export const otherRules: Check = {
     if (classic === undefined || migration === 'publish' || consumers === undefined) return []
     const { routes } = await findProvenConsumers(context, context.options)
     const rules = (await findOtherRules(context, routes)).filter(({ isEnabled }) => isEnabled)
-    const findings = rules.flatMap(({ name, targets = [] }) =>
-      targets.map(({ Arn = '' }) => ofRule(name, Arn)),
-    )
+    const findings: Answer[] = []
+    for (const { name, pattern, targets = [] } of rules)
+      for (const { Arn = '' } of targets)
+        findings.push(await addUncovered(ofRule(name, Arn), pattern, Arn, context))
     const denied = rules.filter(({ targets }) => targets === undefined)
     if (denied.length > 0)
       findings.push(
@@ -57,7 +60,35 @@ function withoutGuarantee(name: string, targetArn: string, queueProps: string): 
   const what = `${name} can send events to ${target}, which is not a consumer: the outbox gives it no inbox, retries, dead letters or alarms`
   if (service === 'sqs') return warning(what, `${ADD_CONSUMER}${queueProps})\``)
   if (service === 'lambda') return warning(what, `${ADD_CONSUMER}{ handler })\`; then remove this subscriber`)
+  if (service === 'states')
+    return warning(
+      `${name} starts ${nameOf(targetArn)} directly: a duplicate event starts a second execution`,
+      "start it from a consumer, with the event's ID in the execution's name (docs/sources.md#start-a-workflow); then remove this target",
+    )
   return ok(what)
+}
+
+/** The advice for a function or a state machine is to remove the target, so the finding must say what else would stop. */
+async function addUncovered(
+  answer: Answer,
+  pattern: unknown,
+  targetArn: string,
+  { outbox, consumers }: DoctorContext,
+): Promise<Answer> {
+  if (!['lambda', 'states'].includes(serviceOf(targetArn) ?? '')) return answer
+  const { routes, read } = await consumers()
+  // An alias or a version comes after the function's name.
+  const queue = read.find(({ status }) => status.functionName === nameOf(targetArn).split(':')[0])?.status
+    .queue
+  const route = routes.find(({ queueArn }) => queueName(queueArn) === queue)
+  const source = outbox.environment[ENVIRONMENT.source]
+  const uncovered = describeUncovered(pattern, route?.patterns ?? [{ source: source && [source] }])
+  if (uncovered.length === 0) return answer
+  const consumer = route === undefined ? `a consumer of ${source}` : `the consumer ${route.name}`
+  return warning(
+    `${answer.what}. Unlike ${consumer}, it also takes events with ${uncovered.join(', or with ')}`,
+    `${answer.mend}, but only once the consumer's \`sources\` and \`events\` cover those that you need`,
+  )
 }
 
 export const otherSubscribers: Check = {
@@ -79,22 +110,22 @@ export const otherSubscribers: Check = {
   },
 }
 
-async function ofSubscriber(
-  { outbox, subscriberDetails }: Deployment,
-  subscriber: Subscriber,
-): Promise<Answer[]> {
+async function ofSubscriber(context: DoctorContext, subscriber: Subscriber): Promise<Answer[]> {
+  const { outbox, subscriberDetails } = context
   const source = outbox.environment[ENVIRONMENT.source]
   const { name, targetArn } = subscriber
+  const answer = withoutGuarantee(name, targetArn, '{ handler, queue }')
   try {
     const { description, systemFilter } = await subscriberDetails(subscriber)
     const isForOthers = matchPatterns([asRulePattern(systemFilter)], { source }) === 'no'
     if (isForOthers || consumerIn(description) !== undefined) return []
+    return [await addUncovered(answer, asRulePattern(systemFilter), targetArn, context)]
   } catch (error) {
     if (!isDenied(error)) throw error
     // It may be a consumer's, so the check `consumers` reports it as unknown.
     if (serviceOf(targetArn) === 'sqs') return []
   }
-  return [withoutGuarantee(name, targetArn, '{ handler, queue }')]
+  return [answer]
 }
 
 function serviceOf(arn: string): string | undefined {
@@ -106,5 +137,5 @@ function nameOf(arn: string): string {
     .split(':')
     .slice(5)
     .join(':')
-    .replace(/^function:/, '')
+    .replace(/^(function|stateMachine):/, '')
 }

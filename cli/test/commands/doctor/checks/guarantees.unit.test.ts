@@ -203,6 +203,8 @@ describe('other rules', () => {
       arn('logs', 'log-group:all'),
       /^ok old can send events to log-group:all \(logs\), which is not a consumer[^→]+$/,
     ],
+    [fn, /Unlike a consumer of shop, it also takes events with any other source → .*but only once/],
+    [arn('states', 'stateMachine:Flow'), /^warning old starts Flow directly: .* → .*execution's name/],
     [DENIED, /^unknown Cannot list the targets of old\./],
   ])('describes the target %s', async (target, line) => {
     const rules = [[{ Name: 'old', EventPattern: '{"detail-type":["OrderPaid"]}' }, target]] as const
